@@ -58,9 +58,10 @@ impl Occasion {
         if let Some((now, then)) = self.instant.zip(judged_at) {
             return Some(now.duration_since(then).into());
         }
-        // The judge notices a step back by itself, but takes a step forward for time that has passed.
         let step = self.last_step?;
-        let is_since_summary = summary.time() <= step.from && step.from < step.to;
+        // After a step back, the calendar shows some times twice. A summary of such a time may be from after the step.
+        let may_be_later = (step.to..=self.now).contains(&summary.time());
+        let is_since_summary = summary.time() <= step.from && !may_be_later;
         if is_since_summary { Some(step.from.since(summary.time()) + self.now.since(step.to)) } else { None }
     }
 }

@@ -9,6 +9,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::disagreement::Disagreement;
+use super::known_rows::KnownRows;
 use super::pauses::BegunPauses;
 use super::rounds::{Cursors, RoundsByStep};
 use super::status::Status;
@@ -35,10 +36,8 @@ pub struct Summary {
     disagreements: BTreeMap<String, BTreeMap<String, Disagreement>>,
     #[serde(default, skip_serializing_if = "BegunPauses::is_empty")]
     pauses: BegunPauses,
-    /// For each instrument whose clock was ahead before the last edit, the date of its last row. A file delivers that
-    /// row again after the edit, and its date does not tell that it is old.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    ahead_at_edit: BTreeMap<String, Timestamp>,
+    #[serde(default, skip_serializing_if = "KnownRows::is_empty")]
+    known_rows: KnownRows,
 }
 
 /// The inputs of one call of the judge, beside the rounds.
@@ -78,7 +77,7 @@ impl Summary {
             subjects: BTreeMap::new(),
             disagreements: BTreeMap::new(),
             pauses: BegunPauses::default(),
-            ahead_at_edit: BTreeMap::new(),
+            known_rows: KnownRows::default(),
         }
     }
 
@@ -133,11 +132,9 @@ impl Summary {
             (&old.quantity, old.from) == (&new.quantity, new.from) && before.derived == after.derived
         });
         for last in rounds.values().filter_map(|own| own.iter().rfind(|round| round.has_rows())) {
-            if let Some(date) = last.observed.times().max().filter(|date| last.is_ahead(*date)) {
-                next.ahead_at_edit.insert(last.observed.instrument.clone(), date);
-            }
+            next.known_rows.note(last, &next.timeline);
         }
-        next.ahead_at_edit.retain(|name, _| reads_alike(before, after, name));
+        next.known_rows.retain(|name| reads_alike(before, after, name));
         next.disagreements.retain(|id, instruments| {
             instruments.retain(|name, _| reads_alike(before, after, name));
             after.requirements.iter().any(|asked| asked.id == *id && asked.agree_within().is_some())
@@ -170,7 +167,7 @@ impl Summary {
             &self.cursors,
             &next.timeline,
             self.courses.settled(),
-            &self.ahead_at_edit,
+            &self.known_rows,
         );
         next.cursors.advance(rounds);
 

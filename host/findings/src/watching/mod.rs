@@ -25,6 +25,7 @@
 mod disagreement;
 mod excursions;
 mod judge;
+mod known_rows;
 mod news;
 mod pauses;
 mod repeats;

@@ -9,6 +9,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Subject, Substrate};
 use inquisitor_values::{TimeSpan, Timestamp};
 
+use super::known_rows::{KnownRows, KnownUntil};
 use super::rounds::{Cursors, Round, RoundsByStep};
 use super::rows::{dated_rows, dates_overlap, first_time, map_rows, with_rows};
 use super::timeline::{Skew, Timeline};
@@ -45,8 +46,8 @@ struct Delivery<'r> {
     novelty: Option<Novelty>,
     /// Whether the round may have rows that arrived long before it.
     has_backlog: bool,
-    /// Rows of a backlog that are dated ahead, up to this date, have arrived before an edit.
-    known_until: Option<Timestamp>,
+    /// The rows of a backlog that have arrived before an edit.
+    known_until: KnownUntil,
     skew: Skew,
 }
 
@@ -67,7 +68,8 @@ impl Delivery<'_> {
         let observation = map_rows(&self.rows.observation, |_, date, _| {
             let later = ahead.len() - ahead.partition_point(|other| *other <= date);
             match (self.round.is_ahead(date), later) {
-                (true, _) if self.has_backlog && (later > 0 || Some(date) <= self.known_until) => None,
+                (true, _) if self.has_backlog && (later > 0 || Some(date) <= self.known_until.ahead) => None,
+                (false, _) if self.has_backlog && Some(date) <= self.known_until.past => None,
                 (false, _) | (true, 0) => Some(self.time_of(date)),
                 (true, _) => Some(self.time_of(date) - TimeSpan::from_nanos(later as u64)),
             }
@@ -84,7 +86,7 @@ impl Window {
         cursors: &Cursors,
         timeline: &Timeline,
         settled: Option<Timestamp>,
-        ahead_at_edit: &BTreeMap<String, Timestamp>,
+        known: &KnownRows,
     ) -> Self {
         let compares_readings = !plan.falsification.axioms.is_empty()
             || plan.requirements.iter().any(|asked| asked.agree_within().is_some());
@@ -94,7 +96,7 @@ impl Window {
         let deliveries_from = |step: &str, own, from: Timestamp| {
             let from = timeline.skew.to_calendar(from - lead);
             let own = if timeline.has_steps() { own } else { latest_rounds(own, from, compared) };
-            deliveries(plan, step, own, cursors, timeline, ahead_at_edit)
+            deliveries(plan, step, own, cursors, timeline, known)
         };
 
         // Each step is read from the settled time on, or from its earliest new row.
@@ -189,12 +191,12 @@ fn deliveries<'r>(
     rounds: &[Round<'r>],
     cursors: &Cursors,
     timeline: &Timeline,
-    ahead_at_edit: &BTreeMap<String, Timestamp>,
+    known: &KnownRows,
 ) -> Vec<Delivery<'r>> {
     let Some(first) = rounds.first() else { return Vec::new() };
     let source = plan.source_of_id(&first.observed.instrument);
     let unjudged = cursors.unjudged(step, rounds);
-    let known_until = ahead_at_edit.get(&first.observed.instrument).copied();
+    let known_until = known.of(&first.observed.instrument);
     let first_with_news = cursors.first_with_news(step, rounds, source.is_some_and(Substrate::is_read_once));
     let may_repeat = dates_overlap(rounds.iter().map(|round| round.observed));
     let mut delivered = HashSet::new();
