@@ -3,7 +3,7 @@
 //! A seed makes up a world: a fridge that is warm at times, its probes, their sender, the clocks, and what happens to the host. The
 //! real engine and a real conductor watch that world in simulated time. An oracle then checks what they showed.
 //!
-//! `INQUISITOR_SEEDS=100..200` chooses other seeds. A failure prints the story of its world.
+//! `INQUISITOR_SEEDS=7,100..200` chooses other seeds. A failure prints the story of its world.
 
 mod host;
 mod manifest;
@@ -11,7 +11,6 @@ mod oracle;
 mod surroundings;
 mod world;
 
-use std::ops::Range;
 use std::sync::Arc;
 
 use inquisitor_journal::AttemptStore as _;
@@ -24,6 +23,9 @@ use crate::support::open;
 
 /// The number of worlds that share one conductor, and so its commits.
 const TOGETHER: usize = 25;
+
+/// Rare worlds that have shown a fault: late rows of a log across an edit, and edits after a step back of the clock.
+const FOUND_FAULTS: [u64; 6] = [1400, 1567, 1661, 2949, 3000, 3601];
 
 /// Returns the story of each world in which the engine broke a rule.
 fn breaches(seeds: &[u64], sandbox: &Runtime) -> Vec<String> {
@@ -51,12 +53,17 @@ fn breaches(seeds: &[u64], sandbox: &Runtime) -> Vec<String> {
     stories
 }
 
-fn hunt(usual_seeds: Range<u64>) {
+/// Reads one seed, or a range such as `100..200`.
+fn seeds_in(text: &str) -> std::ops::Range<u64> {
+    match text.split_once("..") {
+        Some((first, end)) => first.parse().unwrap()..end.parse().unwrap(),
+        None => text.parse().unwrap()..text.parse::<u64>().unwrap() + 1,
+    }
+}
+
+fn hunt(usual_seeds: impl Iterator<Item = u64>) {
     let seeds: Vec<u64> = match std::env::var("INQUISITOR_SEEDS") {
-        Ok(range) => {
-            let (first, end) = range.split_once("..").unwrap();
-            (first.parse().unwrap()..end.parse().unwrap()).collect()
-        }
+        Ok(ranges) => ranges.split(',').flat_map(seeds_in).collect(),
         Err(_) => usual_seeds.collect(),
     };
     let cache = tempfile::tempdir().unwrap();
@@ -73,11 +80,11 @@ fn hunt(usual_seeds: Range<u64>) {
 
 #[test]
 fn no_world_hides_an_excursion_or_a_silence() {
-    hunt(0..30);
+    hunt((0..24).chain(FOUND_FAULTS));
 }
 
 #[test]
 #[ignore = "slow: simulates a thousand worlds"]
 fn no_world_of_a_thousand_hides_an_excursion_or_a_silence() {
-    hunt(30..1030);
+    hunt(24..1024);
 }

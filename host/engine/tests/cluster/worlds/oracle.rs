@@ -5,7 +5,7 @@ use std::fmt;
 use std::ops::RangeInclusive;
 
 use super::world::{
-    Delivery, END, Event, GLITCH, MAX_GAP, MINUTE, Order, Probes, Row, START, SenderFault, World, clock,
+    Delivery, END, Event, GLITCH, MAX_GAP, MINUTE, Probes, Row, START, SenderFault, World, clock,
 };
 
 /// How long the host may take to react. It reads once a minute, and is looked at once a minute.
@@ -153,8 +153,21 @@ impl Oracle<'_> {
 
     /// Returns whether the host's clock was set near a restart. The calendar then cannot bridge the restart.
     fn has_step_at_restart(&self) -> bool {
+        self.world.events.iter().any(|(at, event)| self.has_step_at(*at, *event))
+    }
+
+    fn has_step_at(&self, at: i64, event: Event) -> bool {
         let mut steps = self.world.wrong_clock.iter().flat_map(|(during, _)| [during.start, during.end]);
-        steps.any(|step| self.downtime(step - REACTION..=step + REACTION) > 0)
+        event.downtime() > 0
+            && steps.any(|step| (at - REACTION..=at + event.downtime() + REACTION).contains(&step))
+    }
+
+    /// Returns how long the host can know a silence to have lasted. If its clock was set during a restart, it cannot
+    /// know how much time has passed since the last reading.
+    fn known_silence(&self, time: i64) -> i64 {
+        let unbridged =
+            self.world.events.iter().filter(|(at, event)| *at <= time && self.has_step_at(*at, *event));
+        unbridged.map(|(at, _)| time - at).fold(self.silent_for(time), i64::min)
     }
 
     /// Returns the run of warm readings around `warm`, among those that have arrived with or before it. Neighbours
@@ -207,15 +220,18 @@ impl Oracle<'_> {
             return Ok(());
         }
         for (pushed, row) in self.world.pushes().into_iter().filter(|(_, row)| row.value != GLITCH) {
-            let readable = match self.world.fault_at(pushed + MINUTE) {
-                Some((during, SenderFault::Buffers { order: Order::AtOnce, .. }))
-                    if self.world.delivery != Delivery::Pushed =>
-                {
-                    during.end
-                }
-                _ => pushed,
+            let due = |readable: i64| readable + REACTION + self.downtime(readable..=readable + REACTION);
+            if self.arrived_in(0..=due(pushed)).any(|one| one.taken == row.taken) {
+                continue;
+            }
+            // A log may be unreadable for a while, and may drop the row meanwhile.
+            let is_offered = |time: i64| match self.world.delivery {
+                Delivery::Logged { rows } => self.world.log(time, rows).is_some_and(|log| log.contains(&row)),
+                _ => true,
             };
-            let due = readable + REACTION + self.downtime(readable..=readable + REACTION);
+            let mut minutes = (pushed..END).step_by(MINUTE as usize);
+            let readable = minutes.find(|time| is_offered(*time) && is_offered(due(*time)));
+            let due = readable.map_or(i64::MAX, due);
             let is_read = self.arrived_in(0..=due).any(|one| one.taken == row.taken);
             let breach = format!("The row that was pushed at {} was not read in time.", clock(pushed));
             demand(is_read || due > END, &breach)?;
@@ -228,8 +244,13 @@ impl Oracle<'_> {
         for (arrived, row) in observed.fetched.iter().filter(|(arrived, _)| *arrived < END - REACTION) {
             let times =
                 observed.record.series.iter().filter(|stored| **stored == (row.date, row.value)).count();
+            // By a clock that was ahead from the start, the first rows after an edit are a backlog from before the watch.
+            let is_backlog = matches!(self.world.delivery, Delivery::Logged { .. })
+                && row.date < self.world.calendar(0)
+                && self.world.calendar(0) > START
+                && self.world.events.iter().any(|(at, event)| *event == Event::Edit && at < arrived);
             demand(
-                times == 1,
+                times == 1 || (times == 0 && is_backlog),
                 &format!("The row that arrived at {} is stored {times} times.", clock(*arrived)),
             )?;
         }
@@ -277,7 +298,7 @@ impl Oracle<'_> {
     }
 
     fn a_silence_is_told(&self, _: &Look, look: &Look) -> Checked {
-        let silent_for = self.silent_for(look.time);
+        let silent_for = self.known_silence(look.time);
         let times = look.time - silent_for..=look.time;
         let is_due = silent_for > self.longest_silence() + REACTION + self.downtime(times.clone());
         let is_up = self.downtime(look.time - REACTION..=look.time) == 0;
@@ -291,7 +312,7 @@ impl Oracle<'_> {
         }
         let lost = self.downtime(look.time - MAX_GAP - REACTION..=look.time);
         demand(
-            self.silent_for(look.time) <= MAX_GAP + MINUTE + lost,
+            self.known_silence(look.time) <= MAX_GAP + MINUTE + lost,
             "the state is OK without a fresh reading",
         )?;
         demand(
@@ -321,7 +342,14 @@ impl Oracle<'_> {
         {
             return Ok(());
         }
-        demand(look.shows_ok, "the state is not OK although all is well")?;
+        // An edit begins a consensus anew if a clock is wrong, so its state waits for the next readings.
+        let is_edited = self
+            .world
+            .events
+            .iter()
+            .any(|(at, event)| *event == Event::Edit && (look.time - REACTION..look.time).contains(at));
+        let is_waiting = is_edited && self.world.probes == Probes::ThreeWithLiar && self.clock_steps() > 0;
+        demand(look.shows_ok || is_waiting, "the state is not OK although all is well")?;
         demand(!look.excursions.is_open && !look.silences.is_open, "an alarm is open although all is well")
     }
 

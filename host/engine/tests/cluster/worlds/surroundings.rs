@@ -16,8 +16,8 @@ use inquisitor_values::{Failure, InquiryId, Timestamp};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use super::manifest::{LIAR, NEIGHBOUR};
-use super::world::{Delivery, GLITCH, Probes, Row, World};
+use super::manifest::{LIAR, NEIGHBOUR, PROBE};
+use super::world::{Delivery, GLITCH, MINUTE, Probes, Row, World};
 use crate::bridge::{Bridge, Wiretap};
 
 /// The time at which a round fetched its rows, and those rows.
@@ -76,18 +76,27 @@ impl Surroundings {
     /// consensus has a row once all of its probes have it.
     pub(super) fn fetched(&self) -> Vec<(i64, Row)> {
         let needed = if self.world.probes == Probes::ThreeWithLiar { 3 } else { 1 };
-        let mut steps_by_row: BTreeMap<i64, Vec<usize>> = BTreeMap::new();
+        let mut steps_by_row: BTreeMap<i64, BTreeMap<usize, Row>> = BTreeMap::new();
         let mut fetched = Vec::new();
         for &(step, time, row) in self.recorded.lock().unwrap().iter().filter(|(.., row)| row.taken >= 0) {
-            let steps = steps_by_row.entry(row.taken).or_default();
-            if !steps.contains(&step) {
-                steps.push(step);
-                if steps.len() == needed {
-                    fetched.push((time, row));
-                }
+            // Polls that are tried again are some seconds apart, and still make one value of the consensus.
+            let is_together = |(taken, steps): &(&i64, &BTreeMap<usize, Row>)| {
+                self.world.delivery == Delivery::Polled
+                    && row.taken - **taken < MINUTE
+                    && !steps.contains_key(&step)
+            };
+            let taken =
+                steps_by_row.last_key_value().filter(is_together).map_or(row.taken, |(taken, _)| *taken);
+            let steps = steps_by_row.entry(taken).or_default();
+            if steps.insert(step, row).is_none() && steps.len() == needed {
+                fetched.push((time, *steps.iter().find(|(step, _)| self.is_of_probe(**step)).unwrap().1));
             }
         }
         fetched
+    }
+
+    fn is_of_probe(&self, step: usize) -> bool {
+        self.plan.steps[step].action.instrument() == Some(PROBE)
     }
 
     /// Returns the rows of a round, or `None` if the round fails.
