@@ -1,13 +1,18 @@
-"""A real mail server, a real MQTT broker and real devices, all on loopback."""
+"""A real mail server, a real MQTT broker and real devices, all on loopback. The issuer of tokens is a mock."""
 
+import base64
 import email
 import email.policy
+import json
 import shutil
 import socket
 import ssl
 import subprocess
 import sys
+import threading
 from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import parse_qsl
 
 import pytest
 from aiosmtpd.controller import Controller
@@ -15,6 +20,7 @@ from aiosmtpd.smtp import AuthResult
 from hosts import PATIENCE, REPOSITORY, until
 
 USER, PASSWORD = "lab", "open ${sesame "
+CLIENT, CLIENT_SECRET, TOKEN = "watch", "a secret & more", "issued-token"
 
 
 def free_port():
@@ -66,6 +72,10 @@ class MailServer:
     def log_in(self, *arguments):
         return AuthResult(success=tuple(arguments[-1]) == (USER.encode(), PASSWORD.encode()), handled=False)
 
+    async def auth_XOAUTH2(self, server, arguments):
+        login = base64.b64decode(arguments[1]).decode()
+        return AuthResult(success=login == f"user={USER}\x01auth=Bearer {TOKEN}\x01\x01", handled=False)
+
     async def handle_DATA(self, server, session, envelope):
         if not session.authenticated or envelope.rcpt_tos[0].startswith("nobody@"):
             return "550 No such user"
@@ -74,6 +84,28 @@ class MailServer:
 
     def next(self):
         return until("an e-mail", lambda: self.mails).pop(0)
+
+
+@contextmanager
+def token_issuer():
+    """Gives the URL of a mock that issues TOKEN for the client credentials of OAuth 2."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self):
+            form = dict(parse_qsl(self.rfile.read(int(self.headers["content-length"])).decode()))
+            expected = {"grant_type": "client_credentials", "client_id": CLIENT, "client_secret": CLIENT_SECRET}
+            is_known = expected.items() <= form.items()
+            self.send_response(200 if is_known else 401)
+            self.send_header("content-type", "application/json")
+            self.end_headers()
+            self.wfile.write(json.dumps({"access_token": TOKEN} if is_known else {"error": "invalid_client"}).encode())
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=[0.05]).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}/token"
+        finally:
+            server.shutdown()
 
 
 @contextmanager

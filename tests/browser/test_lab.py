@@ -7,7 +7,7 @@ import secrets
 import pytest
 from browsing import acknowledge, follow, markup, send, sign_in
 from hosts import Host, until
-from peers import PASSWORD, USER, MailServer, broker, publish
+from peers import CLIENT, CLIENT_SECRET, PASSWORD, USER, MailServer, broker, publish, token_issuer
 from playwright.sync_api import expect
 
 LOGIN = {"User name": USER, "Password": PASSWORD}
@@ -57,7 +57,7 @@ def test_from_an_empty_host_to_the_e_mail_the_acknowledgement_and_the_report(vis
 
         until("the alarm", lambda: measure(11.5) or server.mails)
         mail = server.next()
-        assert re.fullmatch(r"Fridge 2: 11\.5 °C, above 8 °C since .*\d\d:\d\d", mail["subject"])
+        assert re.fullmatch(r"Sensors, Fridge 2: 11\.5 °C, above 8 °C since .*\d\d:\d\d", mail["subject"])
         _, limits, peak, _, link = mail.get_content().splitlines()
         assert (limits, peak) == ("Limits: 2 to 8 °C", "Peak: 11.5 °C")
 
@@ -120,3 +120,18 @@ def test_a_test_says_what_is_wrong_with_a_mail_server(visitor, host, tenant, tmp
             send(page, "Save", remedy)
         send(page, "Send a test")
         assert [(mail["to"], mail.get_content_type()) for mail in server.mails] == [("bo@lab.example", "text/plain")] * 2
+
+
+def test_a_mailbox_without_a_password_logs_in_with_a_token(visitor, host, tenant, tmp_path):
+    page = visitor(host, host.create_key("admin")["secret"])
+    with MailServer(tmp_path) as server, token_issuer() as token_url:
+        page.goto(f"/receivers/edit?type=email&tenant={tenant.name}")
+        oauth = {"Password": "", "Token address": token_url, "Client id": CLIENT, "Client secret": "wrong"}
+        send(page, "Save", mail_form(server) | oauth)
+        send(page, "Send a test")
+        expect(page.get_by_role("main").get_by_role("alert").first).to_contain_text("invalid_client")
+
+        follow(page, "Change")
+        send(page, "Save", {"Client secret": CLIENT_SECRET})
+        send(page, "Send a test")
+        assert server.next()["to"] == "bo@lab.example"

@@ -70,7 +70,7 @@ def test_the_life_of_two_fridges_behind_one_gateway(visitor, host, tenant):
     uplink("0002", 0.5)
     until("both alarms", lambda: len(host.api("GET", "/v1/alarms", key=tenant.key)["items"]) == 2)
     page.goto("/")
-    assert sorted(page.locator(".matters b").all_inner_texts()) == ["Fridge 1", "Fridge 2"]
+    assert sorted(page.locator(".matters b").all_inner_texts()) == ["Sensors, Fridge 1", "Sensors, Fridge 2"]
     page.goto("/alarms")
     follow(page, "Tick all")
     send(page, "Acknowledge the ticked alarms", {"What happened, and what was done?": "Power cut"})

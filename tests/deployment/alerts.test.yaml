@@ -465,6 +465,16 @@ tests:
       - {eval_time: 103m, alertname: InquisitorNoMeasurements, exp_alerts: []}
       - {eval_time: 110m, alertname: InquisitorNoMeasurements, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor-measurements, namespace: n}}]}
 
+  - name: a sender that is slower than its probe interval
+    interval: 1m
+    input_series:
+      - {series: 'inquisitor_instrument_last_reading_timestamp_seconds{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", instrument="a"}', values: '0x70'}
+      - {series: 'inquisitor_instrument_probe_interval_seconds{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", instrument="a"}', values: '1x70'}
+      - {series: 'inquisitor_instrument_max_gap_seconds{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", instrument="a"}', values: '3600x70'}
+    alert_rule_test:
+      - {eval_time: 61m, alertname: InquisitorNoReading, exp_alerts: []}
+      - {eval_time: 64m, alertname: InquisitorNoReading, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor-measurements, namespace: n, tenant: t, inquiry: room, instrument: a}}]}
+
   - name: two excursions with a warning between them
     interval: 1m
     input_series:

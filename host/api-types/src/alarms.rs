@@ -59,8 +59,19 @@ pub struct Alarm {
     /// The reading that closed the alarm. If this is `null` for a closed alarm, the host stopped monitoring
     /// the subject, and the incident may still be going on.
     pub closing_value: Option<f64>,
-    /// Who acknowledged the alarm, when and why; `null` until somebody acknowledges it.
+    /// Who acknowledged the alarm, when and why; `null` until somebody acknowledges it, and again after
+    /// a renewal.
     pub acknowledgement: Option<Signature>,
+    /// When the acknowledgement ends, if the alarm is still open then. Absent unless the alarm is open and acknowledged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub acknowledged_until: Option<Rfc3339>,
+    /// The times at which the alarm needed attention again, oldest first. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub renewals: Vec<Renewal>,
+    /// The edit that has ended the alarm. Such an end is no all-clear. Absent for any other alarm.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ended_by_edit: Option<EndingEdit>,
     /// The notices that receivers have accepted, oldest first. Only the latest reminder to each receiver is
     /// listed. Absent if no receiver was notified.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -73,6 +84,41 @@ pub struct Alarm {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub outage: Option<Rfc3339>,
+}
+
+/// A time at which an open alarm needed attention again.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Renewal {
+    /// When the host renewed the alarm (RFC 3339).
+    #[schema(value_type = String)]
+    pub at: Rfc3339,
+    /// `passed_bound`, `new_excursion` or `expired`.
+    pub cause: String,
+    /// A readable description of the cause.
+    pub summary: String,
+    /// The acknowledgement that ended then; `null` if there was none.
+    pub acknowledgement: Option<Signature>,
+}
+
+/// The edit of a watch that has ended an alarm.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct EndingEdit {
+    /// The name of the key that made the edit, or the file that declares the manifest.
+    pub by: String,
+    /// When the edit was made (RFC 3339).
+    #[schema(value_type = String)]
+    pub at: Rfc3339,
+}
+
+impl From<&alarm::Renewal> for Renewal {
+    fn from(renewal: &alarm::Renewal) -> Self {
+        Self {
+            at: Rfc3339(renewal.at),
+            cause: renewal.cause.name().to_owned(),
+            summary: wording::alarm::renewal(&renewal.cause),
+            acknowledgement: renewal.acknowledgement.clone().map(Into::into),
+        }
+    }
 }
 
 /// A notice that a receiver has accepted.
@@ -111,6 +157,9 @@ impl From<StoredAlarm> for Alarm {
     fn from(StoredAlarm { tenant, manifest_id, alarm, .. }: StoredAlarm) -> Self {
         let summary = wording::alarm::summary(&alarm);
         let readings = alarm.readings();
+        let renewals = alarm.renewals().iter().map(Renewal::from).collect();
+        let covering = alarm.acknowledgement.as_ref().filter(|_| alarm.closing.is_none());
+        let acknowledged_until = covering.map(|signed| Rfc3339(signed.at + alarm.cover()));
         let incident = alarm.incident;
         Self {
             id: alarm.id,
@@ -133,6 +182,9 @@ impl From<StoredAlarm> for Alarm {
             until: alarm.closing.map(|closing| Rfc3339(closing.until)),
             closing_value: alarm.closing.and_then(|closing| closing.value),
             acknowledgement: alarm.acknowledgement.map(Into::into),
+            acknowledged_until,
+            renewals,
+            ended_by_edit: None,
             told: Vec::new(),
             undelivered: Vec::new(),
             outage: None,
@@ -166,4 +218,11 @@ pub struct NewAcknowledgement {
     /// What happened, and what was done about it.
     #[schema(example = "Door left open, stock checked", max_length = 1000)]
     pub reason: String,
+    /// How long the acknowledgement covers an alarm that stays open, up to 30 days. The default is one hour.
+    #[serde(rename = "for", default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "4h")]
+    pub cover: Option<String>,
+    /// The number of renewals that the person has seen. If the alarm has had more, the request is refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub renewals: Option<usize>,
 }

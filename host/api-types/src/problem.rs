@@ -68,6 +68,8 @@ pub enum ProblemKind {
     /// 409: the request needs a data format, and not every member of the cluster is known to support that
     /// format.
     UpgradeIncomplete,
+    /// 412: the resource has changed since the version that `If-Match` names.
+    PreconditionFailed,
     /// 413: too large.
     TooLarge,
     /// 415: the content type is not supported.
@@ -105,6 +107,7 @@ impl ProblemKind {
             Self::MethodNotAllowed => 405,
             Self::Timeout => 408,
             Self::Conflict | Self::UpgradeIncomplete => 409,
+            Self::PreconditionFailed => 412,
             Self::TooLarge => 413,
             Self::UnsupportedMediaType => 415,
             Self::InvalidManifest | Self::InvalidPlugin | Self::IdempotencyKeyReused => 422,
@@ -124,6 +127,7 @@ impl ProblemKind {
             Self::Timeout => "The request did not come in time",
             Self::Conflict => "The request conflicts with the present state",
             Self::UpgradeIncomplete => "Not all members of the cluster are upgraded",
+            Self::PreconditionFailed => "Somebody else has made a change in the meantime",
             Self::TooLarge => "The request is too large",
             Self::UnsupportedMediaType => "This content type is not read here",
             Self::InvalidManifest => "The manifest has mistakes",

@@ -17,6 +17,13 @@ pub struct ReceiverSummary {
     /// Where its notices go.
     #[schema(example = "E-mail to ada@example.com")]
     pub summary: String,
+    /// Its days and hours of duty, followed by their time zone. Absent if it is always told.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "Mon-Fri 08:00-17:00 (Europe/Berlin)")]
+    pub duty: Option<String>,
+    /// Changes whenever the receiver is saved. Send it in quotes as `If-Match`, to replace only this version.
+    #[serde(default)]
+    pub revision: String,
 }
 
 /// A receiver to which the latest delivery attempt failed. The host keeps retrying.

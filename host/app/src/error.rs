@@ -37,6 +37,8 @@ pub enum AppError {
     NotFound(String),
     /// The change conflicts with the present state.
     Conflict(String),
+    /// The change was meant for a version that somebody else has replaced since.
+    Outdated(String),
     /// The change needs a data format, and not every member of the cluster is known to support that format.
     UpgradeIncomplete(String),
     /// The input is too large.
@@ -142,6 +144,7 @@ impl AppError {
             | Self::Forbidden { detail, .. }
             | Self::NotFound(detail)
             | Self::Conflict(detail)
+            | Self::Outdated(detail)
             | Self::UpgradeIncomplete(detail)
             | Self::TooLarge(detail)
             | Self::InvalidManifest { detail, .. }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use inquisitor_conductor::{Conductor, Usage, Volume};
-use inquisitor_executor::{NoRoom, Storage};
+use inquisitor_executor::{NoRoom, Storage, Work};
 use inquisitor_folder::confine::AllowedBy;
 use inquisitor_manifest::show_size as size;
 use inquisitor_policy::Tenant;
@@ -35,7 +35,7 @@ const PLENTY: (u64, Duration) = (1 << 30, Duration::from_millis(100));
 /// The storage use of each tenant: the last measurement, plus the data that this host has accepted since.
 pub struct Quotas {
     conductor: Arc<Conductor>,
-    data_dir: PathBuf,
+    pub(crate) data_dir: PathBuf,
     usage: RwLock<BTreeMap<String, Usage>>,
     measured: Mutex<Option<Instant>>,
     /// When the disk was last seen to have at least as many free bytes as [`PLENTY`] specifies.
@@ -111,26 +111,33 @@ impl Quotas {
 
     /// Returns whether the disk has room for `bytes` more. If the system does not report its free space,
     /// assumes that there is room.
-    fn is_on_disk(&self, bytes: u64) -> bool {
+    fn is_on_disk(&self, bytes: u64, work: Work) -> bool {
         if bytes < PLENTY.0 && self.had_plenty.read().is_some_and(|at| at.elapsed() < PLENTY.1) {
             return true;
         }
         let Ok(volume) = Volume::of(&self.data_dir) else { return true };
         *self.had_plenty.write() =
             if volume.has_room_for_accepted(PLENTY.0) { Some(Instant::now()) } else { None };
-        volume.has_room_for_accepted(bytes)
+        match work {
+            Work::Once => volume.has_room_for_accepted(bytes),
+            Work::Watch => volume.has_room_for_watches(bytes),
+        }
     }
 }
 
 /// Admits the data that instruments produce, as long as the tenant's quota and the disk have room for the
 /// data.
 impl Storage for Quotas {
-    fn is_full(&self) -> bool {
-        !self.is_on_disk(0)
+    fn is_full(&self, work: Work) -> bool {
+        !self.is_on_disk(0, work)
     }
 
-    fn admit(&self, tenant: &str, bytes: u64) -> Result<(), NoRoom> {
-        if !self.is_on_disk(bytes) {
+    fn is_low(&self) -> bool {
+        Volume::of(&self.data_dir).is_ok_and(Volume::is_low)
+    }
+
+    fn admit(&self, tenant: &str, bytes: u64, work: Work) -> Result<(), NoRoom> {
+        if !self.is_on_disk(bytes, work) {
             return Err(NoRoom("the disk of this host is almost full".to_owned()));
         }
         let registry = self.conductor.registry();

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::placement::Pool;
 use inquisitor_executor::Storage as _;
+use inquisitor_executor::Work;
 use inquisitor_journal::AttemptStore;
 use inquisitor_journal::execution::Executors;
 use inquisitor_leases::member::{ConnectedWorker, Member, WorkerService};
@@ -96,11 +97,12 @@ impl Member for MemberParts {
     }
 
     fn is_full(&self) -> bool {
-        self.quotas.is_full()
+        // Other work than that of watches is not leased to workers once it has no room.
+        self.quotas.is_full(Work::Watch)
     }
 
     fn exceeded_limit(&self, tenant: &str, bytes: u64) -> Option<String> {
-        self.quotas.admit(tenant, bytes).err().map(|no_room| no_room.0)
+        self.quotas.admit(tenant, bytes, Work::Watch).err().map(|no_room| no_room.0)
     }
 
     fn takes_tunnels(&self) -> bool {

@@ -56,7 +56,7 @@ use crate::state::{list, read, snapshot};
 use crate::storage::blobs::{Blobs, sync_dir};
 use crate::storage::blocking::blocking;
 use crate::storage::key_file::own_signer;
-use crate::storage::volume::Volume;
+use crate::storage::volume::{SpaceNeed, Volume};
 
 /// The time that opening waits for a single member to become the leader and apply its log. At most a few
 /// thousand batches are reapplied, so only damaged data or a hanging disk can take longer.
@@ -487,16 +487,18 @@ impl Journal for Conductor {
         let encode = move || {
             let text = change::take_text(&mut command);
             let proposal = Proposal::from_command(command)?;
-            let is_new_work = proposal.is_new_work();
+            let need = proposal.space_need();
             let proposal = proposal.encode()?;
             let change = match text {
                 Some((manifest, text)) => logged::with_text(&manifest, &text, &proposal)?,
                 None => proposal,
             };
-            Ok::<_, ConductorError>((change, is_new_work))
+            Ok::<_, ConductorError>((change, need))
         };
-        let (change, is_new_work) = if large { blocking(encode).await? } else { encode()? };
-        if is_new_work && let Some(obstacle) = Volume::of(&self.files.log)?.obstacle() {
+        let (change, need) = if large { blocking(encode).await? } else { encode()? };
+        if need != SpaceNeed::Any
+            && let Some(obstacle) = Volume::of(&self.files.log)?.refusal(need)
+        {
             return Err(JournalError::Unavailable(obstacle));
         }
         self.node.use_format(format).await?;

@@ -21,6 +21,7 @@ use crate::periods::{PeriodWithReport, Purpose, SeriesRange, asked};
 use crate::placement::Pool;
 use crate::series::Revisions;
 use crate::submit::{Intake, Submission, Submitted};
+use crate::vitals::Vitals;
 
 /// Accepts inquiries and runs them.
 pub struct Engine {
@@ -63,6 +64,11 @@ impl Engine {
     /// The executor of this host.
     pub fn executor(&self) -> &Arc<LocalExecutor> {
         &self.driver.concluder.executor
+    }
+
+    /// The health of the watches that this engine drives.
+    pub fn vitals(&self) -> &Arc<Vitals> {
+        &self.driver.concluder.vitals
     }
 
     /// Returns the pool of executors on other hosts. While the pool is empty, every attempt runs on this

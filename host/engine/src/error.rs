@@ -56,6 +56,12 @@ pub enum EngineError {
         /// The panic message.
         message: String,
     },
+    /// The readings of a watch cannot be judged now. The watch can be driven again.
+    #[error("{message}")]
+    Unjudged {
+        /// A description of the problem.
+        message: String,
+    },
     /// The readings of a period cannot be read, or its finding cannot be computed.
     #[error("a period: {message}")]
     Period {

@@ -44,6 +44,7 @@ mod signals;
 mod submit;
 #[cfg(test)]
 mod testing;
+mod vitals;
 
 pub use self::conclude::outcomes;
 pub use self::drive::Drive;
@@ -58,3 +59,4 @@ pub use self::series::{
     imported_chunk, observed_for, read_chunk,
 };
 pub use self::submit::{Submission, Submitted};
+pub use self::vitals::{Health, STALLED_AFTER, Vitals};

@@ -36,7 +36,7 @@ pub use self::breaker::BreakerPolicy;
 pub use self::config::ExecutorConfig;
 pub use self::crash_guard::{CrashGuard, Guarded};
 pub use self::devices::{Device, Devices};
-pub use self::disk::{Disk, NoRoom, Storage};
+pub use self::disk::{Disk, NoRoom, Storage, Work};
 pub use self::executor::LocalExecutor;
 pub use self::replay::{Replay, ReplayError, Replayed};
 pub use self::sandbox::{LONGEST_ENDING, LONGEST_IDLE};

@@ -11,7 +11,7 @@ use inquisitor_values::text::bounded;
 use inquisitor_values::{DataFormat, Failure, MAX_BLOB_BYTES, Timestamp};
 
 use crate::attempt::AttemptError;
-use crate::disk::Disk;
+use crate::disk::{Disk, Work};
 use crate::recording::Captured;
 
 /// Stores the blobs of a report and returns its record. The attempt is recorded as failed if the tenant has
@@ -47,8 +47,9 @@ pub(crate) async fn record(
     let transcribed = encode("transcript", &transcript)?;
     let bytes = readings.len() + log_lines.len() + transcribed.len() + state.as_ref().map_or(0, Vec::len);
     let bytes = bytes + captured.as_ref().map_or(0, Captured::bytes);
-    disk.wait_for_room().await;
-    if let Err(no_room) = disk.admit(&inquiry.bounds.tenant, bytes as u64) {
+    let work = Work::of(inquiry);
+    disk.wait_for_room(work).await;
+    if let Err(no_room) = disk.admit(&inquiry.bounds.tenant, bytes as u64, work) {
         return not_kept(Failure::Unavailable { message: no_room.to_string(), retry_after: None });
     }
     if encoding == Encoding::Columns {

@@ -9,6 +9,7 @@ use inquisitor_journal::events::{Event, Observer};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{self, FileGrant, Parameters};
 use inquisitor_net::Grants;
+use inquisitor_net::http::ProxyUse;
 use inquisitor_net::http::{KEEP_ALIVE, KeepAlive};
 use inquisitor_net::networks::named;
 use inquisitor_net::redact::Redactor;
@@ -127,6 +128,7 @@ impl RequestBuilder {
                 },
                 limits: self.limits.of_call(inquiry, data.as_ref().map_or(0, |data| data.bytes)),
                 grants: Grants {
+                    proxy: ProxyUse::Never,
                     tap: None,
                     named: match &inquiry.bounds.addresses {
                         Some(addresses) => addresses.clone(),

@@ -17,6 +17,7 @@ use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 use crate::attempt::Attempt;
+use crate::disk::Work;
 use crate::executor::LocalExecutor;
 use crate::inquiries::InquiryCache;
 
@@ -155,7 +156,7 @@ impl Executor for LeaseWorker {
         tokio::select! {
             done = self.run_leased(assignment, observer) => done,
             // Hand the attempt back when the disk is full, because other hosts may have room.
-            () = self.executor.disk().filled() => Err(Lost::new(Declined::DiskFull.to_string())),
+            () = self.executor.disk().filled(Work::Once) => Err(Lost::new(Declined::DiskFull.to_string())),
             () = self.broken_off.cancelled() => Err(Lost::new("it stops, and the attempt was not done in time")),
         }
     }
@@ -164,7 +165,7 @@ impl Executor for LeaseWorker {
 impl Worker for LeaseWorker {
     fn offer(&self) -> Result<Offer, Declined> {
         self.is_open()?;
-        if self.executor.disk().is_full() {
+        if self.executor.disk().is_full(Work::Once) {
             return Err(Declined::DiskFull);
         }
         let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);

@@ -5,10 +5,14 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_values::{InquiryId, Timestamp, default_at_end};
-use serde::{Deserialize, Serialize};
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp, default_at_end};
+use serde::ser::SerializeStruct as _;
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::finding::{Finding, Gap, MAX_STRETCHES};
+
+/// How long an acknowledgement covers an open alarm, unless the person chooses another time.
+pub const DEFAULT_COVER: TimeSpan = TimeSpan::HOUR;
 
 /// Why an alarm opens.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -100,7 +104,50 @@ pub struct Closing {
     pub value: Option<f64>,
 }
 
-/// A change of an alarm: it opens, gets new readings, or closes.
+/// Why an open alarm needs attention again.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RenewalCause {
+    /// A reading has passed this bound of an allowance. The string is the bound's unit.
+    PassedBound(f64, String),
+    /// The values were back within the limit, though not far enough to close the alarm, and have left it again.
+    NewExcursion,
+    /// The time that the acknowledgement covered is over.
+    Expired,
+}
+
+impl RenewalCause {
+    /// The name that the API and the ledger use.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::PassedBound(..) => "passed_bound",
+            Self::NewExcursion => "new_excursion",
+            Self::Expired => "expired",
+        }
+    }
+}
+
+/// A moment at which an open alarm needed attention again.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Renewal {
+    /// When the host renewed the alarm.
+    pub at: Timestamp,
+    /// Why it did.
+    pub cause: RenewalCause,
+    /// The acknowledgement that ended then, if there was one.
+    pub acknowledgement: Option<Signature>,
+}
+
+/// What has happened to an alarm beyond one acknowledgement for the default time.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+pub struct FollowUp {
+    /// How long the present acknowledgement covers the alarm, if the person chose that.
+    pub cover: Option<TimeSpan>,
+    /// The renewals, oldest first.
+    pub renewals: Vec<Renewal>,
+}
+
+/// A change of an alarm: it opens, gets new readings, is renewed, or closes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Transition {
     /// An alarm opens.
@@ -109,12 +156,17 @@ pub enum Transition {
     Close(Topic, Closing),
     /// The topic's open alarm has new readings. The string is their unit. This variant needs data format 9.
     GoOn(Topic, Progress, String),
+    /// The topic's open alarm needs attention again. This variant needs data format 10.
+    Renew(Topic, RenewalCause),
 }
 
 impl Transition {
     /// Returns the topic of the alarm that changes.
     pub fn topic(&self) -> &Topic {
-        let (Self::Open(Incident { topic, .. }) | Self::Close(topic, _) | Self::GoOn(topic, ..)) = self;
+        let (Self::Open(Incident { topic, .. })
+        | Self::Close(topic, _)
+        | Self::GoOn(topic, ..)
+        | Self::Renew(topic, _)) = self;
         topic
     }
 }
@@ -134,7 +186,7 @@ pub struct Signature {
 }
 
 /// An alarm, including its closing and acknowledgement if it has them.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Deserialize)]
 pub struct Alarm {
     /// The index of the ledger entry that opened the alarm.
     pub id: u64,
@@ -146,15 +198,81 @@ pub struct Alarm {
     pub incident: Incident,
     /// How the alarm ended, or `None` while it is open.
     pub closing: Option<Closing>,
-    /// The acknowledgement, or `None` if nobody has acknowledged the alarm yet.
+    /// The acknowledgement, or `None` if nobody has acknowledged the alarm since it opened or was renewed.
     pub acknowledgement: Option<Signature>,
     /// The latest reading and the peak. `None` until a reading differs from the reading that raised the
     /// alarm.
-    #[serde(default, deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "default_at_end")]
     pub progress: Option<Progress>,
+    /// This field exists since data format 10.
+    #[serde(default, deserialize_with = "default_at_end")]
+    pub follow_up: Option<FollowUp>,
+}
+
+/// Leaves out the appended fields at the end that have no value, so that earlier formats get the same bytes.
+impl Serialize for Alarm {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let has_follow_up = self.follow_up.is_some();
+        let has_progress = has_follow_up || self.progress.is_some();
+        let count = 6 + usize::from(has_progress) + usize::from(has_follow_up);
+        let mut fields = serializer.serialize_struct("Alarm", count)?;
+        fields.serialize_field("id", &self.id)?;
+        fields.serialize_field("inquiry", &self.inquiry)?;
+        fields.serialize_field("opened", &self.opened)?;
+        fields.serialize_field("incident", &self.incident)?;
+        fields.serialize_field("closing", &self.closing)?;
+        fields.serialize_field("acknowledgement", &self.acknowledgement)?;
+        if has_progress {
+            fields.serialize_field("progress", &self.progress)?;
+        }
+        if has_follow_up {
+            fields.serialize_field("follow_up", &self.follow_up)?;
+        }
+        fields.end()
+    }
 }
 
 impl Alarm {
+    /// The renewals, oldest first.
+    pub fn renewals(&self) -> &[Renewal] {
+        self.follow_up.as_ref().map_or(&[], |follow_up| &follow_up.renewals)
+    }
+
+    /// All acknowledgements, oldest first. All but the present one have ended with a renewal.
+    pub fn acknowledgements(&self) -> impl Iterator<Item = &Signature> {
+        let earlier = self.renewals().iter().filter_map(|renewal| renewal.acknowledgement.as_ref());
+        earlier.chain(&self.acknowledgement)
+    }
+
+    /// How long the present acknowledgement covers the alarm.
+    pub fn cover(&self) -> TimeSpan {
+        self.follow_up.as_ref().and_then(|follow_up| follow_up.cover).unwrap_or(DEFAULT_COVER)
+    }
+
+    /// Since when the alarm has waited for an acknowledgement.
+    pub fn waiting_since(&self) -> Timestamp {
+        let last_lapse = self.renewals().iter().rfind(|renewal| renewal.acknowledgement.is_some());
+        last_lapse.map_or(self.opened, |renewal| renewal.at)
+    }
+
+    /// Ends the acknowledgement. An alarm without one is renewed only by a bound that it has not passed before,
+    /// because people are still being told of it. Returns whether the alarm was renewed.
+    pub fn renew(&mut self, cause: &RenewalCause, at: Timestamp) -> bool {
+        let is_new_bound = matches!(cause, RenewalCause::PassedBound(..))
+            && self.renewals().iter().all(|earlier| earlier.cause != *cause);
+        if self.acknowledgement.is_none() && !is_new_bound {
+            return false;
+        }
+        let follow_up = self.follow_up.get_or_insert_default();
+        follow_up.cover = None;
+        follow_up.renewals.push(Renewal {
+            at,
+            cause: cause.clone(),
+            acknowledgement: self.acknowledgement.take(),
+        });
+        true
+    }
+
     /// The latest reading and the peak; `None` for a silence.
     pub fn readings(&self) -> Option<Progress> {
         let first = self.incident.limit.and(self.incident.value)?;
@@ -170,8 +288,8 @@ impl Alarm {
     /// `from` and `until`. `until` is exclusive.
     pub fn concerns(&self, from: Timestamp, until: Timestamp) -> bool {
         let lasted = self.incident.since < until && self.closing.is_none_or(|closing| closing.until >= from);
-        let acknowledged = self.acknowledgement.as_ref().map(|signature| signature.at);
-        lasted || acknowledged.into_iter().chain([self.opened]).any(|at| (from..until).contains(&at))
+        let acknowledged = self.acknowledgements().map(|signature| signature.at);
+        lasted || acknowledged.chain([self.opened]).any(|at| (from..until).contains(&at))
     }
 }
 

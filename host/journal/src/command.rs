@@ -306,7 +306,7 @@ impl Command {
             Self::Submit { plan, .. } if plan.needs_format_10() => DataFormat::V10,
             Self::Abort { reason: Abort::Interrupted, .. }
             | Self::Push { routes: Some(_), .. }
-            | Self::Save { kind: SavedKind::FailedCleanup, .. } => DataFormat::V10,
+            | Self::Save { kind: SavedKind::FailedCleanup | SavedKind::Bulletins, .. } => DataFormat::V10,
             Self::CreateKey { key, .. } if key.push_to.is_some() || key.role == Role::Responder => {
                 DataFormat::V9
             }

@@ -10,7 +10,7 @@ use std::ops::Range;
 use inquisitor_codec::archive::Commitment;
 use inquisitor_findings::alarm::{Alarm, Pause, Signature, Transition};
 use inquisitor_findings::finding::Verdict;
-use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp, default_at_end};
+use inquisitor_values::{DataFormat, Digest, InquiryId, TimeSpan, Timestamp, default_at_end};
 use serde::{Deserialize, Serialize};
 
 use crate::reports::InlineReports;
@@ -392,6 +392,15 @@ pub enum LineageChange {
         /// The readings.
         chunk: Chunk,
     },
+    /// Like `Acknowledge`, for a time that the person chose.
+    AcknowledgeFor {
+        /// Id of the alarm.
+        alarm: u64,
+        /// Who acknowledged the alarm, when, and why.
+        signature: Signature,
+        /// How long the acknowledgement covers the alarm.
+        cover: TimeSpan,
+    },
 }
 
 impl LineageChange {
@@ -417,7 +426,9 @@ impl LineageChange {
     /// Returns the oldest data format that supports the change.
     pub fn format(&self) -> DataFormat {
         match self {
-            Self::Import { .. } => DataFormat::V10,
+            Self::Import { .. } | Self::AcknowledgeFor { .. } | Self::Alarm(Transition::Renew(..)) => {
+                DataFormat::V10
+            }
             Self::Alarm(Transition::GoOn(..))
             | Self::Append { .. }
             | Self::Seal { .. }

@@ -33,6 +33,8 @@ pub enum SavedKind {
     Sample,
     /// See [`FailedCleanup`]. It needs data format 10.
     FailedCleanup,
+    /// The troubles and calibrations that a recipient has been told of. It needs data format 10.
+    Bulletins,
 }
 
 impl SavedKind {
@@ -48,6 +50,7 @@ impl SavedKind {
             Self::Draft => "drafts of sensors",
             Self::Sample => "samples",
             Self::FailedCleanup => "failed cleanups",
+            Self::Bulletins => "bulletins",
         }
     }
 }

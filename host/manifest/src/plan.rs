@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use inquisitor_values::{Digest, TimeSpan};
+use inquisitor_values::{Digest, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -222,6 +222,21 @@ impl Plan {
         self.monitoring.as_ref().map_or(&[], |monitoring| &monitoring.receivers)
     }
 
+    /// Returns when each instrument must be calibrated next, if its calibration says so. Only the latest calibration
+    /// of each quantity counts.
+    pub fn calibrations_due(&self) -> Vec<(String, Timestamp)> {
+        let mut all = Vec::new();
+        for (id, instrument) in &self.instruments {
+            let own = &instrument.calibrations;
+            let is_latest = |one: &&Calibration| {
+                !own.iter().any(|other| other.quantity == one.quantity && other.date > one.date)
+            };
+            let due = own.iter().filter(is_latest).filter_map(|one| one.due).min();
+            all.extend(due.map(|due| (id.clone(), due)));
+        }
+        all
+    }
+
     /// The longest probe interval, or zero if there is none.
     pub fn longest_interval(&self) -> TimeSpan {
         self.instruments.values().filter_map(|planned| planned.probe_interval).max().unwrap_or(TimeSpan::ZERO)
@@ -317,11 +332,8 @@ impl Plan {
         let source = self.sources().filter_map(|source| Some((source.authority()?, source.is_of_http())));
         let notices = self.notify.iter().filter_map(|notice| Some((notice.authority()?, true)));
         let stores = self.reporting.destinations.iter().filter_map(|store| Some((store.authority()?, true)));
-        let receivers = self
-            .receivers()
-            .iter()
-            .filter_map(Route::inline)
-            .filter_map(|one| Some((one.authority()?, one.is_of_http())));
+        let receivers =
+            self.receivers().iter().filter_map(Route::inline).flat_map(crate::spec::Receiver::servers);
         for (authority, is_of_http) in source.chain(notices).chain(receivers).chain(stores) {
             let asked = if is_of_http { &mut all.http } else { &mut all.tcp };
             if !asked.contains(&authority) {

@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use crate::plan::{ANY_QUANTITY, Action, Plan, PlannedStep};
 use crate::spec::named_quantities;
+use crate::spec::{Receiver, Route};
 
 impl Plan {
     /// Returns whether the inquiry runs once, and has inputs, points, a cleanup, a question for the operator
@@ -84,6 +85,7 @@ impl Plan {
             || self.execution.resume.is_some()
             || self.execution.hold_devices.is_some()
             || self.uses_certificates()
+            || self.receivers().iter().filter_map(Route::inline).any(Receiver::needs_format_10)
             || self.requirements.iter().any(|asked| asked.agree_within().is_some())
     }
 }

@@ -13,7 +13,7 @@ use tokio_rustls::TlsConnector;
 
 use crate::gate::Gate;
 use crate::grants::Grants;
-use crate::trust::public;
+use crate::trust::{explain_tls_error, is_outdated_certificate, public};
 
 /// How long to wait for a device to notice that its previous client has disconnected. Until then, the device
 /// may refuse a new client.
@@ -46,9 +46,26 @@ pub(crate) async fn reachable(
     port: u16,
     timeout: Duration,
 ) -> Result<Vec<SocketAddr>, LookupError> {
+    allowed(gate, protocol, (host, port), resolve(host, port, timeout).await?)
+}
+
+pub(crate) async fn resolve(
+    host: &str,
+    port: u16,
+    timeout: Duration,
+) -> Result<Vec<SocketAddr>, LookupError> {
     let lookup = tokio::net::lookup_host((host.trim_matches(['[', ']']), port));
     let found = tokio::time::timeout(timeout, lookup).await.map_err(|_| LookupError::Timeout)?;
-    let mut addresses: Vec<SocketAddr> = found.map_err(LookupError::Dns)?.collect();
+    Ok(found.map_err(LookupError::Dns)?.collect())
+}
+
+/// Returns those addresses of a host that the network rules allow.
+pub(crate) fn allowed(
+    gate: &Gate,
+    protocol: &str,
+    (host, port): (&str, u16),
+    mut addresses: Vec<SocketAddr>,
+) -> Result<Vec<SocketAddr>, LookupError> {
     let mut refused = None;
     addresses.retain(|address| {
         let why = gate.refusal(*address);
@@ -149,7 +166,12 @@ pub async fn encrypt(
     let (host, port) = authority.rsplit_once(':').unwrap_or((authority, ""));
     let trust = gate.trust(host, port.parse().map_err(io::Error::other)?).unwrap_or_else(public);
     let name = ServerName::try_from(host.trim_matches(['[', ']']).to_owned()).map_err(io::Error::other)?;
-    Ok(Box::new(TlsConnector::from(trust).connect(name, stream).await?))
+    let connected = TlsConnector::from(trust).connect(name, stream).await;
+    let explained = connected.map_err(|error| match error.get_ref().and_then(|cause| cause.downcast_ref()) {
+        Some(cause) if is_outdated_certificate(cause) => io::Error::other(explain_tls_error(cause)),
+        _ => error,
+    });
+    Ok(Box::new(explained?))
 }
 
 /// Skips a server's first line. It is read byte by byte, so that none of the following bytes are consumed.

@@ -13,7 +13,7 @@ use inquisitor_values::Failure;
 
 use crate::gate::Gate;
 use crate::grants::Grants;
-use crate::http::{Body, Connection, Destination, Exchange, HttpError, Timeouts, Transport, send};
+use crate::http::{Body, Connection, Destination, Exchange, HttpError, ProxyUse, Timeouts, Transport, send};
 use crate::networks::{Networks, named};
 use crate::secrets::{ResolveError, Resolver, Secrets};
 use crate::trust::Trust;
@@ -107,13 +107,14 @@ impl Egress {
 }
 
 /// A [`Transport`] that enforces the host's address rules and the given bounds.
-pub struct Guarded<'a>(pub &'a Egress, pub &'a Bounds);
+pub struct Guarded<'a>(pub &'a Egress, pub &'a Bounds, pub ProxyUse);
 
 impl Transport for Guarded<'_> {
     fn send(&self, to: Destination, request: Request<Bytes>, limit: usize) -> Exchange<'_> {
-        let Self(egress, bounds) = self;
+        let Self(egress, bounds, proxy) = self;
         Box::pin(async move {
             let mut grants = egress.grants_within(bounds, to.authority.clone());
+            grants.proxy = *proxy;
             if let Some(pem) = to.certificates {
                 grants.trust.push(Trust::new(to.authority, &pem, None).map_err(|error| error.to_string())?);
             }

@@ -6,7 +6,7 @@ use http::{HeaderName, HeaderValue};
 use inquisitor_folder::confine::FolderGrant;
 
 use crate::conversation::Tap;
-use crate::http::KeepAlive;
+use crate::http::{KeepAlive, ProxyUse};
 use crate::networks::Networks;
 use crate::redact::Redactor;
 use crate::serial::Port;
@@ -24,6 +24,8 @@ pub struct Grants {
     /// The pool that keeps HTTP connections open for the next round. Without it, each request opens its own
     /// connection.
     pub keep_alive: Option<KeepAlive>,
+    /// Whether HTTPS requests go through the proxy of this host.
+    pub proxy: ProxyUse,
     /// Addresses (`host:port`) for outgoing TCP.
     pub tcp: Vec<String>,
     /// The addresses of `tcp` at which the host handles TLS for the guest, with the certificates to trust

@@ -43,6 +43,17 @@ impl Networks {
         literal(host).is_none_or(|ip| self.has(ip))
     }
 
+    /// Whether the operator has not limited the networks.
+    pub(crate) fn allows_all(&self) -> bool {
+        self.only.is_empty()
+    }
+
+    /// Whether an address lies outside the site: it is neither private nor one that these rules protect.
+    pub(crate) fn is_public(&self, ip: IpAddr) -> bool {
+        let ip = real(ip);
+        !is_private(ip) && reserved(ip).is_none() && !self.members.read().contains(&ip) && !is_own(ip)
+    }
+
     fn has(&self, ip: IpAddr) -> bool {
         self.only.is_empty() || self.only.iter().any(|network| network.contains(&ip))
     }
@@ -108,6 +119,14 @@ fn real(ip: IpAddr) -> IpAddr {
             Ipv4Addr::from((u32::from(high) << 16) | u32::from(low)).into()
         }
         _ => v6.into(),
+    }
+}
+
+fn is_private(ip: IpAddr) -> bool {
+    match ip {
+        // The shared address space (RFC 6598) is private too.
+        IpAddr::V4(ip) => ip.is_private() || matches!(ip.octets(), [100, 64..128, ..]),
+        IpAddr::V6(ip) => ip.is_unique_local(),
     }
 }
 

@@ -49,3 +49,9 @@ pub fn allows_address(policy: &Policy, authority: &str, is_of_http: bool) -> boo
     let patterns = if is_of_http { &policy.capabilities.http } else { &policy.capabilities.tcp };
     patterns.iter().any(|pattern| authority_matches(pattern, authority))
 }
+
+/// Whether a policy allows HTTP to `host:port` by the host's name, and not only by `*`.
+pub fn names_address(policy: &Policy, authority: &str) -> bool {
+    let mut patterns = policy.capabilities.http.iter();
+    patterns.any(|pattern| !pattern.starts_with("*:") && authority_matches(pattern, authority))
+}

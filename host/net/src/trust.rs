@@ -4,11 +4,15 @@ use std::sync::{Arc, LazyLock};
 
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::ring::default_provider;
+use rustls::crypto::ring::sign::any_supported_type;
+use rustls::crypto::verify_tls13_signature_with_raw_key;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, SubjectPublicKeyInfoDer, UnixTime};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{
-    AlertDescription, CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore,
-    SignatureScheme,
+    AlertDescription, CertificateError, ClientConfig, DigitallySignedStruct, Error, InconsistentKeys,
+    RootCertStore, SignatureScheme,
 };
 
 static PUBLIC: LazyLock<Arc<ClientConfig>> =
@@ -74,16 +78,64 @@ impl Trust {
                 let key = PrivateKeyDer::from_pem_slice(pem.as_bytes())
                     .map_err(|_| wrong("there is no private key (PEM) in it".to_owned()))?;
                 let chain = read(pem).map_err(wrong)?;
-                config.with_client_auth_cert(chain, key).map_err(|error| wrong(error.to_string()))?
+                let identity = certified_key(chain, &key).map_err(|error| wrong(error.to_string()))?;
+                config.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity)))
             }
         };
         Ok(Self { to, config: Arc::new(config) })
     }
 }
 
+/// Pairs the host's certificate with its private key.
+fn certified_key(
+    chain: Vec<CertificateDer<'static>>,
+    key: &PrivateKeyDer<'_>,
+) -> Result<CertifiedKey, Error> {
+    let key = any_supported_type(key)?;
+    let certified = chain.first().map(public_key).transpose()?;
+    if key.public_key().is_some_and(|own| Some(own) != certified) {
+        return Err(InconsistentKeys::KeyMismatch.into());
+    }
+    Ok(CertifiedKey::new(chain, key))
+}
+
+/// Returns the public key of a certificate. Only as a trust anchor does the TLS library read a certificate of X.509
+/// version 1, which OpenSSL before 3.2 writes if a certificate has no extensions.
+fn public_key(certificate: &CertificateDer<'_>) -> Result<SubjectPublicKeyInfoDer<'static>, Error> {
+    const SEQUENCE: u8 = 0x30;
+    let anchor = webpki::anchor_from_trusted_cert(certificate).map_err(|_| CertificateError::BadEncoding)?;
+    // The anchor has the key without its tag and length.
+    let content = anchor.subject_public_key_info.as_ref();
+    let length = u16::try_from(content.len()).map_err(|_| CertificateError::BadEncoding)?;
+    let mut key = match length.to_be_bytes() {
+        [0, low @ ..0x80] => vec![SEQUENCE, low],
+        [0, low] => vec![SEQUENCE, 0x81, low],
+        [high, low] => vec![SEQUENCE, 0x82, high, low],
+    };
+    key.extend_from_slice(content);
+    Ok(key.into())
+}
+
+/// Whether a server's certificate is refused because it is of version 1, or names no server in an extension.
+pub(crate) fn is_outdated_certificate(error: &Error) -> bool {
+    match error {
+        Error::InvalidCertificate(CertificateError::Other(other)) => {
+            other.0.downcast_ref() == Some(&webpki::Error::UnsupportedCertVersion)
+        }
+        Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. }) => {
+            presented.is_empty()
+        }
+        _ => false,
+    }
+}
+
 /// Formats a TLS error, and adds advice for the user if there is advice for that error.
 pub fn explain_tls_error(error: &Error) -> String {
     let hint = match error {
+        _ if is_outdated_certificate(error) => {
+            "trust the server's own certificate instead of its authority's, or sign it again with `openssl x509 -req \
+             -extfile FILE`, where FILE has the line `subjectAltName=DNS:NAME`"
+        }
         Error::InvalidCertificate(CertificateError::UnknownIssuer) => {
             "nobody whom this host trusts signed it; name the device's certificate or its authority's with `trust:`"
         }
@@ -153,7 +205,22 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.authorities.verify_tls12_signature(message, certificate, signature)
+        if !self.certificates.contains(certificate) {
+            return self.authorities.verify_tls12_signature(message, certificate, signature);
+        }
+        let key = public_key(certificate)?;
+        let key = webpki::RawPublicKeyEntity::try_from(&key).map_err(|_| CertificateError::BadEncoding)?;
+        // In TLS 1.2, one scheme stands for several algorithms.
+        let supported = default_provider().signature_verification_algorithms.mapping.iter();
+        let mut algorithms =
+            supported.filter(|(scheme, _)| *scheme == signature.scheme).flat_map(|(_, own)| *own);
+        if algorithms
+            .any(|algorithm| key.verify_signature(*algorithm, message, signature.signature()).is_ok())
+        {
+            Ok(HandshakeSignatureValid::assertion())
+        } else {
+            Err(CertificateError::BadSignature.into())
+        }
     }
 
     fn verify_tls13_signature(
@@ -162,7 +229,8 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.authorities.verify_tls13_signature(message, certificate, signature)
+        let algorithms = default_provider().signature_verification_algorithms;
+        verify_tls13_signature_with_raw_key(message, &public_key(certificate)?, signature, &algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -204,6 +272,17 @@ mod tests {
         let own = parameters.self_signed(&key).unwrap();
         assert!(verify(&own.pem(), own.der()).is_ok(), "whatever it calls itself");
         assert!(verify(&lab.pem(), own.der()).is_err());
+    }
+
+    #[test]
+    fn an_identity_needs_the_key_of_its_certificate() {
+        let (parameters, key) = authority("host");
+        let certificate = parameters.self_signed(&key).unwrap().pem();
+        let trust = |key: &KeyPair| {
+            Trust::new("a:443".to_owned(), "", Some(&(certificate.clone() + &key.serialize_pem())))
+        };
+        assert!(trust(&key).is_ok());
+        assert!(trust(&KeyPair::generate().unwrap()).unwrap_err().to_string().contains("KeyMismatch"));
     }
 
     #[test]

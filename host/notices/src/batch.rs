@@ -1,17 +1,28 @@
 //! Sends notices to one recipient, and records which notices the recipient accepted.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use futures::future::BoxFuture;
 use inquisitor_api_types::receivers::TestResult;
 use inquisitor_journal::lineage::{Delivery, LineageChange, Notice, Receipt};
 use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::{Command, Journal as _, JournalError};
 use inquisitor_manifest::spec::ReceiverKind;
-use inquisitor_values::Timestamp;
 use serde_json::Value;
 
-use crate::message::{Item, Message};
-use crate::recipient::{Recipient, Sender};
+use crate::alarms::{Item, deliveries};
+use crate::bulletins::{Board, Bulletin};
+use crate::message::Message;
+use crate::recipient::Recipient;
+use crate::sender::Sender;
 use crate::services::{self, Channel, SendResult, alertmanager, pagerduty, webhook};
+
+/// How long a test waits for the greeting of a mail server. A person is waiting for the result.
+const TEST_GREETING_TIMEOUT: Duration = Duration::from_secs(25);
+
+/// Batches, keyed by [`Recipient::queue_name`].
+pub(super) type Batches = BTreeMap<String, Batch>;
 
 /// The notices that are sent together to one recipient.
 pub(super) struct Batch {
@@ -29,6 +40,8 @@ pub(super) enum Content {
         body: Value,
     },
     Heartbeat,
+    /// Bulletins, and the board that notes their delivery.
+    Bulletins(Vec<Bulletin>, Board),
 }
 
 impl Batch {
@@ -61,7 +74,7 @@ impl Batch {
     /// Returns whether this batch has no new notice to deliver, and so only repeats something that the
     /// recipient has already accepted.
     pub(super) fn is_routine(&self) -> bool {
-        !matches!(self.content, Content::Verdict { .. }) && self.due_items().next().is_none()
+        matches!(self.content, Content::Alarms(_) | Content::Heartbeat) && self.due_items().next().is_none()
     }
 
     pub(super) async fn run(&self, sender: &Sender) -> SendResult {
@@ -80,17 +93,39 @@ impl Batch {
                 // Send a heartbeat only if this leader can reach a majority of the cluster. Without a
                 // majority, the leader cannot monitor anything.
                 sender.conductor.linearize().await?;
-                return channel.get(&channel.receiver.url).await.map(drop);
+                return services::beat(channel).await;
+            }
+            Content::Bulletins(bulletins, board) => {
+                return self.send_bulletins(channel, bulletins, board).await;
             }
         };
         match channel.receiver.kind {
             _ if channel.receiver.is_person() => {
-                services::tell(channel, &Message::of(items, &channel.pages, Timestamp::now())).await?;
+                services::tell(channel, &Message::of(items, &channel.pages, channel.now)).await?;
             }
-            ReceiverKind::Alertmanager => alertmanager::post(channel, items, &self.to.key).await?,
+            ReceiverKind::Alertmanager => alertmanager::post(channel, items).await?,
             _ => return self.send_singly(sender, channel, items).await,
         }
         self.note(sender, items, None).await
+    }
+
+    async fn send_bulletins(&self, channel: &Channel, bulletins: &[Bulletin], board: &Board) -> SendResult {
+        let together = if channel.receiver.is_person() { bulletins.len() } else { 1 };
+        for sent in bulletins.chunks(together) {
+            let message = Message::of_bulletins(sent, &channel.pages);
+            match channel.receiver.kind {
+                _ if channel.receiver.is_person() => services::tell(channel, &message).await?,
+                ReceiverKind::Pagerduty => pagerduty::post_bulletin(channel, &sent[0], &message).await?,
+                ReceiverKind::Alertmanager => {
+                    alertmanager::post_bulletin(channel, &sent[0], &self.to.tenant).await?;
+                }
+                _ => webhook::post_bulletin(channel, &sent[0], &message).await?,
+            }
+            for bulletin in sent {
+                board.note(&self.to, bulletin);
+            }
+        }
+        Ok(())
     }
 
     /// Sends one request per notice. For PagerDuty, the alarms of one outage are combined into one incident.
@@ -98,12 +133,14 @@ impl Batch {
         let is_pager = channel.receiver.kind == ReceiverKind::Pagerduty;
         let mut outcome = Ok(());
         for incident in Vec::from_iter(items.chunk_by(|a, b| {
-            is_pager && a.outage.is_some() && (a.outage, &a.notices) == (b.outage, &b.notices)
+            is_pager
+                && a.outage.is_some()
+                && (a.outage, &a.notices, a.round()) == (b.outage, &b.notices, b.round())
         })) {
             for &notice in &incident[0].notices {
                 let sent = match is_pager {
                     true => pagerduty::post(channel, incident, notice).await,
-                    false => webhook::post_alarm(channel, &incident[0], notice, &self.to.key).await,
+                    false => webhook::post_alarm(channel, &incident[0], notice).await,
                 };
                 match sent {
                     Ok(()) => self.note(sender, incident, Some(notice)).await?,
@@ -120,31 +157,24 @@ impl Batch {
 
     /// Records the notices of these items as delivered. If `only` is given, records just that notice.
     async fn note(&self, sender: &Sender, items: &[Item], only: Option<Notice>) -> SendResult {
-        let at = Timestamp::now();
+        let at = sender.now();
         let mut proposals = Vec::new();
         for item in items.iter().filter(|item| !item.notices.is_empty()) {
             let alarm = item.alarm();
             let notices = only.map_or_else(|| item.notices.clone(), |only| vec![only]);
-            let was_closed = item.one.deliveries.get(&self.to.key).is_some_and(|before| before.is_closed);
-            // For PagerDuty, `last` is not the time of delivery. It is the time of the alarm's
-            // acknowledgement if PagerDuty has just been notified of that acknowledgement, and the epoch
-            // otherwise.
-            let last = match (self.to.receiver.kind, &alarm.acknowledgement) {
-                (ReceiverKind::Pagerduty, Some(signed)) if notices == [Notice::Acknowledged] => signed.at,
-                (ReceiverKind::Pagerduty, _) => Timestamp::EPOCH,
-                _ => at,
+            let key = if notices == [Notice::Acknowledged] {
+                deliveries::acknowledgement_key(&self.to.key, item.round())
+            } else {
+                deliveries::key(&self.to.key, item.round())
             };
-            let delivery = Delivery { last, is_closed: was_closed || notices.contains(&Notice::Closed) };
+            let was_closed = item.one.deliveries.get(&key).is_some_and(|before| before.is_closed);
+            let delivery = Delivery { last: at, is_closed: was_closed || notices.contains(&Notice::Closed) };
             let mut changes = Vec::new();
             for notice in notices {
                 let receipt = Receipt { receiver: self.to.label.clone(), notice, at };
                 changes.push(LineageChange::Receipt { alarm: alarm.id, receipt });
             }
-            changes.push(LineageChange::Notified {
-                alarm: alarm.id,
-                receiver: self.to.key.clone(),
-                delivery,
-            });
+            changes.push(LineageChange::Notified { alarm: alarm.id, receiver: key, delivery });
             for change in changes {
                 proposals.push(sender.conductor.propose(Command::Lineage {
                     inquiry: item.inquiry.id.clone(),
@@ -168,6 +198,7 @@ pub fn send_test<'a>(sender: &'a Sender, to: Recipient, by: &'a str) -> BoxFutur
     Box::pin(async move {
         let sent = match to.open(sender) {
             Ok(channel) => {
+                let channel = Channel { greeting_timeout: TEST_GREETING_TIMEOUT, ..channel };
                 channel.redacted(services::tell(&channel, &Message::test(by, &channel.pages)).await)
             }
             Err(error) => Err(error),

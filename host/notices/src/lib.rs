@@ -1,23 +1,31 @@
-//! The single queue for notices of alarms, verdicts and heartbeats. Only the cluster's leader sends notices.
+//! The single queue for notices of alarms, verdicts and heartbeats, and for bulletins about the host itself.
 //!
-//! The command that opens an alarm also adds the alarm to the outbox. Each notice is recorded in the
+//! The command that opens an alarm also adds the alarm to the outbox. The leader records each notice in the
 //! replicated state after its receiver has accepted it. A new leader therefore continues where the previous
 //! leader stopped, although it may repeat the last notice.
 //!
-//! `outbox` reads the pending notices, using the rules in `due`. `scheduler` decides when each `batch`
-//! starts. A batch composes its `message` and passes it to one of the `services`.
+//! `outbox` reads the pending notices, and `alarms` has their rules. `bulletins` finds the troubles of the host, which
+//! every member reports by itself. `scheduler` and `queue` decide when each `batch` starts. A batch composes its
+//! `message` and passes it to one of the `services`.
 
-mod ages;
+mod alarms;
 mod batch;
-mod due;
+mod bulletins;
+mod heartbeat;
 mod message;
 mod outbox;
+mod queue;
 mod recipient;
 mod saved;
 mod scheduler;
+mod sender;
 mod services;
+mod watches;
 
+pub use self::alarms::{Edit, ending_edit};
 pub use self::batch::send_test;
-pub use self::recipient::{PagesAddress, Recipient, Sender, in_words};
+pub use self::bulletins::{CALIBRATION_NOTICE, Member, calibration_words};
+pub use self::recipient::{Recipient, in_words};
 pub use self::saved::{Failure, NamedReceiver, Outage};
-pub use self::scheduler::{follow, send_verdicts};
+pub use self::scheduler::{LeaderNotices, MemberNotices, send_verdicts};
+pub use self::sender::{PagesAddress, Sender};

@@ -1,11 +1,12 @@
 //! Reads all pending notices, and groups them into one batch per queue. Also removes notices that do not need
 //! to be sent.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use inquisitor_conductor::{SummaryStage, Unsettled};
 use inquisitor_engine::outcomes;
+use inquisitor_findings::alarm::{AlarmCause, RenewalCause, Transition};
 use inquisitor_journal::lineage::{LineageChange, Notice};
 use inquisitor_journal::saved::{Saved, VerdictNotice};
 use inquisitor_journal::{
@@ -14,21 +15,20 @@ use inquisitor_journal::{
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
 use inquisitor_report::failed_cleanups;
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, TimeSpan};
 use serde_json::json;
 
-use crate::ages::Ages;
-use crate::batch::{Batch, Content, discard_verdict};
-use crate::due::Situation;
-use crate::message::Item;
-use crate::recipient::{Recipient, Sender};
-use crate::saved::{NamedReceiver, Outage};
+use crate::alarms::{Ages, Chatter, Item, Situation, deliveries, ending_edit};
+use crate::batch::{Batch, Batches, Content, discard_verdict};
+use crate::recipient::Recipient;
+use crate::saved::Outage;
+use crate::sender::Sender;
 
-/// Batches, keyed by [`Recipient::queue_name`].
-pub(super) type Batches = BTreeMap<String, Batch>;
+/// How long an alarm may have reached nobody before the heartbeat stops. A message waits up to a minute for others.
+const UNREACHED_AFTER: TimeSpan = TimeSpan::from_secs(75);
 
 pub(super) struct Outbox {
-    pub(super) sender: Arc<Sender>,
+    sender: Arc<Sender>,
     /// The time before this member became the leader. It is treated as an `Outage`, in which no host was
     /// monitoring.
     before_start: Outage,
@@ -36,15 +36,20 @@ pub(super) struct Outbox {
     /// and those that the previous pass used.
     inquiries: [HashMap<InquiryId, Arc<Inquiry>>; 2],
     ages: Ages,
+    chatter: Chatter,
+    /// The tenants that have an alarm which none of its recipients can be told of, as of the last pass.
+    pub(super) unreached: BTreeSet<String>,
 }
 
 impl Outbox {
-    pub(super) fn new(sender: Sender) -> Self {
+    pub(super) fn new(sender: Arc<Sender>) -> Self {
         Self {
-            sender: Arc::new(sender),
-            before_start: Outage { until: Timestamp::now() },
+            before_start: Outage { until: sender.now() },
+            sender,
             inquiries: Default::default(),
             ages: Ages::new(),
+            chatter: Chatter::default(),
+            unreached: BTreeSet::new(),
         }
     }
 
@@ -53,11 +58,6 @@ impl Outbox {
         self.ages.begin_pass();
         let mut batches = self.verdicts().await?;
         self.alarms(&mut batches).await?;
-        let named = self.sender.conductor.all_saved::<NamedReceiver>(None)?.into_iter();
-        let monitors = named.filter(|one| one.value.receiver.kind == ReceiverKind::Heartbeat);
-        for to in monitors.flat_map(|one| Recipient::named(&one.tenant, &one.name, one.value)) {
-            batches.insert(to.queue_name(""), Batch { to, content: Content::Heartbeat });
-        }
         Ok(batches)
     }
 
@@ -102,7 +102,7 @@ impl Outbox {
                     || verdict
                         .is_some_and(|verdict| verdicts.is_empty() || verdicts.contains(&verdict.to_string()))
             };
-            if Timestamp::now().since(at) < TimeSpan::DAY
+            if sender.now().since(at) < TimeSpan::DAY
                 && let Some(inquiry) = inquiry
                 && let Some(hook) = inquiry.plan.notify.get(webhook)
                 && is_wanted(&hook.verdicts)
@@ -164,54 +164,137 @@ impl Outbox {
     async fn alarms(&mut self, batches: &mut Batches) -> Result<(), JournalError> {
         let conductor = self.sender.conductor.clone();
         let mut all = conductor.unsettled_alarms().await?;
-        let mut settled = Vec::new();
         let outages = self.outages(&all).await?;
+        self.chatter.note(&all);
+        self.unreached.clear();
         all.sort_by(|a, b| a.stored.lineage.cmp(&b.stored.lineage));
+        let mut changes = Vec::new();
         for alarms in Vec::from_iter(all.chunk_by(|a, b| a.stored.lineage == b.stored.lineage)) {
             let newest = conductor.lineage(&alarms[0].stored.lineage).await?.1.newest;
-            let Some(inquiry) = self.inquiry(&newest).await? else {
-                settled.extend(alarms);
+            let own = match self.inquiry(&newest).await? {
+                Some(inquiry) => self.alarms_of_watch(&inquiry, alarms, &outages, batches).await?,
+                None => alarms.iter().map(settled).collect(),
+            };
+            let at = self.sender.now();
+            changes.extend(own.into_iter().map(|change| Command::Lineage {
+                inquiry: newest.clone(),
+                change,
+                at,
+            }));
+        }
+        batches.retain(|_, batch| batch.tidy());
+        let proposals = changes.into_iter().map(|change| conductor.propose(change));
+        for proposed in futures::future::join_all(Vec::from_iter(proposals)).await {
+            // An acknowledgement expires once all members can read that. Until then, other notices must go on.
+            if !matches!(proposed, Err(JournalError::TooEarly(_))) {
+                proposed?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the notices of one watch to `batches`. Returns the changes that its alarms need.
+    async fn alarms_of_watch(
+        &mut self,
+        inquiry: &Arc<Inquiry>,
+        alarms: &[Unsettled],
+        outages: &HashMap<u64, (Outage, bool)>,
+        batches: &mut Batches,
+    ) -> Result<Vec<LineageChange>, JournalError> {
+        let conductor = &self.sender.conductor;
+        let now = self.sender.now();
+        let situation = Situation {
+            remind: inquiry.plan.monitoring.as_ref().map_or(DEFAULT_REMIND, |monitoring| monitoring.remind),
+            is_running: conductor.outline(&inquiry.id).await?.is_some_and(|outline| outline.running),
+            pauses: &conductor.pauses(&inquiry.id, now).await?,
+            now,
+            ages: &self.ages,
+        };
+        let recipients = Recipient::at(Recipient::of_alarms(conductor, inquiry)?, now);
+        let queues = Vec::from_iter(
+            recipients
+                .iter()
+                .map(|to| to.queue_name(if is_grouped(to) { "" } else { &alarms[0].stored.lineage })),
+        );
+        let mut changes = Vec::new();
+        for one in alarms {
+            let alarm = &one.stored.alarm;
+            if situation.is_settled(one, &recipients) {
+                changes.push(settled(one));
                 continue;
-            };
-            let situation = Situation {
-                remind: inquiry
-                    .plan
-                    .monitoring
-                    .as_ref()
-                    .map_or(DEFAULT_REMIND, |monitoring| monitoring.remind),
-                is_running: conductor.outline(&newest).await?.is_some_and(|outline| outline.running),
-                pauses: &conductor.pauses(&newest, Timestamp::now()).await?,
-                now: Timestamp::now(),
-                ages: &self.ages,
-            };
-            let recipients = Recipient::of_alarms(&conductor, &inquiry)?;
-            settled.extend(alarms.iter().filter(|one| situation.is_settled(one, &recipients)));
-            for to in recipients {
-                let own = Vec::from_iter(alarms.iter().filter_map(|one| {
-                    item(situation, &inquiry, one, &to, outages.get(&one.stored.alarm.id).copied())
-                }));
-                let queue = to.queue_name(if is_grouped(&to) { "" } else { &alarms[0].stored.lineage });
-                if let Content::Alarms(items) = &mut batches
-                    .entry(queue)
-                    .or_insert(Batch { to, content: Content::Alarms(Vec::new()) })
-                    .content
+            }
+            if situation.has_expired(one) && is_still_out(inquiry, one) {
+                changes.push(LineageChange::Alarm(Transition::Renew(
+                    alarm.incident.topic.clone(),
+                    RenewalCause::Expired,
+                )));
+            }
+            let mut items = Vec::new();
+            for to in &recipients {
+                let mut own = item(situation, inquiry, one, to, outages.get(&alarm.id).copied());
+                if is_grouped(to)
+                    && let Some(own) = &mut own
                 {
-                    items.extend(own);
+                    self.chatter.hold_back(own, to, alarms, &situation);
+                }
+                items.push(own.filter(|own| !own.notices.is_empty() || !is_grouped(to)));
+            }
+            if is_unreached(one, &recipients, &items)
+                && self.ages.of(alarm.waiting_since(), now) > UNREACHED_AFTER
+            {
+                self.unreached.insert(one.stored.tenant.clone());
+            }
+            let edit = if items.iter().any(Option::is_some) {
+                ending_edit(conductor, &one.stored).await?
+            } else {
+                None
+            };
+            for ((to, queue), item) in recipients.iter().zip(&queues).zip(items) {
+                let Some(item) = item else { continue };
+                let empty = || Batch { to: to.clone(), content: Content::Alarms(Vec::new()) };
+                if let Content::Alarms(items) =
+                    &mut batches.entry(queue.clone()).or_insert_with(empty).content
+                {
+                    items.push(Item { edit: edit.clone(), ..item });
                 }
             }
         }
-        batches.retain(|_, batch| batch.tidy());
-        let settle = |one: &Unsettled| {
-            let change = LineageChange::Settled { alarm: one.stored.alarm.id };
-            conductor.propose(Command::Lineage {
-                inquiry: one.stored.lineage.clone(),
-                change,
-                at: Timestamp::now(),
-            })
-        };
-        futures::future::try_join_all(Vec::from_iter(settled.into_iter().map(settle))).await?;
-        Ok(())
+        Ok(changes)
     }
+}
+
+fn settled(one: &Unsettled) -> LineageChange {
+    LineageChange::Settled { alarm: one.stored.alarm.id }
+}
+
+/// Returns false if an open alarm's latest reading is within the limit, though not far enough to close the alarm.
+fn is_still_out(inquiry: &Inquiry, one: &Unsettled) -> bool {
+    let incident = &one.stored.alarm.incident;
+    let asked = inquiry.plan.requirements.iter().find(|asked| asked.id == incident.topic.requirement);
+    let asked = asked.filter(|asked| asked.unit.as_ref().is_none_or(|unit| *unit == incident.unit));
+    let Some((asked, readings)) = asked.zip(one.stored.alarm.readings()) else { return true };
+    match incident.topic.cause {
+        AlarmCause::Below => asked.min.is_none_or(|min| readings.latest < min),
+        _ => asked.max.is_none_or(|max| readings.latest > max),
+    }
+}
+
+/// Returns whether bad news is waiting for every recipient whose turn it is. `items` has an entry for each recipient.
+/// If any recipients are people, only they count.
+fn is_unreached(one: &Unsettled, recipients: &[Recipient], items: &[Option<Item>]) -> bool {
+    let has_people = recipients.iter().any(|to| to.receiver.reaches_people());
+    let mut is_waiting = false;
+    for (to, item) in recipients.iter().zip(items) {
+        if !to.is_on_duty || (has_people && !to.receiver.reaches_people()) {
+            continue;
+        }
+        if item.as_ref().is_some_and(|item| !item.can_wait && item.is_bad_news()) {
+            is_waiting = true;
+        } else if deliveries::told(one, &to.key).is_some_and(|told| told.round == deliveries::round(one)) {
+            return false;
+        }
+    }
+    is_waiting && one.stored.alarm.acknowledgement.is_none()
 }
 
 /// Whether the alarms of all watches are combined into one batch for this recipient.
@@ -239,8 +322,8 @@ fn item(
         notices = Situation { remind: situation.remind / 2, ..situation }.due(one, to);
     }
     // Resend open alarms to Alertmanager, because it forgets its alerts when it restarts.
-    let is_repeated =
-        is_open && to.receiver.kind == ReceiverKind::Alertmanager && one.deliveries.contains_key(&to.key);
+    let told = deliveries::told(one, &to.key);
+    let is_repeated = is_open && to.receiver.kind == ReceiverKind::Alertmanager && told.is_some();
     if notices.is_empty() && !is_repeated {
         return None;
     }
@@ -251,5 +334,8 @@ fn item(
         can_wait,
         is_escalated: to.after.is_some(),
         outage: outage.map(|(outage, _)| outage),
+        told,
+        chatters: false,
+        edit: None,
     })
 }

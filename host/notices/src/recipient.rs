@@ -3,42 +3,19 @@
 use std::sync::Arc;
 
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::Engine;
 use inquisitor_journal::{Inquiry, JournalError};
 use inquisitor_manifest::digest;
 use inquisitor_manifest::spec::{Receiver, Target};
+use inquisitor_net::http::ProxyUse;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::MIN_SECRET_BYTES;
-use inquisitor_net::{Egress, Trust, policy};
-use inquisitor_values::TimeSpan;
+use inquisitor_net::{Trust, policy};
+use inquisitor_values::{TimeSpan, Timestamp};
 use serde_json::json;
 
 use crate::saved::NamedReceiver;
-use crate::services::{Channel, Undelivered};
-
-/// The parts of a host that are needed to send notices. `inquisitor run` also provides them.
-pub struct Sender {
-    pub(super) conductor: Arc<Conductor>,
-    egress: Egress,
-    pages: PagesAddress,
-}
-
-/// The address of the host's web pages, which notices link to.
-#[derive(Default)]
-pub struct PagesAddress {
-    /// The base URL for links.
-    pub url: String,
-    /// Whether the operator configured `url`. If not, links prefer the address that a browser used when it
-    /// saved the receiver.
-    pub is_stated: bool,
-}
-
-impl Sender {
-    /// A sender whose notices link to these pages.
-    pub fn new(conductor: Arc<Conductor>, engine: &Engine, pages: PagesAddress) -> Self {
-        Self { conductor, egress: engine.executor().host().egress.clone(), pages }
-    }
-}
+use crate::sender::Sender;
+use crate::services::{Channel, GREETING_TIMEOUT, Undelivered};
 
 /// A receiver, or a single address of an e-mail receiver. Each address is its own recipient, so that a wrong
 /// address neither blocks nor duplicates the mail to the other addresses.
@@ -53,6 +30,8 @@ pub struct Recipient {
     /// How long an alarm must remain unacknowledged before it escalates to this recipient. See
     /// [`inquisitor_manifest::spec::Route::after`].
     pub(super) after: Option<TimeSpan>,
+    /// Whether the recipient is told of new alarms at present. See [`Self::at`].
+    pub(super) is_on_duty: bool,
     source: Source,
 }
 
@@ -81,6 +60,23 @@ impl Recipient {
         Ok(all)
     }
 
+    /// Applies the hours of duty at the time `now` to the recipients of one watch. If no person is on duty, everybody
+    /// is. If only those of an escalation are, they move up to the first place.
+    pub(super) fn at(mut all: Vec<Self>, now: Timestamp) -> Vec<Self> {
+        let is_on_duty = |one: &Self| one.receiver.hours().is_none_or(|hours| hours.covers(now));
+        let people = || all.iter().filter(|one| one.receiver.reaches_people());
+        let wait = |one: &Self| one.after.unwrap_or_default();
+        let Some(first_on_duty) = people().filter(|one| is_on_duty(one)).map(wait).min() else { return all };
+        let saved = first_on_duty - people().map(wait).min().unwrap_or_default();
+        for one in &mut all {
+            one.is_on_duty = is_on_duty(one);
+            if one.receiver.reaches_people() && saved > TimeSpan::ZERO {
+                one.after = Some(wait(one) - saved).filter(|after| *after > TimeSpan::ZERO);
+            }
+        }
+        all
+    }
+
     pub(super) fn inline(inquiry: &Arc<Inquiry>, receiver: &Receiver) -> Vec<Self> {
         Self::each(&inquiry.bounds.tenant, None, receiver, &Source::Manifest(inquiry.clone()))
     }
@@ -102,7 +98,15 @@ impl Recipient {
             let label =
                 name.map_or_else(|| in_words(&receiver), |name| format!("{name} ({})", in_words(&receiver)));
             let key = digest(identity.as_bytes())[..16].to_owned();
-            Self { tenant: tenant.to_owned(), label, key, receiver, after: None, source: source.clone() }
+            Self {
+                tenant: tenant.to_owned(),
+                label,
+                key,
+                receiver,
+                after: None,
+                is_on_duty: true,
+                source: source.clone(),
+            }
         };
         (0..receiver.to.len().max(1)).map(one).collect()
     }
@@ -117,7 +121,8 @@ impl Recipient {
     /// bounds.
     pub(super) fn open(&self, sender: &Sender) -> Result<Channel, Undelivered> {
         let mut receiver = self.receiver.clone();
-        let egress = sender.egress.clone();
+        let egress = sender.executor.host().egress.clone();
+        let registry = sender.conductor.registry();
         let mut pages = sender.pages.url.clone();
         let authority = receiver.authority().ok_or("this receiver was removed")?;
         let (mut grants, redactor) = match &self.source {
@@ -134,12 +139,12 @@ impl Recipient {
                 {
                     pages.clone_from(origin);
                 }
-                let registry = sender.conductor.registry();
-                let tenant = registry.tenant(&self.tenant).filter(|tenant| {
-                    policy::allows_address(&tenant.policy, &authority, receiver.is_of_http())
-                });
-                let tenant =
-                    tenant.ok_or_else(|| format!("the tenant's policy no longer allows {authority}"))?;
+                let tenant = registry.tenant(&self.tenant).ok_or("the tenant was removed")?;
+                for (server, is_of_http) in receiver.servers() {
+                    if !policy::allows_address(&tenant.policy, &server, is_of_http) {
+                        return Err(format!("the tenant's policy no longer allows {server}").into());
+                    }
+                }
                 let path = receiver.url.splitn(4, '/').nth(3).map(str::to_owned);
                 let secrets = receiver
                     .secret_texts()
@@ -153,9 +158,25 @@ impl Recipient {
             }
         };
         if let Some(certificates) = &receiver.certificates {
-            grants.trust = vec![Trust::new(authority, certificates, None)?];
+            grants.trust = vec![Trust::new(authority.clone(), certificates, None)?];
         }
-        Ok(Channel { receiver, egress, grants, redactor, pages })
+        // The only HTTP request of an e-mail receiver is that for its token.
+        let web_server = receiver.token_authority().unwrap_or(authority);
+        if let Some(tenant) = registry.tenant(&self.tenant) {
+            grants.proxy = ProxyUse::of(&tenant.policy, &web_server);
+        }
+        grants.http = vec![web_server];
+        Ok(Channel {
+            receiver,
+            egress,
+            grants,
+            redactor,
+            pages,
+            now: sender.now(),
+            greeting_timeout: GREETING_TIMEOUT,
+            mail: sender.mail.clone(),
+            transport: sender.transport.clone(),
+        })
     }
 }
 
@@ -164,5 +185,43 @@ pub fn in_words(receiver: &Receiver) -> String {
     match receiver.to.as_slice() {
         [] => format!("{} at {}", receiver.kind.in_words(), receiver.authority().unwrap_or_default()),
         to => format!("{} to {}", receiver.kind.in_words(), to.join(", ")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_manifest::spec::ReceiverKind;
+
+    use super::*;
+
+    /// Returns who is told at this hour of a Thursday, and after how many minutes.
+    fn told_at(hour: i64, routes: &[(&str, &str, u64)]) -> Vec<(String, u64)> {
+        let recipient = |&(name, duty, minutes): &(&str, &str, u64)| {
+            let receiver = Receiver {
+                kind: if name == "log" { ReceiverKind::Webhook } else { ReceiverKind::Slack },
+                duty: duty.split_terminator(';').map(str::to_owned).collect(),
+                time_zone: Some("UTC".to_owned()),
+                ..Receiver::default()
+            };
+            let one = Recipient::named("t", name, NamedReceiver { receiver, origin: None }).remove(0);
+            Recipient { label: name.to_owned(), after: Some(TimeSpan::from_mins(minutes)), ..one }
+        };
+        let all = Recipient::at(routes.iter().map(recipient).collect(), Timestamp::from_secs(hour * 3600));
+        let on_duty = all.into_iter().filter(|one| one.is_on_duty);
+        on_duty.map(|one| (one.label, one.after.unwrap_or_default().as_millis() / 60_000)).collect()
+    }
+
+    #[test]
+    fn an_escalation_moves_up_while_the_first_receiver_is_off_duty() {
+        let routes = [("day", "08:00-17:00", 0), ("call", "", 15), ("head", "", 45)];
+        assert_eq!(told_at(9, &routes), [("day".into(), 0), ("call".into(), 15), ("head".into(), 45)]);
+        assert_eq!(told_at(20, &routes), [("call".into(), 0), ("head".into(), 30)]);
+    }
+
+    #[test]
+    fn everybody_is_told_in_hours_that_only_a_program_covers() {
+        let routes = [("early", "06:00-14:00", 0), ("late", "14:00-22:00", 0), ("log", "", 0)];
+        assert_eq!(told_at(15, &routes), [("late".into(), 0), ("log".into(), 0)]);
+        assert_eq!(told_at(23, &routes).len(), 3);
     }
 }

@@ -80,7 +80,20 @@ pub(super) async fn one(
     let watch =
         inquiries::readable(&app, &principal, &app.conductor.lineage(&stored.lineage).await?.1.newest)
             .await?;
-    render(&One { frame, alarm: alarms::with_notices(&app, &principal, vec![stored])?.remove(0), watch })
+    render(&One {
+        frame,
+        alarm: alarms::with_notices(&app, &principal, vec![stored]).await?.remove(0),
+        watch,
+    })
+}
+
+/// Reads the acknowledgement of the alarm `id` from a form.
+fn acknowledgement(form: &Form, id: &str) -> NewAcknowledgement {
+    NewAcknowledgement {
+        reason: form.get("reason").to_owned(),
+        cover: form.filled("for").map(str::to_owned),
+        renewals: form.get(&format!("renewals.{id}")).parse().ok(),
+    }
 }
 
 pub(super) async fn acknowledge(
@@ -88,13 +101,7 @@ pub(super) async fn acknowledge(
     Path(id): Path<String>,
     form: Form,
 ) -> Result<Redirect> {
-    let alarm = admission::acknowledge(
-        &app,
-        &principal,
-        &id,
-        &NewAcknowledgement { reason: form.get("reason").to_owned() },
-    )
-    .await?;
+    let alarm = admission::acknowledge(&app, &principal, &id, &acknowledgement(&form, &id)).await?;
     Ok(Redirect::to(form.back(&format!("/alarms/{}", alarm.id))))
 }
 
@@ -105,13 +112,7 @@ pub(super) async fn acknowledge_several(Caller(app, principal): Caller, form: Fo
     form.filled("alarm").ok_or_else(|| HttpError::bad_request("tick at least one alarm"))?;
     for id in Vec::from_iter(form.all("alarm")) {
         if alarms::show(&app, &principal, id).await?.acknowledgement.is_none() {
-            admission::acknowledge(
-                &app,
-                &principal,
-                id,
-                &NewAcknowledgement { reason: form.get("reason").to_owned() },
-            )
-            .await?;
+            admission::acknowledge(&app, &principal, id, &acknowledgement(&form, id)).await?;
         }
     }
     Ok(Redirect::to("/alarms"))

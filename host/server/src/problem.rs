@@ -87,6 +87,7 @@ impl HttpError {
                 AppError::Forbidden { .. } => ProblemKind::Forbidden,
                 AppError::NotFound(_) => ProblemKind::NotFound,
                 AppError::Conflict(_) => ProblemKind::Conflict,
+                AppError::Outdated(_) => ProblemKind::PreconditionFailed,
                 AppError::UpgradeIncomplete(_) => ProblemKind::UpgradeIncomplete,
                 AppError::TooLarge(_) => ProblemKind::TooLarge,
                 AppError::InvalidManifest { .. } => ProblemKind::InvalidManifest,

@@ -8,6 +8,7 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
 use serde_json::Value;
 
@@ -114,6 +115,13 @@ impl Volume {
         while ballast.write_all(&[1; 4096]).is_ok() {}
     }
 
+    /// Takes all but this many bytes of the free space.
+    fn leave(&self, bytes: u64) {
+        let large = std::fs::File::create(self.0.join("large")).unwrap();
+        let free = inquisitor_conductor::Volume::of(&self.0).unwrap().free;
+        rustix::fs::fallocate(&large, rustix::fs::FallocateFlags::empty(), 0, free - bytes).unwrap();
+    }
+
     fn enlarge(&self) {
         let done = Command::new("mount").args(["-o", "remount,size=400m"]).arg(&self.0).status().unwrap();
         assert!(done.success());
@@ -152,9 +160,7 @@ fn a_host_whose_volume_was_full_goes_on_when_it_is_enlarged() {
     assert_eq!(acknowledged.len(), 20);
 
     // First too little room for new work, then none at all.
-    let large = std::fs::File::create(volume.0.join("large")).unwrap();
-    let free = inquisitor_conductor::Volume::of(&volume.0).unwrap().free;
-    rustix::fs::fallocate(&large, rustix::fs::FallocateFlags::empty(), 0, free - (8 << 20)).unwrap();
+    volume.leave(8 << 20);
     let refusal =
         server.run(["submit", server.file("one.yaml", &manifest(21)).to_str().unwrap(), "--retry-for", "0s"]);
     assert!(refusal.stderr.contains("of 48 MiB left"), "{refusal:?}");
@@ -178,6 +184,31 @@ fn a_host_whose_volume_was_full_goes_on_when_it_is_enlarged() {
     let ids: BTreeSet<String> =
         listed.as_array().unwrap().iter().map(|one| one["id"].as_str().unwrap().to_owned()).collect();
     assert!(acknowledged.is_subset(&ids), "{:?} are lost", acknowledged.difference(&ids));
+}
+
+#[test]
+fn a_leader_that_is_short_of_space_hands_over() {
+    let cluster = Cluster::prepare(2);
+    let Some(volume) = Volume::at(cluster.folder().join("member-0/data")) else {
+        eprintln!("left out: only root can mount a volume");
+        return;
+    };
+    let cluster = cluster.started();
+    // Unmount the volume before the cluster's folder is removed.
+    let volume = volume;
+    cluster.until("the member with the small volume to lead", || {
+        if cluster.leader() == 0 {
+            return Some(());
+        }
+        cluster.run(1, ["raft", "transfer-leader", "--wait", "60s"]);
+        None
+    });
+
+    volume.leave(8 << 20);
+    cluster.until("the hand-over", || {
+        cluster.log(0).contains("leadership was handed over, as this member is short").then_some(())
+    });
+    assert_eq!(cluster.leader(), 1);
 }
 
 #[test]

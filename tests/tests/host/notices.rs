@@ -107,6 +107,36 @@ fn alarms_that_open_together_are_one_message_and_escalate() {
 }
 
 #[test]
+fn an_acknowledgement_covers_neither_the_next_bound_nor_more_than_its_time() {
+    let hook = Hook::start(OK);
+    let server = host_that_reaches(&hook.address);
+    keep(&server, &hook, "webhook", "events: [renewed]");
+    let second = "  - { id: door, quantity: temperature, unit: Cel, max: 8, max_gap: 1h, alarm: { delay: 0s }, \
+                  allow: [{ up_to: 15, per_excursion: 1h }] }\n";
+    let id =
+        submit(&server, &format!("{FRIDGE}{second}alarms: {{ notify: [{{ receiver: webhook }}] }}"), &[]);
+    let notices = |kind: &str| {
+        let mut all = hook.bodies("/webhook");
+        all.retain(|one| one["type"] == kind && one["data"]["requirement"] == "door");
+        all
+    };
+    read(&server, &id, 9.0);
+    let alarm = server.until("the alarm", || notices("alarm.opened").pop())["data"]["id"].to_string();
+    succeeded(server.run(["alarm", "ack", &alarm, "--reason", "A door"]));
+
+    read(&server, &id, 24.0);
+    let worse = server.until("the renewal", || notices("alarm.renewed").pop())["data"].take();
+    assert_eq!(worse["acknowledgement"], Value::Null);
+    assert_eq!(worse["renewals"][0]["summary"], "the value has passed 15 °C");
+    assert_eq!(worse["renewals"][0]["acknowledgement"]["reason"], "A door");
+
+    succeeded(server.run(["alarm", "ack", &alarm, "--reason", "The compressor", "--for", "1s"]));
+    let expired = server.until("the expiry", || notices("alarm.renewed").get(1).cloned());
+    assert_eq!(expired["data"]["renewals"][1]["cause"], "expired");
+    assert_eq!(notices("alarm.opened").len(), 1);
+}
+
+#[test]
 fn a_failing_receiver_is_shown_and_its_wait_is_kept() {
     let hook = Hook::start(("429 Too Many Requests\r\nretry-after: 5", "slow down, R0UT1NG"));
     let server = host_that_reaches(&hook.address);

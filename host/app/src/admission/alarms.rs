@@ -2,7 +2,7 @@
 
 use inquisitor_api_types::alarms::{Alarm, NewAcknowledgement};
 use inquisitor_api_types::pauses::{NewPause, Pause};
-use inquisitor_findings::alarm::{self, Signature};
+use inquisitor_findings::alarm::{self, DEFAULT_COVER, Signature};
 use inquisitor_journal::lineage::{LineageChange, StoredAlarm};
 use inquisitor_journal::{Command, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
@@ -16,6 +16,8 @@ use crate::state::App;
 
 /// The maximum number of characters in a reason. A reason stays in the ledger for ever.
 const MAX_REASON: usize = 1000;
+/// The longest time that an acknowledgement can cover an open alarm.
+const MAX_COVER: TimeSpan = TimeSpan::from_days(30);
 /// The maximum number of subjects in a pause.
 const MAX_SUBJECTS: usize = 100;
 /// How far a client's clock may lag behind the host's clock. A pause may start this far in the past.
@@ -48,10 +50,31 @@ pub async fn acknowledge(
     let signature = sign(app, principal, &new.reason)?;
     let inquiry = app.conductor.lineage(&stored.lineage).await?.1.newest;
     let at = signature.at;
-    let change = LineageChange::Acknowledge { alarm: stored.alarm.id, signature };
+    let alarm = stored.alarm.id;
+    if new.renewals.is_some_and(|seen| seen < stored.alarm.renewals().len()) {
+        return Err(AppError::conflict(format!(
+            "alarm {alarm} has changed since you looked at it: {}; look at it again",
+            inquisitor_report::wording::alarm::summary(&stored.alarm)
+        )));
+    }
+    let change = match new.cover.as_deref().map(cover).transpose()? {
+        None | Some(DEFAULT_COVER) => LineageChange::Acknowledge { alarm, signature },
+        Some(cover) => LineageChange::AcknowledgeFor { alarm, signature, cover },
+    };
     app.gate.commit(permit, Command::Lineage { inquiry, change, at }).await?;
     let acknowledged: Option<StoredAlarm> = app.conductor.alarm(stored.alarm.id)?;
-    Ok(alarms::with_notices(app, principal, vec![acknowledged.unwrap_or(stored)])?.remove(0))
+    Ok(alarms::with_notices(app, principal, vec![acknowledged.unwrap_or(stored)]).await?.remove(0))
+}
+
+fn cover(text: &str) -> Result<TimeSpan> {
+    let length =
+        inquisitor_manifest::duration(text).filter(|length| (TimeSpan::SECOND..=MAX_COVER).contains(length));
+    length.ok_or_else(|| {
+        AppError::invalid(format!(
+            "`for` is `{}`; write a time from `1s` to `30d`, such as `4h`",
+            shortened(text)
+        ))
+    })
 }
 
 /// Plans a pause of the alarms of an inquiry.

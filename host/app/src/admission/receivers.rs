@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use inquisitor_api_types::receivers::{ReceiverSummary, TestResults};
 use inquisitor_journal::saved::SavedKind;
-use inquisitor_journal::{Command, LineageStore as _};
+use inquisitor_journal::{AttemptStore as _, Command, LineageStore as _};
 use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_net::Trust;
 use inquisitor_notices::{NamedReceiver, Recipient, send_test};
-use inquisitor_values::InquiryId;
+use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 
 use super::authorize::admit_addresses;
 use super::keys::checked_name;
@@ -19,12 +19,14 @@ use crate::queries::{inquiries, receivers};
 use crate::state::App;
 
 /// Adds or replaces a receiver. The change applies to running inquiries immediately. If `grants` is true, the
-/// receiver's address is added to the tenant's policy where needed (see [`admit_addresses`]).
+/// receiver's address is added to the tenant's policy where needed (see [`admit_addresses`]). `expected` is the
+/// revision that the caller means to replace.
 pub async fn save(
     app: &App,
     principal: &Principal,
     (tenant, name): (&str, &str),
     mut named: NamedReceiver,
+    expected: Option<&str>,
     grants: bool,
 ) -> Result<ReceiverSummary> {
     let permit = app.gate.permit(principal, Action::ReceiverManage, name, Some(tenant)).await?;
@@ -33,8 +35,8 @@ pub async fn save(
     let receiver = &named.receiver;
     let mut faults =
         Vec::from_iter(receiver.faults().into_iter().map(|(field, fault)| format!("`{field}` {fault}")));
-    let address = Address::of_receiver(receiver);
-    let trust = receiver.certificates.as_ref().map(|own| Trust::new(address.authority.clone(), own, None));
+    let authority = receiver.authority().unwrap_or_default();
+    let trust = receiver.certificates.as_ref().map(|own| Trust::new(authority, own, None));
     faults.extend(trust.and_then(Result::err).map(|error| format!("`certificates`: {error}")));
     if receiver.clone().secret_texts().any(|text| text.contains("${") && text.contains('}')) {
         faults.push(
@@ -47,9 +49,26 @@ pub async fn save(
     if receiver.kind == ReceiverKind::Heartbeat {
         check_unused(app, tenant, &name).await?;
     }
-    admit_addresses(app, principal, Action::ReceiverManage, tenant, &[address], grants).await?;
-    app.gate.commit(permit, Command::save(tenant, &name, &named)).await?;
-    Ok(receivers::summary(name, receiver))
+    admit_addresses(app, principal, Action::ReceiverManage, tenant, &Address::of_receiver(receiver), grants)
+        .await?;
+    if let Some(expected) = expected {
+        app.conductor.linearize().await?;
+        if receivers::revision(app, tenant, &name)?.as_deref() != Some(expected) {
+            return Err(AppError::Outdated(format!(
+                "somebody has changed the receiver `{name}` in the meantime; open it again, and repeat your change"
+            )));
+        }
+    }
+    if receiver.needs_format_10() {
+        app.conductor.use_format(DataFormat::V10).await?;
+    }
+    let at = Timestamp::now();
+    let json = Some(serde_json::json!(named).to_string());
+    let kind = SavedKind::Receiver;
+    app.gate
+        .commit(permit, Command::Save { tenant: tenant.to_owned(), kind, name: name.clone(), json, at })
+        .await?;
+    Ok(receivers::summary(name, receiver, at))
 }
 
 /// Removes a receiver, unless a running watch uses it.

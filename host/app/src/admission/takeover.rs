@@ -17,7 +17,10 @@ pub enum Replaces {
     /// pushed to the running inquiry.
     Nothing,
     /// The running inquiry with the same manifest id.
-    Running,
+    Running {
+        /// If set, the submission is refused unless this is that inquiry.
+        expected: Option<InquiryId>,
+    },
     /// The given inquiry, whose declared file has changed or whose manifest was edited.
     Inquiry(InquiryId),
 }
@@ -31,7 +34,15 @@ pub(super) async fn takeover(
     let predecessor = match replaces {
         Replaces::Nothing => return refuse_twin(app, tenant, plan).await.map(|()| None),
         Replaces::Inquiry(inquiry) => inquiry,
-        Replaces::Running => running(app, tenant, plan).await?,
+        Replaces::Running { expected } => {
+            let running = running(app, tenant, plan).await?;
+            if expected.is_some_and(|expected| expected != running) {
+                return Err(AppError::Outdated(format!(
+                    "the running inquiry is now {running}; read its manifest, and make the change again"
+                )));
+            }
+            running
+        }
     };
     let after = plan.clone();
     let changes =

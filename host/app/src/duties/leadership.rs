@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_notices::LeaderNotices;
 use inquisitor_values::InquiryId;
 use serde::Deserialize;
 
@@ -47,7 +48,7 @@ pub(crate) async fn follow(app: Arc<App>) {
 }
 
 async fn send_notices(app: &App) {
-    inquisitor_notices::follow(app.notice_sender(), app.metrics.gauges.alarm_receivers_failing.clone()).await;
+    LeaderNotices::new(app.notice_sender()).follow(app.metrics.gauges.alarm_receivers_failing.clone()).await;
 }
 
 /// The fields of an entry that the leader needs.

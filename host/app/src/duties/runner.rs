@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use futures::future::BoxFuture;
 use inquisitor_conductor::{Conductor, ConductorError, MIN_SWEEP_AGE};
 use inquisitor_executor::catalogue::PluginFiles;
+use inquisitor_notices::{Member, MemberNotices};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -37,6 +38,7 @@ impl Duties {
         duties.spawn(every(gate::WINDOW, app.clone(), async |app| app.gate.flush().await));
         duties.spawn(every(gate::LEARNS_KEYS_EVERY, app.clone(), async |app| app.gate.learn_keys().await));
         duties.spawn(follow_members(app.clone()));
+        duties.spawn(send_bulletins(app));
         duties.spawn(retention::follow(app.clone()));
         duties.spawn(every(quota::EVERY, app.clone(), async |app| app.quotas.measure().await));
         duties.spawn(every(SWEEP_EVERY, app.clone(), async |app| sweep(&app.conductor).await));
@@ -129,6 +131,12 @@ async fn every(period: Duration, app: Arc<App>, work: impl AsyncFn(&App)) {
         tokio::time::sleep(period).await;
         work(&app).await;
     }
+}
+
+/// Tells the receivers of watches if this member cannot do its work.
+fn send_bulletins(app: &App) -> BoxFuture<'static, ()> {
+    let file = app.quotas.data_dir.join("running").join("bulletins.json");
+    MemberNotices::new(app.notice_sender(), Member { name: app.conductor.identity().name, file }).follow()
 }
 
 async fn follow_members(app: Arc<App>) {

@@ -233,8 +233,8 @@ pub struct Address {
 }
 
 impl Address {
-    pub(crate) fn of_receiver(receiver: &Receiver) -> Self {
-        Self { authority: receiver.authority().unwrap_or_default(), is_of_http: receiver.is_of_http() }
+    pub(crate) fn of_receiver(receiver: &Receiver) -> Vec<Self> {
+        receiver.servers().map(|(authority, is_of_http)| Self { authority, is_of_http }).collect()
     }
 
     /// Returns the servers that a plan wants to connect to, without duplicates.
@@ -378,10 +378,12 @@ fn secrets_of_the_host(plan: &Plan) -> BTreeSet<(String, Option<String>)> {
         add(names_in_text(notice.secret.as_deref().unwrap_or_default()), notice.authority());
     }
     for receiver in plan.receivers().iter().filter_map(Route::inline) {
-        add(
-            receiver.clone().secret_texts().flat_map(|text| names_in_text(text)).collect(),
-            receiver.authority(),
-        );
+        let mut receiver = receiver.clone();
+        // A client secret goes to the server that issues tokens, and not to the mail server.
+        if let Some(issuer) = receiver.token_authority() {
+            add(names_in_text(&receiver.secret.take().unwrap_or_default()), Some(issuer));
+        }
+        add(receiver.secret_texts().flat_map(|text| names_in_text(text)).collect(), receiver.authority());
     }
     for artifact in &plan.reporting.artifacts {
         add(secret::names_in(&artifact.parameters), None);

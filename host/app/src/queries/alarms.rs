@@ -1,11 +1,11 @@
 //! Finds and lists alarms.
 
-use inquisitor_api_types::alarms::{Alarm, ListQuery, Told};
+use inquisitor_api_types::alarms::{Alarm, EndingEdit, ListQuery, Told};
 use inquisitor_api_types::page::{MAX_LIMIT, Page};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::AlarmFilter;
 use inquisitor_journal::lineage::{Receipt, StoredAlarm};
-use inquisitor_notices::{Failure, Outage};
+use inquisitor_notices::{Failure, Outage, ending_edit};
 
 use super::{inquiries, page};
 use crate::error::{AppError, Result, shortened};
@@ -16,14 +16,17 @@ use crate::state::App;
 const UNSETTLED_PAGES: usize = 20;
 
 /// Converts stored alarms to the form that clients see, and adds the delivery status of their notices.
-pub fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAlarm>) -> Result<Vec<Alarm>> {
+pub async fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAlarm>) -> Result<Vec<Alarm>> {
     let failures = app.conductor.all_saved::<Failure>(principal.sees())?;
     let outages = app.conductor.all_saved::<Outage>(principal.sees())?;
-    let one = |stored: StoredAlarm| {
+    let mut all = Vec::new();
+    for stored in alarms {
+        let edit = ending_edit(&app.conductor, &stored).await?;
         let told = |Receipt { receiver, notice, at }| Told { receiver, notice, at: Rfc3339(at) };
         let failing =
             failures.iter().map(|one| &one.value).filter(|one| one.alarms.contains(&stored.alarm.id));
-        Ok(Alarm {
+        all.push(Alarm {
+            ended_by_edit: edit.map(|edit| EndingEdit { by: edit.by, at: Rfc3339(edit.at) }),
             told: app.conductor.receipts(stored.alarm.id)?.into_iter().map(told).collect(),
             undelivered: failing.map(Into::into).collect(),
             outage: outages
@@ -31,15 +34,15 @@ pub fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAlarm>) 
                 .rfind(|one| one.value.explains(&stored.alarm))
                 .map(|one| Rfc3339(one.value.until)),
             ..stored.into()
-        })
-    };
-    alarms.into_iter().map(one).collect()
+        });
+    }
+    Ok(all)
 }
 
 /// The alarm with this id.
 pub async fn show(app: &App, principal: &Principal, id: &str) -> Result<Alarm> {
     let (stored, _permit) = look_up(app, principal, Action::InquiryRead, id).await?;
-    Ok(with_notices(app, principal, vec![stored])?.remove(0))
+    Ok(with_notices(app, principal, vec![stored]).await?.remove(0))
 }
 
 /// A page of alarms, newest first.
@@ -59,11 +62,14 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     let tenant = query.tenant.or_else(|| principal.tenant.clone());
     let filter = AlarmFilter { tenant, inquiry, all: query.all == Some(true) };
     let page = app.conductor.alarms(filter, before, limit).await?;
-    Ok(Page { items: with_notices(app, principal, page.items)?, next: page.next.map(|id| id.to_string()) })
+    Ok(Page {
+        items: with_notices(app, principal, page.items).await?,
+        next: page.next.map(|id| id.to_string()),
+    })
 }
 
 /// Returns the open or unacknowledged alarms of one inquiry, or of all inquiries. Open alarms come first, and
-/// within that group the unacknowledged alarms come first. The function reads many pages, so that an old open
+/// within that group the unacknowledged alarms, with excursions before silences. The function reads many pages, so that an old open
 /// alarm is not hidden behind newer closed alarms.
 pub async fn unsettled(app: &App, principal: &Principal, inquiry: Option<&str>) -> Result<Vec<Alarm>> {
     let mut all = Vec::new();
@@ -82,7 +88,7 @@ pub async fn unsettled(app: &App, principal: &Principal, inquiry: Option<&str>) 
             break;
         }
     }
-    all.sort_by_key(|alarm| (alarm.until.is_some(), alarm.acknowledgement.is_some()));
+    all.sort_by_key(|alarm| (alarm.until.is_some(), alarm.acknowledgement.is_some(), alarm.limit.is_none()));
     Ok(all)
 }
 

@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::{self, BufWriter, ErrorKind, Seek as _, Write};
 
 use inquisitor_net::Guarded;
+use inquisitor_net::http::ProxyUse;
 use inquisitor_policy::Bounds;
 use inquisitor_proof::timestamp::Authority;
 use inquisitor_proof::{ArchiveError, ExportError, Wanted};
@@ -40,7 +41,7 @@ pub async fn export(
     let failed = |error| export_error(ArchiveError::Io(error).into());
     let mut file = tempfile::tempfile().map_err(failed)?;
     let output = BufWriter::with_capacity(BUFFER, LeavingRoom(file.try_clone().map_err(failed)?));
-    let transport = &Guarded(&app.execution.executor.host().egress, &Bounds::of_host());
+    let transport = &Guarded(&app.execution.executor.host().egress, &Bounds::of_host(), ProxyUse::ByName);
     let authority = app.config.timestamp_url.clone().map(|url| Authority { url, transport });
     let wanted = Wanted {
         id,

@@ -2,10 +2,12 @@
 //! of a URL.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use inquisitor_api_types::receivers::{FailingReceiver, ReceiverSummary, Receivers};
-use inquisitor_manifest::spec::{Receiver, Route};
+use inquisitor_manifest::spec::{Duty, Receiver, Route};
 use inquisitor_notices::{Failure, NamedReceiver, in_words};
+use inquisitor_values::Timestamp;
 
 use super::plan::from_plan;
 use super::watches;
@@ -13,8 +15,39 @@ use crate::error::{AppError, Result, shortened};
 use crate::gate::{Action, Principal};
 use crate::state::App;
 
-pub(crate) fn summary(name: String, receiver: &Receiver) -> ReceiverSummary {
-    ReceiverSummary { name, kind: receiver.kind, summary: in_words(receiver) }
+/// `saved` is the time at which the receiver was saved. It is the revision, because a digest could betray a secret.
+pub(crate) fn summary(name: String, receiver: &Receiver, saved: Timestamp) -> ReceiverSummary {
+    ReceiverSummary {
+        name,
+        kind: receiver.kind,
+        summary: in_words(receiver),
+        duty: receiver.time_zone.as_ref().map(|zone| format!("{} ({zone})", receiver.duty.join("; "))),
+        revision: saved.as_nanos().to_string(),
+    }
+}
+
+/// Returns the revision of a tenant's saved receiver, or `None` if there is no such receiver.
+pub fn revision(app: &App, tenant: &str, name: &str) -> Result<Option<String>> {
+    let found =
+        app.conductor.all_saved::<NamedReceiver>(Some(tenant))?.into_iter().find(|one| one.name == name);
+    Ok(found.map(|one| summary(one.name, &one.value.receiver, one.at).revision))
+}
+
+/// Returns the times in the coming week in which no person of these routes is on duty.
+pub fn uncovered(app: &App, tenant: &str, routes: &[Route]) -> Result<Vec<Range<Timestamp>>> {
+    let mut duties = Vec::new();
+    for route in routes {
+        let saved = route
+            .name()
+            .map(|name| app.conductor.saved::<NamedReceiver>(tenant, name))
+            .transpose()?
+            .flatten();
+        let receiver = route.inline().or(saved.as_ref().map(|saved| &saved.receiver));
+        let Some(receiver) = receiver.filter(|receiver| receiver.reaches_people()) else { continue };
+        let Some(hours) = receiver.hours() else { return Ok(Vec::new()) };
+        duties.push(hours);
+    }
+    Ok(if duties.is_empty() { Vec::new() } else { Duty::uncovered(&duties, Timestamp::now()) })
 }
 
 /// Returns a tenant's stored receivers, and the receivers that are failing.
@@ -22,7 +55,7 @@ pub async fn list(app: &App, principal: &Principal, tenant: &str) -> Result<Rece
     let _permit = app.gate.permit(principal, Action::ReceiverRead, "", Some(tenant)).await?;
     let named = app.conductor.all_saved::<NamedReceiver>(Some(tenant))?.into_iter();
     Ok(Receivers {
-        items: named.map(|one| summary(one.name, &one.value.receiver)).collect(),
+        items: named.map(|one| summary(one.name, &one.value.receiver, one.at)).collect(),
         failing: failing(app, Some(tenant))?,
     })
 }

@@ -26,6 +26,9 @@ pub(crate) enum AlarmCommand {
         /// What happened, and what was done about it.
         #[arg(long, value_name = "TEXT")]
         reason: String,
+        /// Tell people again if an alarm is still open after this time [default: 1h].
+        #[arg(long = "for", value_name = "DURATION")]
+        cover: Option<String>,
     },
 }
 

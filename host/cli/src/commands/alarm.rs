@@ -27,9 +27,9 @@ pub(crate) async fn run(
             let answer = client.get(&["v1", "alarms", id], &[]).await?;
             print::result(global.output, &answer.value, || Ok(described(&answer.typed()?)))?;
         }
-        AlarmCommand::Ack { ids, reason } => {
+        AlarmCommand::Ack { ids, reason, cover } => {
             for (done, id) in ids.iter().enumerate() {
-                let new = NewAcknowledgement { reason: reason.clone() };
+                let new = NewAcknowledgement { reason: reason.clone(), cover: cover.clone(), renewals: None };
                 let answer = client.send(Method::POST, &["v1", "alarms", id, "acknowledge"], &new).await;
                 if answer.is_err() && done + 1 < ids.len() {
                     print::note(&format!(
@@ -111,6 +111,16 @@ fn described(alarm: &Alarm) -> String {
         ),
         ("reason", signature.map(|signed| signed.reason.clone()).unwrap_or_default()),
     ];
+    all.extend(alarm.acknowledged_until.as_ref().map(|until| ("covered until", time(until))));
+    all.extend(
+        alarm.ended_by_edit.as_ref().map(|edit| ("ended by", format!("a change that {} made", edit.by))),
+    );
+    for renewal in &alarm.renewals {
+        if let Some(signed) = &renewal.acknowledgement {
+            all.push(("earlier", format!("{} by {}: {}", time(&signed.at), signed.name, signed.reason)));
+        }
+        all.push(("renewed", format!("{}: {}", time(&renewal.at), renewal.summary)));
+    }
     all.extend(
         alarm
             .told

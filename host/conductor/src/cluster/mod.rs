@@ -32,6 +32,7 @@ pub(crate) mod read_index;
 pub(crate) mod reads;
 pub(crate) mod receiving;
 pub(crate) mod rejoin;
+pub(crate) mod relief;
 pub(crate) mod service;
 pub(crate) mod steps;
 pub(crate) mod switch;

@@ -16,7 +16,7 @@ use crate::cluster::network::links::Links;
 use crate::cluster::network::wire::{self, ProposeReply, SnapshotPiece, SnapshotReply};
 use crate::cluster::node::{Node, Running};
 use crate::cluster::receiving::Receiver;
-use crate::cluster::{present, steps, switch};
+use crate::cluster::{present, relief, steps, switch};
 use crate::command::logged::Logged;
 use crate::raft::TypeConfig;
 
@@ -107,6 +107,7 @@ impl Service {
             wire::SWITCH_FORMAT => encode(&switch::switch(&self.node, running, message(rest)?).await),
             wire::BACKFILL => encode(&crate::cluster::members::fetch_missing(&self.node, &self.links).await),
             wire::CLOCK => encode(&Timestamp::now()),
+            wire::CAN_LEAD => encode(&relief::can_lead(&self.node)),
             wire::PRESENT => encode(&present::answer(&self.node, &message(rest)?).await),
             wire::STEP_OFFER => encode(&steps::answer::offer(&self.node, running, from)),
             wire::STEP_PORTS => encode(&steps::answer::serial_ports(&self.node)),
@@ -209,8 +210,8 @@ impl Handler for Service {
 /// Commits a command that another member has forwarded.
 async fn propose(node: &Node, running: &Running, command: Bytes) -> ProposeReply {
     // Validate the command before proposing it, because every member will apply whatever the leader accepts.
-    match Logged::decode(&command).and_then(|logged| logged.check().map(|()| logged.proposal.is_new_work())) {
-        Ok(true) if let Some(obstacle) = node.blobs.obstacle() => ProposeReply::NotNow(obstacle),
+    match Logged::decode(&command).and_then(|logged| logged.check().map(|()| logged.proposal.space_need())) {
+        Ok(need) if let Some(obstacle) = node.blobs.refusal(need) => ProposeReply::NotNow(obstacle),
         Ok(_) => running.proposer.propose_for(command).await,
         Err(error) => ProposeReply::Invalid(error.to_string()),
     }

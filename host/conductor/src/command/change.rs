@@ -32,6 +32,7 @@ use crate::command::key::{KeyFacts, KeyRow};
 use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
 use crate::storage::encoding::encode;
+use crate::storage::volume::SpaceNeed;
 
 /// The maximum size of one encoded command in bytes. A plan of ten thousand steps takes about 4 MB. The limit
 /// exists because a log entry is held in memory and sent to every member as a whole.
@@ -237,10 +238,14 @@ impl Proposal {
         Ok(proposal)
     }
 
-    /// Whether the command adds work or data. Such commands are refused while a disk is nearly full.
-    pub(crate) fn is_new_work(&self) -> bool {
-        let (Self::Plain(change) | Self::Authorized(_, change)) = self else { return false };
-        matches!(change, Change::Submit { .. } | Change::InstallPlugin { .. } | Change::Push { .. })
+    /// Returns how much of the volume's reserve this proposal may use.
+    pub(crate) fn space_need(&self) -> SpaceNeed {
+        let (Self::Plain(change) | Self::Authorized(_, change)) = self else { return SpaceNeed::Any };
+        match change {
+            Change::Submit { .. } | Change::InstallPlugin { .. } => SpaceNeed::NewWork,
+            Change::Push { .. } => SpaceNeed::Readings,
+            _ => SpaceNeed::Any,
+        }
     }
 
     pub(crate) fn encode(&self) -> Result<Bytes> {

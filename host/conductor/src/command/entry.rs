@@ -222,6 +222,13 @@ fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static s
         LineageChange::Acknowledge { alarm, signature } => {
             ("alarm-acknowledged", signed(json!({ "alarm": alarm }), signature))
         }
+        LineageChange::AcknowledgeFor { alarm, signature, cover } => {
+            ("alarm-acknowledged", signed(json!({ "alarm": alarm, "for_ms": cover.as_millis() }), signature))
+        }
+        LineageChange::Alarm(Transition::Renew(_, cause)) => {
+            let alarm = if let Note::Alarm(alarm) = note { *alarm } else { index };
+            ("alarm-renewed", json!({ "alarm": alarm, "cause": cause.name() }))
+        }
         LineageChange::Pause(pause) => {
             let from = rfc3339(pause.from);
             let until = rfc3339(pause.until);

@@ -22,7 +22,7 @@ use crate::cluster::network::wire;
 use crate::cluster::node::{MemberStage, Node, Running};
 use crate::cluster::receiving::Receiver;
 use crate::cluster::service::Service;
-use crate::cluster::{duties, election, members, rejoin, switch, transfer};
+use crate::cluster::{duties, election, members, rejoin, relief, switch, transfer};
 use crate::error::{ConductorError, Result, chain};
 use crate::raft::Member;
 use crate::state::store::StateStore;
@@ -133,6 +133,7 @@ async fn take_part(node: &Arc<Node>, links: &Arc<Links>, parts: Option<Parts>) -
         members::settle(node.clone(), links.clone()),
         duties::run(node.clone(), links.clone()),
         clocks::compare(node.clone(), links.clone()),
+        relief::run(node.clone(), links.clone()),
     );
     Ok(())
 }

@@ -17,7 +17,7 @@ use inquisitor_values::{Digest, MAX_BLOB_BYTES};
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::error::{ConductorError, Result, chain};
-use crate::storage::volume::Volume;
+use crate::storage::volume::{SpaceNeed, Volume};
 
 /// A blob's modification time is renewed only if it is at least this old. The renewal happens when the blob
 /// is stored again or a command refers to it, and protects the blob from being deleted as unused. Younger
@@ -78,10 +78,10 @@ impl Blobs {
         self.totals.lock()
     }
 
-    /// Returns the reason why the volume accepts no new data. Returns `None` if the volume has room or cannot
+    /// Returns the reason why the volume refuses a change. Returns `None` if the volume has room or cannot
     /// be queried.
-    pub(crate) fn obstacle(&self) -> Option<String> {
-        Volume::of(&self.dir).ok()?.obstacle()
+    pub(crate) fn refusal(&self, need: SpaceNeed) -> Option<String> {
+        if need == SpaceNeed::Any { None } else { Volume::of(&self.dir).ok()?.refusal(need) }
     }
 
     pub(crate) fn totals(&self) -> Totals {

@@ -2,8 +2,8 @@
 //!
 //! A member stops when its log cannot be written, so part of the volume is held in reserve. Once the free
 //! space is less than the reserve, no new work is accepted. Work that was already accepted may use the first
-//! half of the reserve. The second half is for the operations that free space, such as ending and removing
-//! inquiries.
+//! half of the reserve. The third quarter is only for the readings of watches. The last quarter is for the operations
+//! that free space, such as ending and removing inquiries.
 
 use std::path::Path;
 
@@ -15,6 +15,19 @@ use crate::error::{ConductorError, Result};
 const KEPT_PART: u64 = 5;
 /// The largest reserve, however large the volume is.
 const KEPT_AT_MOST: u64 = 512 << 20;
+/// People are warned at this much free space, or at three tenths of the volume if that is less.
+const WARNED_AT_MOST: u64 = 2 << 30;
+
+/// How much of the reserve a change may use.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SpaceNeed {
+    /// None of it.
+    NewWork,
+    /// The part for the readings of watches.
+    Readings,
+    /// All of it.
+    Any,
+}
 
 /// The size and free space of the volume that holds a folder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
@@ -47,6 +60,25 @@ impl Volume {
     /// of the reserved space.
     pub fn has_room_for_accepted(self, bytes: u64) -> bool {
         self.free >= (self.kept() / 2).saturating_add(bytes)
+    }
+
+    /// Returns whether the readings of watches may take this many more bytes.
+    pub fn has_room_for_watches(self, bytes: u64) -> bool {
+        self.free >= (self.kept() / 4).saturating_add(bytes)
+    }
+
+    /// Returns whether the free space has come so near to the reserve that people should make room.
+    pub fn is_low(self) -> bool {
+        self.free < (self.size / 10 * 3).min(WARNED_AT_MOST)
+    }
+
+    /// Returns the reason why a change is refused, or `None` if there is enough free space for it.
+    pub(crate) fn refusal(self, need: SpaceNeed) -> Option<String> {
+        match need {
+            SpaceNeed::NewWork => self.obstacle(),
+            SpaceNeed::Readings if !self.has_room_for_watches(0) => self.obstacle(),
+            SpaceNeed::Readings | SpaceNeed::Any => None,
+        }
     }
 
     /// Returns the reason why no new work is accepted, or `None` while there is enough free space.

@@ -26,6 +26,7 @@ use crate::history::load::{add_rounds, behind, read_history, readings_memory};
 use crate::history::{HistoryLocation, Occasion};
 use crate::series::spans::{Calendars, OpenPeriods};
 use crate::signals::{Signals, Stop};
+use crate::vitals::Vitals;
 
 /// The longest time that computing a finding may take. No partial finding is produced on a timeout, because a
 /// finding's content must not depend on speed.
@@ -40,6 +41,7 @@ pub(crate) struct Concluder {
     /// holds a slot cannot be interrupted to let other work run.
     pub(crate) slots: Shares,
     pub(crate) clock: Clock,
+    pub(crate) vitals: Arc<Vitals>,
     /// Locked during the refill of a running inquiry. After an outage, all watches of a site need one at the same time.
     pub(crate) refills: tokio::sync::Mutex<()>,
     calendars: Calendars,
@@ -61,6 +63,7 @@ impl Concluder {
             destinations,
             slots,
             clock,
+            vitals: Arc::default(),
             refills: tokio::sync::Mutex::default(),
             calendars: Calendars::default(),
         }
@@ -225,7 +228,7 @@ impl Concluder {
     }
 
     /// Notifies the crash guard that the computation of a finding begins. Fails if the host has crashed too
-    /// often while computing this finding. That error ends the inquiry.
+    /// often while computing this finding. That error ends an inquiry that runs once.
     pub(super) async fn begin_drawing(&self, tenant: &str, id: &InquiryId) -> Result<Guarded, Stop> {
         self.executor.crash_guard().begin(tenant, &["finding", id], 0).await.map_err(|times| {
             tracing::error!(times, "the host died while this finding was drawn");

@@ -226,7 +226,13 @@ impl Concluder {
         for own in transitions.chunk_by(|a, b| a.topic() == b.topic()) {
             topics.push(async move {
                 for one in own {
-                    self.change(id, "opening or closing an alarm", LineageChange::Alarm(one.clone())).await?;
+                    match self.change(id, "changing an alarm", LineageChange::Alarm(one.clone())).await {
+                        // Only a renewal can be too early. The watch must go on during a rolling upgrade.
+                        Err(EngineError::Journal(JournalError::TooEarly(why))) => {
+                            tracing::warn!(why, "an alarm has got worse, and cannot be renewed yet");
+                        }
+                        changed => changed?,
+                    }
                 }
                 Ok(())
             });

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::StreamExt as _;
-use inquisitor_executor::LONGEST_IDLE;
+use inquisitor_executor::{LONGEST_IDLE, Work};
 use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::Command;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
@@ -129,11 +129,12 @@ pub(super) async fn hand_over(run: &mut Run<'_>, progress: &Progress) -> Result<
 /// because the delay is then the cluster's fault and not the instruments'.
 async fn drain_deadline(run: &Run<'_>) {
     loop {
-        run.executor.disk().wait_for_room().await;
+        run.executor.disk().wait_for_room(Work::Watch).await;
         if run.executor.offered_slots() == 0 {
             run.pool.until_offered().await;
         }
-        let is_full = tokio::time::timeout(DRAIN_TIMEOUT, run.executor.disk().filled()).await.is_ok();
+        let is_full =
+            tokio::time::timeout(DRAIN_TIMEOUT, run.executor.disk().filled(Work::Watch)).await.is_ok();
         if !is_full && run.pool.step_slots(run.executor.offered_slots()) > 0 {
             return;
         }

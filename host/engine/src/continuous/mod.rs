@@ -13,6 +13,7 @@ mod updates;
 use std::sync::Arc;
 
 use futures::FutureExt as _;
+use inquisitor_policy::Origin;
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::present::Inboxes;
@@ -45,7 +46,12 @@ pub(crate) async fn work(
         error = archiver.keep().boxed() => return Err(error),
         never = keeper.keep().boxed() => match never {},
     };
+    concluder.vitals.expect(&run.inquiry.id, None);
     let stop = match stop {
+        // Only a person or the manifest ends a watch. The command line has nobody who would try again.
+        Stop::NoFinding { message } if run.inquiry.origin != Origin::Local => {
+            return Err(EngineError::Unjudged { message });
+        }
         Stop::Asked | Stop::TimedOut => {
             // Cancel the calls in flight, because their results are not needed.
             run.end_calls().await;

@@ -88,9 +88,11 @@ impl<'a> Updates<'a> {
         let shortest =
             plan.steps.iter().filter_map(|step| plan.probe_interval(step)).min().unwrap_or(TimeSpan::ZERO);
         let states = run.inquiry.interim.iter().flat_map(|interim| interim.finding.states());
+        let longest_wait = Duration::from(shortest * QUIET_INTERVALS);
+        concluder.vitals.expect(&run.inquiry.id, Some(now + longest_wait));
         Self {
             states: states.map(|one| ((one.requirement, one.subject), one.present.state)).collect(),
-            longest_wait: Duration::from(shortest * QUIET_INTERVALS),
+            longest_wait,
             unseen: BTreeMap::new(),
             max_unseen: (plan.execution.history / 2).max(1),
             is_early: true,
@@ -99,7 +101,8 @@ impl<'a> Updates<'a> {
             refills: Refills::new(concluder, run.inquiry),
             readers,
             is_for_readers: false,
-            is_wanted: false,
+            // Only a judgement shows that a failure is over.
+            is_wanted: concluder.vitals.has_failed(&run.inquiry.id),
             stop: CancellationToken::new(),
             begun: now,
             next: now + MIN_UPDATE,
@@ -202,6 +205,8 @@ impl<'a> Updates<'a> {
             } else {
                 UPDATE_SHARE
             }));
+        self.concluder.vitals.note_judged(&run.inquiry.id);
+        self.concluder.vitals.expect(&run.inquiry.id, Some(self.next.max(self.begun + self.longest_wait)));
         if let Some(updated) = updated {
             let verdict = updated.verdict;
             self.announce(updated.states.clone());

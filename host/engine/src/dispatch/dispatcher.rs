@@ -25,11 +25,14 @@ use crate::error::EngineError;
 /// for each multiple of this size that its plan occupies.
 const BYTES_PER_SLOT: usize = 100 << 10;
 
-/// The longest wait before an inquiry is driven again after the journal failed.
-const MAX_BACKOFF: Duration = Duration::from_secs(60);
+/// The longest wait before an inquiry is driven again after a failure. A watch raises no alarm during the wait.
+const MAX_BACKOFF: Duration = Duration::from_secs(15);
+
+/// An inquiry that was driven for this long has recovered, so its failures are counted anew.
+const RECOVERED: Duration = Duration::from_secs(60);
 
 /// The number of consecutive failures after which a panic aborts the inquiry instead of causing another
-/// retry.
+/// retry. A watch is always tried again, unless a person has cancelled it.
 const MAX_PANICS: u32 = 5;
 
 /// Limits on the number of inquiries that run at the same time.
@@ -156,6 +159,7 @@ impl Dispatcher {
         if state.stage == DispatcherState::Driving {
             state.stage = DispatcherState::Paused;
             state.forget_waiting();
+            self.0.engine.vitals().forget(None);
             for (_, active) in state.active.drain() {
                 active.task.abort();
             }
@@ -346,9 +350,13 @@ impl Shared {
         let driven =
             AssertUnwindSafe(self.engine.drive(&inquiry, observer, drive.clone())).catch_unwind().await;
         drop(ending);
-        // If the inquiry was driven for at least `MAX_BACKOFF`, it counts as recovered, and its failure count
-        // is reset.
-        let failures = if began.elapsed() >= MAX_BACKOFF { 0 } else { failures };
+        let failures = if began.elapsed() >= RECOVERED { 0 } else { failures };
+        let is_watch = self.state().active.get(&inquiry).is_some_and(|active| active.continuous)
+            && !drive.end.is_cancelled();
+        let problem = match &driven {
+            Ok(Err(error)) => error.to_string(),
+            _ => "a defect of the host; its log says more".to_owned(),
+        };
         let again = match driven {
             Ok(Ok(_)) => false,
             Ok(Err(error @ (EngineError::Destination { .. } | EngineError::NoSuchInquiry(_)))) => {
@@ -356,7 +364,7 @@ impl Shared {
                 false
             }
             Err(_) | Ok(Err(EngineError::Defect { .. })) => {
-                let is_last = failures >= MAX_PANICS;
+                let is_last = failures >= MAX_PANICS && !is_watch;
                 tracing::error!(
                     inquiry = inquiry.as_str(),
                     tenant,
@@ -371,6 +379,11 @@ impl Shared {
                 true
             }
         };
+        if again && is_watch {
+            self.engine.vitals().note_failure(&inquiry, problem);
+        } else {
+            self.engine.vitals().forget(Some(&inquiry));
+        }
         if again && drive.holds_devices.load(Ordering::Relaxed) {
             // The inquiry keeps its slot. The inquiries that wait for its devices could otherwise take all slots, and
             // its cleanup would never run.

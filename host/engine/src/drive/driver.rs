@@ -115,6 +115,7 @@ impl Driver {
         observer.event(&id, Event::Started { steps: inquiry.plan.steps.len(), recorded });
 
         let continuous = drive.continuous && inquiry.plan.is_continuous();
+        let _driven = if continuous { Some(self.concluder.vitals.begin(&id)) } else { None };
         // Leave the history in the journal for now. The first finding reads it, after waiting until enough
         // memory is free.
         let mut progress = Progress::new(&inquiry, HistoryLocation::Stored);
@@ -314,6 +315,10 @@ impl Driver {
             };
             match checked {
                 Ok(Ok(())) => {}
+                // An edit must not end a watch. The instrument that has failed gets an alarm for its silence.
+                Ok(Err(message)) if run.journal.lineage(&run.inquiry.id).await?.0.takeover.is_some() => {
+                    tracing::warn!(message, "a preflight check has failed after an edit; the watch goes on");
+                }
                 Ok(Err(message)) => {
                     return Ok(Some(EarlyEnd::Aborted(Abort::Preflight {
                         message: inquisitor_values::text::bounded(message),

@@ -1,6 +1,6 @@
 //! Finds the slot in which the next attempt at a step runs.
 
-use inquisitor_executor::Devices;
+use inquisitor_executor::{Devices, Work};
 use inquisitor_journal::execution::is_worker;
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_sources::keeps_listening;
@@ -27,13 +27,14 @@ impl Run<'_> {
             return self.pool.here(tenant);
         }
         // A cleanup does not wait for room on the disk. Nor do the steps before it, because a device may be on.
-        if !step.is_cleanup && self.executor.disk().is_full() {
+        let work = if self.continuous { Work::Watch } else { Work::Once };
+        if !step.is_cleanup && self.executor.disk().is_full(work) {
             if !self.continuous && self.inquiry.plan.has_cleanup() {
                 return self
                     .pool
                     .refuse(Failure::Host { message: "the disk of the host is full".to_owned() });
             }
-            self.executor.disk().wait_for_room().await;
+            self.executor.disk().wait_for_room(work).await;
         }
         let granted = self.inquiry.plan.capabilities_of_step(step);
         if !self.holds.is_empty() && !self.holds_devices {

@@ -1,4 +1,4 @@
-//! Detects work that crashes the host, and stops running that work after the second crash.
+//! Detects work that crashes the host, and holds that work back after the second crash.
 //!
 //! Work leaves a marker on the disk while it runs. If an earlier process has left that marker, the host
 //! crashed during an earlier run, and the work is a suspect. Other work may have run at the same time, so a
@@ -7,9 +7,13 @@
 //!
 //! No suspect waits forever: after two seconds the next suspect starts too. That time doubles after each
 //! crash, so that work which is slow to crash is also identified.
+//!
+//! A power cut looks like a crash, so no work is refused for good. Work that is asked for again, as the rounds of a
+//! watch are, may run after a pause that grows with each crash.
 
 mod markers;
 
+use std::collections::HashMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,18 +21,22 @@ use std::time::Duration;
 use inquisitor_resources::shares::Shares;
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
+use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
 use self::markers::{Marker, Markers};
 
-/// The number of crashes after which the work is not run again.
+/// The number of crashes after which the work is held back.
 const MAX_CRASHES: u32 = 2;
+/// How long work is held back at first. Each further crash makes the pause four times as long.
+const FIRST_PAUSE: Duration = Duration::from_secs(30);
+const LONGEST_PAUSE: Duration = Duration::from_secs(2 * 3600);
 /// How long work that is suspected of crashing the host runs alone after the first crash.
 const ALONE: Duration = Duration::from_secs(2);
 /// The time for which a suspect runs alone doubles after each crash, up to this many times.
 const MAX_DOUBLINGS: u32 = 10;
 
-/// Detects work that crashes this host, and gives up on work that crashes it repeatedly.
+/// Detects work that crashes this host, and holds back work that crashes it repeatedly.
 pub struct CrashGuard {
     /// The file of markers for running work, or `None` if this host is not restarted automatically.
     markers: Option<Arc<Mutex<Markers>>>,
@@ -36,6 +44,8 @@ pub struct CrashGuard {
     alone: Shares,
     /// Counts the running suspects. Each running suspect holds a clone of this `Arc`.
     suspects: Arc<()>,
+    /// For work that was held back, its number of crashes and the start of its pause.
+    pauses: Mutex<HashMap<String, (u32, Instant)>>,
 }
 
 /// A guard that marks work as running until it is dropped.
@@ -60,6 +70,7 @@ tracing::warn!(folder = %folder.display(), %error, "steps that end this host wil
             markers: markers.map(|markers| Arc::new(Mutex::new(markers))),
             alone: Shares::new(1),
             suspects: Arc::default(),
+            pauses: Mutex::default(),
         }
     }
 
@@ -67,9 +78,11 @@ tracing::warn!(folder = %folder.display(), %error, "steps that end this host wil
     /// crashed while running it. A suspect waits until it may run alone.
     ///
     /// # Errors
-    /// If too many hosts crashed while running the work. The error is their number.
+    /// If too many hosts crashed while running the work, and its pause is not over. The error is their number.
     pub async fn begin(&self, tenant: &str, name: &[&str], elsewhere: u32) -> Result<Guarded, u32> {
         let Some(markers) = &self.markers else { return Ok(Guarded { _line: None, _suspect: None }) };
+        // The parts of one step, such as reading its source and calling its plugin, share their pause.
+        let whole = &name[..name.len().min(2)];
         let mut hash = Sha256::new();
         for part in name {
             hash.update((part.len() as u64).to_le_bytes());
@@ -79,7 +92,8 @@ tracing::warn!(folder = %folder.display(), %error, "steps that end this host wil
         let here = markers.lock().left(&name);
         // Take the maximum and not the sum, because `elsewhere` may already include this host.
         let crashes = here.crashes.max(elsewhere);
-        if elsewhere >= MAX_CRASHES || (here.was_alone && crashes >= MAX_CRASHES) {
+        let is_blamed = elsewhere >= MAX_CRASHES || (here.was_alone && crashes >= MAX_CRASHES);
+        if is_blamed && !self.has_paused(whole, crashes) {
             return Err(crashes);
         }
         let slot = if crashes > 0 { Some(self.alone.wait(Some(tenant), 1).await) } else { None };
@@ -101,6 +115,18 @@ tracing::warn!(folder = %folder.display(), %error, "steps that end this host wil
         });
         Ok(Guarded { _line: Some(line), _suspect: suspect })
     }
+
+    /// Returns whether the pause after this many crashes is over. The first call begins it.
+    fn has_paused(&self, work: &[&str], crashes: u32) -> bool {
+        let mut pauses = self.pauses.lock();
+        let (known, since) = pauses.entry(work.join("\0")).or_insert((crashes, Instant::now()));
+        if *known < crashes {
+            *known = crashes;
+            *since = Instant::now();
+        }
+        since.elapsed()
+            >= FIRST_PAUSE.saturating_mul(4_u32.saturating_pow(crashes - MAX_CRASHES)).min(LONGEST_PAUSE)
+    }
 }
 
 impl Drop for Line {
@@ -120,8 +146,25 @@ mod tests {
         std::mem::forget(running);
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn work_that_is_held_back_runs_again_after_a_pause_that_grows() {
+        let folder = tempfile::tempdir().unwrap();
+        let started = || CrashGuard::new(Some(folder.path().to_owned()));
+        for _ in 0..2 {
+            crash(started().begin("a", &["poll"], 0).await.unwrap());
+        }
+        for (crashes, pause) in [(2, 30), (3, 120), (4, 480)] {
+            let host = started();
+            assert_eq!(host.begin("a", &["poll"], 0).await.err(), Some(crashes));
+            tokio::time::advance(Duration::from_secs(pause - 1)).await;
+            assert_eq!(host.begin("a", &["poll"], 0).await.err(), Some(crashes));
+            tokio::time::advance(Duration::from_secs(1)).await;
+            crash(host.begin("a", &["poll"], 0).await.unwrap());
+        }
+    }
+
     #[tokio::test]
-    async fn work_that_crashed_the_host_twice_is_given_up_and_work_beside_it_is_not() {
+    async fn work_that_crashed_the_host_twice_is_held_back_and_work_beside_it_is_not() {
         let folder = tempfile::tempdir().unwrap();
         let started = || CrashGuard::new(Some(folder.path().to_owned()));
         let host = started();

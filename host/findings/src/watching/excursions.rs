@@ -31,7 +31,7 @@ impl Limit<'_> {
         self.limits.is_back(self.side, sample)
     }
 
-    fn delay_at(&self, value: f64) -> TimeSpan {
+    pub(super) fn delay_at(&self, value: f64) -> TimeSpan {
         self.delay.unwrap_or_else(|| self.limits.permitted_time(self.side, value))
     }
 }

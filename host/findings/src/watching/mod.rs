@@ -31,6 +31,7 @@ mod pauses;
 mod repeats;
 mod rounds;
 mod rows;
+mod severity;
 mod silence;
 mod status;
 mod subject;

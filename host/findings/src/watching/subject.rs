@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::excursions::{Excursions, Limit};
 use super::news::News;
+use super::severity::Severity;
 use super::silence;
 use super::timeline::Timeline;
 use super::topic::TopicAlarms;
@@ -37,6 +38,9 @@ pub(super) struct Context<'a> {
 pub(super) struct Subject {
     /// The value with the latest time.
     latest: Option<Sample>,
+    /// Since when the subject has been watched, as long as it has had no value. An edit does not restart its silence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    watched_since: Option<Timestamp>,
     #[serde(skip_serializing_if = "Excursions::is_empty")]
     above: Excursions,
     #[serde(skip_serializing_if = "Excursions::is_empty")]
@@ -50,6 +54,9 @@ pub(super) struct Subject {
     /// Whether an edit has changed the limits since the judge's last call.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     has_new_limits: bool,
+    /// How bad the excursion of each open alarm is.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    severities: BTreeMap<AlarmCause, Severity>,
     /// The calendar time of each topic's last transition.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     transitions: BTreeMap<AlarmCause, Timestamp>,
@@ -128,6 +135,10 @@ impl Subject {
                     self.excursions(side).keep_unfinished(&news, &limit);
                 }
                 self.excursions(side).judge(&news, &limit, &mut alarms);
+                let before = self.severities.remove(&cause_of(side));
+                if let Some(severity) = Severity::follow(before, &news, &limit, &mut alarms) {
+                    self.severities.insert(cause_of(side), severity);
+                }
                 self.record(cause_of(side), alarms, &mut judged);
             }
         }
@@ -166,6 +177,11 @@ impl Subject {
             max_gap,
             max_age: max_gap.max(interval * INTERVALS_SEEN),
         };
+        if self.latest.is_some() {
+            self.watched_since = None;
+        } else if context.asked.from.is_none() {
+            news.from = news.from.min(*self.watched_since.get_or_insert(news.from));
+        }
         let Some(course) = course else { return news };
         // An edit does not begin the watch anew, so rows from just before it are still in order.
         if let Some(previous) = self.latest

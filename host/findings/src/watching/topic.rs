@@ -4,7 +4,7 @@
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::timeline::Skew;
-use crate::alarm::{Closing, Incident, Pause, Progress, Standing, Topic, Transition, Watch};
+use crate::alarm::{Closing, Incident, Pause, Progress, RenewalCause, Standing, Topic, Transition, Watch};
 use crate::finding::RequirementFinding;
 use crate::requirements::Sample;
 use crate::units::Converter;
@@ -116,6 +116,29 @@ impl<'a> TopicAlarms<'a> {
         }));
     }
 
+    /// Returns whether this call of the judge has opened an alarm.
+    pub(super) fn has_opened(&self) -> bool {
+        self.transitions.iter().any(|one| matches!(one, Transition::Open(_)))
+    }
+
+    /// Renews the open alarm, unless this call of the judge has done that for the same cause.
+    pub(super) fn renew(&mut self, cause: RenewalCause) {
+        // The notice of the renewal must show the readings that have caused it.
+        self.go_on();
+        let renewal = Transition::Renew(self.topic.clone(), cause);
+        if !self.transitions.contains(&renewal) {
+            self.transitions.push(renewal);
+        }
+    }
+
+    /// Renews the open alarm because a value has passed `bound`.
+    pub(super) fn pass_bound(&mut self, bound: f64) {
+        // The bound has a margin for rounding errors, which people must not see.
+        let written = self.as_written(bound);
+        let rounded = format!("{written:.6e}").parse().unwrap_or(written);
+        self.renew(RenewalCause::PassedBound(rounded, self.unit()));
+    }
+
     /// Notes new readings of the open alarm.
     pub(super) fn note(&mut self, readings: Progress) {
         self.seen = Some(self.seen.map_or(readings, |seen| seen.followed_by(readings, self.topic.cause)));
@@ -168,7 +191,7 @@ impl<'a> TopicAlarms<'a> {
                     incident.limit.and(incident.value).map(|value| Progress { latest: value, peak: value })
                 }
                 Transition::GoOn(_, progress, _) => Some(*progress),
-                Transition::Close(..) => None,
+                Transition::Close(..) | Transition::Renew(..) => None,
             });
             if let Some(all) = readings.reduce(|before, next| before.followed_by(next, self.topic.cause)) {
                 self.transitions.push(Transition::GoOn(self.topic.clone(), all, self.unit()));

@@ -3,7 +3,9 @@
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::alarm::AlarmCause::{self, Above, Below, Disagrees, NoData};
-use inquisitor_findings::alarm::{Incident, Pause, Progress, Signature, Standing, Topic, Transition, Watch};
+use inquisitor_findings::alarm::{
+    Incident, Pause, Progress, RenewalCause, Signature, Standing, Topic, Transition, Watch,
+};
 use inquisitor_findings::finding::{Remark, State, SubjectReason, Verdict};
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observed, Series};
@@ -31,6 +33,7 @@ struct Fridge {
     /// For each alarm: its cause, the minute at which it was raised, and the minute at which it closed.
     alarms: Vec<(AlarmCause, i64, Option<i64>)>,
     incidents: Vec<Incident>,
+    renewals: Vec<RenewalCause>,
     since: Timestamp,
     finding: Option<Draft>,
 }
@@ -49,6 +52,7 @@ impl Fridge {
             watch: Watch::default(),
             alarms: Vec::new(),
             incidents: Vec::new(),
+            renewals: Vec::new(),
             since: START,
             finding: None,
         }
@@ -115,6 +119,7 @@ impl Fridge {
                 let known = self.watch.progress.entry(topic.clone()).or_insert(*seen);
                 *known = known.followed_by(*seen, topic.cause);
             }
+            Transition::Renew(_, cause) => self.renewals.push(cause.clone()),
             Transition::Close(topic, closing) => {
                 self.watch.standings.insert(topic.clone(), Standing { is_open: false, at: closing.until });
                 let open =
@@ -196,6 +201,14 @@ fn an_allowance_is_the_default_delay_for_the_values_that_it_covers() {
     let values = record(200, &[(10, 25, 11.0), (50, 40, 11.0), (120, 2, 16.0), (150, 2, 1.0)]);
     let alarms = Fridge::new(Requirement { allow: vec![defrost], ..fridge() }).reads(&values).alarms;
     assert_eq!(alarms, [(Above, 80, Some(90)), (Above, 120, Some(122)), (Below, 150, Some(152))]);
+}
+
+#[test]
+fn a_new_excursion_renews_an_open_alarm_and_hovering_does_not() {
+    let renewals = |values: &[f64]| Fridge::new(fridge()).reads(values).renewals.clone();
+    assert_eq!(renewals(&[9.0, 7.9, 8.1, 7.9, 8.1, 7.9, 8.1]), []);
+    assert_eq!(renewals(&[9.0, 12.0, 9.0, 12.0]), []);
+    assert_eq!(renewals(&[9.0, 7.9, 8.1, 12.0, 13.0]), [RenewalCause::NewExcursion]);
 }
 
 #[test]

@@ -8,13 +8,17 @@ use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{HTTP, Schemes, authority, header_fault};
-use crate::declare::{Declared, Key, TextRule, duration_at_least, headers, list_of};
+use super::{Duty, HTTP, Schemes, Shift, authority, header_fault, time_zone_named};
+use crate::declare::{Declared, Key, TextRule, duration_at_least, headers, integer, list, list_of};
 
 const SMTP: Schemes = &[("smtp", 587), ("smtps", 465)];
 const PAGERDUTY: &str = "https://events.pagerduty.com/v2/enqueue";
 /// The maximum number of addresses in one e-mail receiver.
 pub const MAX_RECIPIENTS: usize = 20;
+/// The maximum number of entries in `duty`.
+const MAX_SHIFTS: usize = 21;
+/// The range of `max_length`. The shortest is that of one SMS.
+const LENGTHS: std::ops::RangeInclusive<u32> = 160..=100_000;
 /// The placeholder names that a body template can use between `{{` and `}}`.
 pub const PLACEHOLDERS: [&str; 4] = ["subject", "text", "link", "status"];
 
@@ -110,7 +114,8 @@ pub struct Receiver {
         about = "The address of the service, as `smtp://mail.example.com:587` or `https://…`."
     )]
     pub url: String,
-    /// The signing key of a webhook, the token for Alertmanager or ntfy, or the integration key for PagerDuty.
+    /// The signing key of a webhook, the token for Alertmanager or ntfy, the integration key for PagerDuty, or the
+    /// client secret of `client_id`.
     #[field(value = TextRule::Key)]
     pub secret: Option<String>,
     /// The user name for logging in to the service.
@@ -144,6 +149,47 @@ pub struct Receiver {
     #[field(value = TextRule::Any)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificates: Option<String>,
+    /// The days and hours in which the receiver is told, such as `Mon-Fri 08:00-17:00`. By default, it always is.
+    #[field(value = list_of(TextRule::Name, 0..=MAX_SHIFTS), default)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub duty: Vec<String>,
+    /// The time zone of `duty`, such as `Europe/Berlin`.
+    #[field(value = TextRule::TimeZone)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
+    /// The further types of notices that a webhook without `body` gets.
+    #[field(value = list(0..=3), default)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub events: Vec<ExtraEvent>,
+    /// The number of characters that the placeholders of `body` may have together. The default is 1,400.
+    #[field(value = integer(LENGTHS))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_length: Option<u32>,
+    /// The address that issues OAuth 2 tokens for a mail server.
+    #[field(value = TextRule::Key)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub token_url: Option<String>,
+    /// The id with which the host asks `token_url` for a token.
+    #[field(value = TextRule::Name)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_id: Option<String>,
+    /// The scope of that token. The default is the scope of Microsoft 365.
+    #[field(value = TextRule::Key)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scope: Option<String>,
+}
+
+/// A type of notice that a webhook without `body` gets only on request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema, Declared)]
+#[words(what = "type of notice")]
+#[serde(rename_all = "snake_case")]
+pub enum ExtraEvent {
+    /// An alarm needs attention again.
+    Renewed,
+    /// The host cannot do its work, or can do it again.
+    Trouble,
+    /// A calibration is due.
+    Calibration,
 }
 
 /// The service of a receiver.
@@ -189,20 +235,25 @@ impl ReceiverKind {
         }
     }
 
-    /// Returns the required fields and the optional fields of the service, apart from `url` and
-    /// `certificates`.
+    /// Returns the required fields and the optional fields of the service, apart from `url`,
+    /// `certificates`, `duty` and `time_zone`.
     pub fn fields(self) -> (&'static [&'static str], &'static [&'static str]) {
         const BODY: &str = Receiver::BODY.name();
+        const CLIENT_ID: &str = Receiver::CLIENT_ID.name();
+        const EVENTS: &str = Receiver::EVENTS.name();
         const FROM: &str = Receiver::FROM.name();
         const HEADERS: &str = Receiver::HEADERS.name();
+        const MAX_LENGTH: &str = Receiver::MAX_LENGTH.name();
         const PASSWORD: &str = Receiver::PASSWORD.name();
+        const SCOPE: &str = Receiver::SCOPE.name();
         const SECRET: &str = Receiver::SECRET.name();
         const TO: &str = Receiver::TO.name();
+        const TOKEN_URL: &str = Receiver::TOKEN_URL.name();
         const USER: &str = Receiver::USER.name();
         match self {
-            Self::Webhook => (&[], &[BODY, HEADERS, SECRET, USER, PASSWORD]),
+            Self::Webhook => (&[], &[BODY, MAX_LENGTH, HEADERS, SECRET, USER, PASSWORD, EVENTS]),
             Self::Alertmanager | Self::Ntfy => (&[], &[SECRET, USER, PASSWORD]),
-            Self::Email => (&[FROM, TO], &[USER, PASSWORD]),
+            Self::Email => (&[FROM, TO], &[USER, PASSWORD, TOKEN_URL, CLIENT_ID, SECRET, SCOPE]),
             Self::Pagerduty => (&[SECRET], &[]),
             Self::Heartbeat => (&[], &[USER, PASSWORD]),
             Self::Slack | Self::Teams => (&[], &[]),
@@ -254,6 +305,37 @@ impl Receiver {
         authority(&self.url, if self.is_of_http() { HTTP } else { SMTP })
     }
 
+    /// Returns the `host:port` of `token_url`.
+    pub fn token_authority(&self) -> Option<String> {
+        authority(self.token_url.as_ref()?, HTTP)
+    }
+
+    /// Returns each `host:port` that the host connects to for this receiver, and whether it does so over HTTP.
+    pub fn servers(&self) -> impl Iterator<Item = (String, bool)> + use<> {
+        let own = self.authority().map(|authority| (authority, self.is_of_http()));
+        own.into_iter().chain(self.token_authority().map(|authority| (authority, true)))
+    }
+
+    /// Returns the receiver's hours of duty, or `None` if it is always told.
+    pub fn hours(&self) -> Option<Duty> {
+        let shifts = Vec::from_iter(self.duty.iter().filter_map(|text| Shift::parse(text)));
+        let zone = time_zone_named(self.time_zone.as_ref()?)?;
+        if shifts.is_empty() { None } else { Some(Duty { shifts, zone }) }
+    }
+
+    /// Whether a notice to this receiver is known to reach a person. A program that only logs alarms does not.
+    pub fn reaches_people(&self) -> bool {
+        self.is_person() || self.kind == ReceiverKind::Pagerduty || !self.duty.is_empty()
+    }
+
+    /// Whether a member that reads only data format 9 would refuse the receiver.
+    pub fn needs_format_10(&self) -> bool {
+        !self.duty.is_empty()
+            || !self.events.is_empty()
+            || self.max_length.is_some()
+            || self.token_url.is_some()
+    }
+
     /// Whether this receiver's notices are read directly by a person, rather than processed by a program.
     pub fn is_person(&self) -> bool {
         use ReceiverKind::{Email, Ntfy, Slack, Teams};
@@ -277,6 +359,13 @@ impl Receiver {
             (Self::BODY, self.body.is_some()),
             (Self::HEADERS, !self.headers.is_empty()),
             (Self::CERTIFICATES, self.certificates.is_some()),
+            (Self::DUTY, !self.duty.is_empty()),
+            (Self::TIME_ZONE, self.time_zone.is_some()),
+            (Self::EVENTS, !self.events.is_empty()),
+            (Self::MAX_LENGTH, self.max_length.is_some()),
+            (Self::TOKEN_URL, self.token_url.is_some()),
+            (Self::CLIENT_ID, self.client_id.is_some()),
+            (Self::SCOPE, self.scope.is_some()),
         ];
         all.into_iter().filter(|(_, is_set)| *is_set).map(|(key, _)| key).collect()
     }
@@ -302,31 +391,26 @@ impl Receiver {
         }
         for key in given {
             let name = key.name();
-            if key != Self::CERTIFICATES && !needed.contains(&name) && !optional.contains(&name) {
+            let is_of_duty =
+                [Self::DUTY, Self::TIME_ZONE].contains(&key) && self.kind != ReceiverKind::Heartbeat;
+            if key != Self::CERTIFICATES
+                && !is_of_duty
+                && !needed.contains(&name)
+                && !optional.contains(&name)
+            {
                 faults.push((name, format!("has no effect for {service}")));
             }
         }
 
-        match (&self.user, &self.password) {
-            (Some(_), None) => faults.push((Self::PASSWORD.name(), "is needed with a user name".to_owned())),
-            (None, Some(_)) => faults.push((Self::USER.name(), "is needed with a password".to_owned())),
-            (Some(_), _) if self.secret.is_some() && self.kind != ReceiverKind::Webhook => {
-                let fault = "replaces the user name and the password, so give only one login";
-                faults.push((Self::SECRET.name(), fault.to_owned()));
-            }
-            _ => {}
-        }
+        let others = [self.login_fault(), self.duty_fault(), self.template_fault()];
+        faults.extend(others.into_iter().flatten().map(|(key, fault)| (key.name(), fault)));
         for (key, texts) in [(Self::FROM, self.from.as_slice()), (Self::TO, self.to.as_slice())] {
-            for text in texts.iter().filter(|text| !is_mailbox(text)) {
+            for text in texts.iter().filter(|text| mailbox(text).is_none()) {
                 faults.push((key.name(), format!("has {text:.80?}, which is no e-mail address")));
             }
         }
         if self.to.len() > MAX_RECIPIENTS {
             faults.push((Self::TO.name(), format!("has more than {MAX_RECIPIENTS} addresses")));
-        }
-        if self.body.as_ref().is_some_and(|body| fill(body, |_| String::new()).is_none()) {
-            let fault = format!("knows only the placeholders {{{{{}}}}}", PLACEHOLDERS.join("}}, {{"));
-            faults.push((Self::BODY.name(), fault));
         }
         for name in self.headers.keys() {
             if let Some(fault) = header_fault(name) {
@@ -335,17 +419,90 @@ impl Receiver {
         }
         faults
     }
+
+    fn login_fault(&self) -> Option<(Key, String)> {
+        let has_oauth = self.kind == ReceiverKind::Email
+            && [&self.token_url, &self.client_id, &self.secret, &self.scope]
+                .iter()
+                .any(|field| field.is_some());
+        if has_oauth {
+            return self.oauth_fault();
+        }
+        let (key, fault) = match (&self.user, &self.password) {
+            (Some(_), None) => (Self::PASSWORD, "is needed with a user name"),
+            (None, Some(_)) => (Self::USER, "is needed with a password"),
+            (Some(_), _) if self.secret.is_some() && self.kind != ReceiverKind::Webhook => {
+                (Self::SECRET, "replaces the user name and the password, so give only one login")
+            }
+            _ => return None,
+        };
+        Some((key, fault.to_owned()))
+    }
+
+    fn oauth_fault(&self) -> Option<(Key, String)> {
+        let needed = [
+            (Self::TOKEN_URL, &self.token_url),
+            (Self::CLIENT_ID, &self.client_id),
+            (Self::SECRET, &self.secret),
+            (Self::USER, &self.user),
+        ];
+        let (key, fault) = match needed.into_iter().find(|(_, field)| field.is_none()) {
+            Some((key, _)) => (key, "is needed for a login by OAuth 2"),
+            None if self.password.is_some() => (Self::PASSWORD, "has no effect with a login by OAuth 2"),
+            None if self.token_authority().is_none() || self.token_url.as_ref()?.contains("${") => (
+                Self::TOKEN_URL,
+                "must look like `https://login.microsoftonline.com/TENANT/oauth2/v2.0/token`, without secrets",
+            ),
+            None => return None,
+        };
+        Some((key, fault.to_owned()))
+    }
+
+    fn duty_fault(&self) -> Option<(Key, String)> {
+        if let Some(text) = self.duty.iter().find(|text| Shift::parse(text).is_none()) {
+            return Some((
+                Self::DUTY,
+                format!("has {text:.80?}; write days and hours as `Mon-Fri 08:00-17:00`"),
+            ));
+        }
+        let (key, fault) = match (&self.time_zone, self.duty.len()) {
+            (None, 0) => return None,
+            (Some(_), 0) => (Self::TIME_ZONE, "has no effect without `duty`"),
+            _ if self.hours().is_none() => {
+                (Self::TIME_ZONE, "must name the zone of `duty`, such as Europe/Berlin")
+            }
+            (_, ..=MAX_SHIFTS) => return None,
+            _ => return Some((Self::DUTY, format!("has more than {MAX_SHIFTS} entries"))),
+        };
+        Some((key, fault.to_owned()))
+    }
+
+    fn template_fault(&self) -> Option<(Key, String)> {
+        let Some(body) = &self.body else {
+            return self.max_length.map(|_| (Self::MAX_LENGTH, "has no effect without `body`".to_owned()));
+        };
+        if fill(body, |_| String::new()).is_none() {
+            Some((Self::BODY, format!("knows only the placeholders {{{{{}}}}}", PLACEHOLDERS.join("}}, {{"))))
+        } else if !self.events.is_empty() {
+            Some((Self::EVENTS, "has no effect with `body`, which gets all notices".to_owned()))
+        } else if self.max_length.is_some_and(|length| !LENGTHS.contains(&length)) {
+            Some((Self::MAX_LENGTH, format!("must be {} to {}", LENGTHS.start(), LENGTHS.end())))
+        } else {
+            None
+        }
+    }
 }
 
-/// Whether a string has the form of an e-mail address, such as `ada@example.com` or `Ada <ada@example.com>`.
-fn is_mailbox(text: &str) -> bool {
-    let address =
-        text.strip_suffix('>').and_then(|rest| rest.rsplit_once('<')).map_or(text, |(_, address)| address);
+/// Splits an e-mail address such as `ada@example.com` or `Lovelace, Ada <ada@example.com>` into its display name,
+/// which may be empty, and the address itself. Returns `None` if the text is no such address.
+pub fn mailbox(text: &str) -> Option<(&str, &str)> {
+    let (name, address) = text.strip_suffix('>').and_then(|rest| rest.rsplit_once('<')).unwrap_or(("", text));
     let is_part = |part: &str| {
         part.split('.').all(|word| !word.is_empty() && !word.contains(|one| " @<>,;:\"(){}\\".contains(one)))
     };
-    !text.contains(char::is_control)
-        && address.split_once('@').is_some_and(|(user, domain)| is_part(user) && is_part(domain))
+    let (user, domain) = address.split_once('@')?;
+    let is_valid = !text.contains(char::is_control) && is_part(user) && is_part(domain);
+    if is_valid { Some((name.trim().trim_matches('"'), address)) } else { None }
 }
 
 /// Fills in a body template. `value` is called with the index of each placeholder in [`PLACEHOLDERS`].

@@ -26,6 +26,9 @@ pub enum HttpError {
     /// No address accepted the connection.
     #[error("connection error: {0}")]
     Connect(io::Error),
+    /// The server cannot be reached through the proxy.
+    #[error("{0}")]
+    Proxy(String),
     /// Connecting took too long.
     #[error("connection timeout")]
     ConnectTimeout,

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use http::HeaderMap;
 use http::header::RETRY_AFTER;
+use http::{HeaderMap, StatusCode};
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
 
@@ -28,11 +28,15 @@ pub fn retry_after(headers: &HeaderMap) -> Option<Duration> {
 /// Returns the status of an error response with the beginning of its body. For an S3 error, only the code and
 /// the message are shown.
 pub async fn error_text(answer: &mut StreamedResponse, redactor: &Redactor) -> String {
-    let mut body = answer.beginning(MAX_READ).await;
+    let body = answer.beginning(MAX_READ).await;
+    describe_error(answer.head.status(), body, redactor)
+}
+
+/// Like [`error_text`], for a body that has been read.
+pub fn describe_error(status: StatusCode, mut body: Vec<u8>, redactor: &Redactor) -> String {
     // Redact before truncating, because truncation could leave part of a secret that would no longer be
     // recognized.
     redactor.redact_bytes(&mut body);
-    let status = answer.head.status();
     let text = summary(&String::from_utf8_lossy(&body));
     if text.is_empty() { status.to_string() } else { format!("{status}: {text}") }
 }

@@ -12,12 +12,12 @@ use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::error::HttpError;
+use super::proxy::Way;
 use crate::connect::Stream;
 use crate::trust::explain_tls_error;
 
@@ -48,13 +48,13 @@ pub(super) struct Link<B> {
 }
 
 impl<B: RequestBody> Link<B> {
-    /// Connects to the first address that accepts a connection.
+    /// Connects to a server.
     pub(super) async fn open(
         host: &str,
-        addresses: &[SocketAddr],
+        way: &Way,
         tls: Option<Arc<ClientConfig>>,
     ) -> Result<Self, HttpError> {
-        let stream = TcpStream::connect(addresses).await.map_err(HttpError::Connect)?;
+        let stream = way.connect().await?;
         let address = stream.peer_addr().map_err(HttpError::Connect)?;
         let stream: Box<dyn Stream> = match tls {
             Some(tls) => {

@@ -1,7 +1,6 @@
 //! Sends one HTTP request. The server's name is resolved only once, so the request goes to the same address
 //! that was checked.
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,8 +19,9 @@ use tokio_util::task::AbortOnDropHandle;
 use super::error::{Body, HttpError};
 use super::keep_alive::KeepAlive;
 use super::link::{Link, Origin, RequestBody};
+use super::proxy::Way;
 use super::redact;
-use crate::connect::{HANDOVER, reachable};
+use crate::connect::HANDOVER;
 use crate::gate::Gate;
 use crate::redact::Redactor;
 use crate::trust::public;
@@ -71,7 +71,7 @@ pub fn send(
     mut request: Request<impl RequestBody>,
     timeouts: Timeouts,
 ) -> Result<impl Future<Output = Result<(Response<Body>, Connection), HttpError>> + Send, HttpError> {
-    let uri = request.uri();
+    let uri = request.uri().clone();
     let default = if uri.scheme() == Some(&Scheme::HTTP) { 80 } else { HTTPS };
     let authority = uri.authority().ok_or(HttpError::InvalidUri)?;
     let host = authority.host().to_owned();
@@ -91,12 +91,12 @@ pub fn send(
         redact::add(&mut request, added);
     }
     Ok(async move {
-        let addresses = reachable(&gate, "http", &host, port, bounded(timeouts.connect)).await?;
+        let way = Way::find(&gate, &uri, (&host, port), bounded(timeouts.connect)).await?;
         // Do not pool a connection that trusts custom certificates. Another inquiry could reuse the
         // connection even though it does not trust those certificates.
         let keep_alive = gate.grants().keep_alive.as_ref().filter(|_| trust.is_none());
         let tls = (default == HTTPS).then(|| trust.unwrap_or_else(public));
-        let route = Route { origin: Origin { host, port, has_tls: tls.is_some() }, addresses, tls, timeouts };
+        let route = Route { origin: Origin { host, port, has_tls: tls.is_some() }, way, tls, timeouts };
         address(&mut request)?;
         let (response, connection) = match keep_alive {
             Some(kept) if may_be_repeated(&request) => route.reuse(kept, request.map(drop)).await?,
@@ -137,7 +137,7 @@ type Asked<B> = Result<(Response<Incoming>, Link<B>), HttpError>;
 /// The settings for reaching a server whose addresses were checked.
 struct Route {
     origin: Origin,
-    addresses: Vec<SocketAddr>,
+    way: Way,
     tls: Option<Arc<ClientConfig>>,
     timeouts: Timeouts,
 }
@@ -160,7 +160,7 @@ impl Route {
     ) -> Result<(Response<Body>, Connection), HttpError> {
         let request = request.map(|()| Empty::new());
         let (response, link) = loop {
-            if let Some(mut link) = kept.take(&self.origin, &self.addresses) {
+            if let Some(mut link) = kept.take(&self.origin, self.way.addresses()) {
                 match link.ask(request.clone(), bounded(self.timeouts.first_byte)).await {
                     Err(HttpError::Protocol(_)) => {}
                     answer => break (answer?, link),
@@ -184,7 +184,7 @@ impl Route {
         // The future is boxed because the state of a TLS handshake takes kilobytes, and most polling requests
         // need no handshake.
         Box::pin(async move {
-            let opening = Link::open(&self.origin.host, &self.addresses, self.tls.clone());
+            let opening = Link::open(&self.origin.host, &self.way, self.tls.clone());
             let mut link = timeout(bounded(self.timeouts.connect), opening)
                 .await
                 .map_err(|_| HttpError::ConnectTimeout)??;

@@ -9,7 +9,9 @@ use jiff::SignedDuration;
 use serde_json::{Value, json};
 
 use super::channel::{Channel, SendResult};
-use crate::message::{Item, Message};
+use crate::alarms::Item;
+use crate::bulletins::Bulletin;
+use crate::message::Message;
 
 /// The Alertmanager settings that delay an alert, each with its default value.
 const WAITS: [(&str, TimeSpan); 2] =
@@ -17,8 +19,8 @@ const WAITS: [(&str, TimeSpan); 2] =
 /// The extra time for which an alert keeps firing beyond the longest of the [`WAITS`].
 const MARGIN: TimeSpan = TimeSpan::from_secs(5);
 
-/// Posts the alarms as alerts. `key` is the recipient's key.
-pub(crate) async fn post(channel: &Channel, items: &[Item], key: &str) -> SendResult {
+/// Posts the alarms as alerts.
+pub(crate) async fn post(channel: &Channel, items: &[Item]) -> SendResult {
     // Set the end of an open alert to a day from now, so that Alertmanager does not resolve the alert as soon
     // as this host dies.
     let end = |item: &Item| {
@@ -29,7 +31,7 @@ pub(crate) async fn post(channel: &Channel, items: &[Item], key: &str) -> SendRe
     let shortest =
         if items.iter().all(Item::is_open) { TimeSpan::ZERO } else { shortest_alert(channel).await };
     let held = |item: &Item| {
-        let until = item.one.deliveries.get(key).map_or_else(Timestamp::now, |first| first.last) + shortest;
+        let until = item.told.map_or_else(Timestamp::now, |told| told.delivery.last) + shortest;
         if !item.is_open() && Timestamp::now() < until { Some(alert(channel, item, until)) } else { None }
     };
     // Alertmanager never moves the end of a firing alert earlier. So an alarm that was shorter than
@@ -44,6 +46,20 @@ pub(crate) async fn post(channel: &Channel, items: &[Item], key: &str) -> SendRe
         }
     }
     Ok(())
+}
+
+/// Posts a bulletin as an alert. It is posted only once, so it fires for a week unless it is resolved.
+pub(crate) async fn post_bulletin(channel: &Channel, bulletin: &Bulletin, tenant: &str) -> SendResult {
+    let ends = if bulletin.is_over { channel.now } else { channel.now + TimeSpan::from_days(7) };
+    let labels = json!({
+        "alertname": "InquisitorTrouble",
+        "severity": bulletin.severity(),
+        "tenant": tenant,
+        "trouble": bulletin.id,
+    });
+    let annotations = json!({ "summary": bulletin.subject, "description": bulletin.advice });
+    let alerts = json!([{ "labels": labels, "annotations": annotations, "endsAt": rfc3339(ends) }]);
+    channel.post(&url(channel, "alerts"), &alerts).await.map(drop)
 }
 
 pub(super) async fn test(channel: &Channel, message: &Message) -> SendResult {

@@ -1,19 +1,27 @@
 //! The channel to one receiver, and the HTTP code that all services share.
 
+use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use http::header::{AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use http::request::Builder;
-use http::{HeaderName, HeaderValue, Request, StatusCode};
+use http::{HeaderName, HeaderValue, Request, Response, StatusCode};
 use inquisitor_manifest::spec::{Receiver, ReceiverKind};
-use inquisitor_net::http::basic;
-use inquisitor_net::http::{error_text, retry_after};
+use inquisitor_net::http::{Destination, Transport, basic, describe_error, retry_after};
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::{Egress, Grants};
+use inquisitor_values::Timestamp;
 use inquisitor_values::text::cut;
 use serde_json::Value;
 use tokio::time::timeout;
 
+use super::smtp::MailSessions;
+
+/// The wait after a refusal that will not pass by itself, such as that of a password. Servers lock an account after
+/// many such attempts.
+pub(super) const AFTER_REFUSAL: Duration = Duration::from_secs(120);
 /// The timeout for each stage of a request.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
 /// The maximum number of bytes that are read from a response. `MAX_WHY` is the maximum length in bytes of a
@@ -24,6 +32,7 @@ const MAX_WHY: usize = 400;
 pub(crate) type SendResult<T = ()> = Result<T, Undelivered>;
 
 /// Why a notice was not delivered.
+#[derive(Clone)]
 pub(crate) struct Undelivered {
     pub(crate) why: String,
     /// Whether the failure is specific to this notice, so that the receiver may still accept other notices.
@@ -45,6 +54,11 @@ pub(crate) struct Channel {
     pub(crate) redactor: Redactor,
     /// The base URL for links to the pages.
     pub(crate) pages: String,
+    /// When the channel was opened.
+    pub(crate) now: Timestamp,
+    pub(crate) greeting_timeout: Duration,
+    pub(crate) mail: Arc<MailSessions>,
+    pub(crate) transport: Option<Arc<dyn Transport + Send>>,
 }
 
 impl Channel {
@@ -82,9 +96,8 @@ impl Channel {
         for (name, value) in headers {
             request.headers_mut().insert(HeaderName::try_from(name)?, HeaderValue::try_from(value)?);
         }
-        let mut answer = Box::pin(self.egress.send(self.grants.clone(), request, TIMEOUT)).await?;
-        let status = answer.head.status();
-        let wait = retry_after(answer.head.headers());
+        let (head, body) = self.exchange(request).await?.into_parts();
+        let status = head.status;
         // A program responds with 410 Gone to decline further notices, so the notice counts as delivered.
         // From Slack, 410 means that the channel is archived and nobody was notified, so the delivery has
         // failed.
@@ -92,17 +105,33 @@ impl Channel {
             && matches!(kind, ReceiverKind::Webhook | ReceiverKind::Alertmanager)
             && !self.receiver.is_person();
         if status.is_success() || is_declined {
-            let body = timeout(TIMEOUT, answer.beginning(MAX_ANSWER)).await.unwrap_or_default();
             return Ok(String::from_utf8_lossy(&body).into_owned());
         }
-        let text = timeout(TIMEOUT, error_text(&mut answer, &self.redactor))
-            .await
-            .unwrap_or_else(|_| status.to_string());
-        let is_of_notice = status != StatusCode::TOO_MANY_REQUESTS && wait.is_none();
+        let wait = match status {
+            StatusCode::UNAUTHORIZED => Some(AFTER_REFUSAL),
+            _ => retry_after(&head.headers),
+        };
         Err(Undelivered {
-            why: format!("it answered {text}"),
-            is_of_notice,
+            why: format!("it answered {}", describe_error(status, body, &self.redactor)),
+            is_of_notice: status != StatusCode::TOO_MANY_REQUESTS && wait.is_none(),
             retry_after: wait.unwrap_or_default(),
         })
     }
+
+    /// Sends a request as it is, and returns the response with the beginning of its body.
+    pub(super) async fn exchange(&self, request: Request<Bytes>) -> SendResult<Response<Vec<u8>>> {
+        if let Some(transport) = &self.transport {
+            let to = Destination { authority: self.grants.http.concat(), certificates: None };
+            return Ok(transport.send(to, request, MAX_ANSWER).await?);
+        }
+        let mut answer = Box::pin(self.egress.send(self.grants.clone(), request, TIMEOUT)).await?;
+        let body = timeout(TIMEOUT, answer.beginning(MAX_ANSWER)).await.unwrap_or_default();
+        Ok(answer.head.map(|()| body))
+    }
+}
+
+/// Whether `host:port` is on this machine, so that a secret may be sent there without TLS.
+pub(super) fn is_loopback(authority: &str) -> bool {
+    authority.starts_with("localhost:")
+        || authority.parse().is_ok_and(|address: SocketAddr| address.ip().is_loopback())
 }

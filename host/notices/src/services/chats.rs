@@ -59,7 +59,11 @@ pub(super) async fn ntfy(channel: &Channel, message: &Message) -> SendResult {
         "title": cut(&message.subject, MAX_SUBJECT),
         "message": cut(&message.text, MAX_TEXT),
         "click": message.link,
-        "priority": if message.status == Status::Open { 5 } else { 3 },
+        "priority": match message.status {
+            Status::Open => 5,
+            Status::Closed | Status::Test => 3,
+            Status::Note => 2,
+        },
     });
     channel.post(&format!("{root}/{query}"), &body).await.map(drop)
 }

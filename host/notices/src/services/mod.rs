@@ -5,8 +5,10 @@ pub(super) mod alertmanager;
 mod channel;
 mod chats;
 mod email;
+mod oauth;
 pub(super) mod pagerduty;
 mod signature;
+mod smtp;
 pub(super) mod webhook;
 
 use inquisitor_manifest::spec::ReceiverKind;
@@ -14,6 +16,7 @@ use inquisitor_manifest::spec::ReceiverKind;
 use crate::message::Message;
 
 pub(super) use self::channel::{Channel, SendResult, Undelivered};
+pub(super) use self::smtp::{GREETING_TIMEOUT, MailSessions};
 
 /// Sends a text message to a receiver. For a service that normally gets alarms as structured data, the
 /// message is sent as a test notice.
@@ -26,6 +29,13 @@ pub(super) async fn tell(channel: &Channel, message: &Message) -> SendResult {
         ReceiverKind::Webhook => webhook::tell(channel, message).await,
         ReceiverKind::Alertmanager => alertmanager::test(channel, message).await,
         ReceiverKind::Pagerduty => pagerduty::test(channel, message).await,
-        ReceiverKind::Heartbeat => channel.get(&channel.receiver.url).await.map(drop),
+        ReceiverKind::Heartbeat => beat(channel).await,
     }
+}
+
+/// Sends a heartbeat.
+pub(super) async fn beat(channel: &Channel) -> SendResult {
+    let answer = channel.get(&channel.receiver.url).await?;
+    // Healthchecks.io answers a ping that it has ignored with 200, and with a body such as `OK (not found)`.
+    if answer.starts_with("OK (") { Err(format!("it answered {answer}").into()) } else { Ok(()) }
 }

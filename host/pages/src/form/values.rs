@@ -17,6 +17,7 @@ use inquisitor_values::TimeSpan;
 use multer::Multipart;
 
 pub(super) const GRANT: &str = "grant";
+const REVISION: &str = "revision";
 /// The maximum size in bytes of a form without files.
 const MAX_PLAIN: u64 = 32 << 10;
 /// The maximum number of fields and files in a form.
@@ -90,6 +91,33 @@ impl Form {
     pub(crate) fn suggest(&mut self, name: &str, value: impl Into<String>) {
         if !self.is_sent {
             self.fields.insert(0, (name.to_owned(), value.into()));
+        }
+    }
+
+    /// Notes which revision of a watch or a receiver a form shows, so that the form can later tell whether somebody
+    /// else has changed it.
+    pub(crate) fn show_revision(&mut self, revision: &str) {
+        self.suggest(REVISION, revision);
+    }
+
+    /// Notes that the form's values now belong to a later revision.
+    pub(crate) fn replace_revision(&mut self, revision: &str) {
+        self.fields.insert(0, (REVISION.to_owned(), revision.to_owned()));
+    }
+
+    /// Returns the revision that the form showed when it was opened.
+    pub(crate) fn revision(&self) -> Option<&str> {
+        self.filled(REVISION)
+    }
+
+    /// Replaces the fields that the user has left as they were `before` with the values that they have `now`. So the
+    /// form does not undo what somebody else has changed since it was opened.
+    pub(crate) fn rebase(&mut self, before: &Self, now: &Self) {
+        for (name, value) in &mut self.fields {
+            let is_shown = before.all(name).next().is_some();
+            if is_shown && before.get(name) == value.trim() {
+                now.raw(name).clone_into(value);
+            }
         }
     }
 

@@ -16,6 +16,7 @@ use inquisitor_app::queries::{alarms, procedures, receivers};
 use inquisitor_findings::alarm::AlarmCause;
 use inquisitor_findings::finding::State;
 use inquisitor_journal::saved::{FailedCleanup, Saved};
+use inquisitor_notices::calibration_words;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Query;
 use inquisitor_server::problem::Result;
@@ -26,7 +27,7 @@ use serde::Deserialize;
 use self::sparkline::Sparkline;
 use crate::badge::Badge;
 use crate::cleanups::Warnings;
-use crate::frame::{Age, Frame, render};
+use crate::frame::{Age, Frame, link, render};
 
 /// The maximum number of matters that are listed. A matter is an item that needs attention, such as an open
 /// alarm.
@@ -89,7 +90,7 @@ pub(super) async fn page(
 }
 
 /// Returns the items that need attention. Failing receivers, open alarms, silent instruments and stuck
-/// inquiries come first. They are followed by closed alarms that nobody has acknowledged.
+/// inquiries come first. They are followed by closed alarms that nobody has acknowledged, and calibrations.
 async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board) -> Result<Vec<Matter>> {
     let unsettled = alarms::unsettled(app, principal, None).await?;
     let (open, closed) = unsettled.split_at(unsettled.partition_point(|alarm| alarm.until.is_none()));
@@ -131,6 +132,16 @@ async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board)
         }
     }));
     add_alarms(app, frame, closed, &mut matters).await?;
+    for (inquiry, instrument, due) in board.calibrations.iter().take(MAX_MATTERS + 1) {
+        matters.push(Matter {
+            badge: Badge::new(if *due < frame.now { "warn" } else { "plain" }, "Calibration"),
+            title: format!("{}, {instrument}", inquiry.name),
+            link: link(&format!("/sensors/{}", inquiry.id), &[("sensor", instrument)]),
+            text: calibration_words(*due, frame.now).unwrap_or_default(),
+            age: None,
+            action: None,
+        });
+    }
     Ok(matters)
 }
 
@@ -161,10 +172,12 @@ async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
     let name = app.conductor.summary(&InquiryId::new(&alarm.inquiry)).await?.map(|inquiry| inquiry.name);
     let ended =
         alarm.until.as_ref().map(|until| format!("; ended {}", frame.time(until))).unwrap_or_default();
-    // If the requirement is named after the sensor, the sensor's name alone is the title.
+    let watch = name.unwrap_or_else(|| alarm.manifest_id.clone());
+    // If the requirement is named after the sensor, the sensor is what people know.
     let (title, part) = match alarm.requirement == alarm.subject {
-        true => (alarm.subject.clone(), String::new()),
-        false => (name.unwrap_or_else(|| alarm.manifest_id.clone()), format!("{}: ", alarm.subject)),
+        true if watch == alarm.subject => (watch, String::new()),
+        true => (format!("{watch}, {}", alarm.subject), String::new()),
+        false => (watch, format!("{}: ", alarm.subject)),
     };
     Ok(Matter {
         badge: Badge::of_alarm(alarm),

@@ -27,8 +27,16 @@ pub(super) const KINDS: [(ReceiverKind, &str); 8] = [
     ),
 ];
 
+/// The fields of an e-mail receiver that only a login by OAuth 2 needs.
+const OAUTH: [&str; 4] = ["token_url", "client_id", "secret", "scope"];
+
 pub(super) fn type_of(kind: &ReceiverKind) -> String {
-    serde_json::json!(kind).as_str().unwrap_or_default().to_owned()
+    name_of(kind)
+}
+
+/// Returns the name that a manifest has for a value.
+fn name_of(value: &impl serde::Serialize) -> String {
+    serde_json::json!(value).as_str().unwrap_or_default().to_owned()
 }
 
 pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, mut form: Form) -> Result<Response> {
@@ -47,10 +55,30 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
     let shown = before.clone().unwrap_or_default();
     form.suggest("url", if kind == ReceiverKind::Email { shown.url } else { String::new() });
     form.suggest("to", shown.to.join("\n"));
-    for (name, value) in [("from", shown.from), ("user", shown.user), ("certificates", shown.certificates)] {
+    form.suggest("duty", shown.duty.join("\n"));
+    form.suggest("events", Vec::from_iter(shown.events.iter().map(name_of)).join(", "));
+    if let Some(name) = form.filled("receiver")
+        && let Some(revision) = receivers::revision(&app, &tenant, name)?
+    {
+        form.show_revision(&revision);
+    }
+    let texts = [
+        ("from", shown.from),
+        ("user", shown.user),
+        ("certificates", shown.certificates),
+        ("time_zone", shown.time_zone),
+        ("max_length", shown.max_length.map(|length| length.to_string())),
+        ("token_url", shown.token_url),
+        ("client_id", shown.client_id),
+        ("scope", shown.scope),
+    ];
+    for (name, value) in texts {
         form.suggest(name, value.unwrap_or_default());
     }
     let (needed, optional) = kind.fields();
+    let (oauth, optional): (Vec<&str>, Vec<&str>) =
+        optional.iter().partition(|name| kind == ReceiverKind::Email && OAUTH.contains(name));
+    let duty = if kind == ReceiverKind::Heartbeat { &[][..] } else { &["duty", "time_zone"] };
     let mut fields = Vec::new();
     if before.is_none() {
         fields.push(Field::new("name", "Name", "Such as Lab team or On call").required(true));
@@ -59,7 +87,7 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
     fields.extend(
         needed
             .iter()
-            .chain(optional)
+            .chain(&optional)
             .map(|name| field(kind, name).required(before.is_none() && needed.contains(name))),
     );
     fields.extend(Field::grant(&frame, &mut form));
@@ -67,7 +95,12 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
     let page = FormPage {
         title: form.filled("receiver").map_or_else(|| "Add a receiver".to_owned(), |name| format!("Change {name}")),
         intro: if before.is_some() { "Fields that may hold a secret are not shown. Leave them empty to keep them, but type them again if you change the address." } else { intro }.to_owned(),
-        groups: vec![Group::open(kind.in_words(), fields), Group::folded("Private certificate", [Field::certificates()])],
+        groups: vec![
+            Group::open(kind.in_words(), fields),
+            Group::folded("Hours of duty", duty.iter().map(|name| field(kind, name))),
+            Group::folded("Login by OAuth 2", oauth.iter().map(|name| field(kind, name))),
+            Group::folded("Private certificate", [Field::certificates()]),
+        ],
         button: "Save",
         back: back.clone(),
         warning: None,
@@ -78,10 +111,10 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
             return Err(HttpError::conflict("another receiver has this `name`"));
         }
         let named = NamedReceiver {
-            receiver: receiver(kind, &form, before.unwrap_or_default())?,
+            receiver: receiver(kind, &form, before.unwrap_or_default(), frame.zone_name())?,
             origin: Some(frame.origin.clone()),
         };
-        admission::save(&app, &principal, (&tenant, name), named, form.grants()).await?;
+        admission::save(&app, &principal, (&tenant, name), named, form.revision(), form.grants()).await?;
         Ok(back)
     };
     page.answer(&frame, &form, save).await
@@ -106,6 +139,23 @@ fn field(kind: ReceiverKind, name: &str) -> Field {
         ("headers", _) => {
             field("Headers", "One in each line, such as Content-Type: text/plain").of(Kind::Lines)
         }
+        ("duty", _) => {
+            field("Days and hours", "One in each line, such as Mon-Fri 08:00-17:00. Empty: always")
+                .of(Kind::Lines)
+        }
+        ("time_zone", _) => field("Time zone", "Such as Europe/Berlin. Empty: that of your browser"),
+        ("max_length", _) => {
+            field("Longest text", "The number of characters that the service takes. Empty: 1400")
+        }
+        ("events", _) => field("Further types", "Without a body, any of renewed, trouble and calibration"),
+        ("token_url", _) => {
+            field("Token address", "Such as https://login.microsoftonline.com/TENANT/oauth2/v2.0/token")
+        }
+        ("client_id", _) => {
+            field("Client id", "The user name above is the mailbox, and the password stays empty")
+        }
+        ("scope", _) => field("Scope", "Empty: that of Microsoft 365"),
+        (_, ReceiverKind::Email) => field("Client secret", "").of(Kind::Password),
         (_, ReceiverKind::Pagerduty) => field("Integration key", "").of(Kind::Password),
         (_, ReceiverKind::Webhook) => {
             field("Signing key", "Empty: requests are not signed").of(Kind::Password)
@@ -114,7 +164,7 @@ fn field(kind: ReceiverKind, name: &str) -> Field {
     }
 }
 
-fn receiver(kind: ReceiverKind, form: &Form, before: Receiver) -> Result<Receiver> {
+fn receiver(kind: ReceiverKind, form: &Form, before: Receiver, zone: &str) -> Result<Receiver> {
     let text = |name| form.filled(name).map(str::to_owned);
     let url = match form.filled("url").unwrap_or(&before.url) {
         url if kind != ReceiverKind::Email || url.contains("://") => url.to_owned(),
@@ -122,8 +172,15 @@ fn receiver(kind: ReceiverKind, form: &Form, before: Receiver) -> Result<Receive
     };
     // Keep the saved secrets only if the URL is unchanged, so that a secret is never sent to a different
     // address.
-    let kept = if url == before.url { before } else { Receiver::default() };
+    let kept =
+        if url == before.url && text("token_url") == before.token_url { before } else { Receiver::default() };
     let headers = form.headers("headers")?;
+    let duty = Vec::from_iter(
+        form.get("duty").lines().map(str::trim).filter(|line| !line.is_empty()).map(str::to_owned),
+    );
+    let events = form.get("events").split([',', ' ']).filter(|name| !name.is_empty());
+    let events: Result<_, _> = events.map(|name| serde_json::from_value(name.into())).collect();
+    let max_length = form.filled("max_length").map(str::parse).transpose();
     Ok(Receiver {
         kind,
         url,
@@ -133,15 +190,34 @@ fn receiver(kind: ReceiverKind, form: &Form, before: Receiver) -> Result<Receive
             .or(text("user").and(kept.password)),
         user: text("user"),
         from: text("from"),
-        to: form
-            .get("to")
-            .split(['\n', ',', ';'])
-            .map(str::trim)
-            .filter(|one| !one.is_empty())
-            .map(str::to_owned)
-            .collect(),
+        to: addresses(form.get("to")),
         body: text("body").or(kept.body),
         headers: if headers.is_empty() { kept.headers } else { headers },
         certificates: text("certificates"),
+        time_zone: if duty.is_empty() { None } else { text("time_zone").or(Some(zone.to_owned())) },
+        duty,
+        events: events
+            .map_err(|_| HttpError::bad_request("`events` knows only renewed, trouble and calibration"))?,
+        max_length: max_length.map_err(|_| HttpError::bad_request("`max_length` must be a whole number"))?,
+        token_url: text("token_url"),
+        client_id: text("client_id"),
+        scope: text("scope"),
     })
+}
+
+/// Splits a list of e-mail addresses. A comma separates only after an address, because a name may have one too.
+fn addresses(text: &str) -> Vec<String> {
+    let mut all = Vec::new();
+    for line in text.split(['\n', ';']) {
+        let mut address = String::new();
+        for part in line.split_inclusive(',') {
+            address.push_str(part);
+            if part.contains('@') {
+                all.push(std::mem::take(&mut address));
+            }
+        }
+        all.push(address);
+    }
+    let trimmed = all.iter().map(|one| one.trim_matches(|end: char| end == ',' || end.is_whitespace()));
+    trimmed.filter(|one| !one.is_empty()).map(str::to_owned).collect()
 }

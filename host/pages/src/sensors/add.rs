@@ -21,6 +21,7 @@ use inquisitor_values::text::cut;
 use super::connection::{WAYS, Way};
 use super::json::{set, text};
 use super::limits;
+use super::rebase::rebase;
 use super::told::Told;
 use super::value::Picked;
 use crate::form::{Field, Form, FormPage, Group};
@@ -234,6 +235,9 @@ pub(crate) async fn finish(
     let picked = Picked { sample, cell: form.raw("cell").to_owned() };
     let (watch, mut document) = watch(&app, &principal, &frame, &tenant, &draft.watch).await?;
     let told = Told::of(&app, &principal, &tenant).await?;
+    if let Some(watch) = &watch {
+        rebase(&app, &principal, (watch, &told), draft.replaces.as_deref(), &mut form).await?;
+    }
     let old = draft
         .replaces
         .as_ref()

@@ -14,6 +14,7 @@ use inquisitor_server::problem::{HttpError, Result};
 
 use super::json::text;
 use super::limits;
+use super::rebase::rebase;
 use super::told::Told;
 use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::{Frame, link};
@@ -43,6 +44,7 @@ pub(crate) async fn edit(
     let (watch, mut document, mut sensor) = find(&app, &principal, &id, &name).await?;
     let tenant = &watch.inquiry.tenant;
     let told = Told::of(&app, &principal, &watch.inquiry.tenant).await?;
+    rebase(&app, &principal, (&watch, &told), Some(&name), &mut form).await?;
     limits::suggest(&sensor, &mut form);
     let mut page = FormPage {
         title: format!("Change {name}"),

@@ -5,7 +5,7 @@ use axum::response::Response;
 use inquisitor_app::gate::Action;
 use inquisitor_app::queries::board::natural_order;
 use inquisitor_app::queries::plan::from_plan;
-use inquisitor_app::queries::watches;
+use inquisitor_app::queries::{receivers, watches};
 use inquisitor_findings::format::elapsed;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Route;
@@ -17,6 +17,7 @@ use crate::frame::{Frame, render};
 use crate::setup::Watch;
 
 const WATCHES_ON_A_PAGE: usize = 20;
+const MAX_UNCOVERED: usize = 8;
 
 #[derive(Template)]
 #[template(path = "sensors/list.html")]
@@ -32,6 +33,8 @@ struct Row {
     sensors: Vec<String>,
     retired: Vec<String>,
     told: Vec<String>,
+    /// The first times of the coming week in which nobody is on duty.
+    uncovered: Vec<String>,
 }
 
 /// Returns a description of each of a plan's receivers, for display.
@@ -55,13 +58,22 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, form: For
     let mut rows = Vec::new();
     all.sort_by_cached_key(|watch| natural_order(&watch.name));
     for inquiry in all.iter().skip(first).take(WATCHES_ON_A_PAGE) {
-        let (told, mut sensors) =
-            from_plan(&app, &inquiry.id, |plan| (told(&plan), Vec::from_iter(plan.instruments.into_keys())))
-                .await?
-                .unwrap_or_default();
+        let take = |plan: Plan| {
+            (told(&plan), plan.receivers().to_vec(), Vec::from_iter(plan.instruments.into_keys()))
+        };
+        let (told, routes, mut sensors) = from_plan(&app, &inquiry.id, take).await?.unwrap_or_default();
+        let uncovered = receivers::uncovered(&app, &inquiry.tenant, &routes)?.into_iter().take(MAX_UNCOVERED);
+        let uncovered =
+            uncovered.map(|times| format!("{} to {}", frame.at(times.start), frame.at(times.end))).collect();
         sensors.sort_by_cached_key(|name| natural_order(name));
         let retired = watches::retired(&app, inquiry).await?.into_keys().collect();
-        rows.push(Row { watch: Watch::find(&app, &principal, &inquiry.id).await?, sensors, retired, told });
+        rows.push(Row {
+            watch: Watch::find(&app, &principal, &inquiry.id).await?,
+            sensors,
+            retired,
+            told,
+            uncovered,
+        });
     }
     render(&List { frame, next: Some(first + rows.len()).filter(|next| *next < all.len()), rows })
 }

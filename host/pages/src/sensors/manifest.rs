@@ -31,7 +31,7 @@ pub(crate) async fn page(
     let watch = Watch::find(&app, &principal, &id).await?;
     let mut diagnostics = None;
     form.suggest("text", &watch.text);
-    form.suggest("revision", watch.inquiry.id.as_str());
+    form.show_revision(&watch.inquiry.id);
     let save = async {
         if !form.is_sent {
             return Ok(false);
@@ -47,7 +47,7 @@ pub(crate) async fn page(
         if form.filled("check").is_some() {
             return Ok(false);
         }
-        if form.get("revision") != watch.inquiry.id.as_str() {
+        if form.revision() != Some(watch.inquiry.id.as_str()) {
             return Err(HttpError::conflict(
                 "somebody has changed this watch in the meantime; copy your changes, and open the manifest again",
             ));

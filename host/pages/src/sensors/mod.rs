@@ -11,5 +11,6 @@ mod limits;
 pub(super) mod list;
 pub(super) mod manifest;
 pub(super) mod one;
+mod rebase;
 mod told;
 mod value;

@@ -32,6 +32,10 @@ fn answer(routes: &[Value], receiver: &ReceiverSummary) -> String {
     route.map_or(NEVER.to_owned(), |route| route.get("after").map_or(AT_ONCE.to_owned(), text))
 }
 
+fn suggestion(routes: &[Value], receiver: &ReceiverSummary) -> String {
+    if routes.is_empty() { AT_ONCE.to_owned() } else { answer(routes, receiver) }
+}
+
 impl Told {
     pub(super) async fn of(app: &App, principal: &Principal, tenant: &str) -> Result<Self> {
         let mut receivers = receivers::list(app, principal, tenant).await?.items;
@@ -39,15 +43,23 @@ impl Told {
         Ok(Self { tenant: tenant.to_owned(), receivers })
     }
 
+    /// Pre-fills the form with the watch's receivers. A watch without any is offered all.
+    pub(super) fn suggest(&self, document: &Document, form: &mut Form) {
+        let routes = document.routes();
+        for receiver in &self.receivers {
+            form.suggest(&field_name(receiver), suggestion(&routes, receiver));
+        }
+    }
+
     pub(super) fn add_to(&self, page: &mut FormPage, frame: &Frame, document: &Document, form: &mut Form) {
+        self.suggest(document, form);
         let routes = document.routes();
         let field = |receiver: &ReceiverSummary| {
-            let present = if routes.is_empty() { AT_ONCE.to_owned() } else { answer(&routes, receiver) };
+            let present = suggestion(&routes, receiver);
             let own =
                 Some(present.as_str()).filter(|own| !WAITS.contains(own) && ![NEVER, AT_ONCE].contains(own));
             let waits =
                 WAITS.into_iter().chain(own).map(|wait| (wait, format!("If unacknowledged for {wait}")));
-            form.suggest(&field_name(receiver), &present);
             let choices =
                 [(AT_ONCE, "At once".to_owned()), (NEVER, "Never".to_owned())].into_iter().chain(waits);
             Field::new(&field_name(receiver), &receiver.name, &receiver.summary).choice(choices)

@@ -31,19 +31,26 @@ impl Report<'_, '_> {
         self.note(
             (more > 0).then(|| format!("{} not listed", counted_as(more, "later one is", "later ones are"))),
         );
-        let acknowledged = |alarm: &Alarm| {
-            Some(format!(
-                "Alarm {} was acknowledged {}",
-                alarm.id,
-                self.signed(alarm.acknowledgement.as_ref()?)
-            ))
-        };
-        self.list(listed.iter().filter_map(acknowledged).collect());
+        self.list(listed.iter().flat_map(|alarm| self.history(alarm)).collect());
         if !log.pauses.is_empty() {
             self.heading("Pauses");
             self.list(log.pauses.iter().map(|pause| self.pause(pause)).collect());
             self.note(["No alarm opens during a pause. Its readings count like all others".to_owned()]);
         }
+    }
+
+    /// Returns a line for each acknowledgement and renewal of an alarm.
+    fn history(&self, alarm: &Alarm) -> Vec<String> {
+        let acknowledged =
+            |signature| format!("Alarm {} was acknowledged {}", alarm.id, self.signed(signature));
+        let mut lines = Vec::new();
+        for renewal in alarm.renewals() {
+            lines.extend(renewal.acknowledgement.as_ref().map(acknowledged));
+            let why = wording::alarm::renewal(&renewal.cause);
+            lines.push(format!("Alarm {} was renewed on {}: {why}", alarm.id, self.second(renewal.at)));
+        }
+        lines.extend(alarm.acknowledgement.as_ref().map(acknowledged));
+        lines
     }
 
     fn list(&mut self, items: Vec<String>) {

@@ -1,6 +1,6 @@
 //! Short descriptions of alarms.
 
-use inquisitor_findings::alarm::{Alarm, AlarmCause, Incident, Progress};
+use inquisitor_findings::alarm::{Alarm, AlarmCause, Incident, Progress, RenewalCause};
 use inquisitor_findings::format;
 
 /// Describes the incident that raised an alarm, such as `temperature 9.4 °C, above 8 °C`. The peak and the
@@ -12,6 +12,17 @@ pub fn summary(alarm: &Alarm) -> String {
     match alarm.closing {
         None => format!("{raised}; now {}, peak {peak}", value(&alarm.incident, latest)),
         Some(_) => format!("{raised}; peak {peak}"),
+    }
+}
+
+/// Says why an alarm needs attention again.
+pub fn renewal(cause: &RenewalCause) -> String {
+    match cause {
+        RenewalCause::PassedBound(bound, unit) => {
+            format!("the value has passed {}", format::with_unit(&format::plain(*bound), unit))
+        }
+        RenewalCause::NewExcursion => "the value has left its limits again".to_owned(),
+        RenewalCause::Expired => "it has outlasted its acknowledgement".to_owned(),
     }
 }
 

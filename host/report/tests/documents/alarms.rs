@@ -20,7 +20,16 @@ fn report(format: ArtifactFormat) -> Vec<u8> {
         let unit = "Cel".into();
         let incident =
             Incident { topic, quantity, unit, limit, value: Some(9.4), since: at(1), raised: at(2) };
-        Alarm { id, inquiry: "q".into(), opened: at(2), incident, closing, acknowledgement, progress: None }
+        Alarm {
+            id,
+            inquiry: "q".into(),
+            opened: at(2),
+            incident,
+            closing,
+            acknowledgement,
+            progress: None,
+            follow_up: None,
+        }
     };
     let back = Some(Closing { until: at(3), value: Some(5.0) });
     let log = AlarmLog {
@@ -86,6 +95,7 @@ fn an_alarm_has_the_digits_that_tell_its_reading_from_the_limit() {
             incident,
             closing: None,
             acknowledgement: None,
+            follow_up: None,
             progress,
         })
     };

@@ -135,6 +135,7 @@ fn error_code(error: HttpError) -> Error {
         }
         HttpError::Lookup(LookupError::Prohibited) => Error::DestinationIpProhibited,
         HttpError::Connect(error) => Error::Connect(error),
+        HttpError::Proxy(why) => Error::InternalError(Some(why)),
         HttpError::ConnectTimeout => Error::ConnectionTimeout,
         HttpError::InvalidName(error) => Error::InvalidDnsNameError(error),
         HttpError::Tls(error) => Error::Tls(error),

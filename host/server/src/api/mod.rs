@@ -31,6 +31,7 @@ mod raft;
 mod readings;
 pub mod receive;
 mod receivers;
+mod revision;
 mod roles;
 mod rows;
 mod signed;

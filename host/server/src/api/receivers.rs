@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use http::StatusCode;
+use http::{HeaderMap, StatusCode};
 use inquisitor_api_types::problem::Problem;
 use inquisitor_api_types::receivers::{ReceiverSummary, Receivers, TestResults};
 use inquisitor_app::App;
@@ -19,6 +19,7 @@ use super::auth::{Caller, Named};
 use super::extract::{NoQuery, Path, Query};
 use super::json::Json;
 use super::problems::OfSomething;
+use super::revision;
 use crate::problem::Result;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
@@ -57,9 +58,14 @@ async fn list(
 /// that use the receiver.
 #[utoipa::path(
     put, path = "/v1/receivers/{name}", tag = "monitoring", request_body = Receiver,
-    params(("name" = String, Path, description = "Name of the receiver."), TenantQuery),
+    params(
+        ("name" = String, Path, description = "Name of the receiver."),
+        TenantQuery,
+        ("If-Match" = Option<String>, Header, description = "The `revision` of the receiver to replace, in quotes."),
+    ),
     responses(
         (status = 200, description = "It is saved.", body = ReceiverSummary),
+        (status = 412, description = "Somebody else has changed or removed the receiver.", body = Problem, content_type = "application/problem+json"),
         (status = 409, description = "A member is not upgraded, or a heartbeat would replace a receiver of alarms.", body = Problem, content_type = "application/problem+json"),
         (status = 413, description = "The body is too large.", body = Problem, content_type = "application/problem+json"),
         (status = 415, description = "The body is not JSON.", body = Problem, content_type = "application/problem+json"),
@@ -70,11 +76,15 @@ async fn save(
     Caller(app, principal): Caller,
     Path(name): Path<String>,
     Query(query): Query<TenantQuery>,
+    headers: HeaderMap,
     Json(receiver): Json<Receiver>,
 ) -> Result<axum::Json<ReceiverSummary>> {
     let tenant = app.gate.tenant_of(&principal, query.tenant.as_deref())?;
     let named = NamedReceiver { receiver, origin: None };
-    Ok(axum::Json(admission::save(&app, &principal, (&tenant, &name), named, false).await?))
+    let expected = revision::expected(&headers)?;
+    Ok(axum::Json(
+        admission::save(&app, &principal, (&tenant, &name), named, expected.as_deref(), false).await?,
+    ))
 }
 
 /// Remove a receiver.

@@ -98,7 +98,7 @@ instruments:
   - { type: thermal, id: south, probeInterval: 200ms, parameters: { baseline: 5, deviation: 0.01, accuracy: 0.3 } }
   - { type: thermal, id: liar, probeInterval: 200ms, parameters: { baseline: 30, deviation: 0.01, accuracy: 0.3 } }
 falsification: { axioms: [{ quantity: temperature, unit: Cel, min: -40, max: 20 }] }
-requirements: [{ id: storage, quantity: temperature, unit: Cel, min: 2, max: 8, of: consensus }]
+requirements: [{ id: storage, quantity: temperature, unit: Cel, min: 2, max: 8, of: consensus, max_gap: 1h }]
 alarms: {}
 arbitration: { max_faulty: 1 }
 ";
@@ -169,6 +169,7 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
             crate::support::PATIENCE.as_secs_f64(),
         );
     }
+    near(of("inquisitor_instrument_max_gap_seconds", "instrument=\"north\","), 3600.0, 0.0);
     near(of("inquisitor_inquiry_running", ""), 1.0, 0.0);
     near("inquisitor_tenant_stored_inquiries{tenant=\"acme\"}".to_owned(), 1.0, 0.0);
     near("inquisitor_tenant_quota_inquiries{tenant=\"acme\"}".to_owned(), 10.0, 0.0);

@@ -423,12 +423,15 @@ groups:
       - alert: InquisitorNoReading
         expr: |
           time() - max by (job, namespace, tenant, inquiry, instrument) (inquisitor_instrument_last_reading_timestamp_seconds{job="inquisitor-measurements"})
-            > 120 + 3 * max by (job, namespace, tenant, inquiry, instrument) (inquisitor_instrument_probe_interval_seconds{job="inquisitor-measurements"})
+            > 120 + (
+              max by (job, namespace, tenant, inquiry, instrument) (inquisitor_instrument_max_gap_seconds{job="inquisitor-measurements"})
+              or 3 * max by (job, namespace, tenant, inquiry, instrument) (inquisitor_instrument_probe_interval_seconds{job="inquisitor-measurements"})
+            )
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.instrument }} of {{ $labels.inquiry }} has brought no reading for {{ $value | humanizeDuration }}"
-          description: That is more than three of its probe intervals and two minutes. Readings that an axiom excludes do not count.
+          description: That is two minutes more than its max_gap, or than three of its probe intervals. Readings that an axiom excludes do not count.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitornoreading
       - alert: InquisitorInstrumentDiffers
         expr: |

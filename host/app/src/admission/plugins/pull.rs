@@ -7,6 +7,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::Request;
 use inquisitor_net::Guarded;
+use inquisitor_net::http::ProxyUse;
 use inquisitor_net::http::{Destination, Exchange, Transport};
 use inquisitor_net::networks::named;
 use inquisitor_policy::{Bounds, DEFAULT_TENANT, Pulled, Role};
@@ -146,7 +147,12 @@ struct Admitted<'a> {
 impl Transport for Admitted<'_> {
     fn send(&self, to: Destination, request: Request<Bytes>, limit: usize) -> Exchange<'_> {
         Box::pin(async move {
+            let mut proxy = ProxyUse::ByName;
             if let Some(principal) = self.limited {
+                let registry = self.app.conductor.registry();
+                let tenant = registry.tenant(&self.bounds.tenant);
+                proxy =
+                    tenant.map_or(ProxyUse::ByAddress, |tenant| ProxyUse::of(&tenant.policy, &to.authority));
                 let server = [Address { authority: to.authority.clone(), is_of_http: true }];
                 admit_addresses(
                     self.app,
@@ -159,7 +165,9 @@ impl Transport for Admitted<'_> {
                 .await
                 .map_err(|error| error.to_string())?;
             }
-            Guarded(&self.app.execution.executor.host().egress, &self.bounds).send(to, request, limit).await
+            Guarded(&self.app.execution.executor.host().egress, &self.bounds, proxy)
+                .send(to, request, limit)
+                .await
         })
     }
 }

@@ -75,6 +75,7 @@ fn may_pass(error: &AppError) -> bool {
     match error {
         // A conflict means that another inquiry with the same manifest id is running.
         AppError::Conflict(_)
+        | AppError::Outdated(_)
         | AppError::UpgradeIncomplete(_)
         | AppError::LimitReached { .. }
         | AppError::Loading { .. }

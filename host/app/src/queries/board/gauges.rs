@@ -1,6 +1,6 @@
 //! Extracts the current values from the finding of a running inquiry.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
@@ -58,14 +58,25 @@ pub struct Gauge {
 }
 
 /// Returns a gauge for each subject of each requirement, followed by a gauge for each other numeric value
-/// that an instrument reports.
-pub(super) fn of(inquiry: &Arc<Summary>, finding: &Finding, drawn: Timestamp, now: Timestamp) -> Vec<Gauge> {
+/// that an instrument reports. `open` has the requirement and the subject of each open alarm.
+pub(super) fn of(
+    inquiry: &Arc<Summary>,
+    finding: &Finding,
+    open: &BTreeSet<(String, String)>,
+    drawn: Timestamp,
+    now: Timestamp,
+) -> Vec<Gauge> {
     let instruments = finding.instruments.iter().map(|one| (one.instrument.as_str(), one)).collect();
     let mut gauges = Vec::new();
     for asked in &finding.requirements {
         let requirement = Requirement::new(asked);
         for subject in &asked.subjects {
-            let gauge = watched(inquiry, finding, &instruments, &requirement, subject);
+            let mut gauge = watched(inquiry, finding, &instruments, &requirement, subject);
+            // A value may be within its limits, but not yet far enough to close its alarm.
+            if gauge.state == Some(State::Ok) && open.contains(&(asked.id.clone(), subject.subject.clone())) {
+                gauge.state = Some(State::Warning);
+                gauge.notes.push("Its alarm is still open".to_owned());
+            }
             gauges.push(gauge.unless_outdated(drawn, now));
         }
     }

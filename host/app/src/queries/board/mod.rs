@@ -2,6 +2,7 @@
 //! the problems that need attention.
 
 mod gauges;
+mod planned;
 mod waiting;
 
 use std::cmp::Reverse;
@@ -11,8 +12,11 @@ use std::sync::Arc;
 use inquisitor_conductor::Summary;
 use inquisitor_engine::Depth;
 use inquisitor_findings::finding::{Finding, Silence, State};
+use inquisitor_journal::LineageStore as _;
+use inquisitor_notices::CALIBRATION_NOTICE;
 use inquisitor_values::{TimeSpan, Timestamp};
 
+use self::planned::Planned;
 use super::inquiries;
 use super::recent;
 use crate::error::{AppError, Result};
@@ -42,6 +46,8 @@ pub struct Board {
     pub states: BTreeMap<Option<State>, usize>,
     /// The instruments that have been silent for longer than their requirements tolerate.
     pub silent: Vec<(Arc<Summary>, Silence)>,
+    /// The instruments whose calibration is due within a month or overdue, each with its date.
+    pub calibrations: Vec<(Arc<Summary>, String, Timestamp)>,
     /// The inquiries that make no progress.
     pub waiting: Vec<Waiting>,
     /// The inquiries that have started but have no gauge, because they are not continuous or have not
@@ -66,10 +72,19 @@ async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
     let mut board = Board { running: running.len(), is_cut, ..Board::default() };
     let (queued, begun): (Vec<Summary>, Vec<Summary>) = running.into_iter().partition(|one| one.queued);
     for inquiry in begun.into_iter().rev().map(Arc::new) {
-        let Some((gauges, silent, drawn)) = present(app, inquiry.clone()).await? else {
+        let planned = if inquiry.continuous { Planned::of(app, &inquiry.id).await? } else { Arc::default() };
+        for (instrument, due) in &planned.calibrations_due {
+            if *due < Timestamp::now() + CALIBRATION_NOTICE {
+                board.calibrations.push((inquiry.clone(), instrument.clone(), *due));
+            }
+        }
+        let Some((mut gauges, silent, drawn)) = present(app, inquiry.clone()).await? else {
             board.others.push(inquiry);
             continue;
         };
+        for gauge in gauges.iter_mut().filter(|gauge| gauge.limits.is_some() && !planned.has_receivers) {
+            gauge.notes.push("Nobody is told".to_owned());
+        }
         board.silent.extend(silent.into_iter().map(|silence| (inquiry.clone(), silence)));
         if gauges.iter().any(|gauge| gauge.is_outdated) {
             board.waiting.push(Waiting::for_update(inquiry.clone(), drawn));
@@ -98,10 +113,20 @@ pub async fn present(
     inquiry: Arc<Summary>,
 ) -> Result<Option<(Vec<Gauge>, Vec<Silence>, Timestamp)>> {
     let Some(stored) = inquiries::latest_finding(app, &inquiry.id).await? else { return Ok(None) };
+    let standings = app.conductor.watch(&inquiry.id, Timestamp::MAX).await?.standings;
+    let open: BTreeSet<(String, String)> = standings
+        .into_iter()
+        .filter(|(_, standing)| standing.is_open)
+        .map(|(topic, _)| (topic.requirement, topic.subject))
+        .collect();
     let read = off_thread(move || {
         let mut finding: Finding = serde_json::from_slice(&stored.json)?;
         finding.silent = overdue(&finding, inquiry.submitted, Timestamp::now());
-        Ok(Some((gauges::of(&inquiry, &finding, stored.at, Timestamp::now()), finding.silent, stored.at)))
+        Ok(Some((
+            gauges::of(&inquiry, &finding, &open, stored.at, Timestamp::now()),
+            finding.silent,
+            stored.at,
+        )))
     });
     read.await?.map_err(|error: serde_json::Error| AppError::internal(&error))
 }
@@ -109,6 +134,16 @@ pub async fn present(
 /// Returns the instruments that have been silent for longer than their requirements tolerate. Shorter
 /// silences are normal, because a logger may push less often than it is observed.
 pub fn overdue(finding: &Finding, submitted: Timestamp, now: Timestamp) -> Vec<Silence> {
+    let shortest_gaps = shortest_gaps(finding);
+    let is_overdue = |silence: &&Silence| {
+        let tolerated = shortest_gaps.get(silence.instrument.as_str()).copied().unwrap_or(TimeSpan::ZERO);
+        now.abs_diff(silence.since.unwrap_or(submitted)) > tolerated
+    };
+    finding.silent.iter().filter(is_overdue).cloned().collect()
+}
+
+/// Returns the shortest `max_gap` that any requirement gives each instrument.
+pub(super) fn shortest_gaps(finding: &Finding) -> BTreeMap<&str, TimeSpan> {
     let mut shortest_gaps: BTreeMap<&str, TimeSpan> = BTreeMap::new();
     for record in finding.requirements.iter().flat_map(|asked| &asked.records) {
         if let Some(max_gap) = record.max_gap {
@@ -116,11 +151,7 @@ pub fn overdue(finding: &Finding, submitted: Timestamp, now: Timestamp) -> Vec<S
             *shortest = max_gap.min(*shortest);
         }
     }
-    let is_overdue = |silence: &&Silence| {
-        let tolerated = shortest_gaps.get(silence.instrument.as_str()).copied().unwrap_or(TimeSpan::ZERO);
-        now.abs_diff(silence.since.unwrap_or(submitted)) > tolerated
-    };
-    finding.silent.iter().filter(is_overdue).cloned().collect()
+    shortest_gaps
 }
 
 /// Returns a sort key for natural, case-insensitive order, in which `fridge 2` comes before `Fridge 10`.

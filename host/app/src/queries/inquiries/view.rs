@@ -9,6 +9,7 @@ use inquisitor_api_types::inquiries::{
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::{Removed, Summary, SummaryStage};
 use inquisitor_engine::{Engine, next_attempt, outcomes};
+use inquisitor_executor::Work;
 use inquisitor_executor::catalogue::View;
 use inquisitor_journal::{Inquiry, Status, StepRecord, StepResult, StepState};
 use inquisitor_manifest::plan::{Action, Plan};
@@ -116,7 +117,8 @@ pub(super) fn details(
     queue: Queue,
     leads: bool,
 ) -> InquiryDetails {
-    let obstacle = if inquiry.status == Status::Running { obstacle(engine, leads) } else { None };
+    let obstacle =
+        if inquiry.status == Status::Running { obstacle(engine, leads, Work::of(&inquiry)) } else { None };
     let step_details = steps(engine, &inquiry, obstacle, Timestamp::now());
     let mut instruments = instruments(&inquiry.plan);
     if inquiry.status == Status::Running {
@@ -278,8 +280,8 @@ fn plan_step(plan: &Plan, position: usize) -> Option<PlanStep> {
 
 /// Returns the reason why no step can run now, if there is one. Only the leader reports that no host accepts
 /// steps, because only the leader knows how many steps the other hosts can run.
-fn obstacle(engine: &Engine, leads: bool) -> Option<&'static str> {
-    if engine.executor().disk().is_full() {
+fn obstacle(engine: &Engine, leads: bool, work: Work) -> Option<&'static str> {
+    if engine.executor().disk().is_full(work) {
         return Some("instruments wait, because the disk of this host is almost full");
     }
     if leads && engine.step_slots() == 0 { Some(NO_SLOTS) } else { None }

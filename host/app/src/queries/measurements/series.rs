@@ -14,6 +14,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 
 use crate::error::Result;
+use crate::queries::board::shortest_gaps;
 
 /// The maximum number of series in a response. Each takes about 200 bytes. A limit is needed because plugins
 /// choose their own quantities, and Prometheus keeps every series that it has ever seen.
@@ -57,6 +58,8 @@ families! {
         "Unix time of the last reading that no axiom excluded; of the submission where there is none.";
     INTERVAL: "inquisitor_instrument_probe_interval_seconds" ["instrument"]
         "Time between two readings, of an instrument that is observed now.";
+    MAX_GAP: "inquisitor_instrument_max_gap_seconds" ["instrument"]
+        "Longest time between two readings that the requirements permit, where it is more than three probe intervals.";
     DECISION: "inquisitor_requirement_decision" ["requirement", "decision"]
         "1 for the answer to a requirement as it stands, 0 for the others.";
     STATE: "inquisitor_requirement_state" ["requirement", "subject", "state"]
@@ -136,6 +139,7 @@ impl Exposition {
         let Some(stored) = stored else { return Ok(()) };
         let finding: Finding = serde_json::from_slice(&stored.json)?;
         of.set(&FINDING_TIME, &[], seconds(stored.at))?;
+        of.max_gaps(&finding, intervals)?;
         of.finding(&finding)
     }
 
@@ -224,6 +228,21 @@ impl ManifestSeries<'_> {
     ) -> Result<(), ExpositionError> {
         for state in states {
             self.set(family, &[labels, &[*state]].concat(), flag(*state == now))?;
+        }
+        Ok(())
+    }
+
+    /// Adds the `max_gap` of each instrument whose sender is slower than its probe interval.
+    fn max_gaps(
+        &mut self,
+        finding: &Finding,
+        intervals: &[(String, TimeSpan)],
+    ) -> Result<(), ExpositionError> {
+        let gaps = shortest_gaps(finding);
+        for (id, interval) in intervals {
+            if let Some(gap) = gaps.get(id.as_str()).filter(|gap| **gap > *interval * 3) {
+                self.set(&MAX_GAP, &[id], gap.as_secs_f64())?;
+            }
         }
         Ok(())
     }

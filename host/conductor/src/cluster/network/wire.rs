@@ -40,6 +40,8 @@ pub(crate) const CHANGE_MEMBERS: &str = "/cluster/change";
 pub(crate) const SWITCH_FORMAT: &str = "/cluster/switch-format";
 /// Asks a member what its clock shows. Older releases (up to data format 9) refuse this request.
 pub(crate) const CLOCK: &str = "/cluster/clock";
+/// Asks a member whether it could do the work of a leader. Older releases (up to data format 9) refuse this request.
+pub(crate) const CAN_LEAD: &str = "/cluster/can-lead";
 /// Asks the leader for the present finding of an inquiry. Older releases (up to data format 9) refuse this request.
 pub(crate) const PRESENT: &str = "/inquiry/present";
 /// The path of the leader's request to run an attempt at a step. The response is the stream that
@@ -80,7 +82,7 @@ const MAX_APPEND_BYTES: u64 = 2 * MAX_COMMAND_BYTES as u64 + FRAME_BYTES;
 pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
     match path {
         HELLO | JOIN | ELECT | VOTE | PRE_VOTE | READ_INDEX | CHANGE_MEMBERS | SWITCH_FORMAT | STEP_RUN
-        | STEP_OFFER | STEP_PORTS | BACKFILL | CLOCK | PRESENT => Some(FRAME_BYTES),
+        | STEP_OFFER | STEP_PORTS | BACKFILL | CLOCK | CAN_LEAD | PRESENT => Some(FRAME_BYTES),
         APPEND => Some(MAX_APPEND_BYTES),
         PROPOSE => Some((MAX_PROPOSE_BYTES + MAX_COMMAND_BYTES) as u64 + FRAME_BYTES),
         // Leave room for the snapshot's metadata, which list every member.

@@ -13,10 +13,12 @@ use inquisitor_journal::lineage::{Chunks, LineageChange, Takeover};
 use inquisitor_journal::{AttemptStore as _, Command, Journal as _, LineageStore as _, PresentSource as _};
 use inquisitor_runtime::Runtime;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
+use tempfile::TempDir;
 use tokio::time::Instant;
 
 use super::manifest::{NEIGHBOUR, PROBE, plan};
 use super::oracle::{Alarms, Look, Observed, Record};
+use super::people;
 use super::surroundings::{Surroundings, fridge, shows_ok};
 use super::world::{END, Event, MINUTE, Row, START, World};
 use crate::bridge::Bridge;
@@ -34,6 +36,7 @@ struct Host {
     blob: Digest,
     /// The engine of the member that leads.
     leader: Mutex<Weak<Engine>>,
+    folder: TempDir,
 }
 
 impl Host {
@@ -44,7 +47,11 @@ impl Host {
             member: member.clone(),
             wiretap: Some(self.surroundings.clone()),
         });
-        let config = ExecutorConfig { takes_steps: false, ..ExecutorConfig::new("a") };
+        let mut config = ExecutorConfig { takes_steps: false, ..ExecutorConfig::new("a") };
+        if self.surroundings.world.people.is_some() {
+            config.storage = Some(self.surroundings.clone());
+            config.running_dir = Some(self.folder.path().to_owned());
+        }
         let executor = LocalExecutor::new(journal.clone(), self.sandbox.clone(), Arc::default(), config);
         let surroundings = self.surroundings.clone();
         let engine =
@@ -113,31 +120,40 @@ impl Host {
 
     /// Drives the watch through the world's edits, restarts, crashes and lost leaders. Never returns.
     async fn live(&self, mut id: InquiryId) {
-        let mut engine = self.start_engine();
-        for &(time, event) in &self.surroundings.world.events {
-            let drive = Drive::continuous();
-            let driven = engine.drive(&id, self.surroundings.clone(), drive.clone());
-            let happen = async {
-                self.surroundings.until(time).await;
-                match event {
-                    Event::Edit => {
-                        let successor = self.submit(Some(&id)).await;
-                        drive.end.cancel();
-                        return successor;
-                    }
-                    Event::Restart { .. } => drive.hand_back.cancel(),
-                    Event::Crash { .. } => {}
-                    Event::LostLeader { commands, seconds } => {
-                        *self.surroundings.answers_left.lock().unwrap() = Some(commands);
-                        tokio::select! {
-                            () = self.surroundings.leader_died.notified() => {}
-                            () = self.surroundings.until(time + seconds - 2) => {}
-                        }
-                    }
-                }
-                id.clone()
+        let world = &self.surroundings.world;
+        let mut events = world.events.iter().copied();
+        let mut has_crashed = false;
+        loop {
+            let engine = self.start_engine();
+            let is_blamed = has_crashed && world.people.as_ref().is_some_and(|people| people.has_power_cuts);
+            *self.surroundings.blamed_at.lock().unwrap() =
+                if is_blamed { Some(engine.executor().clone()) } else { None };
+            let (time, event) = tokio::select! {
+                () = people::notify(&self.surroundings, &self.journal, &engine, self.folder.path()) => unreachable!(),
+                ended = self.live_until_stopped(&engine, &mut id, &mut events) => ended,
             };
-            id = if matches!(event, Event::Crash { .. } | Event::LostLeader { .. }) {
+            has_crashed = matches!(event, Event::Crash { .. });
+            let back = if matches!(event, Event::LostLeader { .. }) {
+                self.surroundings.time() + 2
+            } else {
+                time + event.downtime()
+            };
+            self.surroundings.until(back).await;
+        }
+    }
+
+    /// Drives the watch with one engine, through edits. Returns the event that has stopped the engine, with its time.
+    async fn live_until_stopped(
+        &self,
+        engine: &Engine,
+        id: &mut InquiryId,
+        events: &mut impl Iterator<Item = (i64, Event)>,
+    ) -> (i64, Event) {
+        for (time, event) in events {
+            let drive = Drive::continuous();
+            let driven = engine.drive(id, self.surroundings.clone(), drive.clone());
+            let happen = self.happen(id, &drive, time, event);
+            *id = if matches!(event, Event::Crash { .. } | Event::LostLeader { .. }) {
                 tokio::select! {
                     ended = driven => panic!("the watch has ended: {ended:?}"),
                     next = happen => next,
@@ -148,17 +164,34 @@ impl Host {
                 next
             };
             *self.surroundings.answers_left.lock().unwrap() = None;
-            match event {
-                Event::Edit => continue,
-                Event::LostLeader { .. } => self.surroundings.until(self.surroundings.time() + 2).await,
-                Event::Restart { seconds } | Event::Crash { seconds } => {
-                    self.surroundings.until(time + seconds).await;
+            if event != Event::Edit {
+                return (time, event);
+            }
+        }
+        let ended = engine.drive(id, self.surroundings.clone(), Drive::continuous()).await;
+        panic!("the watch has ended: {ended:?}");
+    }
+
+    /// Waits for an event and lets it happen. Returns the inquiry that is to be driven next.
+    async fn happen(&self, id: &InquiryId, drive: &Drive, time: i64, event: Event) -> InquiryId {
+        self.surroundings.until(time).await;
+        match event {
+            Event::Edit => {
+                let successor = self.submit(Some(id)).await;
+                drive.end.cancel();
+                return successor;
+            }
+            Event::Restart { .. } => drive.hand_back.cancel(),
+            Event::Crash { .. } => {}
+            Event::LostLeader { commands, seconds } => {
+                *self.surroundings.answers_left.lock().unwrap() = Some(commands);
+                tokio::select! {
+                    () = self.surroundings.leader_died.notified() => {}
+                    () = self.surroundings.until(time + seconds - 2) => {}
                 }
             }
-            engine = self.start_engine();
         }
-        let ended = engine.drive(&id, self.surroundings.clone(), Drive::continuous()).await;
-        panic!("the watch has ended: {ended:?}");
+        id.clone()
     }
 
     /// Reads the series, and the stored finding of the newest inquiry.
@@ -240,12 +273,26 @@ pub(super) async fn watch(
     let blob = journal.put_blob(b"manifest and component".to_vec()).await.unwrap();
     let plan = plan(&world, &blob, 0);
     let surroundings = Arc::new(Surroundings::new(world, plan, journal.clone(), start));
-    let host = Host { surroundings, journal, sandbox, blob, leader: Mutex::default() };
+    let host = Host {
+        surroundings,
+        journal,
+        sandbox,
+        blob,
+        leader: Mutex::default(),
+        folder: tempfile::tempdir().unwrap(),
+    };
+    if host.surroundings.world.people.is_some() {
+        people::add_monitor(&host.journal).await;
+    }
     let id = host.submit(None).await;
     host.plan_pause(&id).await;
+    let acknowledges = people::acknowledge(&host.surroundings, &host.journal);
+    let world_goes_on =
+        async { tokio::join!(host.look(&id), host.surroundings.push(), host.import(), acknowledges) };
     let looks = tokio::select! {
-        (looks, (), ()) = async { tokio::join!(host.look(&id), host.surroundings.push(), host.import()) } => looks,
+        (looks, ..) = world_goes_on => looks,
         () = host.live(id.clone()) => unreachable!(),
     };
-    Observed { fetched: host.surroundings.fetched(), looks, record: host.record().await }
+    let heard = host.surroundings.heard.lock().unwrap().clone();
+    Observed { fetched: host.surroundings.fetched(), heard, looks, record: host.record().await }
 }

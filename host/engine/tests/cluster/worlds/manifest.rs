@@ -4,12 +4,15 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_values::Digest;
 
-use super::world::{Delivery, MAX_GAP, Probes, World};
+use super::world::{BOUND, Delivery, MAX_GAP, Probes, World};
 
 /// The ids of the instruments. The first is the probe of the watched fridge.
 pub(super) const PROBE: &str = "probe";
 pub(super) const NEIGHBOUR: &str = "neighbour";
 pub(super) const LIAR: &str = "liar";
+/// The addresses of the SMS gateway and of the monitor. Nothing connects to them, because the world stands in.
+pub(super) const GATEWAY: &str = "gateway.invalid:80";
+pub(super) const MONITOR: &str = "monitor.invalid:80";
 
 /// Returns the plan after this many edits.
 pub(super) fn plan(world: &World, blob: &Digest, edits: usize) -> Plan {
@@ -23,11 +26,22 @@ pub(super) fn plan(world: &World, blob: &Digest, edits: usize) -> Plan {
         sections += &format!("  - {{ type: gone, id: {id}, probeInterval: 1min }}\n");
     }
     let max = if world.edits_move_limit { 8 + edits % 2 } else { 8 };
-    let alarm =
-        if world.delay > 0 { format!(", alarm: {{ delay: {}s }}", world.delay) } else { String::new() };
+    let mut alarm = String::new();
+    if world.delay > 0 || world.people.is_some() {
+        alarm = format!(", alarm: {{ delay: {}s }}", world.delay);
+    }
+    let mut notify = String::new();
+    if let Some(people) = &world.people {
+        alarm += &format!(", allow: [{{ up_to: {BOUND}, per_excursion: 1min }}]");
+        let body = "'{{status}}{{text}}', headers: { Content-Type: text/plain }";
+        notify = format!(
+            "notify: [{{ url: 'http://{GATEWAY}/', max_length: {}, body: {body} }}]",
+            people.longest_message
+        );
+    }
     sections += &format!(
         "requirements: [{{ id: cold, quantity: t, unit: Cel, of: {subject}, min: 2, max: {max}, max_gap: {MAX_GAP}s{alarm} }}]\n\
-         {arbitration}alarms: {{}}\nexecution: {{ history: 32 }}\n"
+         {arbitration}alarms: {{ {notify} }}\nexecution: {{ history: 32 }}\n"
     );
     if world.has_glitches {
         sections += "falsification: { axioms: [{ quantity: t, unit: Cel, min: -50, max: 100 }] }\n";

@@ -8,6 +8,9 @@
 mod host;
 mod manifest;
 mod oracle;
+mod outside;
+mod people;
+mod promise;
 mod surroundings;
 mod world;
 
@@ -24,18 +27,17 @@ use crate::support::open;
 /// The number of worlds that share one conductor, and so its commits.
 const TOGETHER: usize = 25;
 
-/// Rare worlds that have shown a fault: late rows of a log across an edit, and edits after a step back of the clock.
-const FOUND_FAULTS: [u64; 6] = [1400, 1567, 1661, 2949, 3000, 3601];
+/// Rare worlds that have shown a fault: late rows of a log across an edit, and edits while a clock is wrong.
+const FOUND_FAULTS: [u64; 6] = [1400, 1567, 1661, 2949, 3000, 4082];
 
 /// Returns the story of each world in which the engine broke a rule.
-fn breaches(seeds: &[u64], sandbox: &Runtime) -> Vec<String> {
+fn breaches(worlds: &[Arc<World>], sandbox: &Runtime) -> Vec<String> {
     let folder = tempfile::tempdir().unwrap();
     let real = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let member = Arc::new(real.block_on(open(folder.path())));
     let journal = Arc::new(Bridge { real: real.handle().clone(), member, wiretap: None });
     let paused =
         tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
-    let worlds: Vec<Arc<World>> = seeds.iter().map(|seed| Arc::new(World::new(*seed))).collect();
     let observed = paused.block_on(async {
         journal.use_format(DataFormat::V9).await.unwrap();
         let start = tokio::time::Instant::now();
@@ -46,8 +48,12 @@ fn breaches(seeds: &[u64], sandbox: &Runtime) -> Vec<String> {
     });
     let mut stories = Vec::new();
     for (world, observed) in worlds.iter().zip(&observed) {
-        if let Err(breach) = oracle::check(world, observed) {
-            stories.push(format!("{breach}\n{world}{observed}"));
+        let checked = match world.people {
+            Some(_) => promise::check(world, &observed.fetched, &observed.heard),
+            None => oracle::check(world, observed),
+        };
+        if let Err(breach) = checked {
+            stories.push(format!("{breach}\n{world}{observed}{}", observed.heard));
         }
     }
     stories
@@ -61,14 +67,17 @@ fn seeds_in(text: &str) -> std::ops::Range<u64> {
     }
 }
 
-fn hunt(usual_seeds: impl Iterator<Item = u64>) {
+/// `together` worlds share one conductor.
+fn hunt(usual_seeds: impl Iterator<Item = u64>, world: fn(u64) -> World, together: usize) {
     let seeds: Vec<u64> = match std::env::var("INQUISITOR_SEEDS") {
         Ok(ranges) => ranges.split(',').flat_map(seeds_in).collect(),
         Err(_) => usual_seeds.collect(),
     };
     let cache = tempfile::tempdir().unwrap();
     let sandbox = Runtime::new(RuntimeConfig::new(cache.path())).unwrap();
-    let stories: Vec<String> = seeds.chunks(TOGETHER).flat_map(|seeds| breaches(seeds, &sandbox)).collect();
+    let worlds: Vec<Arc<World>> = seeds.iter().map(|seed| Arc::new(world(*seed))).collect();
+    let stories: Vec<String> =
+        worlds.chunks(together).flat_map(|worlds| breaches(worlds, &sandbox)).collect();
     assert!(
         stories.is_empty(),
         "{} of {} worlds failed\n\n{}",
@@ -80,11 +89,23 @@ fn hunt(usual_seeds: impl Iterator<Item = u64>) {
 
 #[test]
 fn no_world_hides_an_excursion_or_a_silence() {
-    hunt((0..24).chain(FOUND_FAULTS));
+    hunt((0..24).chain(FOUND_FAULTS), World::new, TOGETHER);
 }
 
 #[test]
 #[ignore = "slow: simulates a thousand worlds"]
 fn no_world_of_a_thousand_hides_an_excursion_or_a_silence() {
-    hunt(24..1024);
+    hunt(24..1024, World::new, TOGETHER);
+}
+
+// The notices of a conductor are those of all its watches, so each world with people has a conductor of its own.
+#[test]
+fn no_world_fails_in_silence() {
+    hunt(0..10, World::with_people, 1);
+}
+
+#[test]
+#[ignore = "slow: simulates a hundred worlds"]
+fn no_world_of_a_hundred_fails_in_silence() {
+    hunt(10..110, World::with_people, 1);
 }

@@ -1,9 +1,11 @@
 //! The rules of a watch, checked on what a world delivered and what the host showed. This file uses nothing of the
 //! product.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::RangeInclusive;
 
+use super::promise::Heard;
 use super::world::{
     Delivery, END, Event, GLITCH, MAX_GAP, MINUTE, Probes, Row, START, SenderFault, World, clock,
 };
@@ -36,6 +38,7 @@ pub(super) struct Observed {
     pub(super) fetched: Vec<(i64, Row)>,
     pub(super) looks: Vec<Look>,
     pub(super) record: Record,
+    pub(super) heard: Heard,
 }
 
 /// What the host had stored at the end.
@@ -159,7 +162,7 @@ impl Oracle<'_> {
     fn has_step_at(&self, at: i64, event: Event) -> bool {
         let mut steps = self.world.wrong_clock.iter().flat_map(|(during, _)| [during.start, during.end]);
         event.downtime() > 0
-            && steps.any(|step| (at - REACTION..=at + event.downtime() + REACTION).contains(&step))
+            && steps.any(|step| (at - REACTION - MINUTE..=at + event.downtime() + REACTION).contains(&step))
     }
 
     /// Returns how long the host can know a silence to have lasted. If its clock was set during a restart, it cannot
@@ -209,8 +212,12 @@ impl Oracle<'_> {
         let alarms = self.looks.last().unwrap().excursions.so_far;
         let buffers =
             self.world.faults.iter().filter(|(_, fault)| matches!(fault, SenderFault::Buffers { .. }));
+        // Rows that are dated ahead count at their arrival, so each request of such a buffer is an excursion.
+        let is_ahead =
+            |one: &&Reading| one.is_warm && one.taken < one.arrived - MINUTE && one.counts_at == one.arrived;
+        let requests: BTreeSet<i64> = self.readings.iter().filter(is_ahead).map(|one| one.arrived).collect();
         demand(
-            alarms <= self.world.warm.len() + self.clock_steps() + buffers.count(),
+            alarms <= requests.len() + self.world.warm.len() + self.clock_steps() + buffers.count(),
             "There are more alarms than excursions.",
         )
     }

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use inquisitor_executor::LocalExecutor;
 use inquisitor_findings::finding::{Finding, State, SubjectFinding};
 use inquisitor_findings::reading::{Observation, Series};
 use inquisitor_journal::events::{Event, Observer};
@@ -17,6 +18,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use super::manifest::{LIAR, NEIGHBOUR, PROBE};
+use super::promise::Heard;
 use super::world::{Delivery, GLITCH, MINUTE, Probes, Row, World};
 use crate::bridge::{Bridge, Wiretap};
 
@@ -39,6 +41,9 @@ pub(super) struct Surroundings {
     /// How many more commands the leader gets an answer to, if it is about to die.
     pub(super) answers_left: Mutex<Option<usize>>,
     pub(super) leader_died: Notify,
+    pub(super) heard: Mutex<Heard>,
+    /// The executor whose crash guard the polls pass, while they are blamed for power cuts.
+    pub(super) blamed_at: Mutex<Option<Arc<LocalExecutor>>>,
 }
 
 impl Surroundings {
@@ -54,6 +59,8 @@ impl Surroundings {
             shows_ok: AtomicBool::new(false),
             answers_left: Mutex::default(),
             leader_died: Notify::new(),
+            heard: Mutex::default(),
+            blamed_at: Mutex::default(),
         }
     }
 
@@ -181,6 +188,14 @@ impl Executor for Surroundings {
     async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
         let mut result = StepResult::Inline(Observation::default());
         if let Action::Observe { instrument, .. } = &self.plan.steps[assignment.step].action {
+            let blamed_at = self.blamed_at.lock().unwrap().clone();
+            if let Some(executor) = blamed_at {
+                if let Err(times) = executor.crash_guard().begin("tenant", &["world", instrument], 2).await {
+                    let result = StepResult::Failed(Failure::HostDied { times });
+                    return Ok(StepRecord::without_call(result, self.calendar(), self.calendar()));
+                }
+                *self.blamed_at.lock().unwrap() = None;
+            }
             let rows = self.fetch(assignment).await;
             result = match &rows {
                 Some(rows) => StepResult::Inline(self.observation(instrument, rows)),

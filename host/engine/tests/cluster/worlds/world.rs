@@ -12,6 +12,9 @@ pub(super) const MAX_GAP: i64 = 5 * MINUTE;
 /// The calendar time at which the watch begins, two hours before midnight in UTC.
 pub(super) const START: i64 = 1_800_050_400;
 
+/// The bound of the allowance in a world with people. The fridge passes it a quarter of an hour into an excursion.
+pub(super) const BOUND: f64 = 25.0;
+
 /// What a probe shows when its cable is loose. An axiom excludes this value.
 pub(super) const GLITCH: f64 = 850.0;
 
@@ -118,6 +121,22 @@ pub(super) struct World {
     pub(super) import: Option<i64>,
     /// Whether somebody asks for the present finding now and then.
     pub(super) has_reader: bool,
+    /// The people who are told, and what goes wrong on the way to them.
+    pub(super) people: Option<People>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct People {
+    /// How long after a message somebody acknowledges the open alarms, and for how long.
+    pub(super) acknowledges: Option<(i64, i64)>,
+    /// The number of characters that the SMS gateway takes.
+    pub(super) longest_message: usize,
+    /// Whether the gateway refuses every message about a silence.
+    pub(super) refuses_silences: bool,
+    pub(super) gateway_down: Vec<Range<i64>>,
+    pub(super) disk_full: Vec<Range<i64>>,
+    /// Whether each crash is one of two power cuts during a poll.
+    pub(super) has_power_cuts: bool,
 }
 
 struct Dice(u64);
@@ -239,7 +258,32 @@ impl World {
             edits_move_limit: dice.below(2) == 0,
             import: if dice.below(4) == 0 { Some(dice.below(QUIET)) } else { None },
             has_reader: dice.below(3) == 0,
+            people: None,
         }
+    }
+
+    /// Returns a world in which the readings are simple, and the way to the people is not.
+    pub(super) fn with_people(seed: u64) -> Self {
+        let mut world = Self::new(seed);
+        let mut dice = Dice(seed << 20 | 1);
+        world.delivery = dice.one_of(&[Delivery::Polled, Delivery::Polled, Delivery::Pushed]);
+        world.probes = Probes::One;
+        world.has_glitches = false;
+        world.has_periods = false;
+        world.edits_move_limit = false;
+        world.import = None;
+        world.wrong_clock.clear();
+        world.faults.retain(|(_, fault)| *fault == SenderFault::Dead);
+        let acknowledges = (dice.one_of(&[MINUTE, 5 * MINUTE]), dice.one_of(&[10 * MINUTE, HOUR]));
+        world.people = Some(People {
+            acknowledges: dice.one_of(&[None, Some(acknowledges), Some(acknowledges)]),
+            longest_message: dice.one_of(&[160, 1600]),
+            refuses_silences: dice.below(4) == 0,
+            gateway_down: dice.times(1, 30, 15),
+            disk_full: dice.times(1, 30, 25),
+            has_power_cuts: dice.below(2) == 0,
+        });
+        world
     }
 
     /// Returns what an honest probe in the fridge shows. The fridge's limits are 2 to 8 °C.
@@ -247,7 +291,11 @@ impl World {
         if self.has_glitches && time / MINUTE % 7 == 3 {
             return GLITCH;
         }
-        let base = if self.warm.iter().any(|warm| warm.contains(&time)) { 20.0 } else { 5.0 };
+        let base = match self.warm.iter().find(|warm| warm.contains(&time)) {
+            Some(warm) if self.people.is_some() && time > warm.start + 15 * MINUTE => BOUND + 5.0,
+            Some(_) => 20.0,
+            None => 5.0,
+        };
         base + (time / MINUTE) as f64 / 1000.0
     }
 
@@ -346,6 +394,7 @@ impl fmt::Display for World {
         lines.extend(self.pause.iter().map(|time| during(time, "paused".to_owned())));
         lines.extend(self.events.iter().map(|(time, event)| (*time, format!("{event:?}"))));
         lines.extend(self.import.map(|time| (time, "Import".to_owned())));
+        lines.extend(self.people.iter().map(|people| (0, format!("{people:?}"))));
         lines.sort();
         lines.iter().try_for_each(|(time, what)| writeln!(formatter, "  {:>7} {what}", clock(*time)))
     }

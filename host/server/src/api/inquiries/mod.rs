@@ -78,7 +78,9 @@ async fn details(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -
     let removed = app.conductor.removed_readings(&id).await?;
     // Bypass the cache if the readings have been removed, because a cached response would be out of date.
     let is_final = !matches!(summary.stage, SummaryStage::Running) && removed.is_none();
-    let headers = [(header::CONTENT_TYPE, "application/json")];
+    // The tag is weak, because it names the revision of a watch, while its readings go on changing.
+    let headers =
+        [(header::CONTENT_TYPE, "application/json".to_owned()), (header::ETAG, format!("W/\"{id}\""))];
     if is_final && let Some(cached) = app.caches.ended.get(&id) {
         return Ok((headers, cached).into_response());
     }

@@ -16,6 +16,7 @@ use inquisitor_app::queries::inquiries;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_manifest::Severity;
 use inquisitor_policy::Origin;
+use inquisitor_values::InquiryId;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
@@ -25,6 +26,7 @@ use super::form::{self, FORM, SubmissionForm};
 use crate::api::auth::Caller;
 use crate::api::extract::{self, QueryAndInputs, expect_type};
 use crate::api::problems::Usual;
+use crate::api::revision;
 use crate::problem::{HttpError, Result};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
@@ -61,6 +63,7 @@ pub(super) struct SubmitQuery {
     params(
         SubmitQuery,
         ("input.NAME" = Option<String>, Query, description = "The value of the manifest's input `NAME`. Give one such parameter for each input."),
+        ("If-Match" = Option<String>, Header, description = "With `replace`, the id of the inquiry to replace, in quotes. That is its `ETag`."),
         ("Idempotency-Key" = Option<String>, Header, description = "1 to 255 visible ASCII characters, drawn by the client for each inquiry that it means."),
     ),
     request_body(
@@ -81,6 +84,7 @@ pub(super) struct SubmitQuery {
         )),
         (status = 404, description = "The manifest names a tenant that is not there.", body = Problem, content_type = "application/problem+json"),
         (status = 409, description = "Another manifest of the same id is running, there is nothing to replace, or the manifest needs a data format that not all members read yet.", body = Problem, content_type = "application/problem+json"),
+        (status = 412, description = "Somebody else has replaced the inquiry that `If-Match` names.", body = Problem, content_type = "application/problem+json"),
         (status = 413, description = "The manifest is larger than this host takes.", body = Problem, content_type = "application/problem+json"),
         (status = 415, description = "The body is said to be no manifest.", body = Problem, content_type = "application/problem+json"),
         (status = 422, description = "The manifest has mistakes, all of them in `errors`; or the idempotency key was used for another manifest or other inputs.", body = Problem, content_type = "application/problem+json"),
@@ -105,7 +109,11 @@ pub(super) async fn submit(
     let warnings = diagnostics.filter(|one| one.severity == Severity::Warning).cloned().collect();
     let files: Vec<_> = validation.files.iter().map(|(_, file)| file.clone()).collect();
     let origin = Origin::Key { key: principal.key.clone() };
-    let replaces = if query.replace == Some(true) { Replaces::Running } else { Replaces::Nothing };
+    let replaces = match (query.replace == Some(true), revision::expected(&headers)?) {
+        (true, expected) => Replaces::Running { expected: expected.map(InquiryId::new) },
+        (false, None) => Replaces::Nothing,
+        (false, Some(_)) => return Err(HttpError::bad_request("the header If-Match needs `?replace=true`")),
+    };
     let continuous =
         validation.validated.plan.as_ref().filter(|plan| plan.is_continuous() && query.replace != Some(true));
     let running = continuous

@@ -3,7 +3,7 @@
 use inquisitor_findings::alarm::{Alarm, Closing, Pause, Progress, Signature, Standing, Transition};
 use inquisitor_journal::lineage::{Delivery, Link, MAX_PAUSES, Receipt, StoredAlarm};
 use inquisitor_journal::{Applied, Refusal};
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 use crate::command::entry::Note;
 use crate::error::Result;
@@ -47,6 +47,7 @@ pub(super) fn transition(
                 closing: None,
                 acknowledgement: None,
                 progress: None,
+                follow_up: None,
             };
             let tenant = row.tenant.clone();
             let lineage = link.lineage.clone();
@@ -71,6 +72,13 @@ pub(super) fn transition(
         }
         (Transition::GoOn(_, seen, unit), Some(latest)) if latest.standing.is_open => {
             return go_on(rows, latest.alarm, *seen, unit);
+        }
+        (Transition::Renew(_, cause), Some(latest)) if latest.standing.is_open => {
+            let Some(mut stored) = lineages::alarm(rows, latest.alarm)? else { return already_done() };
+            if !stored.alarm.renew(cause, at) {
+                return already_done();
+            }
+            (stored, latest.standing)
         }
         _ => return already_done(),
     };
@@ -107,7 +115,12 @@ pub(in crate::state::apply) fn left_open(
     Ok(open.map(|row| Transition::Close(row.topic, Closing { until: at, value: None })).collect())
 }
 
-pub(super) fn acknowledge(rows: &mut RowWriter, alarm: u64, signature: &Signature) -> Result<Effect> {
+pub(super) fn acknowledge(
+    rows: &mut RowWriter,
+    alarm: u64,
+    signature: &Signature,
+    cover: Option<TimeSpan>,
+) -> Result<Effect> {
     let Some(mut stored) = lineages::alarm(rows, alarm)? else {
         return refused(Refusal::NoSuchAlarm { alarm });
     };
@@ -120,6 +133,9 @@ pub(super) fn acknowledge(rows: &mut RowWriter, alarm: u64, signature: &Signatur
         } else {
             refused(Refusal::Acknowledged { alarm, by: earlier.name })
         };
+    }
+    if cover.is_some() {
+        stored.alarm.follow_up.get_or_insert_default().cover = cover;
     }
     put(rows, &stored)?;
     done()

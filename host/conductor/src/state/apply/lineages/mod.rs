@@ -37,7 +37,10 @@ pub(super) fn change(
     // opened it.
     match change {
         LineageChange::Acknowledge { alarm, signature } => {
-            return alarms::acknowledge(rows, *alarm, signature);
+            return alarms::acknowledge(rows, *alarm, signature, None);
+        }
+        LineageChange::AcknowledgeFor { alarm, signature, cover } => {
+            return alarms::acknowledge(rows, *alarm, signature, Some(*cover));
         }
         LineageChange::Notified { alarm, receiver, delivery } => {
             return alarms::notified(rows, *alarm, receiver, *delivery);
@@ -83,6 +86,7 @@ pub(super) fn change(
             links::expire(rows, &link.lineage, *before, *only_readings)
         }
         LineageChange::Acknowledge { .. }
+        | LineageChange::AcknowledgeFor { .. }
         | LineageChange::Notified { .. }
         | LineageChange::Receipt { .. }
         | LineageChange::ExpireSeries { .. }

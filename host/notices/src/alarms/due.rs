@@ -6,66 +6,104 @@ use inquisitor_journal::lineage::Notice;
 use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::ages::Ages;
+use super::ages::Ages;
+use super::deliveries::{self, Told};
 use crate::recipient::Recipient;
 
 /// How long the host keeps trying to deliver an alarm's notices after the alarm has closed.
 const GIVE_UP: TimeSpan = TimeSpan::from_days(7);
+/// How long the incident of an unacknowledged excursion stays open in PagerDuty at least. PagerDuty pages only while an
+/// incident is open, and a person's rules may wait for minutes.
+const SHORTEST_INCIDENT: TimeSpan = TimeSpan::from_mins(15);
 
 /// The state that determines which notices are due. It is shared by all alarms of one lineage, which is the
 /// chain of inquiries that form a watch.
 #[derive(Clone, Copy)]
-pub(super) struct Situation<'a> {
+pub(crate) struct Situation<'a> {
     /// The time between two reminders.
-    pub(super) remind: TimeSpan,
+    pub(crate) remind: TimeSpan,
     /// Whether the lineage's newest inquiry is running.
-    pub(super) is_running: bool,
-    pub(super) pauses: &'a [Pause],
-    pub(super) now: Timestamp,
-    pub(super) ages: &'a Ages,
+    pub(crate) is_running: bool,
+    pub(crate) pauses: &'a [Pause],
+    pub(crate) now: Timestamp,
+    pub(crate) ages: &'a Ages,
 }
 
 impl Situation<'_> {
-    /// Returns the notices that still have to be sent to a recipient, in order.
-    pub(super) fn due(&self, one: &Unsettled, to: &Recipient) -> Vec<Notice> {
+    /// Returns the notices that still have to be sent to a recipient, in order. A renewal is sent as a reminder.
+    pub(crate) fn due(&self, one: &Unsettled, to: &Recipient) -> Vec<Notice> {
         let alarm = &one.stored.alarm;
-        let closed = alarm.closing.map(|_| Notice::Closed);
-        let is_paused = self
-            .pauses
-            .iter()
-            .any(|pause| pause.lasts_at(self.now) && pause.covers(&alarm.incident.topic.subject));
-        let is_time = |since: Timestamp, wait: TimeSpan| self.ages.of(since, self.now) >= wait && !is_paused;
-        let Some(delivery) = one.deliveries.get(&to.key) else {
-            let is_its_turn =
-                to.after.is_none_or(|after| self.may_escalate(one, to) && is_time(alarm.opened, after));
-            if !is_its_turn {
-                return Vec::new();
-            }
-            return [Notice::Opened].into_iter().chain(closed).collect();
-        };
-        if closed.is_some() && !delivery.is_closed {
-            return vec![Notice::Closed];
+        let is_closed = alarm.closing.is_some();
+        let is_pager = to.receiver.kind == ReceiverKind::Pagerduty;
+        let must_page = is_pager && self.needs_somebody(one);
+        let told = deliveries::told(one, &to.key);
+        if self.is_its_turn(one, to, told) {
+            let first = if told.is_some() { Notice::Reminder } else { Notice::Opened };
+            return if is_closed && !must_page { vec![first, Notice::Closed] } else { vec![first] };
         }
-        if self.reminds(one, to) && is_time(delivery.last, self.remind) {
+        let Some(Told { round, delivery }) = told else { return Vec::new() };
+        if is_closed && !delivery.is_closed {
+            let is_paging = must_page && self.ages.of(delivery.last, self.now) < SHORTEST_INCIDENT;
+            return if is_paging { Vec::new() } else { vec![Notice::Closed] };
+        }
+        let is_current = round == deliveries::round(one);
+        if is_current
+            && to.is_on_duty
+            && self.reminds(one, to)
+            && self.is_time(one, delivery.last, self.remind)
+        {
             return vec![Notice::Reminder];
         }
         // PagerDuty keeps paging until it is notified that the alarm was acknowledged.
-        let is_paging = to.receiver.kind == ReceiverKind::Pagerduty && closed.is_none();
-        if is_paging && alarm.acknowledgement.as_ref().is_some_and(|signed| signed.at > delivery.last) {
+        let knows = || one.deliveries.contains_key(&deliveries::acknowledgement_key(&to.key, round));
+        if is_pager && !is_closed && alarm.acknowledgement.is_some() && !knows() {
             return vec![Notice::Acknowledged];
         }
         Vec::new()
     }
 
-    /// Returns whether the alarm may still escalate to this recipient. An excursion escalates even after it
-    /// has ended, because it may have spoilt the stored goods. A no-data alarm stops escalating when it ends.
-    fn may_escalate(&self, one: &Unsettled, to: &Recipient) -> bool {
+    /// Returns whether the alarm is open, and the time that its acknowledgement covers is over.
+    pub(crate) fn has_expired(&self, one: &Unsettled) -> bool {
         let alarm = &one.stored.alarm;
-        to.after.is_some()
-            && !one.deliveries.contains_key(&to.key)
-            && self.is_running
+        let Some(signed) = &alarm.acknowledgement else { return false };
+        alarm.closing.is_none() && self.is_running && self.is_time(one, signed.at, alarm.cover())
+    }
+
+    fn is_time(&self, one: &Unsettled, since: Timestamp, wait: TimeSpan) -> bool {
+        let subject = &one.stored.alarm.incident.topic.subject;
+        let is_paused = self.pauses.iter().any(|pause| pause.lasts_at(self.now) && pause.covers(subject));
+        self.ages.of(since, self.now) >= wait && !is_paused
+    }
+
+    /// Returns whether the recipient must now get its first notice of the alarm's present round.
+    fn is_its_turn(&self, one: &Unsettled, to: &Recipient, told: Option<Told>) -> bool {
+        if !to.is_on_duty || told.is_some_and(|told| told.round == deliveries::round(one)) {
+            return false;
+        }
+        if let Some(after) = to.after {
+            return self.needs_somebody(one) && self.is_time(one, one.stored.alarm.waiting_since(), after);
+        }
+        // A shift that begins is not told of alarms that the shift before has dealt with.
+        let may_be_dealt_with =
+            told.is_some() || (!to.receiver.duty.is_empty() && !one.deliveries.is_empty());
+        !may_be_dealt_with || self.needs_somebody(one)
+    }
+
+    /// Returns whether the alarm still needs a person. An excursion does even after it has ended, because it may have
+    /// spoilt the stored goods. A silence does not.
+    fn needs_somebody(&self, one: &Unsettled) -> bool {
+        let alarm = &one.stored.alarm;
+        self.is_running
             && alarm.acknowledgement.is_none()
             && (alarm.closing.is_none() || alarm.incident.topic.cause != AlarmCause::NoData)
+    }
+
+    /// Returns whether the recipient may get a notice later, although none is due now.
+    fn waits(&self, one: &Unsettled, to: &Recipient) -> bool {
+        let told = deliveries::told(one, &to.key);
+        let is_behind = told.is_none_or(|told| told.round < deliveries::round(one));
+        let may_escalate = to.after.is_some() && to.is_on_duty && is_behind && self.needs_somebody(one);
+        may_escalate || told.is_some_and(|told| !told.delivery.is_closed)
     }
 
     /// Returns whether this receiver gets reminders of the alarm. People are reminded only of open alarms.
@@ -82,16 +120,17 @@ impl Situation<'_> {
     }
 
     /// Whether an alarm will send no more notices.
-    pub(super) fn is_settled(&self, one: &Unsettled, recipients: &[Recipient]) -> bool {
+    pub(crate) fn is_settled(&self, one: &Unsettled, recipients: &[Recipient]) -> bool {
         let Some(closing) = one.stored.alarm.closing else { return false };
         let is_old = self.now.since(closing.until.max(one.stored.alarm.opened)) > GIVE_UP;
-        let waits = |to| self.may_escalate(one, to) || !self.due(one, to).is_empty();
+        let waits = |to| self.waits(one, to) || !self.due(one, to).is_empty();
         recipients.iter().all(|to| !self.reminds(one, to) && (is_old || !waits(to)))
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_findings::alarm::RenewalCause;
     use inquisitor_findings::alarm::{Alarm, Closing, Incident, Signature, Topic};
     use inquisitor_journal::lineage::{Delivery, StoredAlarm};
     use inquisitor_manifest::spec::Receiver;
@@ -130,6 +169,7 @@ mod tests {
         let closing = is_closed.then_some(Closing { until: Timestamp::from_nanos(5), value: Some(4.0) });
         let alarm = Alarm {
             progress: None,
+            follow_up: None,
             id: 7,
             inquiry: "q".into(),
             opened: Timestamp::from_nanos(1),
@@ -205,6 +245,37 @@ mod tests {
         );
         over.stored.alarm.acknowledgement = Some(signature());
         assert_eq!(hook(Timestamp::from_nanos(110), &over), (vec![], true));
+    }
+
+    #[test]
+    fn a_renewal_is_told_at_once_and_escalates_anew() {
+        let mut one = alarm(false, Some(false));
+        one.stored.alarm.acknowledgement = Some(signature());
+        assert!(one.stored.alarm.renew(&RenewalCause::NewExcursion, Timestamp::from_nanos(20)));
+        assert_eq!(at(Timestamp::from_nanos(20), ReceiverKind::Email, &[], &one).0, [Reminder]);
+        let mut next = recipient(ReceiverKind::Email);
+        next.after = Some(TimeSpan::from_nanos(200));
+        assert_eq!(
+            [219, 220].map(|now| to(Timestamp::from_nanos(now), next.clone(), &[], &one).0),
+            [vec![], vec![Reminder]]
+        );
+    }
+
+    #[test]
+    fn an_excursion_that_has_ended_pages_until_it_is_acknowledged_or_a_while_has_passed() {
+        let ended = |told| {
+            let mut one = alarm(true, told);
+            one.stored.alarm.incident.topic.cause = AlarmCause::Above;
+            one
+        };
+        let pager = |now, one: &Unsettled| at(now, ReceiverKind::Pagerduty, &[], one);
+        let now = Timestamp::from_nanos(10);
+        assert_eq!(pager(now, &ended(None)), (vec![Opened], false));
+        let mut triggered = ended(Some(false));
+        assert_eq!(pager(now, &triggered), (vec![], false));
+        assert_eq!(pager(now + SHORTEST_INCIDENT, &triggered), (vec![Closed], false));
+        triggered.stored.alarm.acknowledgement = Some(signature());
+        assert_eq!(pager(now, &triggered), (vec![Closed], false));
     }
 
     #[test]

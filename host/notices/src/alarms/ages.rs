@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 /// The ages of the times that the outbox waits for. The calendar gives an age only when its time is first seen.
-pub(super) struct Ages {
+pub(crate) struct Ages {
     /// When the present pass over the outbox began.
     pass: Instant,
     known: Mutex<HashMap<Timestamp, Age>>,
@@ -20,18 +20,18 @@ struct Age {
 }
 
 impl Ages {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { pass: Instant::now(), known: Mutex::default() }
     }
 
     /// Moves on to the present, and forgets the times that the last pass did not ask for.
-    pub(super) fn begin_pass(&mut self) {
+    pub(crate) fn begin_pass(&mut self) {
         self.known.get_mut().retain(|_, age| age.last_pass == self.pass);
         self.pass = Instant::now();
     }
 
     /// Returns how long ago `time` was. `now` is the calendar's present.
-    pub(super) fn of(&self, time: Timestamp, now: Timestamp) -> TimeSpan {
+    pub(crate) fn of(&self, time: Timestamp, now: Timestamp) -> TimeSpan {
         let first = Age { at_first_sight: now.since(time), first_pass: self.pass, last_pass: self.pass };
         let mut known = self.known.lock();
         let age = known.entry(time).or_insert(first);

@@ -1,0 +1,30 @@
+//! What the board needs from the plan of a watch.
+
+use std::sync::Arc;
+
+use inquisitor_manifest::plan::Plan;
+use inquisitor_values::{InquiryId, Timestamp};
+
+use crate::error::Result;
+use crate::queries::plan::from_plan;
+use crate::state::App;
+
+/// The facts are kept for this many times as long as it took to read them. A plan never changes.
+const FRESH_SHARE: u32 = 10_000;
+
+#[derive(Default)]
+pub(super) struct Planned {
+    pub(super) has_receivers: bool,
+    pub(super) calibrations_due: Vec<(String, Timestamp)>,
+}
+
+impl Planned {
+    pub(super) async fn of(app: &App, id: &InquiryId) -> Result<Arc<Self>> {
+        let take = |plan: Plan| Self {
+            has_receivers: !plan.receivers().is_empty() || !plan.notify.is_empty(),
+            calibrations_due: plan.calibrations_due(),
+        };
+        let read = async { Ok(from_plan(app, id, take).await?.unwrap_or_default()) };
+        app.caches.recent.get_or_make(id, FRESH_SHARE, read).await
+    }
+}

@@ -1,0 +1,226 @@
+//! The promise that a watch never fails in silence, checked on what reached the people and the monitor. This file uses
+//! nothing of the product.
+
+use std::fmt;
+
+use super::world::{BOUND, END, MAX_GAP, MINUTE, People, Row, World, clock};
+
+/// How long a problem may last before either a message has come or the heartbeat has stopped.
+const REACTION: i64 = 3 * MINUTE;
+/// The longest time between two heartbeats that go on.
+const BEAT: i64 = MINUTE + 20;
+
+/// What arrived outside the host, each with its time.
+#[derive(Default, Clone)]
+pub(super) struct Heard {
+    /// The accepted messages. Each begins with its status.
+    pub(super) messages: Vec<(i64, String)>,
+    pub(super) heartbeats: Vec<i64>,
+    /// Whether each acknowledgement was of an excursion, or else of a silence.
+    pub(super) acknowledgements: Vec<(i64, bool)>,
+}
+
+/// Something that a person must know of.
+struct Problem {
+    name: &'static str,
+    is_excursion: bool,
+    /// The earliest time of a message that can tell of it.
+    began: i64,
+    due: i64,
+}
+
+struct Promise<'w> {
+    world: &'w World,
+    people: &'w People,
+    fetched: &'w [(i64, Row)],
+    heard: &'w Heard,
+}
+
+/// Returns the first breach. `fetched` has each row that the host has read, with the time at which it did.
+pub(super) fn check(world: &World, fetched: &[(i64, Row)], heard: &Heard) -> Result<(), String> {
+    let promise = Promise { world, people: world.people.as_ref().unwrap(), fetched, heard };
+    for time in (0..END).step_by(MINUTE as usize / 2) {
+        for problem in promise.problems(time) {
+            if promise.is_untold(&problem, time) {
+                return Err(format!(
+                    "At {}, nobody knows of {}, and the heartbeat goes on.",
+                    clock(time),
+                    problem.name
+                ));
+            }
+        }
+        promise.a_refusal_holds_back_no_excursion(time)?;
+    }
+    promise.the_heartbeat_stops_with_a_full_disk()?;
+    promise.no_message_is_false()?;
+    promise.there_is_no_flood()?;
+    promise.all_works_again_in_the_end()
+}
+
+impl Promise<'_> {
+    fn problems(&self, time: i64) -> Vec<Problem> {
+        let known = &self.fetched[..self.fetched.partition_point(|(arrived, _)| *arrived <= time)];
+        let mut problems = Vec::new();
+        let last = known.last().map_or(0, |(_, row)| row.taken);
+        problems.push(Problem {
+            name: "a silence",
+            is_excursion: false,
+            began: last,
+            due: last + self.world.delay.max(MAX_GAP),
+        });
+
+        let warm = &known[known.iter().rposition(|(_, row)| row.value <= 8.0).map_or(0, |fine| fine + 1)..];
+        if let Some((began, first)) = warm.first()
+            && let Some((due, _)) = warm.iter().find(|(_, row)| row.taken >= first.taken + self.world.delay)
+        {
+            problems.push(Problem { name: "an excursion", is_excursion: true, began: *began, due: *due });
+            if let Some((worse, _)) = warm.iter().find(|(_, row)| row.value > BOUND) {
+                problems.push(Problem {
+                    name: "a worse value",
+                    is_excursion: true,
+                    began: *worse,
+                    due: *due.max(worse),
+                });
+            }
+        }
+        // An acknowledgement covers a problem only for the time that the person chose.
+        let cover = self.people.acknowledges.map_or(0, |(_, cover)| cover);
+        for index in 0..problems.len() {
+            let Problem { is_excursion, due, .. } = problems[index];
+            let is_own = |(at, of): &&(i64, bool)| *of == is_excursion && (due..=time).contains(at);
+            if let Some((at, _)) = self.heard.acknowledgements.iter().rfind(is_own) {
+                problems.push(Problem {
+                    name: "an expired acknowledgement",
+                    is_excursion,
+                    began: at + cover,
+                    due: at + cover,
+                });
+            }
+        }
+        // The delays begin again after a pause.
+        let quiet = self.world.delay.max(MAX_GAP) + REACTION;
+        let is_paused =
+            self.world.pause.as_ref().is_some_and(|pause| (pause.start..pause.end + quiet).contains(&time));
+        problems.retain(|problem| problem.due + REACTION <= time && !is_paused);
+        problems
+    }
+
+    fn beats_before(&self, time: i64) -> bool {
+        self.heard.heartbeats.iter().any(|beat| (time - BEAT..=time).contains(beat))
+    }
+
+    fn is_told(&self, problem: &Problem, time: i64) -> bool {
+        self.heard
+            .messages
+            .iter()
+            .any(|(at, text)| (problem.began..=time).contains(at) && text.starts_with("open"))
+            || (problem.name != "an expired acknowledgement" && self.knows_already(problem, time))
+    }
+
+    /// Returns whether the person was asked to take an alarm that keeps coming back as open.
+    fn knows_already(&self, problem: &Problem, time: i64) -> bool {
+        let word = if problem.is_excursion { "above" } else { "no reading" };
+        let last = self.heard.messages.iter().rfind(|(at, text)| *at <= time && text.contains(word));
+        last.is_some_and(|(at, text)| {
+            let is_acknowledged = self
+                .heard
+                .acknowledgements
+                .iter()
+                .any(|(signed, of)| *of == problem.is_excursion && (*at..problem.began).contains(signed));
+            text.starts_with("open") && !is_acknowledged
+        })
+    }
+
+    fn is_untold(&self, problem: &Problem, time: i64) -> bool {
+        self.beats_before(time) && self.beats_before(time - 2 * BEAT) && !self.is_told(problem, time)
+    }
+
+    fn is_disturbed(&self, from: i64, until: i64) -> bool {
+        let mut outages = self.people.gateway_down.iter().chain(&self.people.disk_full);
+        outages.any(|times| times.start <= until && times.end >= from)
+            || self.world.events.iter().any(|(at, event)| *at <= until && at + event.downtime() >= from)
+    }
+
+    /// While the host and the gateway work, a stopped heartbeat is no excuse.
+    fn a_refusal_holds_back_no_excursion(&self, time: i64) -> Result<(), String> {
+        let is_held_back = |problem: &Problem| problem.is_excursion && !self.is_told(problem, time);
+        if !self.is_disturbed(time - REACTION, time) && self.problems(time).iter().any(is_held_back) {
+            return Err(format!(
+                "At {}, the gateway works, and has got no message about the excursion.",
+                clock(time)
+            ));
+        }
+        Ok(())
+    }
+
+    fn the_heartbeat_stops_with_a_full_disk(&self) -> Result<(), String> {
+        match self
+            .heard
+            .heartbeats
+            .iter()
+            .find(|beat| self.people.disk_full.iter().any(|full| full.contains(beat)))
+        {
+            Some(beat) => Err(format!("At {}, the heartbeat goes on with a full disk.", clock(*beat))),
+            None => Ok(()),
+        }
+    }
+
+    fn no_message_is_false(&self) -> Result<(), String> {
+        let mut all_clears = 0;
+        for (at, text) in &self.heard.messages {
+            let known = &self.fetched[..self.fetched.partition_point(|(arrived, _)| arrived <= at)];
+            let returns =
+                known.windows(2).filter(|pair| pair[0].1.value > 8.0 && pair[1].1.value <= 8.0).count();
+            all_clears += usize::from(text.starts_with("closed") && text.contains("back at"));
+            let has_been_warm = known.iter().any(|(_, row)| row.value > 8.0);
+            let has_been_full = self.people.disk_full.iter().any(|full| full.start <= *at);
+            if all_clears > returns
+                || (text.contains("above") && !has_been_warm)
+                || (text.contains("disk") && !has_been_full)
+            {
+                return Err(format!("The message at {} is false.", clock(*at)));
+            }
+        }
+        Ok(())
+    }
+
+    fn there_is_no_flood(&self) -> Result<(), String> {
+        let silences =
+            self.fetched.windows(2).filter(|pair| pair[1].1.taken - pair[0].1.taken >= MAX_GAP).count();
+        let troubles = self.people.disk_full.len() + self.world.events.len();
+        let reminders = (END / (60 * MINUTE)) as usize;
+        let most = 3 * self.world.warm.len()
+            + 2 * (silences + troubles)
+            + self.heard.acknowledgements.len()
+            + reminders;
+        if self.heard.messages.len() > most {
+            Err(format!("There are more than {most} messages."))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn all_works_again_in_the_end(&self) -> Result<(), String> {
+        if self.fetched.last().is_none_or(|(arrived, _)| *arrived < END - REACTION) {
+            return Err("The host has stopped reading for good.".to_owned());
+        }
+        if !self.beats_before(END - MINUTE) && !self.people.refuses_silences {
+            return Err("The heartbeat has stopped for good.".to_owned());
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Heard {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut lines = Vec::new();
+        lines.extend(
+            self.messages.iter().map(|(at, text)| (*at, format!("{:.110}", text.replace('\n', " | ")))),
+        );
+        lines.extend(self.acknowledgements.iter().map(|(at, _)| (*at, "an acknowledgement".to_owned())));
+        let stops = self.heartbeats.windows(2).filter(|pair| pair[1] - pair[0] > BEAT);
+        lines.extend(stops.map(|pair| (pair[0], format!("the last heartbeat until {}", clock(pair[1])))));
+        lines.sort();
+        lines.iter().try_for_each(|(time, what)| writeln!(formatter, "  {:>7} > {what}", clock(*time)))
+    }
+}

@@ -1,0 +1,108 @@
+//! Finds the edit that has ended an alarm. Such an end is no all-clear, because the readings may be as before.
+
+use inquisitor_conductor::Conductor;
+use inquisitor_findings::alarm::{Alarm, AlarmCause};
+use inquisitor_journal::lineage::StoredAlarm;
+use inquisitor_journal::{Inquiry, JournalError, LineageStore as _};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::Origin;
+use inquisitor_values::Timestamp;
+
+/// The edit of a watch that has ended an alarm.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Edit {
+    /// The name of the key that made the edit, or of the file that declares the manifest.
+    pub by: String,
+    /// When the edit was made.
+    pub at: Timestamp,
+}
+
+/// The settings that decide whether a reading ends an alarm.
+#[derive(PartialEq)]
+struct Setting {
+    limit: Option<f64>,
+    unit: Option<String>,
+    until: Option<Timestamp>,
+    has_subject: bool,
+    /// The corrections of the instrument.
+    corrections: Vec<(Option<f64>, Vec<f64>)>,
+}
+
+impl Setting {
+    fn of(plan: &Plan, alarm: &Alarm) -> Option<Self> {
+        let topic = &alarm.incident.topic;
+        let asked = plan.requirements.iter().find(|asked| asked.id == topic.requirement)?;
+        let limit = match topic.cause {
+            AlarmCause::Above => asked.max,
+            AlarmCause::Below => asked.min,
+            AlarmCause::Disagrees => asked.agree_within(),
+            AlarmCause::NoData => None,
+        };
+        let instrument = plan.instruments.get(&topic.subject);
+        let calibrations = instrument.into_iter().flat_map(|one| &one.calibrations);
+        let corrections = calibrations
+            .map(|one| (one.offset, Vec::from_iter(one.points.iter().map(|point| point.correction))));
+        Some(Self {
+            limit,
+            unit: asked.unit.clone(),
+            until: asked.until,
+            has_subject: instrument.is_some()
+                && (asked.instruments.is_empty() || asked.instruments.contains(&topic.subject)),
+            corrections: corrections
+                .filter(|(offset, points)| offset.is_some() || !points.is_empty())
+                .collect(),
+        })
+    }
+}
+
+/// Returns whether the alarm might still be open if the plan `before` had not become `after`.
+fn has_ended(alarm: &Alarm, before: &Plan, after: &Plan) -> bool {
+    let before = Setting::of(before, alarm);
+    let after = Setting::of(after, alarm);
+    let value = alarm.closing.and_then(|closing| closing.value);
+    let (Some(value), Some(before), Some(after)) = (value, &before, &after) else {
+        return value.is_none() && before != after;
+    };
+    let is_still_beyond = |limit: f64| match alarm.incident.topic.cause {
+        AlarmCause::Above => value > limit,
+        AlarmCause::Below => value < limit,
+        AlarmCause::Disagrees | AlarmCause::NoData => true,
+    };
+    let Some(limit) = before.limit else { return false };
+    (before.limit != after.limit && is_still_beyond(limit))
+        || (&before.unit, &before.corrections) != (&after.unit, &after.corrections)
+}
+
+/// Returns the latest edit that has ended an alarm, or `None` if the alarm is open or has ended otherwise.
+///
+/// # Errors
+/// If the journal cannot be read.
+pub async fn ending_edit(conductor: &Conductor, stored: &StoredAlarm) -> Result<Option<Edit>, JournalError> {
+    let alarm = &stored.alarm;
+    let Some(closing) = alarm.closing else { return Ok(None) };
+    let mut id = conductor.lineage(&stored.lineage).await?.1.newest;
+    while id != alarm.inquiry
+        && let Some(takeover) = conductor.lineage(&id).await?.0.takeover
+        && let Some(summary) = conductor.summary(&id).await?
+        && summary.submitted >= alarm.opened
+    {
+        // The closing reading may have been taken a moment before the edit under which it was judged.
+        if summary.submitted <= closing.until + inquisitor_values::TimeSpan::MINUTE
+            && let Some(after) = conductor.definition(&id).await?
+            && let Some(before) = conductor.definition(&takeover.predecessor).await?
+            && has_ended(alarm, &before.plan, &after.plan)
+        {
+            return Ok(Some(Edit { by: author(conductor, &after), at: after.submitted }));
+        }
+        id = takeover.predecessor;
+    }
+    Ok(None)
+}
+
+fn author(conductor: &Conductor, inquiry: &Inquiry) -> String {
+    match &inquiry.origin {
+        Origin::Key { key } => conductor.key_name(key).unwrap_or_else(|| key.clone()),
+        Origin::Declared { file } => format!("the file {file}"),
+        Origin::Local => "the command line".to_owned(),
+    }
+}

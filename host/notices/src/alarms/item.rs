@@ -1,0 +1,207 @@
+//! One alarm in a batch of notices, and the words for it. This module does no I/O.
+
+use std::sync::Arc;
+
+use inquisitor_conductor::Unsettled;
+use inquisitor_findings::alarm::{Alarm, AlarmCause, Closing, Incident, RenewalCause};
+use inquisitor_findings::format::{elapsed, plain, with_unit};
+use inquisitor_journal::Inquiry;
+use inquisitor_journal::lineage::Notice;
+use inquisitor_manifest::spec::Requirement;
+use inquisitor_report::printable;
+use inquisitor_report::wording;
+use inquisitor_values::{TimeSpan, Timestamp};
+
+use super::deliveries::{self, Told};
+use super::edit::Edit;
+use crate::saved::Outage;
+
+/// An alarm, with the notices that still have to be sent to one recipient.
+#[derive(Clone)]
+pub(crate) struct Item {
+    pub(crate) one: Unsettled,
+    /// The newest inquiry in the alarm's lineage.
+    pub(crate) inquiry: Arc<Inquiry>,
+    pub(crate) notices: Vec<Notice>,
+    /// Whether this item can wait. If so, it is sent only along with another item that is due, and never
+    /// alone.
+    pub(crate) can_wait: bool,
+    pub(crate) is_escalated: bool,
+    pub(crate) outage: Option<Outage>,
+    /// What the recipient has been told so far.
+    pub(crate) told: Option<Told>,
+    /// Whether the value keeps crossing its limit.
+    pub(crate) chatters: bool,
+    /// The edit that has ended the alarm.
+    pub(crate) edit: Option<Edit>,
+}
+
+impl Item {
+    pub(crate) fn alarm(&self) -> &Alarm {
+        &self.one.stored.alarm
+    }
+
+    pub(crate) fn is_open(&self) -> bool {
+        self.alarm().closing.is_none()
+    }
+
+    /// Returns whether the item reports a problem. Late readings may reveal an excursion that is already
+    /// over, and the first notice of such an excursion must not read as an all-clear.
+    pub(crate) fn is_bad_news(&self) -> bool {
+        let is_first = self.notices.contains(&Notice::Opened) || self.renewal().is_some();
+        self.is_open() || (is_first && (self.alarm().incident.limit.is_some() || self.chatters))
+    }
+
+    /// Returns why the alarm was renewed, if the item tells the recipient of that.
+    pub(crate) fn renewal(&self) -> Option<&RenewalCause> {
+        let is_behind = self.told.is_some_and(|told| told.round < deliveries::round(&self.one));
+        let latest = self.alarm().renewals().last();
+        latest.filter(|_| is_behind && self.notices.contains(&Notice::Reminder)).map(|renewal| &renewal.cause)
+    }
+
+    /// Returns the round of the alarm that the item's notices belong to.
+    pub(crate) fn round(&self) -> usize {
+        match self.told {
+            Some(told) if self.renewal().is_none() => told.round,
+            _ => deliveries::round(&self.one),
+        }
+    }
+
+    pub(crate) fn page(&self, pages: &str) -> String {
+        format!("{pages}/alarms/{}", self.alarm().id)
+    }
+
+    /// Returns the alarm's label in a message: `<watch>, <subject>`, such as `Lab 2, fridge-1`.
+    pub(crate) fn name(&self) -> String {
+        let subject = &self.alarm().incident.topic.subject;
+        let watch = &self.inquiry.plan.name;
+        printable(&if subject == watch { subject.clone() } else { format!("{watch}, {subject}") }).to_string()
+    }
+
+    /// Formats a time in the time zone that the plan uses for its periods. The date is omitted if it is
+    /// today.
+    pub(crate) fn clock(&self, time: Timestamp, now: Timestamp) -> String {
+        let plan = &self.inquiry.plan;
+        let [time, now] = [time, now].map(|time| plan.time_zone().to_datetime(time.to_jiff()));
+        let zone =
+            if plan.calendar().is_none_or(|calendar| calendar.time_zone == "UTC") { " UTC" } else { "" };
+        format!("{}{zone}", time.strftime(if time.date() == now.date() { "%H:%M" } else { "%-d %b %H:%M" }))
+    }
+
+    pub(crate) fn headline(&self, now: Timestamp) -> String {
+        let alarm = self.alarm();
+        let incident = &self.alarm().incident;
+        let cause = incident.topic.cause;
+        let since = self.clock(incident.since, now);
+        let state = match incident.limit {
+            Some(limit) => format!("{} {}", cause.name(), wording::alarm::value(incident, limit)),
+            None if cause == AlarmCause::Disagrees => "disagreement with the other instruments".to_owned(),
+            None => "no reading".to_owned(),
+        };
+        let what = match (alarm.closing, alarm.readings()) {
+            (None, None) => format!("{state} since {since}"),
+            (None, Some(seen)) if (Some(seen.latest) > incident.limit) == (cause == AlarmCause::Above) => {
+                format!("{}, {state} since {since}", wording::alarm::value(incident, seen.latest))
+            }
+            (None, Some(seen)) => {
+                format!("{}, near or {state} since {since}", wording::alarm::value(incident, seen.latest))
+            }
+            (Some(closing), seen) => {
+                let end = self.ending(closing);
+                let peak = seen
+                    .map(|seen| format!(", peak {}", wording::alarm::value(incident, seen.peak)))
+                    .unwrap_or_default();
+                let length = elapsed(closing.until.abs_diff(incident.since).round_up(TimeSpan::SECOND));
+                let past = format!("{state} for {length} from {since}{peak}");
+                if self.is_bad_news() { format!("was {past}; {end}") } else { format!("{end}; {past}") }
+            }
+        };
+        // Omit the quantity for a temperature, because the unit makes it obvious.
+        let quantity = if incident.quantity == "temperature" {
+            String::new()
+        } else {
+            format!(" ({})", printable(&incident.quantity))
+        };
+        format!("{}{quantity}: {what}", self.name())
+    }
+
+    /// Says how the alarm has ended. Only a reading that the former settings would accept too is an all-clear.
+    fn ending(&self, closing: Closing) -> String {
+        let incident = &self.alarm().incident;
+        let unit =
+            self.requirement().and_then(|asked| asked.unit.clone()).unwrap_or_else(|| incident.unit.clone());
+        let shown =
+            |value| wording::alarm::value(&Incident { unit: unit.clone(), ..incident.clone() }, value);
+        match (&self.edit, closing.value) {
+            (Some(edit), Some(value)) => {
+                format!("alarm ended by a change that {} made, now at {}", printable(&edit.by), shown(value))
+            }
+            (Some(edit), None) => format!("no longer watched, by a change that {} made", printable(&edit.by)),
+            (None, None) => "no longer watched".to_owned(),
+            (None, Some(value)) => {
+                let recovery = match incident.topic.cause {
+                    AlarmCause::Above | AlarmCause::Below => "back at",
+                    AlarmCause::NoData => "reads again, at",
+                    AlarmCause::Disagrees => "agrees again, at",
+                };
+                format!("{recovery} {}{}", shown(value), self.breach(value))
+            }
+        }
+    }
+
+    fn requirement(&self) -> Option<&Requirement> {
+        self.inquiry
+            .plan
+            .requirements
+            .iter()
+            .find(|asked| asked.id == self.alarm().incident.topic.requirement)
+    }
+
+    /// Returns a remark if `value` is outside the requirement's limits, and an empty string otherwise. This
+    /// is needed because the reading that ends an alarm may violate another limit.
+    fn breach(&self, value: f64) -> &'static str {
+        let is_outside = |asked: &Requirement| {
+            asked.min.is_some_and(|min| value < min) || asked.max.is_some_and(|max| value > max)
+        };
+        if self.requirement().is_some_and(is_outside) { ", which is out of limits" } else { "" }
+    }
+
+    fn chatter_remark(&self) -> Option<String> {
+        let remark = "This alarm keeps coming back. Take it as open until you are told that it has ended.";
+        if self.chatters { Some(remark.to_owned()) } else { None }
+    }
+
+    fn limits(&self) -> Option<String> {
+        let incident = &self.alarm().incident;
+        let asked = self.requirement()?;
+        let range = match (asked.min.map(plain), asked.max.map(plain)) {
+            (Some(min), Some(max)) => format!("{min} to {max}"),
+            (Some(min), None) => format!("at least {min}"),
+            (None, max) => format!("at most {}", max?),
+        };
+        Some(with_unit(&range, asked.unit.as_ref().unwrap_or(&incident.unit)))
+    }
+
+    pub(crate) fn paragraph(&self, pages: &str, now: Timestamp) -> String {
+        let alarm = self.alarm();
+        let incident = &self.alarm().incident;
+        let peak = alarm
+            .readings()
+            .map(|seen| ("Peak", seen.peak))
+            .or(incident.value.map(|last| ("Last reading before", last)));
+        let lines = [
+            Some(self.headline(now)),
+            self.renewal()
+                .map(|cause| format!("It needs a new acknowledgement: {}.", wording::alarm::renewal(cause))),
+            self.chatter_remark(),
+            self.limits().map(|limits| format!("Limits: {limits}")),
+            peak.map(|(name, value)| format!("{name}: {}", wording::alarm::value(incident, value))),
+            Some(format!("Watch: {}", printable(&self.inquiry.plan.name))),
+            Some(match &alarm.acknowledgement {
+                Some(signed) => format!("Acknowledged by {}: {}", printable(&signed.name), self.page(pages)),
+                None => format!("Acknowledge: {}", self.page(pages)),
+            }),
+        ];
+        Vec::from_iter(lines.into_iter().flatten()).join("\n")
+    }
+}

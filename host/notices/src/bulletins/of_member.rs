@@ -1,0 +1,131 @@
+//! The conditions of one member: it reaches no leader, it leads and cannot write, or its disk is filling up.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use inquisitor_executor::Work;
+use inquisitor_report::printable;
+use tokio::time::{Instant, timeout};
+
+use super::bulletin::{Bulletin, Condition, Urgency};
+use crate::sender::Sender;
+
+/// How long a member waits for the leader's answer.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a member must be without a leader before it says so. Elections and restarts take less.
+const NO_LEADER_AFTER: Duration = Duration::from_secs(120);
+/// How long a leader must be unable to write before it says so. Handing over to another member takes less.
+const CANNOT_WRITE_AFTER: Duration = Duration::from_secs(10);
+/// How long a disk must have room before that is told. Free space goes up and down as files are compacted.
+const ROOM_AFTER: Duration = Duration::from_secs(60);
+
+/// The member that sends bulletins about itself.
+pub struct Member {
+    /// Its name, for messages.
+    pub name: String,
+    /// The file in which it notes who has been told.
+    pub file: PathBuf,
+}
+
+/// Whether a condition holds, and since when.
+struct Lasting {
+    holds: bool,
+    since: Instant,
+}
+
+impl Lasting {
+    fn new() -> Self {
+        Self { holds: false, since: Instant::now() }
+    }
+
+    /// Notes the present state, and returns how long it has lasted.
+    fn note(&mut self, holds: bool) -> Duration {
+        if self.holds != holds {
+            *self = Self { holds, since: Instant::now() };
+        }
+        self.since.elapsed()
+    }
+}
+
+pub(crate) struct MemberConditions {
+    name: String,
+    no_leader: Lasting,
+    cannot_write: Lasting,
+    low_disk: Lasting,
+}
+
+/// Returns the condition, unless it has lasted less than `wait`.
+fn after(wait: Duration, lasted: Duration, bulletin: Bulletin) -> Option<Condition<'static>> {
+    Some(Condition { bulletin, lasted: lasted.checked_sub(wait)?, watch: None })
+}
+
+impl MemberConditions {
+    pub(crate) fn new(name: &str) -> Self {
+        let name = printable(name).to_string();
+        Self { name, no_leader: Lasting::new(), cannot_write: Lasting::new(), low_disk: Lasting::new() }
+    }
+
+    /// Returns the conditions whose state is known.
+    pub(crate) async fn check(&mut self, sender: &Sender) -> Vec<Condition<'static>> {
+        let has_leader = matches!(timeout(ANSWER_TIMEOUT, sender.conductor.linearize()).await, Ok(Ok(())));
+        let disk = sender.executor.disk();
+        let is_full = disk.is_full(Work::Watch);
+        let leads = sender.conductor.leads_in().is_some();
+        let all =
+            [self.leader(has_leader), self.writing(is_full, leads, has_leader), self.disk(disk.is_low())];
+        all.into_iter().flatten().collect()
+    }
+
+    fn leader(&mut self, has_leader: bool) -> Option<Condition<'static>> {
+        let name = &self.name;
+        let id = format!("no leader at {name}");
+        let lasted = self.no_leader.note(!has_leader);
+        if has_leader {
+            let subject = format!("Inquisitor on {name} reaches a leader again");
+            return after(Duration::ZERO, lasted, Bulletin::over(id, Urgency::Critical, subject));
+        }
+        let subject = format!("Inquisitor on {name} has reached no leader for two minutes");
+        let advice = "Unless the other members of its cluster are still connected to each other, no sensor is watched and no \
+                      alarm can open. Check the other members and the network.";
+        after(NO_LEADER_AFTER, lasted, Bulletin::begun(id, Urgency::Critical, subject, advice))
+    }
+
+    fn writing(&mut self, is_full: bool, leads: bool, has_leader: bool) -> Option<Condition<'static>> {
+        let name = &self.name;
+        let id = format!("cannot write at {name}");
+        let lasted = self.cannot_write.note(is_full && (leads || !has_leader));
+        if self.cannot_write.holds {
+            let subject = format!("Inquisitor on {name} cannot store readings: its disk is full");
+            let advice = "No excursion is noticed, so check the sensors by hand. Make room on the data directory's volume.";
+            return after(
+                CANNOT_WRITE_AFTER,
+                lasted,
+                Bulletin::begun(id, Urgency::Critical, subject, advice),
+            )
+            .filter(|_| leads);
+        }
+        let subject = if is_full {
+            format!("Inquisitor on {name} has handed its work to another member")
+        } else {
+            format!("Inquisitor on {name} can store readings again")
+        };
+        after(CANNOT_WRITE_AFTER, lasted, Bulletin::over(id, Urgency::Critical, subject))
+    }
+
+    fn disk(&mut self, is_low: bool) -> Option<Condition<'static>> {
+        let name = &self.name;
+        let id = format!("low disk at {name}");
+        let lasted = self.low_disk.note(is_low);
+        if is_low {
+            let subject = format!("Inquisitor on {name} is running out of disk space");
+            let advice =
+                "Enlarge the data directory's volume, or remove old inquiries. Watches stop when it is full.";
+            return after(Duration::ZERO, lasted, Bulletin::begun(id, Urgency::Warning, subject, advice));
+        }
+        after(
+            ROOM_AFTER,
+            lasted,
+            Bulletin::over(id, Urgency::Warning, format!("Inquisitor on {name} has disk space again")),
+        )
+    }
+}

@@ -1,0 +1,132 @@
+//! The conditions of watches: they are not being judged, an instrument is held back, or a calibration is due.
+
+use std::collections::{BTreeSet, HashMap};
+use std::time::Duration;
+
+use inquisitor_engine::{Health, STALLED_AFTER};
+use inquisitor_manifest::digest;
+use inquisitor_report::printable;
+use inquisitor_values::text::cut;
+use inquisitor_values::{TimeSpan, Timestamp};
+use tokio::time::Instant;
+
+use super::board::Board;
+use super::bulletin::{Bulletin, Condition, Urgency};
+use crate::sender::Sender;
+use crate::watches::{Watch, Watches};
+
+/// How long before its date a calibration is shown and told.
+pub const CALIBRATION_NOTICE: TimeSpan = TimeSpan::from_days(30);
+/// The longest quotation of a driver's error, in bytes.
+const MAX_PROBLEM: usize = 300;
+
+/// Says when a calibration is due, or returns `None` if that is still far away.
+pub fn calibration_words(due: Timestamp, now: Timestamp) -> Option<String> {
+    let date = due.to_jiff().strftime("%Y-%m-%d");
+    match due {
+        _ if due < now => Some(format!("calibration overdue since {date}")),
+        _ if due < now + CALIBRATION_NOTICE => Some(format!("calibration due on {date}")),
+        _ => None,
+    }
+}
+
+/// Returns a short id. A watch may have a thousand conditions, and a recipient's ids are stored together.
+fn id(watch: &Watch, what: &str) -> String {
+    digest(format!("{} {what}", watch.lineage).as_bytes())[..12].to_owned()
+}
+
+/// Returns the conditions that may need a bulletin, and lets the board forget those that no longer can. `since` keeps
+/// the time at which each trouble was first found.
+pub(crate) fn conditions<'w>(
+    sender: &Sender,
+    watches: &'w Watches,
+    board: &Board,
+    since: &mut HashMap<String, Instant>,
+) -> Vec<Condition<'w>> {
+    let told = board.ids();
+    let mut possible = BTreeSet::new();
+    let mut conditions = Vec::new();
+    let earlier = std::mem::take(since);
+    for watch in watches.iter() {
+        let mut bulletins = troubles(watch, &sender.vitals.health(&watch.id), !told.is_empty());
+        bulletins.extend(calibrations(watch, sender.now()));
+        if !told.is_empty() {
+            possible.insert(id(watch, "stalled"));
+            possible.extend(watch.instruments.iter().map(|instrument| id(watch, &held_back(instrument))));
+            possible.extend(bulletins.iter().map(|bulletin| bulletin.id.clone()));
+        }
+        for bulletin in bulletins.into_iter().filter(|one| !one.is_over || told.contains(&one.id)) {
+            let mut lasted = Duration::ZERO;
+            if !bulletin.is_over {
+                let first = earlier.get(&bulletin.id).copied().unwrap_or_else(Instant::now);
+                since.insert(bulletin.id.clone(), first);
+                lasted = first.elapsed();
+            }
+            conditions.push(Condition { bulletin, lasted, watch: Some(watch) });
+        }
+    }
+    board.retain(|id| possible.contains(id) || !told.contains(id));
+    conditions
+}
+
+fn held_back(instrument: &str) -> String {
+    format!("held back {instrument}")
+}
+
+/// `with_ends` also asks for the bulletins that say that all is well.
+fn troubles(watch: &Watch, health: &Health, with_ends: bool) -> Vec<Bulletin> {
+    let name = printable(&watch.name);
+    let stalled = |problem: &str| {
+        let advice = format!(
+            "No alarm can open for its sensors, so check them by hand. The host keeps trying.\nCause: {problem}"
+        );
+        vec![Bulletin::begun(
+            id(watch, "stalled"),
+            Urgency::Critical,
+            format!("{name} is not being watched"),
+            advice,
+        )]
+    };
+    let instruments = match health {
+        Health::Stalled { problem: Some(problem) } => {
+            return stalled(&cut(&printable(problem), MAX_PROBLEM));
+        }
+        Health::Stalled { problem: None } => return stalled("its readings wait to be judged"),
+        Health::Undriven if watch.first_seen.elapsed() >= STALLED_AFTER => {
+            return stalled("it waits for its turn to run");
+        }
+        Health::Undriven | Health::Uncertain => return Vec::new(),
+        Health::Working { held_back } => held_back,
+    };
+    let mut bulletins = Vec::new();
+    if with_ends {
+        bulletins.push(Bulletin::over(
+            id(watch, "stalled"),
+            Urgency::Critical,
+            format!("{name} is being watched again"),
+        ));
+    }
+    for (instrument, is_held_back) in
+        instruments.iter().filter(|(_, is_held_back)| **is_held_back || with_ends)
+    {
+        let id = id(watch, &held_back(instrument));
+        let sensor = format!("{name}, {}", printable(instrument));
+        bulletins.push(if *is_held_back {
+            let advice =
+                "The host went down twice while it read this sensor. It tries again, with growing pauses.";
+            Bulletin::begun(id, Urgency::Critical, format!("{sensor}: not being read"), advice)
+        } else {
+            Bulletin::over(id, Urgency::Critical, format!("{sensor}: no longer held back"))
+        });
+    }
+    bulletins
+}
+
+fn calibrations(watch: &Watch, now: Timestamp) -> impl Iterator<Item = Bulletin> {
+    watch.calibrations_due.iter().filter_map(move |(instrument, due)| {
+        let words = calibration_words(*due, now)?;
+        let id = id(watch, &format!("calibration {instrument} {} {}", due.as_nanos(), *due < now));
+        let subject = format!("{}, {}: {words}", printable(&watch.name), printable(instrument));
+        Some(Bulletin::begun(id, Urgency::Note, subject, ""))
+    })
+}

@@ -1,0 +1,77 @@
+//! Keeps a short description of each running watch, so that no plan is read twice.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use inquisitor_conductor::Conductor;
+use inquisitor_journal::{AttemptStore as _, Journal as _, JournalError, LineageStore as _};
+use inquisitor_values::{InquiryId, Timestamp};
+use tokio::time::Instant;
+
+use crate::recipient::Recipient;
+
+/// A running inquiry that has alarms.
+pub(super) struct Watch {
+    pub(super) id: InquiryId,
+    /// The id of the lineage, which stays the same across edits.
+    pub(super) lineage: InquiryId,
+    pub(super) tenant: String,
+    pub(super) name: String,
+    pub(super) instruments: Vec<String>,
+    pub(super) calibrations_due: Vec<(String, Timestamp)>,
+    pub(super) first_seen: Instant,
+}
+
+impl Watch {
+    /// Returns the watch's recipients, with their hours of duty applied.
+    pub(super) async fn recipients(
+        &self,
+        conductor: &Conductor,
+        now: Timestamp,
+    ) -> Result<Vec<Recipient>, JournalError> {
+        let Some(inquiry) = conductor.definition(&self.id).await? else { return Ok(Vec::new()) };
+        Ok(Recipient::at(Recipient::of_alarms(conductor, &Arc::new(inquiry))?, now))
+    }
+}
+
+/// The running inquiries. Those that are no watches have `None`.
+#[derive(Default)]
+pub(super) struct Watches(HashMap<InquiryId, Option<Watch>>);
+
+impl Watches {
+    /// Reads from this member's state which watches run. That needs no leader.
+    pub(super) async fn refresh(&mut self, conductor: &Conductor) -> Result<(), JournalError> {
+        let mut running = HashMap::new();
+        for id in conductor.unfinished().await? {
+            let watch = match self.0.remove(&id) {
+                Some(known) => known,
+                None => describe(conductor, &id).await?,
+            };
+            running.insert(id, watch);
+        }
+        self.0 = running;
+        Ok(())
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Watch> {
+        self.0.values().flatten()
+    }
+}
+
+async fn describe(conductor: &Conductor, id: &InquiryId) -> Result<Option<Watch>, JournalError> {
+    if !conductor.outline(id).await?.is_some_and(|outline| outline.continuous) {
+        return Ok(None);
+    }
+    let Some(inquiry) = conductor.definition(id).await?.filter(|one| one.plan.monitoring.is_some()) else {
+        return Ok(None);
+    };
+    Ok(Some(Watch {
+        id: id.clone(),
+        lineage: conductor.lineage(id).await?.0.lineage,
+        calibrations_due: inquiry.plan.calibrations_due(),
+        instruments: inquiry.plan.instruments.into_keys().collect(),
+        tenant: inquiry.bounds.tenant,
+        name: inquiry.plan.name,
+        first_seen: Instant::now(),
+    }))
+}
