@@ -183,12 +183,14 @@ fn with_evidence<T>(
     let mut judged = axioms::judge(plan, &mut table, &units, &calibrations, stop);
     judged.notes.extend(calibrations.notes.iter().cloned());
     let exclusions = judged.listed(&table);
+    let keeps_course = plan.belief.is_some() || !plan.derived.is_empty();
+    let is_running = clock.is_some_and(|clock| !clock.has_ended);
     let estimator = Estimator {
         table: &table,
         calibrations: &calibrations,
         arbitration: &plan.arbitration,
-        keeps_course: plan.belief.is_some() || !plan.derived.is_empty(),
-        is_running: clock.is_some_and(|clock| !clock.has_ended),
+        keeps_course,
+        is_for_display: is_running && !keeps_course && !plan.requirements.is_empty(),
     };
     let formulas = Formulas::new(plan, &table, &units, carryover);
     let pairing = Pairing::new(plan, &table, &judged, &units, &calibrations, &formulas, failures);

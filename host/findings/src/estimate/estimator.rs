@@ -16,8 +16,9 @@ pub(crate) struct Estimator<'t, 'a> {
     pub(crate) arbitration: &'t Arbitration,
     /// Whether to keep [`super::Estimated::course`], which takes more memory than the readings themselves.
     pub(crate) keeps_course: bool,
-    /// Whether the inquiry is still running. Its estimates are then computed again and again.
-    pub(crate) is_running: bool,
+    /// Whether the estimates are only shown beside the requirements of a running inquiry. They are then computed again
+    /// and again, and no verdict rests on them, so they may use coarser moments.
+    pub(crate) is_for_display: bool,
 }
 
 /// The error components of one instrument, averaged over its readings.

@@ -97,7 +97,7 @@ impl Estimator<'_, '_> {
         // enough moments, and common moments link all instruments to each other.
         let aligned = if traces.iter().all(|trace| trace.between_readings.is_none()) {
             Aligned::at(&traces, Vec::new())
-        } else if self.is_running && !self.keeps_course {
+        } else if self.is_for_display {
             Aligned::in_proportion(&traces)
         } else {
             Aligned::of(&traces)
