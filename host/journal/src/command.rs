@@ -277,14 +277,13 @@ pub struct Route {
 impl Command {
     /// Returns a command that saves a value, stamped with the current time.
     pub fn save<T: Savable>(tenant: &str, name: &str, value: &T) -> Self {
+        Self::save_at(tenant, name, value, Timestamp::now())
+    }
+
+    /// Returns a command that saves a value, stamped with `at`.
+    pub fn save_at<T: Savable>(tenant: &str, name: &str, value: &T, at: Timestamp) -> Self {
         let json = Some(serde_json::json!(value).to_string());
-        Self::Save {
-            tenant: tenant.to_owned(),
-            kind: T::KIND,
-            name: name.to_owned(),
-            json,
-            at: Timestamp::now(),
-        }
+        Self::Save { tenant: tenant.to_owned(), kind: T::KIND, name: name.to_owned(), json, at }
     }
 
     /// The command that removes a saved value.

@@ -9,7 +9,7 @@ use inquisitor_journal::saved::{FailedCleanup, SavedKind};
 use inquisitor_journal::{AttemptStore as _, Command, Inquiry, OperatorAnswer};
 use inquisitor_policy::Origin;
 use inquisitor_sources::without_tenant;
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::InquiryId;
 
 use super::{Draft, Inputs, Replaces, SentFiles, submit, validate};
 use crate::error::{AppError, Result, shortened};
@@ -112,7 +112,5 @@ pub async fn acknowledge_cleanup(
     }
     let resource = format!("{} {}", failed.inquiry, failed.step);
     let permit = app.gate.permit(principal, Action::CleanupAcknowledge, &resource, Some(&tenant)).await?;
-    let kind = SavedKind::FailedCleanup;
-    let discard = Command::Save { tenant, kind, name: name.to_owned(), json: None, at: Timestamp::now() };
-    app.gate.commit(permit, discard).await.map(drop)
+    app.gate.commit(permit, Command::discard(SavedKind::FailedCleanup, &tenant, name)).await.map(drop)
 }

@@ -63,11 +63,7 @@ pub async fn save(
         app.conductor.use_format(DataFormat::V10).await?;
     }
     let at = Timestamp::now();
-    let json = Some(serde_json::json!(named).to_string());
-    let kind = SavedKind::Receiver;
-    app.gate
-        .commit(permit, Command::Save { tenant: tenant.to_owned(), kind, name: name.clone(), json, at })
-        .await?;
+    app.gate.commit(permit, Command::save_at(tenant, &name, &named, at)).await?;
     Ok(receivers::summary(name, receiver, at))
 }
 

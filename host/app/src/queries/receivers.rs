@@ -15,14 +15,19 @@ use crate::error::{AppError, Result, shortened};
 use crate::gate::{Action, Principal};
 use crate::state::App;
 
-/// `saved` is the time at which the receiver was saved. It is the revision, because a digest could betray a secret.
+/// The revision of a receiver is the time at which it was saved, because a digest could betray a secret.
+fn revision_at(saved: Timestamp) -> String {
+    saved.as_nanos().to_string()
+}
+
+/// `saved` is the time at which the receiver was saved.
 pub(crate) fn summary(name: String, receiver: &Receiver, saved: Timestamp) -> ReceiverSummary {
     ReceiverSummary {
         name,
         kind: receiver.kind,
         summary: in_words(receiver),
         duty: receiver.time_zone.as_ref().map(|zone| format!("{} ({zone})", receiver.duty.join("; "))),
-        revision: saved.as_nanos().to_string(),
+        revision: revision_at(saved),
     }
 }
 
@@ -30,7 +35,7 @@ pub(crate) fn summary(name: String, receiver: &Receiver, saved: Timestamp) -> Re
 pub fn revision(app: &App, tenant: &str, name: &str) -> Result<Option<String>> {
     let found =
         app.conductor.all_saved::<NamedReceiver>(Some(tenant))?.into_iter().find(|one| one.name == name);
-    Ok(found.map(|one| summary(one.name, &one.value.receiver, one.at).revision))
+    Ok(found.map(|one| revision_at(one.at)))
 }
 
 /// Returns the times in the coming week in which no person of these routes is on duty.
