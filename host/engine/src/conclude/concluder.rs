@@ -22,8 +22,8 @@ use super::reports::{self, KeptReports, Report, render, send_basis};
 use crate::clock::Clock;
 use crate::commit::{commit, load};
 use crate::error::EngineError;
-use crate::history::load::{add_rounds, behind, read_history, readings_memory};
-use crate::history::{HistoryLocation, Occasion};
+use crate::history::load::{add_rounds, behind, readings_memory};
+use crate::history::{HistoryLocation, Inheritances, Occasion};
 use crate::series::spans::{Calendars, OpenPeriods};
 use crate::signals::{Signals, Stop};
 use crate::vitals::Vitals;
@@ -44,6 +44,7 @@ pub(crate) struct Concluder {
     pub(crate) vitals: Arc<Vitals>,
     /// Locked during the refill of a running inquiry. After an outage, all watches of a site need one at the same time.
     pub(crate) refills: tokio::sync::Mutex<()>,
+    pub(super) inheritances: Inheritances,
     calendars: Calendars,
 }
 
@@ -65,6 +66,7 @@ impl Concluder {
             clock,
             vitals: Arc::default(),
             refills: tokio::sync::Mutex::default(),
+            inheritances: Inheritances::default(),
             calendars: Calendars::default(),
         }
     }
@@ -127,9 +129,11 @@ impl Concluder {
                 add_rounds(self.journal.as_ref(), &inquiry, &mut history).await?;
                 history
             }
-            HistoryLocation::Drawing(_) | HistoryLocation::Stored => {
-                Box::new(read_history(self.journal.as_ref(), &inquiry, is_continuous, &self.clock).await?)
-            }
+            HistoryLocation::Drawing(_) | HistoryLocation::Stored => Box::new(
+                self.inheritances
+                    .read_history(self.journal.as_ref(), &inquiry, is_continuous, &self.clock)
+                    .await?,
+            ),
         };
         if is_continuous {
             history = tokio::select! {

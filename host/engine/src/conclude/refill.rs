@@ -10,15 +10,14 @@ use inquisitor_values::Timestamp;
 use super::concluder::Concluder;
 use crate::error::EngineError;
 use crate::history::History;
-use crate::history::load::inherited;
 use crate::series::{Revisions, SeriesReader};
 
 impl Concluder {
     /// Computes the summary `outdated` anew from all readings that the series has by now.
     pub(crate) async fn refill(&self, inquiry: &Inquiry, outdated: Carryover) -> Result<Refill, EngineError> {
         let journal = self.journal.as_ref();
-        let mut refill =
-            Refill::new(&outdated, inherited(journal, inquiry, &self.clock).await?, inquiry.submitted);
+        let inherited = self.inheritances.carryover(journal, inquiry, &self.clock).await?;
+        let mut refill = Refill::new(&outdated, inherited, inquiry.submitted);
         let times = refill.times(&inquiry.plan);
         let lead = Refill::lead(&inquiry.plan);
         let revisions = Revisions::of(journal, &inquiry.id, &(inquiry.submitted..Timestamp::MAX)).await?;

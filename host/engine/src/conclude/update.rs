@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 use super::concluder::Concluder;
 use crate::commit::{commit, load};
 use crate::error::EngineError;
-use crate::history::load::{behind, read_history, read_watch, readings_memory};
+use crate::history::load::{behind, read_watch, readings_memory};
 use crate::history::{History, Occasion};
 use crate::signals::Stop;
 
@@ -135,7 +135,8 @@ impl Concluder {
         let mut history = match history {
             Some(history) => history,
             None => {
-                Box::new(read_history(journal, stored.as_ref().unwrap_or(inquiry), true, &self.clock).await?)
+                let stored = stored.as_ref().unwrap_or(inquiry);
+                Box::new(self.inheritances.read_history(journal, stored, true, &self.clock).await?)
             }
         };
         if let Some(refill) = refill {

@@ -1,23 +1,19 @@
 //! Converts the journal's records into the rounds of a history, and decides whether the history stays in
 //! memory.
 
-use futures::future::BoxFuture;
 use inquisitor_codec::decode_readings;
-use inquisitor_findings::Carryover;
 use inquisitor_findings::alarm::Watch;
 use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_findings::reading::{Observation, Observed};
 use inquisitor_journal::{Inquiry, Journal, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Shares;
 use inquisitor_sources::Sources;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::losses::Reported;
-use super::{Added, History, HistoryLocation, MAX_HELD, Occasion, Round, counts, only_sets};
-use crate::clock::Clock;
+use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts, only_sets};
 use crate::error::EngineError;
 
 /// Returns whether the round failed because of the rows that it received. See [`Round::broken_at`].
@@ -116,68 +112,6 @@ pub(crate) async fn read_watch(
         return Ok(None);
     }
     Ok(Some(journal.watch(&inquiry.id, now - PAUSES_MATTER).await?))
-}
-
-/// Reads the history of an inquiry from the journal. An inquiry that has no summary of its own yet continues
-/// from its predecessor's summary.
-pub(crate) async fn read_history(
-    journal: &dyn Journal,
-    inquiry: &Inquiry,
-    is_continuous: bool,
-    clock: &Clock,
-) -> Result<History, EngineError> {
-    let mut history = read_rounds(journal, inquiry, is_continuous).await?;
-    if is_continuous {
-        inherit(journal, inquiry, &mut history, MAX_QUICK_EDITS, clock).await?;
-    }
-    Ok(history)
-}
-
-/// Returns the summary with which a continuous inquiry began.
-pub(crate) async fn inherited(
-    journal: &dyn Journal,
-    inquiry: &Inquiry,
-    clock: &Clock,
-) -> Result<Carryover, EngineError> {
-    let mut history = History::new(&inquiry.plan, Some(inquiry.submitted));
-    inherit(journal, inquiry, &mut history, MAX_QUICK_EDITS, clock).await?;
-    Ok(history.memory)
-}
-
-/// The maximum number of predecessors that are searched for a summary. An inquiry may be replaced before it
-/// has stored one.
-const MAX_QUICK_EDITS: usize = 8;
-
-fn inherit<'a>(
-    journal: &'a dyn Journal,
-    inquiry: &'a Inquiry,
-    history: &'a mut History,
-    depth: usize,
-    clock: &'a Clock,
-) -> BoxFuture<'a, Result<(), EngineError>> {
-    Box::pin(async move {
-        if depth > 0
-            && !(history.memory.has_courses() || inquiry.plan.requirements.is_empty())
-            && let Some(takeover) = journal.lineage(&inquiry.id).await?.0.takeover
-            && let Some(predecessor) = journal.inquiry(&takeover.predecessor).await?
-        {
-            let mut earlier = read_rounds(journal, &predecessor, true).await?;
-            inherit(journal, &predecessor, &mut earlier, depth - 1, clock).await?;
-            let plan = inquiry.plan.clone();
-            let at = inquiry.submitted;
-            let watch = read_watch(journal, &predecessor, clock.now()).await?;
-            let occasion =
-                Occasion { now: clock.now(), last_step: clock.last_step(), watch, ..Occasion::default() };
-            let summaries =
-                spawn_blocking(move || earlier.hand_over((&predecessor.plan, &plan), at, &occasion));
-            let (memory, judge) =
-                summaries.await.map_err(|error| EngineError::Defect { message: error.to_string() })?;
-            history.remember(&memory);
-            history.judge.get_or_insert(judge);
-            history.is_news = true;
-        }
-        Ok(())
-    })
 }
 
 /// Returns the memory in bytes that the recorded readings of all steps take while a finding is computed from

@@ -1,6 +1,7 @@
 //! Holds the readings that a finding is computed from, for as many rounds as the inquiry keeps.
 
 mod draw;
+mod inheritance;
 mod kept;
 pub(crate) mod load;
 mod losses;
@@ -28,6 +29,7 @@ use reread::{Beginning, is_read_again};
 use tokio::time::Instant;
 
 pub(crate) use self::draw::Occasion;
+pub(crate) use self::inheritance::Inheritances;
 pub(crate) use self::summaries::Summaries;
 use crate::basis::RoundsBasis;
 

@@ -120,8 +120,9 @@ impl StepRounds<'_> {
                         Some(previous) => all.without(previous),
                         None => {
                             let instrument = step.action.instrument().unwrap_or_default();
-                            let from =
-                                predecessors.watched_since(journal, instrument).await?.max(closed_until);
+                            let oldest = all.span().map_or(Timestamp::MAX, |(oldest, _)| oldest);
+                            let earliest = oldest.max(closed_until);
+                            let from = predecessors.watched_since(journal, instrument, earliest).await?;
                             all.filtered(|time| time >= from)
                         }
                     };

@@ -204,6 +204,8 @@ impl Subject {
             let has_just_begun = self.stale.is_none() && news.now < news.from + interval * INTERVALS_SEEN;
             if has_current || has_just_begun || news.now < news.from {
                 news.samples.drain(..backlog);
+            } else if backlog > 0 {
+                self.has_caught_up = true;
             }
         }
         news
