@@ -1,7 +1,7 @@
 //! Decides when the next batch for one recipient starts, and which alarms it has.
 //!
-//! A recipient may refuse one notice and accept others. So new alarms never wait for refused ones, and refused ones are
-//! tried again in ever smaller groups.
+//! A recipient may refuse one notice and accept others. So new alarms never wait for refused ones. The alarms of a
+//! refused message are soon tried again in ever smaller groups, until each is accepted or has been refused alone.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -33,8 +33,8 @@ pub(super) struct Queue {
     running: Option<(AbortOnDropHandle<SendResult>, Vec<u64>)>,
     /// Why the last batch failed, and how many have failed in a row.
     failure: Option<(Undelivered, u32)>,
-    /// The alarms whose notices the recipient has refused, and when it last did.
-    refused: HashMap<u64, Instant>,
+    /// The alarms whose notices the recipient has refused.
+    refused: HashMap<u64, Refusal>,
     /// The number of alarms in the last batch, if the recipient refused it.
     refused_together: Option<usize>,
     /// When the last batch ended.
@@ -43,6 +43,13 @@ pub(super) struct Queue {
     waiting: Option<Instant>,
     /// The times at which recent batches succeeded.
     recent: Vec<Instant>,
+}
+
+#[derive(Clone, Copy)]
+struct Refusal {
+    at: Instant,
+    /// Whether the message had other alarms too, one of which may have been the cause.
+    was_shared: bool,
 }
 
 impl Queue {
@@ -81,23 +88,32 @@ impl Queue {
                 return self.has_gathered(&batch).then_some(batch);
             }
             // Only the alarms in one message depend on each other.
-            if let Some(together) = self.refused_together.filter(|_| batch.to.receiver.is_person()) {
-                items.retain(|item| self.refused.contains_key(&item.alarm().id));
-                items.sort_by_key(|item| self.refused[&item.alarm().id]);
-                items.truncate(together.div_ceil(2));
+            if batch.to.receiver.is_person() {
+                let was_shared = |id: u64| self.refused.get(&id).map(|refusal| refusal.was_shared);
+                let has_shared = self.refused.values().any(|refusal| refusal.was_shared);
+                items.retain(|item| was_shared(item.alarm().id) == Some(has_shared));
+                items.sort_by_key(|item| self.refused[&item.alarm().id].at);
+                items.truncate(self.refused_together.map_or(usize::MAX, |together| together.div_ceil(2)));
+                if has_shared {
+                    return self.has_rested(GATHER).then_some(batch);
+                }
             }
         }
         self.is_due(&batch).then_some(batch)
     }
 
+    /// Returns whether `wait` has passed since the last batch, and also the time that the recipient has asked for.
+    fn has_rested(&self, wait: Duration) -> bool {
+        let asked = self.failure().map_or(Duration::ZERO, |error| error.retry_after.min(LONGEST_RETRY_AFTER));
+        self.ended.is_none_or(|ended| ended.elapsed() >= wait.max(asked))
+    }
+
     fn is_due(&mut self, batch: &Batch) -> bool {
-        let has_rested = |wait: Duration| self.ended.is_none_or(|ended| ended.elapsed() >= wait);
         match &self.failure {
-            Some((error, count)) => {
-                let backoff = LONGEST_WAIT.min(Duration::from_secs((1 << count.min(&6)) - 1));
-                has_rested(backoff.max(error.retry_after.min(LONGEST_RETRY_AFTER)))
+            Some((_, count)) => {
+                self.has_rested(LONGEST_WAIT.min(Duration::from_secs((1 << count.min(&6)) - 1)))
             }
-            None if batch.is_routine() => has_rested(LONGEST_WAIT),
+            None if batch.is_routine() => self.has_rested(LONGEST_WAIT),
             None => self.has_gathered(batch),
         }
     }
@@ -137,7 +153,8 @@ impl Queue {
         };
         if error.is_of_notice {
             self.refused_together = Some(alarms.len());
-            self.refused.extend(alarms.into_iter().map(|alarm| (alarm, now)));
+            let refusal = Refusal { at: now, was_shared: alarms.len() > 1 };
+            self.refused.extend(alarms.into_iter().map(|alarm| (alarm, refusal)));
         }
         self.failure = Some((error, count));
     }

@@ -15,6 +15,7 @@ pub(super) struct Watch {
     pub(super) id: InquiryId,
     /// The id of the lineage, which stays the same across edits.
     pub(super) lineage: InquiryId,
+    predecessor: Option<InquiryId>,
     pub(super) tenant: String,
     pub(super) name: String,
     pub(super) instruments: Vec<String>,
@@ -34,7 +35,7 @@ impl Watch {
     }
 }
 
-/// The running inquiries. Those that are no watches have `None`.
+/// The running inquiries. Those that are no watches, or that an edit has replaced, have `None`.
 #[derive(Default)]
 pub(super) struct Watches(HashMap<InquiryId, Option<Watch>>);
 
@@ -48,6 +49,11 @@ impl Watches {
                 None => describe(conductor, &id).await?,
             };
             running.insert(id, watch);
+        }
+        // An inquiry may take long to end after an edit. Its successor alone says how the watch is doing.
+        let replaced = Vec::from_iter(running.values().flatten().filter_map(|one| one.predecessor.clone()));
+        for id in replaced {
+            running.entry(id).and_modify(|watch| *watch = None);
         }
         self.0 = running;
         Ok(())
@@ -65,9 +71,11 @@ async fn describe(conductor: &Conductor, id: &InquiryId) -> Result<Option<Watch>
     let Some(inquiry) = conductor.definition(id).await?.filter(|one| one.plan.monitoring.is_some()) else {
         return Ok(None);
     };
+    let (link, _) = conductor.lineage(id).await?;
     Ok(Some(Watch {
         id: id.clone(),
-        lineage: conductor.lineage(id).await?.0.lineage,
+        lineage: link.lineage,
+        predecessor: link.takeover.map(|takeover| takeover.predecessor),
         calibrations_due: inquiry.plan.calibrations_due(),
         instruments: inquiry.plan.instruments.into_keys().collect(),
         tenant: inquiry.bounds.tenant,
