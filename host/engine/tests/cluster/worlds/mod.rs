@@ -27,8 +27,10 @@ use crate::support::open;
 /// The number of worlds that share one conductor, and so its commits.
 const TOGETHER: usize = 25;
 
-/// Rare worlds that have shown a fault: late rows of a log across an edit, and edits while a clock is wrong.
-const FOUND_FAULTS: [u64; 6] = [1400, 1567, 1661, 2949, 3000, 4082];
+/// Rare worlds that have shown a fault: late rows of a log across edits, and edits while a clock is wrong.
+const FOUND_FAULTS: [u64; 8] = [700, 1067, 1400, 1567, 1661, 2949, 3000, 4082];
+/// The same with people: an edit while the disk is full, and a refused message about two alarms.
+const FOUND_FAULTS_WITH_PEOPLE: [u64; 2] = [346, 557];
 
 /// Returns the story of each world in which the engine broke a rule.
 fn breaches(worlds: &[Arc<World>], sandbox: &Runtime) -> Vec<String> {
@@ -89,23 +91,23 @@ fn hunt(usual_seeds: impl Iterator<Item = u64>, world: fn(u64) -> World, togethe
 
 #[test]
 fn no_world_hides_an_excursion_or_a_silence() {
-    hunt((0..24).chain(FOUND_FAULTS), World::new, TOGETHER);
+    hunt((0..22).chain(FOUND_FAULTS), World::new, TOGETHER);
 }
 
 #[test]
 #[ignore = "slow: simulates a thousand worlds"]
 fn no_world_of_a_thousand_hides_an_excursion_or_a_silence() {
-    hunt(24..1024, World::new, TOGETHER);
+    hunt(22..1022, World::new, TOGETHER);
 }
 
 // The notices of a conductor are those of all its watches, so each world with people has a conductor of its own.
 #[test]
 fn no_world_fails_in_silence() {
-    hunt(0..10, World::with_people, 1);
+    hunt((0..8).chain(FOUND_FAULTS_WITH_PEOPLE), World::with_people, 1);
 }
 
 #[test]
 #[ignore = "slow: simulates a hundred worlds"]
 fn no_world_of_a_hundred_fails_in_silence() {
-    hunt(10..110, World::with_people, 1);
+    hunt(8..108, World::with_people, 1);
 }

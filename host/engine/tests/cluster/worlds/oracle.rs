@@ -194,7 +194,15 @@ impl Oracle<'_> {
             }
             let excursion = self.world.warm.iter().find(|times| times.contains(&warm.taken)).unwrap();
             let began = self.readings.iter().find(|one| excursion.contains(&one.taken)).unwrap().arrived;
-            let due = warm.arrived + REACTION + self.downtime(warm.arrived..=warm.arrived + REACTION);
+            let mut due = warm.arrived + REACTION + self.downtime(warm.arrived..=warm.arrived + REACTION);
+            // A row that is dated within an earlier excursion looks like a late row of it, while a fresh value is fine.
+            let is_earlier = |one: &&Reading| one.is_warm && one.taken < excursion.start;
+            let mut earlier = self.readings.iter().filter(is_earlier);
+            if warm.counts_at < warm.taken - MAX_GAP
+                && earlier.any(|one| (one.counts_at - warm.counts_at).abs() <= MAX_GAP)
+            {
+                due += MAX_GAP;
+            }
             let before = self.looks.iter().rfind(|look| look.time < began).unwrap();
             let mut since = self.looks.iter().filter(|look| (began..=due).contains(&look.time));
             let is_told = since

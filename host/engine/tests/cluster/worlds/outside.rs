@@ -44,12 +44,16 @@ impl Transport for Surroundings {
 }
 
 impl Storage for Surroundings {
-    fn is_full(&self, _: Work) -> bool {
-        self.people().disk_full.iter().any(|full| full.contains(&self.time()))
+    fn is_full(&self, work: Work) -> bool {
+        match work {
+            Work::Watch => self.people().disk_full.iter().any(|full| full.contains(&self.time())),
+            Work::Once => self.is_low(),
+        }
     }
 
     fn is_low(&self) -> bool {
-        false
+        let people = self.people();
+        people.disk_low.iter().chain(&people.disk_full).any(|low| low.contains(&self.time()))
     }
 
     fn admit(&self, _: &str, _: u64, _: Work) -> Result<(), NoRoom> {

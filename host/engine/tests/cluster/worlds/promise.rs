@@ -9,6 +9,7 @@ use super::world::{BOUND, END, MAX_GAP, MINUTE, People, Row, World, clock};
 const REACTION: i64 = 3 * MINUTE;
 /// The longest time between two heartbeats that go on.
 const BEAT: i64 = MINUTE + 20;
+const EXPIRED: &str = "an expired acknowledgement";
 
 /// What arrived outside the host, each with its time.
 #[derive(Default, Clone)]
@@ -52,6 +53,7 @@ pub(super) fn check(world: &World, fetched: &[(i64, Row)], heard: &Heard) -> Res
         promise.a_refusal_holds_back_no_excursion(time)?;
     }
     promise.the_heartbeat_stops_with_a_full_disk()?;
+    promise.a_low_disk_is_told_and_stops_no_watch()?;
     promise.no_message_is_false()?;
     promise.there_is_no_flood()?;
     promise.all_works_again_in_the_end()
@@ -90,9 +92,10 @@ impl Promise<'_> {
             let is_own = |(at, of): &&(i64, bool)| *of == is_excursion && (due..=time).contains(at);
             if let Some((at, _)) = self.heard.acknowledgements.iter().rfind(is_own) {
                 problems.push(Problem {
-                    name: "an expired acknowledgement",
+                    name: EXPIRED,
                     is_excursion,
-                    began: at + cover,
+                    // A worse value may end the acknowledgement earlier.
+                    began: at + 1,
                     due: at + cover,
                 });
             }
@@ -110,11 +113,16 @@ impl Promise<'_> {
     }
 
     fn is_told(&self, problem: &Problem, time: i64) -> bool {
-        self.heard
-            .messages
-            .iter()
-            .any(|(at, text)| (problem.began..=time).contains(at) && text.starts_with("open"))
-            || (problem.name != "an expired acknowledgement" && self.knows_already(problem, time))
+        let since = problem.began..=time;
+        // Any trouble of the host explains a silence.
+        let tells =
+            |text: &str| text.starts_with("open") && (!problem.is_excursion || text.contains("above"));
+        let has_message = self.heard.messages.iter().any(|(at, text)| since.contains(at) && tells(text));
+        // The person may also have found the alarm on a page.
+        let is_own = |(at, of): &(i64, bool)| *of == problem.is_excursion && since.contains(at);
+        has_message
+            || self.heard.acknowledgements.iter().any(is_own)
+            || (problem.name != EXPIRED && self.knows_already(problem, time))
     }
 
     /// Returns whether the person was asked to take an alarm that keeps coming back as open.
@@ -132,7 +140,9 @@ impl Promise<'_> {
     }
 
     fn is_untold(&self, problem: &Problem, time: i64) -> bool {
-        self.beats_before(time) && self.beats_before(time - 2 * BEAT) && !self.is_told(problem, time)
+        let late = (problem.due + REACTION).max(time - BEAT)..=time;
+        let beats = self.heard.heartbeats.iter().any(|beat| late.contains(beat));
+        beats && self.beats_before(time - 2 * BEAT) && !self.is_told(problem, time)
     }
 
     fn is_disturbed(&self, from: i64, until: i64) -> bool {
@@ -165,6 +175,25 @@ impl Promise<'_> {
         }
     }
 
+    fn a_low_disk_is_told_and_stops_no_watch(&self) -> Result<(), String> {
+        for low in &self.people.disk_low {
+            let due = low.start + REACTION;
+            if due > low.end || self.is_disturbed(low.start, due) {
+                continue;
+            }
+            if !self.heard.messages.iter().any(|(at, text)| *at <= due && text.contains("disk")) {
+                return Err(format!("At {}, nobody knows that the disk is low.", clock(due)));
+            }
+            let is_sender_dead = (low.start..=due).any(|time| self.world.fault_at(time).is_some());
+            let has_read =
+                self.fetched.iter().any(|(arrived, _)| (low.start + MINUTE..=due).contains(arrived));
+            if !has_read && !is_sender_dead {
+                return Err(format!("At {}, the host reads nothing although the disk has room.", clock(due)));
+            }
+        }
+        Ok(())
+    }
+
     fn no_message_is_false(&self) -> Result<(), String> {
         let mut all_clears = 0;
         for (at, text) in &self.heard.messages {
@@ -174,9 +203,11 @@ impl Promise<'_> {
             all_clears += usize::from(text.starts_with("closed") && text.contains("back at"));
             let has_been_warm = known.iter().any(|(_, row)| row.value > 8.0);
             let has_been_full = self.people.disk_full.iter().any(|full| full.start <= *at);
+            let has_been_low = has_been_full || self.people.disk_low.iter().any(|low| low.start <= *at);
             if all_clears > returns
                 || (text.contains("above") && !has_been_warm)
-                || (text.contains("disk") && !has_been_full)
+                || (text.contains("disk is full") && !has_been_full)
+                || (text.contains("disk") && !has_been_low)
             {
                 return Err(format!("The message at {} is false.", clock(*at)));
             }
@@ -187,7 +218,8 @@ impl Promise<'_> {
     fn there_is_no_flood(&self) -> Result<(), String> {
         let silences =
             self.fetched.windows(2).filter(|pair| pair[1].1.taken - pair[0].1.taken >= MAX_GAP).count();
-        let troubles = self.people.disk_full.len() + self.world.events.len();
+        // A full disk is also a low one.
+        let troubles = 2 * self.people.disk_full.len() + self.people.disk_low.len() + self.world.events.len();
         let reminders = (END / (60 * MINUTE)) as usize;
         let most = 3 * self.world.warm.len()
             + 2 * (silences + troubles)

@@ -135,6 +135,8 @@ pub(super) struct People {
     pub(super) refuses_silences: bool,
     pub(super) gateway_down: Vec<Range<i64>>,
     pub(super) disk_full: Vec<Range<i64>>,
+    /// The times in which the disk has only the room that is reserved for watches.
+    pub(super) disk_low: Vec<Range<i64>>,
     /// Whether each crash is one of two power cuts during a poll.
     pub(super) has_power_cuts: bool,
 }
@@ -237,7 +239,7 @@ impl World {
         } else {
             dice.one_of(&[Delivery::Pushed, Delivery::Pushed, logged])
         };
-        Self {
+        let mut world = Self {
             seed,
             delivery,
             probes: dice.one_of(&[
@@ -259,6 +261,26 @@ impl World {
             import: if dice.below(4) == 0 { Some(dice.below(QUIET)) } else { None },
             has_reader: dice.below(3) == 0,
             people: None,
+        };
+        if dice.below(2) == 0 {
+            world.edit_often_while_the_log_is_unreadable();
+        }
+        world
+    }
+
+    /// Adds twenty edits in the last minute in which a log has no rows for the host.
+    fn edit_often_while_the_log_is_unreadable(&mut self) {
+        let is_unreadable = |(_, fault): &&(Range<i64>, SenderFault)| {
+            matches!(self.delivery, Delivery::Logged { .. })
+                && matches!(fault, SenderFault::Buffers { order: Order::AtOnce, .. })
+        };
+        let Some((during, _)) = self.faults.iter().find(is_unreadable) else { return };
+        let edits = during.end - 40..during.end - 20;
+        let is_near =
+            |(at, event): &(i64, Event)| *at < during.end && at + event.downtime() > during.end - MINUTE;
+        if !self.events.iter().any(is_near) {
+            self.events.extend(edits.map(|time| (time, Event::Edit)));
+            self.events.sort_by_key(|(time, _)| *time);
         }
     }
 
@@ -282,6 +304,7 @@ impl World {
             gateway_down: dice.times(1, 30, 15),
             disk_full: dice.times(1, 30, 25),
             has_power_cuts: dice.below(2) == 0,
+            disk_low: dice.times(1, 30, 35),
         });
         world
     }
