@@ -16,6 +16,8 @@ pub(super) struct KnownUntil {
     pub(super) ahead: Option<Timestamp>,
     /// The latest date that had been reached at the edit. Unlike `ahead`, it is never a stray date in the far future.
     pub(super) past: Option<Timestamp>,
+    /// The start of the round that had these dates.
+    pub(super) round: Option<Timestamp>,
 }
 
 /// By instrument. An instrument has no entry if its dates are enough to tell old rows from new ones.
@@ -35,12 +37,13 @@ impl KnownRows {
     /// Notes an instrument's last round with rows before an edit.
     pub(super) fn note(&mut self, last: &Round<'_>, timeline: &Timeline) {
         let ahead = last.observed.times().max().filter(|date| last.is_ahead(*date));
-        if ahead.is_none() && timeline.skew == Skew::default() {
-            return;
-        }
         let reached = timeline.now.max(timeline.skew.to_calendar(timeline.now));
         let past = last.observed.times().filter(|date| *date <= reached).max();
-        self.0.insert(last.observed.instrument.clone(), KnownUntil { ahead, past });
+        let is_behind = past.is_some_and(|date| date < timeline.began);
+        if ahead.is_some() || is_behind || timeline.skew != Skew::default() {
+            let known = KnownUntil { ahead, past, round: Some(last.started) };
+            self.0.insert(last.observed.instrument.clone(), known);
+        }
     }
 
     pub(super) fn retain(&mut self, is_kept: impl Fn(&str) -> bool) {

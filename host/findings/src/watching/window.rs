@@ -197,7 +197,10 @@ fn deliveries<'r>(
     let source = plan.source_of_id(&first.observed.instrument);
     let unjudged = cursors.unjudged(step, rounds);
     let known_until = known.of(&first.observed.instrument);
-    let first_with_news = cursors.first_with_news(step, rounds, source.is_some_and(Substrate::is_read_once));
+    let is_read_once = source.is_some_and(Substrate::is_read_once);
+    let is_read_again = source.is_some_and(Substrate::is_read_again);
+    let known_round = if is_read_again { known_until.round } else { None };
+    let first_with_news = cursors.first_with_news(step, rounds, is_read_once, known_round);
     let may_repeat = dates_overlap(rounds.iter().map(|round| round.observed));
     let mut delivered = HashSet::new();
     let mut deliveries = Vec::new();
@@ -217,7 +220,7 @@ fn deliveries<'r>(
         } else {
             None
         };
-        let has_backlog = deliveries.is_empty() && source.is_some_and(Substrate::is_read_again);
+        let has_backlog = deliveries.is_empty() && is_read_again;
         deliveries.push(Delivery { rows, round, novelty, has_backlog, known_until, skew });
     }
     deliveries
