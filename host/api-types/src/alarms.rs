@@ -92,7 +92,7 @@ pub struct Renewal {
     /// When the host renewed the alarm (RFC 3339).
     #[schema(value_type = String)]
     pub at: Rfc3339,
-    /// `passed_bound`, `new_excursion` or `expired`.
+    /// `passed_bound`, `worsened`, `new_excursion` or `expired`.
     pub cause: String,
     /// A readable description of the cause.
     pub summary: String,

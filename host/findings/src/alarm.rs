@@ -114,6 +114,9 @@ pub enum RenewalCause {
     NewExcursion,
     /// The time that the acknowledgement covered is over.
     Expired,
+    /// The values are far beyond the limit and all its allowances. Each step is twice as far from the limit as the
+    /// one before, and this is the number of the step.
+    Worsened(u8),
 }
 
 impl RenewalCause {
@@ -123,6 +126,7 @@ impl RenewalCause {
             Self::PassedBound(..) => "passed_bound",
             Self::NewExcursion => "new_excursion",
             Self::Expired => "expired",
+            Self::Worsened(_) => "worsened",
         }
     }
 }
@@ -258,9 +262,14 @@ impl Alarm {
     /// Ends the acknowledgement. An alarm without one is renewed only by a bound that it has not passed before,
     /// because people are still being told of it. Returns whether the alarm was renewed.
     pub fn renew(&mut self, cause: &RenewalCause, at: Timestamp) -> bool {
-        let is_new_bound = matches!(cause, RenewalCause::PassedBound(..))
-            && self.renewals().iter().all(|earlier| earlier.cause != *cause);
-        if self.acknowledgement.is_none() && !is_new_bound {
+        let is_new = self.renewals().iter().all(|earlier| earlier.cause != *cause);
+        let is_acknowledged = self.acknowledgement.is_some();
+        let is_due = match cause {
+            RenewalCause::PassedBound(..) => is_acknowledged || is_new,
+            RenewalCause::Worsened(_) => is_acknowledged && is_new,
+            RenewalCause::NewExcursion | RenewalCause::Expired => is_acknowledged,
+        };
+        if !is_due {
             return false;
         }
         let follow_up = self.follow_up.get_or_insert_default();

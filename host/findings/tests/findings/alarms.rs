@@ -207,8 +207,18 @@ fn an_allowance_is_the_default_delay_for_the_values_that_it_covers() {
 fn a_new_excursion_renews_an_open_alarm_and_hovering_does_not() {
     let renewals = |values: &[f64]| Fridge::new(fridge()).reads(values).renewals.clone();
     assert_eq!(renewals(&[9.0, 7.9, 8.1, 7.9, 8.1, 7.9, 8.1]), []);
-    assert_eq!(renewals(&[9.0, 12.0, 9.0, 12.0]), []);
-    assert_eq!(renewals(&[9.0, 7.9, 8.1, 12.0, 13.0]), [RenewalCause::NewExcursion]);
+    assert_eq!(renewals(&[9.0, 10.5, 9.0, 10.5]), []);
+    assert_eq!(renewals(&[9.0, 7.9, 8.1, 10.0, 10.5]), [RenewalCause::NewExcursion]);
+}
+
+#[test]
+fn an_excursion_without_an_allowance_gets_worse_each_time_that_its_distance_doubles() {
+    use RenewalCause::Worsened;
+    let renewals = |asked, values: &[f64]| Fridge::new(asked).reads(values).renewals.clone();
+    assert_eq!(renewals(fridge(), &[9.0, 10.9, 11.1, 13.9, 24.0]), [Worsened(0), Worsened(2)]);
+    assert_eq!(renewals(fridge(), &[1.5, -0.9, -10.5]), [Worsened(2)]);
+    let freezer = Requirement { min: None, max: Some(-15.0), ..fridge() };
+    assert_eq!(renewals(freezer, &[-14.0, -13.5, -12.9, -12.0]), [Worsened(0)]);
 }
 
 #[test]

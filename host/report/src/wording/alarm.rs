@@ -23,6 +23,7 @@ pub fn renewal(cause: &RenewalCause) -> String {
         }
         RenewalCause::NewExcursion => "the value has left its limits again".to_owned(),
         RenewalCause::Expired => "it has outlasted its acknowledgement".to_owned(),
+        RenewalCause::Worsened(_) => "the value has moved much further beyond its limit".to_owned(),
     }
 }
 
