@@ -112,13 +112,24 @@ impl Form {
 
     /// Replaces the fields that the user has left as they were `before` with the values that they have `now`. So the
     /// form does not undo what somebody else has changed since it was opened.
-    pub(crate) fn rebase(&mut self, before: &Self, now: &Self) {
+    ///
+    /// # Errors
+    /// If both have given one field different new values.
+    pub(crate) fn rebase(&mut self, before: &Self, now: &Self) -> Result<()> {
         for (name, value) in &mut self.fields {
-            let is_shown = before.all(name).next().is_some();
-            if is_shown && before.get(name) == value.trim() {
+            if before.all(name).next().is_none() {
+                continue;
+            }
+            if before.get(name) == value.trim() {
                 now.raw(name).clone_into(value);
+            } else if ![before.get(name), value.trim()].contains(&now.get(name)) {
+                return Err(HttpError::conflict(format!(
+                    "somebody has changed `{name}` to “{}” in the meantime; open the form again",
+                    now.get(name)
+                )));
             }
         }
+        Ok(())
     }
 
     /// Parses a field as a number. A decimal comma is accepted unless it could be a thousands separator.
@@ -218,6 +229,15 @@ mod tests {
 
     fn with(name: &str, value: &str) -> Form {
         Form { fields: vec![(name.into(), value.into())], ..Form::default() }
+    }
+
+    #[test]
+    fn an_old_form_keeps_another_change_and_never_overwrites_it() {
+        let rebased = |typed: &str| {
+            let mut form = with("max", typed);
+            form.rebase(&with("max", "8"), &with("max", "6")).ok().map(|()| form.get("max").to_owned())
+        };
+        assert_eq!(["8", "6", "9"].map(rebased), [Some("6".to_owned()), Some("6".to_owned()), None]);
     }
 
     #[test]
