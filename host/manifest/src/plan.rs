@@ -234,6 +234,7 @@ impl Plan {
             let due = own.iter().filter(is_latest).filter_map(|one| one.due).min();
             all.extend(due.map(|due| (id.clone(), due)));
         }
+        all.sort_by_key(|(_, due)| *due);
         all
     }
 

@@ -24,7 +24,7 @@ mod watches;
 
 pub use self::alarms::{Edit, ending_edit};
 pub use self::batch::send_test;
-pub use self::bulletins::{CALIBRATION_NOTICE, Member, calibration_words};
+pub use self::bulletins::{CALIBRATION_NOTICE, Member, MemberMemory, calibration_words};
 pub use self::recipient::{Recipient, in_words};
 pub use self::saved::{Failure, NamedReceiver, Outage};
 pub use self::scheduler::{LeaderNotices, MemberNotices, send_verdicts};

@@ -1,6 +1,8 @@
 //! Formats alarms as plain text for people. The subject line alone is enough to act on. This module does no
 //! I/O.
 
+use std::collections::HashSet;
+
 use inquisitor_findings::alarm::RenewalCause;
 use inquisitor_findings::format::counted;
 use inquisitor_journal::lineage::Notice;
@@ -70,6 +72,7 @@ impl Message {
             (
                 !item.is_bad_news(),
                 !item.is_open(),
+                !item.ends_out_of_limits(),
                 item.outage.is_some(),
                 item.renewal().is_none() && item.notices.first() != Some(&Notice::Opened),
                 item.notices.first(),
@@ -84,14 +87,20 @@ impl Message {
             text.push(format!("All {} alarms: {link}", items.len()));
         }
         let prefix = match (first.renewal(), first.notices.first()) {
-            (Some(RenewalCause::PassedBound(..)), _) => "Worse: ",
+            (Some(RenewalCause::PassedBound(..) | RenewalCause::Worsened(_)), _) => "Worse: ",
             (Some(_), _) | (None, Some(Notice::Opened)) if first.is_escalated => "Not acknowledged: ",
             (Some(RenewalCause::NewExcursion), _) => "Again: ",
             (Some(RenewalCause::Expired), _) => "Still open: ",
             (None, Some(Notice::Reminder)) => "Reminder: ",
             _ => "",
         };
-        let status = if first.is_bad_news() { Status::Open } else { Status::Closed };
+        let status = if first.is_bad_news() {
+            Status::Open
+        } else if first.ends_out_of_limits() {
+            Status::Note
+        } else {
+            Status::Closed
+        };
         Self { subject: format!("{prefix}{}", subject(&items, now)), text: text.join("\n\n"), link, status }
     }
 }
@@ -99,26 +108,34 @@ impl Message {
 fn subject(items: &[&Item], now: Timestamp) -> String {
     let first = items[0];
     let alike = Vec::from_iter(items.iter().filter(|item| item.is_bad_news() == first.is_bad_news()));
+    let mut all_names: Vec<String> = Vec::new();
+    let mut seen = HashSet::new();
+    for name in alike.iter().map(|item| item.name()) {
+        if seen.insert(name.clone()) {
+            all_names.push(name);
+        }
+    }
+    // A name has a comma between the watch and the sensor.
     let names = |skipped: usize| {
-        let more = alike.len().checked_sub(MAX_NAMED + 1).map(|more| format!("and {} more", more + 1));
-        Vec::from_iter(alike.iter().take(MAX_NAMED).skip(skipped).map(|item| item.name()).chain(more))
-            .join(", ")
+        let more = all_names.len().checked_sub(MAX_NAMED + 1).map(|more| format!("and {} more", more + 1));
+        Vec::from_iter(all_names.iter().take(MAX_NAMED).skip(skipped).cloned().chain(more)).join("; ")
     };
     match first.outage.map(|outage| first.clock(outage.until, now)) {
         Some(until) if first.is_open() => {
             format!("The host was down until {until}; still no reading of {}", names(0))
+        }
+        Some(until) if first.ends_out_of_limits() => {
+            format!("The host was down until {until}. {}", first.headline(now))
         }
         Some(until) => format!(
             "The host was down until {until}; the gap in the readings of {} has ended",
             counted(alike.len(), "sensor")
         ),
         None if alike.len() == 1 => first.headline(now),
-        None => format!(
-            "{} alarms{}. {}; also {}",
-            alike.len(),
-            if first.is_bad_news() { "" } else { " ended" },
-            first.headline(now),
-            names(1)
-        ),
+        None => {
+            let ended = if first.is_bad_news() { "" } else { " ended" };
+            let others = if all_names.len() > 1 { format!("; also {}", names(1)) } else { String::new() };
+            format!("{} alarms{ended}. {}{others}", alike.len(), first.headline(now))
+        }
     }
 }

@@ -337,5 +337,6 @@ fn item(
         told,
         chatters: false,
         edit: None,
+        age: None,
     })
 }

@@ -32,6 +32,8 @@ const MAX_BATCHES: usize = 200;
 const MIN_BATCHES: usize = 10;
 /// The maximum number of waiting alarms that a saved [`Failure`] lists.
 const MAX_LISTED: usize = 1000;
+/// How long a member that has stopped tries to say so before it starts again.
+const LAST_BULLETIN_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Sends the notices that are the leader's: those of alarms and verdicts, heartbeats, and bulletins about watches.
 pub struct LeaderNotices {
@@ -138,7 +140,7 @@ impl MemberNotices {
         Self {
             watches: Watches::default(),
             conditions: MemberConditions::new(&member.name),
-            board: Board::load(&sender.conductor, Storage::File(member.file)),
+            board: Board::load(&sender.conductor, Storage::File(member.file, member.memory)),
             scheduler: Scheduler::new(Arc::new(sender)),
         }
     }
@@ -151,6 +153,30 @@ impl MemberNotices {
                 if let Err(error) = self.round().await {
                     tracing::warn!(problem = error.to_string(), "bulletins cannot be sent now");
                 }
+            }
+        })
+    }
+
+    /// Tells the receivers that this member has stopped because it cannot write, unless they know that.
+    pub fn tell_of_stop(mut self) -> BoxFuture<'static, ()> {
+        let tell = async move {
+            let sender = self.scheduler.sender.clone();
+            let conditions = [self.conditions.stopped(&sender)];
+            self.watches.refresh(&sender.conductor).await?;
+            loop {
+                let batches = self.board.due(&sender, &self.watches, &conditions).await?;
+                if batches.is_empty() {
+                    self.board.store(&sender.conductor).await;
+                    return Ok::<(), JournalError>(());
+                }
+                self.scheduler.start(batches);
+                tokio::time::sleep(TICK).await;
+                self.scheduler.collect(false).await;
+            }
+        };
+        Box::pin(async move {
+            if let Ok(Err(error)) = tokio::time::timeout(LAST_BULLETIN_TIMEOUT, tell).await {
+                tracing::warn!(problem = error.to_string(), "bulletins cannot be sent now");
             }
         })
     }

@@ -18,11 +18,12 @@ use axum::Router;
 use futures::future::BoxFuture;
 use inquisitor_app::App;
 use inquisitor_app::config::ServerConfig;
-use inquisitor_app::duties::{CLOSING, Duties};
+use inquisitor_app::duties::{CLOSING, Duties, member_notices};
 use inquisitor_app::start::{AppParts, build};
 use inquisitor_conductor::Conductor;
 use inquisitor_executor::ExecutorConfig;
 use inquisitor_executor::catalogue::PluginFiles;
+use inquisitor_notices::MemberMemory;
 use inquisitor_runtime::Runtime;
 use sd_notify::NotifyState;
 use tokio::sync::{mpsc, watch};
@@ -53,6 +54,8 @@ pub struct Parts {
     /// The data directory that the conductor was opened on. Incoming uploads are written below it. So are reports that
     /// manifests write to files, unless [`ServerConfig::artifact_dir`] is set.
     pub data_dir: PathBuf,
+    /// What this member has told of its troubles. Pass the same value to each start within one process.
+    pub bulletins: MemberMemory,
     /// Builds the routes of the web pages.
     pub pages: fn(&Arc<App>) -> Router<Arc<App>>,
     /// Called with the bound address once the host listens. If port 0 was requested, the address has the port
@@ -89,7 +92,7 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
     let listening = listen::bind(&config).await?;
     let address = listening.address;
     let tls = listening.tls.clone();
-    let Parts { conductor, runtime, plugins, mut executor, data_dir, pages, on_listening } = parts;
+    let Parts { conductor, runtime, plugins, mut executor, data_dir, bulletins, pages, on_listening } = parts;
     let yielding = Yielding::start().map_err(ServerError::Threads)?;
     executor.low_priority = yielding.handle();
     let (new_tunnels, tunnels) = mpsc::channel(WAITING_TUNNELS);
@@ -106,7 +109,7 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
         tell(address);
     }
 
-    let duties = Duties::start(&app);
+    let duties = Duties::start(&app, &bulletins);
     if let Some(tls) = tls {
         let metrics = app.metrics.clone();
         duties.spawn(async move { tls.follow(&metrics).await });
@@ -127,6 +130,9 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
         _ => app.config.shutdown_timeout.saturating_sub(CLOSING),
     };
     finish(server, stop, duties, patience).await;
+    if matches!(ended, Err(ServerError::Stopped(_))) {
+        member_notices(&app, &bulletins).tell_of_stop().await;
+    }
     ended
 }
 

@@ -12,6 +12,9 @@ use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
 use serde_json::Value;
 
+use crate::fridge::{self, FRIDGE, succeeded};
+use crate::hook::{Hook, OK, OPTIONS};
+
 const CLIENTS: usize = 100;
 /// Acknowledged inquiries after which the host is killed.
 const ENOUGH: usize = 60;
@@ -111,7 +114,8 @@ impl Volume {
     }
 
     fn fill(&self) {
-        let mut ballast = std::fs::File::create(self.0.join("ballast")).unwrap();
+        let mut ballast =
+            std::fs::File::options().create(true).append(true).open(self.0.join("ballast")).unwrap();
         while ballast.write_all(&[1; 4096]).is_ok() {}
     }
 
@@ -184,6 +188,38 @@ fn a_host_whose_volume_was_full_goes_on_when_it_is_enlarged() {
     let ids: BTreeSet<String> =
         listed.as_array().unwrap().iter().map(|one| one["id"].as_str().unwrap().to_owned()).collect();
     assert!(acknowledged.is_subset(&ids), "{:?} are lost", acknowledged.difference(&ids));
+}
+
+#[test]
+fn a_host_that_cannot_write_its_log_says_so_once_and_tells_the_end() {
+    let folder = tempfile::tempdir().unwrap();
+    let Some(volume) = Volume::at(folder.path().join("data")) else {
+        eprintln!("left out: only root can mount a volume");
+        return;
+    };
+    let server = Server::on(folder, &OPTIONS);
+    // Unmount the volume before the host's folder is removed.
+    let volume = volume;
+    let hook = Hook::start(OK);
+    succeeded(server.run(["tenant", "set", "default", "--allow-http", &hook.address]));
+    let receiver = format!("{{ type: slack, url: 'http://{}/slack' }}", hook.address);
+    fridge::submit(&server, &format!("{FRIDGE}alarms: {{ notify: [{receiver}] }}"), &[]);
+    let messages = |words: &str| {
+        hook.bodies("/slack").iter().filter(|one| one["text"].as_str().unwrap().contains(words)).count()
+    };
+
+    let mut tenants = 0;
+    server.until("three failed starts", || {
+        volume.fill();
+        tenants += 1;
+        let tenant = format!("{{\"name\": \"t{tenants}\", \"description\": \"{}\"}}", "long ".repeat(200));
+        server.ask("POST", "/v1/tenants", tenant.as_bytes());
+        (server.log().matches("this host starts again").count() >= 3).then_some(())
+    });
+    assert_eq!(messages("cannot store readings: its disk is full"), 1);
+
+    volume.enlarge();
+    server.until("the end of the trouble", || (messages("can store readings again") == 1).then_some(()));
 }
 
 #[test]

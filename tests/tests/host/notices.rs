@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use inquisitor_tests::server::Server;
 use serde_json::{Value, json};
 
-use crate::fridge::{FRIDGE, json, read, submit, succeeded};
+use crate::fridge::{FRIDGE, json, push, read, submit, succeeded};
 use crate::hook::{DOWN, Hook, OK, OPTIONS, host_that_reaches};
 
 /// Saves a receiver whose path at the hook is its name. It may have further `fields`.
@@ -224,4 +224,42 @@ fn the_first_message_about_a_past_excursion_is_no_all_clear() {
     let title = text(&message["title"]);
     assert!(title.starts_with("2 alarms. Vaccine fridge, shelf: was above 8 °C for "), "{title}");
     assert!(title.contains("back at 1 °C, which is out of limits") && message["priority"] == 5, "{message}");
+}
+
+#[test]
+fn a_replaced_sensor_gives_no_all_clear() {
+    let hook = Hook::start(OK);
+    let server = host_that_reaches(&hook.address);
+    keep(&server, &hook, "ntfy", "");
+    let manifest = format!("{FRIDGE}alarms: {{ notify: [{{ receiver: ntfy }}] }}");
+    read(&server, &submit(&server, &manifest, &[]), 12.0);
+    server.until("the alarm", || hook.bodies("/").pop());
+    let id = submit(&server, &manifest.replace("accuracy: 0.1", "accuracy: 0.2"), &["--replace"]);
+    read(&server, &id, 5.0);
+    let ended = server.until("its end", || hook.bodies("/").get(1).cloned());
+    assert!(text(&ended["title"]).contains("alarm ended by a change that"), "{ended}");
+}
+
+#[test]
+fn a_silence_names_a_wrong_clock_and_a_value_that_ends_it_out_of_limits() {
+    let hook = Hook::start(OK);
+    let server = host_that_reaches(&hook.address);
+    keep(&server, &hook, "ntfy", "");
+    let door = "max_gap: 3s, allow: [{ up_to: 15, per_excursion: 1h }]";
+    let manifest =
+        format!("{}alarms: {{ notify: [{{ receiver: ntfy }}] }}", FRIDGE.replace("max_gap: 1h", door));
+    let id = submit(&server, &manifest, &[]);
+    let title_with =
+        |words: &str| hook.bodies("/").into_iter().find(|one| text(&one["title"]).contains(words));
+    let silence = server.until("the silence", || {
+        let time = jiff::Timestamp::now() - Duration::from_secs(3600);
+        push(&server, &id, &json!({ "time": time, "temperature": 5.0 }));
+        title_with("since")
+    });
+    assert!(text(&silence["title"]).ends_with("so check the clock"), "{silence}");
+    let end = server.until("its end", || {
+        push(&server, &id, &json!({ "temperature": 12.0 }));
+        title_with("reads again")
+    });
+    assert!(text(&end["title"]).contains("at 12 °C, which is out of limits"), "{end}");
 }

@@ -11,4 +11,4 @@ mod readiness;
 mod retention;
 mod runner;
 
-pub use self::runner::{CLOSING, Duties};
+pub use self::runner::{CLOSING, Duties, member_notices};

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use futures::future::BoxFuture;
 use inquisitor_conductor::{Conductor, ConductorError, MIN_SWEEP_AGE};
 use inquisitor_executor::catalogue::PluginFiles;
-use inquisitor_notices::{Member, MemberNotices};
+use inquisitor_notices::{Member, MemberMemory, MemberNotices};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -32,13 +32,13 @@ pub struct Duties {
 
 impl Duties {
     /// Starts the duties that do not wait for plugins.
-    pub fn start(app: &Arc<App>) -> Self {
+    pub fn start(app: &Arc<App>, memory: &MemberMemory) -> Self {
         let duties = Self { app: app.clone(), ended: CancellationToken::new(), tasks: TaskTracker::new() };
         duties.spawn(app.hub.clone().follow(app.conductor.clone()));
         duties.spawn(every(gate::WINDOW, app.clone(), async |app| app.gate.flush().await));
         duties.spawn(every(gate::LEARNS_KEYS_EVERY, app.clone(), async |app| app.gate.learn_keys().await));
         duties.spawn(follow_members(app.clone()));
-        duties.spawn(send_bulletins(app));
+        duties.spawn(member_notices(app, memory).follow());
         duties.spawn(retention::follow(app.clone()));
         duties.spawn(every(quota::EVERY, app.clone(), async |app| app.quotas.measure().await));
         duties.spawn(every(SWEEP_EVERY, app.clone(), async |app| sweep(&app.conductor).await));
@@ -133,10 +133,11 @@ async fn every(period: Duration, app: Arc<App>, work: impl AsyncFn(&App)) {
     }
 }
 
-/// Tells the receivers of watches if this member cannot do its work.
-fn send_bulletins(app: &App) -> BoxFuture<'static, ()> {
+/// Returns what tells the receivers of watches if this member cannot do its work.
+pub fn member_notices(app: &App, memory: &MemberMemory) -> MemberNotices {
     let file = app.quotas.data_dir.join("running").join("bulletins.json");
-    MemberNotices::new(app.notice_sender(), Member { name: app.conductor.identity().name, file }).follow()
+    let member = Member { name: app.conductor.identity().name, file, memory: memory.clone() };
+    MemberNotices::new(app.notice_sender(), member)
 }
 
 async fn follow_members(app: Arc<App>) {

@@ -1,7 +1,7 @@
 //! Holds back the notices of a value that keeps crossing its limit. ISA-18.2 calls such an alarm chattering.
 //!
-//! A person's last message about that value then stays one that says that it is out. The all-clear follows once the
-//! value has calmed down.
+//! A notice is held back only from a person whose last message says that the alarm keeps coming back, and only while
+//! the new crossing is no worse than those told. The all-clear follows once the value has calmed down.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use std::time::Duration;
 use inquisitor_conductor::Unsettled;
 use inquisitor_findings::alarm::{AlarmCause, Topic};
 use inquisitor_journal::lineage::Notice;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TimeSpan};
 use tokio::time::Instant;
 
 use super::deliveries;
@@ -28,8 +28,8 @@ const CALM: Duration = Duration::from_secs(15 * 60);
 pub(crate) struct Chatter(BTreeMap<(InquiryId, Topic), Recent>);
 
 struct Recent {
-    /// When each alarm was first seen.
-    openings: Vec<Instant>,
+    /// The id of each alarm, and when it was first seen.
+    openings: Vec<(u64, Instant)>,
     /// The id of the latest alarm, and whether it has closed.
     latest: (u64, bool),
     changed: Instant,
@@ -46,24 +46,38 @@ fn reach(one: &Unsettled) -> f64 {
     if alarm.incident.topic.cause == AlarmCause::Below { -peak } else { peak }
 }
 
+/// Returns how long an alarm was open, or has been so far.
+fn length(one: &Unsettled, situation: &Situation<'_>) -> TimeSpan {
+    let alarm = &one.stored.alarm;
+    match alarm.closing {
+        Some(closing) => closing.until.since(alarm.incident.raised),
+        None => situation.ages.of(alarm.opened, situation.now),
+    }
+}
+
+/// Returns whether an alarm has gone further than an earlier one, or has lasted twice as long.
+fn is_worse(one: &Unsettled, earlier: &Unsettled, situation: &Situation<'_>) -> bool {
+    reach(one) > reach(earlier) || length(one, situation) > length(earlier, situation) * 2
+}
+
 impl Chatter {
     /// Notes the alarms that have opened or closed since the last call. `alarms` are oldest first.
     pub(crate) fn note(&mut self, alarms: &[Unsettled]) {
         let now = Instant::now();
         for one in alarms {
             let state = (one.stored.alarm.id, one.stored.alarm.closing.is_some());
-            let recent =
-                self.0.entry(key(one)).or_insert(Recent { openings: vec![now], latest: state, changed: now });
+            let first = || Recent { openings: vec![(state.0, now)], latest: state, changed: now };
+            let recent = self.0.entry(key(one)).or_insert_with(first);
             if recent.latest < state {
                 if recent.latest.0 < state.0 {
-                    recent.openings.push(now);
+                    recent.openings.push((state.0, now));
                 }
                 recent.latest = state;
                 recent.changed = now;
             }
         }
         self.0.retain(|_, recent| {
-            recent.openings.retain(|opened| opened.elapsed() < WINDOW);
+            recent.openings.retain(|(_, opened)| opened.elapsed() < WINDOW);
             recent.changed.elapsed() < WINDOW
         });
     }
@@ -76,24 +90,34 @@ impl Chatter {
         alarms: &[Unsettled],
         situation: &Situation<'_>,
     ) {
-        let recent = self.0.get(&key(&item.one));
-        item.chatters =
-            recent.is_some_and(|recent| recent.openings.len() >= ALARMS && recent.changed.elapsed() < CALM);
-        if !item.chatters || !situation.is_running {
+        let recent = self.0.get(&key(&item.one)).filter(|recent| recent.changed.elapsed() < CALM);
+        let Some((first_chattering, _)) = recent.and_then(|recent| recent.openings.get(ALARMS - 1)) else {
+            return;
+        };
+        item.chatters = true;
+        if !situation.is_running {
             return;
         }
         item.notices.retain(|notice| *notice != Notice::Closed);
 
+        let topic = &item.alarm().incident.topic;
         let of_topic =
-            alarms.iter().filter(|other| other.stored.alarm.incident.topic == item.alarm().incident.topic);
-        let told = of_topic.filter_map(|other| Some((other, deliveries::told(other, &to.key)?.delivery)));
-        let left_open = Vec::from_iter(told.filter(|(_, delivery)| !delivery.is_closed));
-        let knows = left_open.last().is_some_and(|(last, delivery)| {
-            last.stored.alarm.acknowledgement.is_none()
-                && situation.ages.of(delivery.last, situation.now) < situation.remind
+            Vec::from_iter(alarms.iter().filter(|other| other.stored.alarm.incident.topic == *topic));
+        let mut left_open = Vec::new();
+        for other in &of_topic {
+            if let Some(told) = deliveries::told(other, &to.key).filter(|told| !told.delivery.is_closed) {
+                left_open.push((*other, told.delivery.last));
+            }
+        }
+        let Some((last, told_at)) = left_open.last() else { return };
+        let since_told = last.stored.alarm.id..item.alarm().id;
+        let is_acknowledged = of_topic.iter().any(|other| {
+            since_told.contains(&other.stored.alarm.id) && other.stored.alarm.acknowledgement.is_some()
         });
-        let is_worse = left_open.iter().all(|(other, _)| reach(other) < reach(&item.one));
-        if knows && !is_worse {
+        let knows = since_told.start >= *first_chattering
+            && !is_acknowledged
+            && situation.ages.of(*told_at, situation.now) < situation.remind;
+        if knows && !left_open.iter().all(|(earlier, _)| is_worse(&item.one, earlier, situation)) {
             item.notices.retain(|notice| *notice != Notice::Opened);
         }
     }

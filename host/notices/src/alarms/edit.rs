@@ -7,6 +7,7 @@ use inquisitor_journal::{Inquiry, JournalError, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_values::Timestamp;
+use serde_json::{Value, json};
 
 /// The edit of a watch that has ended an alarm.
 #[derive(Debug, Clone, PartialEq)]
@@ -24,6 +25,8 @@ struct Setting {
     unit: Option<String>,
     until: Option<Timestamp>,
     has_subject: bool,
+    /// The plugin, the parameters and the source of the instrument, which together say what device it reads.
+    device: Option<Value>,
     /// The corrections of the instrument.
     corrections: Vec<(Option<f64>, Vec<f64>)>,
 }
@@ -48,6 +51,7 @@ impl Setting {
             until: asked.until,
             has_subject: instrument.is_some()
                 && (asked.instruments.is_empty() || asked.instruments.contains(&topic.subject)),
+            device: instrument.map(|one| json!([one.plugin, one.parameters, one.source])),
             corrections: corrections
                 .filter(|(offset, points)| offset.is_some() || !points.is_empty())
                 .collect(),
@@ -70,7 +74,8 @@ fn has_ended(alarm: &Alarm, before: &Plan, after: &Plan) -> bool {
     };
     let Some(limit) = before.limit else { return false };
     (before.limit != after.limit && is_still_beyond(limit))
-        || (&before.unit, &before.corrections) != (&after.unit, &after.corrections)
+        || (&before.unit, &before.device, &before.corrections)
+            != (&after.unit, &after.device, &after.corrections)
 }
 
 /// Returns the latest edit that has ended an alarm, or `None` if the alarm is open or has ended otherwise.

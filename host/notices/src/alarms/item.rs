@@ -34,6 +34,8 @@ pub(crate) struct Item {
     pub(crate) chatters: bool,
     /// The edit that has ended the alarm.
     pub(crate) edit: Option<Edit>,
+    /// How old the values are when they arrive, if a silence has that cause.
+    pub(crate) age: Option<TimeSpan>,
 }
 
 impl Item {
@@ -99,7 +101,13 @@ impl Item {
             None => "no reading".to_owned(),
         };
         let what = match (alarm.closing, alarm.readings()) {
-            (None, None) => format!("{state} since {since}"),
+            (None, None) => match self.age {
+                Some(age) => format!(
+                    "no current reading since {since}; they arrive {} old, so check the clock",
+                    elapsed(age)
+                ),
+                None => format!("{state} since {since}"),
+            },
             (None, Some(seen)) if (Some(seen.latest) > incident.limit) == (cause == AlarmCause::Above) => {
                 format!("{}, {state} since {since}", wording::alarm::value(incident, seen.latest))
             }
@@ -122,7 +130,8 @@ impl Item {
         } else {
             format!(" ({})", printable(&incident.quantity))
         };
-        format!("{}{quantity}: {what}", self.name())
+        let warning = if self.chatters && self.is_bad_news() { "alarm keeps coming back; " } else { "" };
+        format!("{}{quantity}: {warning}{what}", self.name())
     }
 
     /// Says how the alarm has ended. Only a reading that the former settings would accept too is an all-clear.
@@ -144,7 +153,8 @@ impl Item {
                     AlarmCause::NoData => "reads again, at",
                     AlarmCause::Disagrees => "agrees again, at",
                 };
-                format!("{recovery} {}{}", shown(value), self.breach(value))
+                let breach = if self.ends_out_of_limits() { ", which is out of limits" } else { "" };
+                format!("{recovery} {}{breach}", shown(value))
             }
         }
     }
@@ -157,18 +167,18 @@ impl Item {
             .find(|asked| asked.id == self.alarm().incident.topic.requirement)
     }
 
-    /// Returns a remark if `value` is outside the requirement's limits, and an empty string otherwise. This
-    /// is needed because the reading that ends an alarm may violate another limit.
-    fn breach(&self, value: f64) -> &'static str {
-        let is_outside = |asked: &Requirement| {
-            asked.min.is_some_and(|min| value < min) || asked.max.is_some_and(|max| value > max)
-        };
-        if self.requirement().is_some_and(is_outside) { ", which is out of limits" } else { "" }
+    /// Returns whether the reading that has ended the alarm is out of limits. It may end a silence, or violate the
+    /// opposite limit.
+    pub(crate) fn ends_out_of_limits(&self) -> bool {
+        let value = self.alarm().closing.and_then(|closing| closing.value);
+        let Some((asked, value)) = self.requirement().zip(value) else { return false };
+        asked.min.is_some_and(|min| value < min) || asked.max.is_some_and(|max| value > max)
     }
 
     fn chatter_remark(&self) -> Option<String> {
-        let remark = "This alarm keeps coming back. Take it as open until you are told that it has ended.";
-        if self.chatters { Some(remark.to_owned()) } else { None }
+        let remark =
+            "Take this alarm as open until you are told that it has ended. Only worse crossings are told.";
+        if self.chatters && self.is_bad_news() { Some(remark.to_owned()) } else { None }
     }
 
     fn limits(&self) -> Option<String> {

@@ -27,12 +27,17 @@ impl Savable for Known {
 /// By tenant and key of the recipient.
 type Told = BTreeMap<(String, String), Known>;
 
+/// What a member has told so far. A member with a full disk starts again and again within one process, and cannot write
+/// its file meanwhile. So the process keeps this value across those starts.
+#[derive(Clone, Default)]
+pub struct MemberMemory(Arc<Mutex<Told>>);
+
 /// Where a board is kept across restarts. The board also works while that place cannot be written.
 pub(crate) enum Storage {
     /// The replicated state, so that the next leader knows.
     Cluster,
     /// A file of this member, which needs no leader.
-    File(PathBuf),
+    File(PathBuf, MemberMemory),
 }
 
 /// Clones share what has been told.
@@ -45,21 +50,24 @@ pub(crate) struct Board {
 
 impl Board {
     pub(crate) fn load(conductor: &Conductor, storage: Storage) -> Self {
-        let told: Told = match &storage {
+        let stored: Told = match &storage {
             Storage::Cluster => {
                 let saved = conductor.all_saved::<Known>(None).unwrap_or_default();
                 saved.into_iter().map(|one| ((one.tenant, one.name), one.value)).collect()
             }
-            Storage::File(path) => {
+            Storage::File(path, _) => {
                 let bytes = std::fs::read(path).unwrap_or_default();
                 serde_json::from_slice::<Vec<_>>(&bytes).unwrap_or_default().into_iter().collect()
             }
         };
-        Self {
-            stored: Arc::new(Mutex::new(told.clone())),
-            told: Arc::new(Mutex::new(told)),
-            storage: Arc::new(storage),
+        let told = match &storage {
+            Storage::Cluster => Arc::default(),
+            Storage::File(_, memory) => memory.0.clone(),
+        };
+        for (recipient, known) in &stored {
+            told.lock().entry(recipient.clone()).or_insert_with(|| known.clone());
         }
+        Self { told, stored: Arc::new(Mutex::new(stored)), storage: Arc::new(storage) }
     }
 
     /// Returns the ids of the conditions that any recipient has been told of.
@@ -132,7 +140,7 @@ impl Board {
         }
         let mut is_stored = true;
         match self.storage.as_ref() {
-            Storage::File(path) => {
+            Storage::File(path, _) => {
                 let json = serde_json::json!(Vec::from_iter(&told)).to_string();
                 is_stored = std::fs::write(path, json).is_ok();
             }

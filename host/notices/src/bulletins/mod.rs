@@ -9,6 +9,7 @@ mod bulletin;
 mod of_member;
 mod of_watches;
 
+pub use self::board::MemberMemory;
 pub(super) use self::board::{Board, Storage};
 pub(super) use self::bulletin::{Bulletin, Urgency};
 pub use self::of_member::Member;

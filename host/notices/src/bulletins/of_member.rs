@@ -7,6 +7,7 @@ use inquisitor_executor::Work;
 use inquisitor_report::printable;
 use tokio::time::{Instant, timeout};
 
+use super::board::MemberMemory;
 use super::bulletin::{Bulletin, Condition, Urgency};
 use crate::sender::Sender;
 
@@ -25,6 +26,8 @@ pub struct Member {
     pub name: String,
     /// The file in which it notes who has been told.
     pub file: PathBuf,
+    /// The same notes, for the time in which that file cannot be written.
+    pub memory: MemberMemory,
 }
 
 /// Whether a condition holds, and since when.
@@ -76,6 +79,22 @@ impl MemberConditions {
         all.into_iter().flatten().collect()
     }
 
+    /// Returns the condition of a member that has stopped because it cannot write its log.
+    pub(crate) fn stopped(&self, sender: &Sender) -> Condition<'static> {
+        let name = &self.name;
+        let is_full = sender.executor.disk().is_full(Work::Watch);
+        let cause = if is_full { "its disk is full" } else { "its storage has failed" };
+        let subject = format!("Inquisitor on {name} cannot store readings: {cause}");
+        let advice = "Unless another member has taken over, no excursion is noticed, so check the sensors by hand. The \
+                      host keeps trying, and its log says more.";
+        let bulletin = Bulletin::begun(self.writing_id(), Urgency::Critical, subject, advice);
+        Condition { bulletin, lasted: Duration::ZERO, watch: None }
+    }
+
+    fn writing_id(&self) -> String {
+        format!("cannot write at {}", self.name)
+    }
+
     fn leader(&mut self, has_leader: bool) -> Option<Condition<'static>> {
         let name = &self.name;
         let id = format!("no leader at {name}");
@@ -92,7 +111,7 @@ impl MemberConditions {
 
     fn writing(&mut self, is_full: bool, leads: bool, has_leader: bool) -> Option<Condition<'static>> {
         let name = &self.name;
-        let id = format!("cannot write at {name}");
+        let id = self.writing_id();
         let lasted = self.cannot_write.note(is_full && (leads || !has_leader));
         if self.cannot_write.holds {
             let subject = format!("Inquisitor on {name} cannot store readings: its disk is full");

@@ -141,6 +141,7 @@ impl Setup {
         let files: Vec<PathBuf> = shipped.chain(self.named.clone()).collect();
         let conductor = Conductor::open(ConductorConfig::new(&data_dir, "test")).await.unwrap();
         Parts {
+            bulletins: Default::default(),
             conductor: Arc::new(conductor),
             runtime,
             plugins: PluginFiles { files, folders: self.folders.clone(), ..PluginFiles::default() },

@@ -22,6 +22,7 @@ use inquisitor_executor::{AllowedSecrets, ExecutorConfig};
 use inquisitor_leases::MAX_GIVEN;
 use inquisitor_net::networks::Networks;
 use inquisitor_net::serial::Ports;
+use inquisitor_notices::MemberMemory;
 use inquisitor_runtime::Runtime;
 use inquisitor_server::{Parts, PluginFiles, ServerError};
 use tokio::sync::watch;
@@ -82,6 +83,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
     // Reuse the same address after a restart, because clients already know it. This also applies if the
     // operating system chose the port.
     let listening = Arc::new(OnceLock::new());
+    let bulletins = MemberMemory::default();
     let mut has_served = false;
     let served = loop {
         if let Some(address) = listening.get() {
@@ -98,7 +100,9 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
             let parts = worker::parts(&effective, &server, runtime, executor?, on_listening)?;
             break inquisitor_server::serve_worker(server, parts, shutdown).await.map_err(Into::into);
         }
-        let parts = async { member_parts(args, &effective, runtime.clone(), executor?, on_listening).await };
+        let parts = async {
+            member_parts(args, &effective, runtime.clone(), executor?, bulletins.clone(), on_listening).await
+        };
         let served = match parts.await {
             Ok(parts) => inquisitor_server::serve(server.clone(), parts, shutdown).await.map_err(Into::into),
             Err(error) => Err(error),
@@ -140,6 +144,7 @@ async fn member_parts(
     effective: &Settings,
     runtime: Runtime,
     executor: ExecutorConfig,
+    bulletins: MemberMemory,
     on_listening: Box<dyn FnOnce(SocketAddr) + Send>,
 ) -> anyhow::Result<Parts> {
     let data_dir = effective.data_dir.clone().context("there is no data directory")?;
@@ -158,6 +163,7 @@ async fn member_parts(
         runtime,
         executor,
         data_dir,
+        bulletins,
         pages: inquisitor_pages::routes,
         on_listening: Some(on_listening),
     })

@@ -49,8 +49,8 @@ pub(super) async fn notify(
             .simulated(surroundings.clone(), move || clock.calendar())
     };
     let mut of_leader = LeaderNotices::new(sender());
-    let mut of_member =
-        MemberNotices::new(sender(), Member { name: "a".to_owned(), file: folder.join("bulletins") });
+    let member = Member { name: "a".to_owned(), file: folder.join("bulletins"), memory: Default::default() };
+    let mut of_member = MemberNotices::new(sender(), member);
     for time in (surroundings.time() + 1..).step_by(TICK) {
         surroundings.until(time).await;
         // The notices call the conductor directly. A blocking task keeps the paused clock from running on meanwhile.

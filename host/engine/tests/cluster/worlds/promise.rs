@@ -135,7 +135,11 @@ impl Promise<'_> {
                 .acknowledgements
                 .iter()
                 .any(|(signed, of)| *of == problem.is_excursion && (*at..problem.began).contains(signed));
-            text.starts_with("open") && !is_acknowledged
+            // A crossing that lasts much longer than those before it is news.
+            let earlier = self.world.warm.iter().filter(|warm| warm.end < problem.began);
+            let longest = earlier.map(|warm| warm.end - warm.start).max().unwrap_or(0);
+            let is_alike = !problem.is_excursion || time <= problem.began + 2 * (longest + MINUTE) + REACTION;
+            text.starts_with("open") && text.contains("keeps coming back") && is_alike && !is_acknowledged
         })
     }
 
@@ -221,7 +225,8 @@ impl Promise<'_> {
         // A full disk is also a low one.
         let troubles = 2 * self.people.disk_full.len() + self.people.disk_low.len() + self.world.events.len();
         let reminders = (END / (60 * MINUTE)) as usize;
-        let most = 3 * self.world.warm.len()
+        // A door that keeps opening is told three times, and again when it stays open for longer.
+        let most = 3 * self.world.warm.len().min(5)
             + 2 * (silences + troubles)
             + self.heard.acknowledgements.len()
             + reminders;

@@ -306,7 +306,23 @@ impl World {
             has_power_cuts: dice.below(2) == 0,
             disk_low: dice.times(1, 30, 35),
         });
+        if dice.below(3) == 0 {
+            world.open_the_door_before_the_last_excursion(&mut dice);
+        }
         world
+    }
+
+    /// Replaces all excursions with several short ones, which a long one follows.
+    fn open_the_door_before_the_last_excursion(&mut self, dice: &mut Dice) {
+        let mut from = (10 + dice.below(40)) * MINUTE + 10;
+        self.delay = 0;
+        self.warm.clear();
+        for _ in 0..3 + dice.below(8) {
+            let until = from + dice.one_of(&[MINUTE, 2 * MINUTE]);
+            self.warm.push(from..until);
+            from = until + 2 * MINUTE;
+        }
+        self.warm.push(from..from + 14 * MINUTE);
     }
 
     /// Returns what an honest probe in the fridge shows. The fridge's limits are 2 to 8 °C.
@@ -319,7 +335,9 @@ impl World {
             Some(_) => 20.0,
             None => 5.0,
         };
-        base + (time / MINUTE) as f64 / 1000.0
+        // No two readings are equal. With people, a later excursion is never worse by its value alone.
+        let drift = (time / MINUTE) as f64 / 1000.0;
+        if self.people.is_some() { base - drift } else { base + drift }
     }
 
     pub(super) fn fault_at(&self, time: i64) -> Option<&(Range<i64>, SenderFault)> {
