@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use inquisitor_findings::Refill;
 use inquisitor_findings::alarm::Transition;
-use inquisitor_findings::finding::{Decision, Finding, State, SubjectState, Verdict};
+use inquisitor_findings::finding::{Decision, Finding, Remark, State, SubjectState, Verdict};
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Inquiry, JournalError, Present};
 use inquisitor_manifest::plan::Plan;
@@ -66,12 +66,21 @@ struct ChangeKey {
     verdict: Verdict,
     subjects: Vec<(Decision, Option<State>)>,
     silent: Vec<String>,
+    /// The subjects whose readings arrive too old. The notice of a silence takes that from the stored finding.
+    stale: Vec<String>,
 }
 
 impl ChangeKey {
     fn of(finding: &Finding) -> Self {
         let subjects = finding.requirements.iter().flat_map(|asked| &asked.subjects);
+        let mut stale = Vec::new();
+        for remark in &finding.remarks_details {
+            if let Remark::StaleReadings { subject, .. } = remark {
+                stale.push(subject.clone());
+            }
+        }
         Self {
+            stale,
             verdict: finding.verdict,
             subjects: subjects.map(|one| (one.decision, one.present.map(|present| present.state))).collect(),
             silent: finding.silent.iter().map(|one| one.instrument.clone()).collect(),

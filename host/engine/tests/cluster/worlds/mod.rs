@@ -20,7 +20,7 @@ use inquisitor_journal::AttemptStore as _;
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 use inquisitor_values::DataFormat;
 
-use self::world::World;
+use self::world::{Event, MINUTE, World};
 use crate::bridge::Bridge;
 use crate::support::open;
 
@@ -28,7 +28,7 @@ use crate::support::open;
 const TOGETHER: usize = 25;
 
 /// Rare worlds that have shown a fault: late rows of a log across edits, and edits while a clock is wrong.
-const FOUND_FAULTS: [u64; 8] = [700, 1067, 1400, 1567, 1661, 2949, 3000, 4082];
+const FOUND_FAULTS: [u64; 10] = [700, 1067, 1084, 1400, 1567, 1661, 2132, 2949, 3000, 4082];
 /// The same with people: an edit while the disk is full, and a refused message about two alarms.
 const FOUND_FAULTS_WITH_PEOPLE: [u64; 2] = [346, 557];
 
@@ -91,13 +91,23 @@ fn hunt(usual_seeds: impl Iterator<Item = u64>, world: fn(u64) -> World, togethe
 
 #[test]
 fn no_world_hides_an_excursion_or_a_silence() {
-    hunt((0..22).chain(FOUND_FAULTS), World::new, TOGETHER);
+    hunt((0..20).chain(FOUND_FAULTS), World::new, TOGETHER);
 }
 
 #[test]
 #[ignore = "slow: simulates a thousand worlds"]
 fn no_world_of_a_thousand_hides_an_excursion_or_a_silence() {
-    hunt(22..1022, World::new, TOGETHER);
+    hunt(20..1020, World::new, TOGETHER);
+}
+
+#[test]
+fn a_log_that_has_no_rows_over_many_edits_loses_none() {
+    // This world's log has no rows from minute 27 to minute 49.
+    let with_edits = |seed| World {
+        events: (0..20).map(|edit| ((28 + edit) * MINUTE + 20, Event::Edit)).collect(),
+        ..World::new(seed)
+    };
+    hunt(700..701, with_edits, 1);
 }
 
 // The notices of a conductor are those of all its watches, so each world with people has a conductor of its own.
