@@ -125,7 +125,7 @@ impl Promise<'_> {
             || (problem.name != EXPIRED && self.knows_already(problem, time))
     }
 
-    /// Returns whether the person was asked to take an alarm that keeps coming back as open.
+    /// Returns whether the person's last message still holds: a silence has not ended, or an alarm keeps coming back.
     fn knows_already(&self, problem: &Problem, time: i64) -> bool {
         let word = if problem.is_excursion { "above" } else { "no reading" };
         let last = self.heard.messages.iter().rfind(|(at, text)| *at <= time && text.contains(word));
@@ -138,8 +138,9 @@ impl Promise<'_> {
             // A crossing that lasts much longer than those before it is news.
             let earlier = self.world.warm.iter().filter(|warm| warm.end < problem.began);
             let longest = earlier.map(|warm| warm.end - warm.start).max().unwrap_or(0);
-            let is_alike = !problem.is_excursion || time <= problem.began + 2 * (longest + MINUTE) + REACTION;
-            text.starts_with("open") && text.contains("keeps coming back") && is_alike && !is_acknowledged
+            let is_alike = text.contains("keeps coming back")
+                && time <= problem.began + 2 * (longest + MINUTE) + REACTION;
+            text.starts_with("open") && !is_acknowledged && (is_alike || !problem.is_excursion)
         })
     }
 
