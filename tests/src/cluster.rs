@@ -2,10 +2,12 @@
 //! links can be cut.
 
 use std::collections::BTreeSet;
+use std::collections::BTreeSet;
 use std::fs::File;
-use std::net::TcpListener;
+use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
 use serde_json::Value;
@@ -387,8 +389,15 @@ fn member_name(number: usize) -> String {
     format!("host-{number}")
 }
 
-/// An address with a port that is free at the moment.
+/// An address with a port that is free at the moment, and that no earlier call has returned.
 pub(crate) fn free(host: &str) -> String {
-    let listener = TcpListener::bind((host, 0)).unwrap_or_else(|error| panic!("no free port: {error}"));
-    listener.local_addr().map_or_else(|error| panic!("no address: {error}"), |address| address.to_string())
+    // The system may offer a port again before its member has bound it.
+    static RETURNED: Mutex<BTreeSet<SocketAddr>> = Mutex::new(BTreeSet::new());
+    loop {
+        let listener = TcpListener::bind((host, 0)).unwrap_or_else(|error| panic!("no free port: {error}"));
+        let address = listener.local_addr().unwrap_or_else(|error| panic!("no address: {error}"));
+        if RETURNED.lock().unwrap_or_else(PoisonError::into_inner).insert(address) {
+            return address.to_string();
+        }
+    }
 }
