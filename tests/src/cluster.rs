@@ -2,7 +2,6 @@
 //! links can be cut.
 
 use std::collections::BTreeSet;
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
