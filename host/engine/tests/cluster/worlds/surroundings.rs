@@ -11,7 +11,9 @@ use inquisitor_findings::finding::{Finding, State, SubjectFinding};
 use inquisitor_findings::reading::{Observation, Series};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::{Assignment, Executor, Lost, OnMessage};
-use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, Route, StepRecord, StepResult};
+use inquisitor_journal::{
+    Applied, AttemptStore as _, Command, Journal as _, LineageStore as _, Route, StepRecord, StepResult,
+};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_values::{Failure, InquiryId, Timestamp};
 use tokio::sync::Notify;
@@ -148,9 +150,21 @@ impl Surroundings {
                 rows += &format!("[{}, {}, {:?}]\n", row.taken, row.date, row.value);
             }
             let route = Route { steps: steps.clone(), lines: (1..=request.len() as u32).collect() };
-            let inquiry = self.newest.lock().unwrap().clone();
-            let push = Command::Push { inquiry, rows, routes: Some(vec![route]), at: self.calendar() };
-            assert_eq!(self.journal.propose(push).await.unwrap(), Applied::Done);
+            let mut inquiry = self.newest.lock().unwrap().clone();
+            loop {
+                let routes = Some(vec![route.clone()]);
+                let push = Command::Push {
+                    inquiry: inquiry.clone(),
+                    rows: rows.clone(),
+                    routes,
+                    at: self.calendar(),
+                };
+                if self.journal.propose(push).await.unwrap() == Applied::Done {
+                    break;
+                }
+                // An edit at the same moment has come first.
+                inquiry = self.journal.lineage(&inquiry).await.unwrap().0.successor.unwrap();
+            }
         }
     }
 
