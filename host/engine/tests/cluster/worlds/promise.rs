@@ -137,9 +137,12 @@ impl Promise<'_> {
                 .any(|(signed, of)| *of == problem.is_excursion && (*at..problem.began).contains(signed));
             // A crossing that lasts much longer than those before it is news.
             let earlier = self.world.warm.iter().filter(|warm| warm.end < problem.began);
-            let longest = earlier.map(|warm| warm.end - warm.start).max().unwrap_or(0);
-            let is_alike = text.contains("keeps coming back")
-                && time <= problem.began + 2 * (longest + MINUTE) + REACTION;
+            // An alarm ends only once the host has read a value that is fine.
+            let read_after =
+                |end: i64| self.fetched.iter().find(|(_, row)| row.taken >= end).map_or(end, |(at, _)| *at);
+            let longest = earlier.map(|warm| read_after(warm.end) - warm.start).max().unwrap_or(0);
+            let is_alike =
+                text.contains("keeps coming back") && time <= problem.began + 2 * longest + REACTION;
             text.starts_with("open") && !is_acknowledged && (is_alike || !problem.is_excursion)
         })
     }
