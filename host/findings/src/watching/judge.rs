@@ -131,10 +131,7 @@ impl Summary {
             }
             (&old.quantity, old.from) == (&new.quantity, new.from) && before.derived == after.derived
         });
-        for last in rounds.values().filter_map(|own| own.iter().rfind(|round| round.has_rows())) {
-            next.known_rows.note(last, &next.timeline);
-        }
-        next.known_rows.retain(|name| reads_alike(before, after, name));
+        next.known_rows.hand_over(before, after);
         next.disagreements.retain(|id, instruments| {
             instruments.retain(|name, _| reads_alike(before, after, name));
             after.requirements.iter().any(|asked| asked.id == *id && asked.agree_within().is_some())
@@ -161,13 +158,14 @@ impl Summary {
             &self.cursors,
         );
         let Timeline { since, now, skew, .. } = next.timeline;
+        next.known_rows.advance(plan, rounds, &self.cursors);
         let window = Window::new(
             plan,
             rounds,
             &self.cursors,
             &next.timeline,
             self.courses.settled(),
-            &self.known_rows,
+            &next.known_rows,
         );
         next.cursors.advance(rounds);
 

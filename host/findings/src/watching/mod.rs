@@ -14,7 +14,7 @@
 //! | `judge` | the summary, and one step of the judge |
 //! | `timeline` | the watch's own time, which ignores the steps of the host's clock |
 //! | `rounds`, `rows` | the judge's input, and how far it has judged that |
-//! | `window` | which rounds the judge reads, and which of their rows are new |
+//! | `window`, `known_rows` | which rounds the judge reads, and which of their rows are new |
 //! | `subject`, `news` | what the judge remembers of one subject, and its new values |
 //! | `excursions`, `silence`, `disagreement` | the three kinds of alarms |
 //! | `pauses` | moves pauses back with the host's clock |

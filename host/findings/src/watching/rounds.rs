@@ -51,19 +51,12 @@ impl Cursors {
     /// Returns the index of the first round whose rows have certainly just arrived.
     ///
     /// If the last judged round is not among `rounds`, the first delivery may hold rows from before the watch began, or
-    /// rows that the source has delivered before. The latter are left out if the source is read once, or if the dates
-    /// of the last judged round are known. `known_round` is the start of the round whose dates are known.
-    pub(super) fn first_with_news(
-        &self,
-        step: &str,
-        rounds: &[Round<'_>],
-        is_read_once: bool,
-        known_round: Option<Timestamp>,
-    ) -> usize {
+    /// rows that the source has delivered before. A source that is read once does not deliver the latter.
+    pub(super) fn first_with_news(&self, step: &str, rounds: &[Round<'_>], is_read_once: bool) -> usize {
         if let Some(judged) = self.position(step, rounds) {
             return judged + 1;
         }
-        if self.0.get(step).is_some_and(|judged| is_read_once || Some(*judged) == known_round) {
+        if is_read_once && self.0.contains_key(step) {
             return 0;
         }
         rounds.iter().position(Round::has_rows).map_or(0, |first| first + 1)

@@ -7,18 +7,27 @@ use inquisitor_values::Timestamp;
 use crate::reading::{Observation, Observed, Reading, Series, Value};
 
 /// The bits of a number, or a hash of any other value.
-type ValueBits = u64;
+pub(super) type ValueBits = u64;
 
 /// The quantity, the date and the value of a row.
-type DatedRow<'r> = (&'r str, Timestamp, ValueBits);
+pub(super) type DatedRow<'r> = (&'r str, Timestamp, ValueBits);
+
+/// Returns the FNV hash, which is the same on every machine.
+fn hash<'b>(bytes: impl IntoIterator<Item = &'b u8>) -> u64 {
+    bytes
+        .into_iter()
+        .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3))
+}
+
+/// Returns a short hash of a row, which may be stored.
+pub(super) fn fingerprint((quantity, date, value): DatedRow<'_>) -> u32 {
+    let date = date.as_nanos().to_le_bytes();
+    let value = value.to_le_bytes();
+    let long = hash(quantity.as_bytes().iter().chain(&date).chain(&value));
+    (long ^ (long >> 32)) as u32
+}
 
 fn bits_of(reading: &Reading) -> ValueBits {
-    // This is the FNV hash, which is the same on every machine.
-    let hash = |bytes: &[u8]| {
-        bytes.iter().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
-            (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3)
-        })
-    };
     match &reading.value {
         Value::Number(number) => number.to_bits(),
         Value::Integer(integer) => integer.cast_unsigned(),
@@ -91,6 +100,19 @@ pub(super) fn first_time<'r>(round: &'r Observed, delivered: &HashSet<DatedRow<'
         if delivered.contains(&(quantity, date, value)) { None } else { Some(date) }
     });
     with_rows(round, new)
+}
+
+/// Splits a round into the dated rows that `is_known` accepts, and all other rows.
+pub(super) fn split_known(round: &Observed, is_known: impl Fn(DatedRow<'_>) -> bool) -> (Observed, Observed) {
+    let part = |wanted: bool| {
+        map_rows(&round.observation, |quantity, date, value| {
+            if is_known((quantity, date, value)) == wanted { Some(date) } else { None }
+        })
+    };
+    let mut known = part(true);
+    known.readings.retain(|reading| reading.time.is_some());
+    known.series.retain(|series| series.times.len() == series.values.len());
+    (with_rows(round, known), with_rows(round, part(false)))
 }
 
 /// Returns whether a round has a date that is not later than all dates of the earlier rounds.

@@ -9,9 +9,9 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Subject, Substrate};
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use super::known_rows::{KnownRows, KnownUntil};
+use super::known_rows::KnownRows;
 use super::rounds::{Cursors, Round, RoundsByStep};
-use super::rows::{dated_rows, dates_overlap, first_time, map_rows, with_rows};
+use super::rows::{dated_rows, dates_overlap, first_time, map_rows, split_known, with_rows};
 use super::timeline::{Skew, Timeline};
 use crate::reading::{CLOCK_TOLERANCE, Observed};
 
@@ -46,8 +46,6 @@ struct Delivery<'r> {
     novelty: Option<Novelty>,
     /// Whether the round may have rows that arrived long before it.
     has_backlog: bool,
-    /// The rows of a backlog that have arrived before an edit.
-    known_until: KnownUntil,
     skew: Skew,
 }
 
@@ -68,9 +66,8 @@ impl Delivery<'_> {
         let observation = map_rows(&self.rows.observation, |_, date, _| {
             let later = ahead.len() - ahead.partition_point(|other| *other <= date);
             match (self.round.is_ahead(date), later) {
-                (true, _) if self.has_backlog && (later > 0 || Some(date) <= self.known_until.ahead) => None,
-                (false, _) if self.has_backlog && Some(date) <= self.known_until.past => None,
                 (false, _) | (true, 0) => Some(self.time_of(date)),
+                (true, _) if self.has_backlog => None,
                 (true, _) => Some(self.time_of(date) - TimeSpan::from_nanos(later as u64)),
             }
         });
@@ -150,9 +147,10 @@ impl Window {
                 unseen.extend(round.times().map(|time| (time, novelty)));
             }
         }
-        // A new row replaces a judged row of the same date. Their mean could hide that the new row is beyond a limit.
-        let (judged, new) = rounds.split_at_mut(deliveries.partition_point(|one| one.novelty.is_none()));
-        for round in judged.iter_mut().filter(|round| round.times().any(|time| unseen.contains_key(&time))) {
+        // A new row replaces an older row of the same date. Their mean could hide that the new row is beyond a limit.
+        let (older, new) =
+            rounds.split_at_mut(deliveries.partition_point(|one| one.novelty < Some(Novelty::New)));
+        for round in older.iter_mut().filter(|round| round.times().any(|time| unseen.contains_key(&time))) {
             let replacing: BTreeSet<(&str, Timestamp)> =
                 new.iter().flat_map(dated_rows).map(|(quantity, time, _)| (quantity, time)).collect();
             round.observation = map_rows(&round.observation, |quantity, time, _| {
@@ -196,11 +194,9 @@ fn deliveries<'r>(
     let Some(first) = rounds.first() else { return Vec::new() };
     let source = plan.source_of_id(&first.observed.instrument);
     let unjudged = cursors.unjudged(step, rounds);
-    let known_until = known.of(&first.observed.instrument);
-    let is_read_once = source.is_some_and(Substrate::is_read_once);
     let is_read_again = source.is_some_and(Substrate::is_read_again);
-    let known_round = if is_read_again { known_until.round } else { None };
-    let first_with_news = cursors.first_with_news(step, rounds, is_read_once, known_round);
+    let first_with_news = cursors.first_with_news(step, rounds, source.is_some_and(Substrate::is_read_once));
+    let first_with_rows = rounds.iter().position(Round::has_rows);
     let may_repeat = dates_overlap(rounds.iter().map(|round| round.observed));
     let mut delivered = HashSet::new();
     let mut deliveries = Vec::new();
@@ -210,9 +206,6 @@ fn deliveries<'r>(
             rows = Cow::Owned(first_time(round.observed, &delivered));
             delivered.extend(dated_rows(round.observed));
         }
-        if rows.observation.is_empty() {
-            continue;
-        }
         let novelty = if index >= first_with_news {
             Some(Novelty::New)
         } else if index >= unjudged {
@@ -220,8 +213,25 @@ fn deliveries<'r>(
         } else {
             None
         };
-        let has_backlog = deliveries.is_empty() && is_read_again;
-        deliveries.push(Delivery { rows, round, novelty, has_backlog, known_until, skew });
+        let has_backlog = is_read_again && Some(index) == first_with_rows;
+        let Some(known) = known.before_history(step).filter(|_| has_backlog) else {
+            deliveries.push(Delivery { rows, round, novelty, has_backlog, skew });
+            continue;
+        };
+        let (old, new) = split_known(&rows, |row| known.contains(row));
+        // The courses continue from the old rows. If a clock was wrong, their dates do not say when they counted.
+        if !known.was_ahead && skew == Skew::default() {
+            deliveries.push(Delivery { rows: Cow::Owned(old), round, novelty, has_backlog, skew });
+        }
+        let novelty = novelty.and(Some(Novelty::New));
+        deliveries.push(Delivery {
+            rows: Cow::Owned(new),
+            round,
+            novelty,
+            has_backlog: novelty.is_none(),
+            skew,
+        });
     }
+    deliveries.retain(|one| !one.rows.observation.is_empty());
     deliveries
 }

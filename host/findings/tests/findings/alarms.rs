@@ -1,5 +1,6 @@
 //! When alarms open and close.
 
+use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::alarm::AlarmCause::{self, Above, Below, Disagrees, NoData};
@@ -503,6 +504,47 @@ fn a_row_that_is_dated_ahead_does_not_arrive_again_after_an_edit() {
     (40..45).for_each(|minute| fridge.round(minute, &[(120, 5.0)]));
     fridge.round(45, &[(120, 5.0), (165, 5.0)]);
     assert_eq!(fridge.alarms, [(NoData, 30, Some(45))]);
+}
+
+/// Returns a fridge whose log has a row each minute until `minute`, but none in `gap`, and that log. An early excursion
+/// has had its alarm.
+fn logged_until(minute: u64, gap: Range<u64>) -> (Fridge, Vec<(u64, f64)>) {
+    let mut fridge = Fridge::new(Requirement { max_gap: Some(60 * MINUTE), ..fridge() });
+    fridge.plan.substrate = Some(Substrate::File { path: "log.csv".into(), parameters: Default::default() });
+    let mut log = Vec::new();
+    for minute in (0..minute).filter(|minute| !gap.contains(minute)) {
+        log.push((minute, if minute == 3 { 12.0 } else { 5.0 }));
+        if minute % 10 == 9 {
+            fridge.round(minute, &log);
+        }
+    }
+    assert_eq!(fridge.alarms.len(), 1);
+    (fridge, log)
+}
+
+#[test]
+fn the_first_delivery_after_an_edit_or_an_outage_counts_exactly_the_rows_that_are_new() {
+    let late_buffer = [(55, 12.0), (56, 12.0)];
+    let from_a_clock_that_was_set_back = [(540, 12.0), (541, 12.0)];
+    for new_rows in [&[][..], &late_buffer, &from_a_clock_that_was_set_back] {
+        for is_edited in [true, false] {
+            let (mut fridge, mut log) = logged_until(600, 50..60);
+            let mut minute = 600;
+            if is_edited {
+                let asked = fridge.plan.requirements[0].clone();
+                fridge = fridge.edited(minute, asked, &[]);
+            } else {
+                minute += HISTORY as u64;
+            }
+            // The log has also dropped its first row.
+            log.remove(0);
+            log.extend(new_rows);
+            fridge.round(minute, &log);
+            fridge.round(minute + 1, &log);
+            let expected = if new_rows.is_empty() { 1 } else { 2 };
+            assert_eq!(fridge.alarms.len(), expected, "{new_rows:?}, edited: {is_edited}");
+        }
+    }
 }
 
 #[test]

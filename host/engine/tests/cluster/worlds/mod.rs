@@ -28,7 +28,7 @@ use crate::support::open;
 const TOGETHER: usize = 25;
 
 /// Rare worlds that have shown a fault: late rows of a log across edits, and edits while a clock is wrong.
-const FOUND_FAULTS: [u64; 10] = [700, 1067, 1084, 1400, 1567, 1661, 2132, 2949, 3000, 4082];
+const FOUND_FAULTS: [u64; 11] = [700, 1067, 1084, 1400, 1567, 1661, 2132, 2949, 3000, 3530, 4082];
 /// The same with people: an edit while the disk is full, and a refused message about two alarms.
 const FOUND_FAULTS_WITH_PEOPLE: [u64; 2] = [346, 557];
 

@@ -265,6 +265,9 @@ impl World {
         if dice.below(2) == 0 {
             world.edit_often_while_the_log_is_unreadable();
         }
+        if dice.below(2) == 0 {
+            world.edit_as_odd_rows_reach_the_log();
+        }
         world
     }
 
@@ -275,11 +278,32 @@ impl World {
                 && matches!(fault, SenderFault::Buffers { order: Order::AtOnce, .. })
         };
         let Some((during, _)) = self.faults.iter().find(is_unreadable) else { return };
-        let edits = during.end - 40..during.end - 20;
+        self.add_edits(during.end - 40..during.end - 20);
+    }
+
+    /// Adds edits, so that their first delivery has the first warm row of each sender's fault that is not the log's
+    /// newest. Only the rows that the log has delivered before tell such a row from an old one.
+    fn edit_as_odd_rows_reach_the_log(&mut self) {
+        if !matches!(self.delivery, Delivery::Logged { .. }) {
+            return;
+        }
+        let pushes = self.pushes();
+        for (during, _) in self.faults.clone() {
+            let is_odd = |(appended, row): &&(i64, Row)| {
+                during.contains(&row.taken) && row.value > 8.0 && row.date < START + appended - MINUTE
+            };
+            if let Some((appended, _)) = pushes.iter().find(is_odd) {
+                self.add_edits(appended + 2..appended + 3);
+            }
+        }
+    }
+
+    /// Adds an edit at each of these seconds, unless another event is near.
+    fn add_edits(&mut self, times: Range<i64>) {
         let is_near =
-            |(at, event): &(i64, Event)| *at < during.end && at + event.downtime() > during.end - MINUTE;
+            |(at, event): &(i64, Event)| *at < times.end + 20 && at + event.downtime() > times.start - 20;
         if !self.events.iter().any(is_near) {
-            self.events.extend(edits.map(|time| (time, Event::Edit)));
+            self.events.extend(times.map(|time| (time, Event::Edit)));
             self.events.sort_by_key(|(time, _)| *time);
         }
     }
