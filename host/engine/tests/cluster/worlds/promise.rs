@@ -10,6 +10,7 @@ const REACTION: i64 = 3 * MINUTE;
 /// The longest time between two heartbeats that go on.
 const BEAT: i64 = MINUTE + 20;
 const EXPIRED: &str = "an expired acknowledgement";
+const EXCURSION: &str = "an excursion";
 
 /// What arrived outside the host, each with its time.
 #[derive(Default, Clone)]
@@ -72,10 +73,10 @@ impl Promise<'_> {
         });
 
         let warm = &known[known.iter().rposition(|(_, row)| row.value <= 8.0).map_or(0, |fine| fine + 1)..];
-        if let Some((began, first)) = warm.first()
-            && let Some((due, _)) = warm.iter().find(|(_, row)| row.taken >= first.taken + self.world.delay)
+        if let Some((began, _)) = warm.first()
+            && let Some((due, _)) = self.end_of_delay(warm)
         {
-            problems.push(Problem { name: "an excursion", is_excursion: true, began: *began, due: *due });
+            problems.push(Problem { name: EXCURSION, is_excursion: true, began: *began, due: *due });
             if let Some((worse, _)) = warm.iter().find(|(_, row)| row.value > BOUND) {
                 problems.push(Problem {
                     name: "a worse value",
@@ -108,6 +109,19 @@ impl Promise<'_> {
         problems
     }
 
+    /// Returns the first of these warm rows at which the delay has run out. A pause before that restarts the delay.
+    fn end_of_delay<'r>(&self, warm: &'r [(i64, Row)]) -> Option<&'r (i64, Row)> {
+        let after_delay = |start: i64| warm.iter().find(|(_, row)| row.taken >= start + self.world.delay);
+        let (_, first) = warm.first()?;
+        let unpaused = after_delay(first.taken)?;
+        match &self.world.pause {
+            Some(pause) if first.taken < pause.end && pause.start <= unpaused.1.taken => {
+                after_delay(pause.end)
+            }
+            _ => Some(unpaused),
+        }
+    }
+
     fn beats_before(&self, time: i64) -> bool {
         self.heard.heartbeats.iter().any(|beat| (time - BEAT..=time).contains(beat))
     }
@@ -125,7 +139,7 @@ impl Promise<'_> {
             || (problem.name != EXPIRED && self.knows_already(problem, time))
     }
 
-    /// Returns whether the person's last message still holds: a silence has not ended, or an alarm keeps coming back.
+    /// Returns whether the person's last message still holds: its alarm has not ended, or keeps coming back.
     fn knows_already(&self, problem: &Problem, time: i64) -> bool {
         let word = if problem.is_excursion { "above" } else { "no reading" };
         let last = self.heard.messages.iter().rfind(|(at, text)| *at <= time && text.contains(word));
@@ -143,7 +157,13 @@ impl Promise<'_> {
             let longest = earlier.map(|warm| read_after(warm.end) - warm.start).max().unwrap_or(0);
             let is_alike =
                 text.contains("keeps coming back") && time <= problem.began + 2 * longest + REACTION;
-            text.starts_with("open") && !is_acknowledged && (is_alike || !problem.is_excursion)
+            // A fine row ends nothing if a warm one arrives with it.
+            let requests = self.fetched.chunk_by(|a, b| a.0 == b.0).filter_map(<[_]>::last);
+            let mut since = requests.filter(|(arrived, _)| (*at..=time).contains(arrived));
+            let is_still_open = problem.name == EXCURSION && since.all(|(_, row)| row.value > 8.0);
+            text.starts_with("open")
+                && !is_acknowledged
+                && (is_alike || is_still_open || !problem.is_excursion)
         })
     }
 
