@@ -147,6 +147,12 @@ pub trait LineageStore: Send + Sync {
     /// Returns the position of the inquiry in its lineage, and the state of that lineage.
     async fn lineage(&self, inquiry: &InquiryId) -> Result<(Link, Lineage), JournalError>;
 
+    /// Returns the inquiry that this one has taken over from, if an edit made it.
+    async fn predecessor(&self, inquiry: &InquiryId) -> Result<Option<InquiryId>, JournalError> {
+        let (link, _) = self.lineage(inquiry).await?;
+        Ok(link.takeover.map(|takeover| takeover.predecessor))
+    }
+
     /// Returns the inquiry without the states of its steps and without its interim finding.
     async fn definition(&self, inquiry: &InquiryId) -> Result<Option<Inquiry>, JournalError>;
 

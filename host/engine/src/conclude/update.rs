@@ -252,8 +252,8 @@ impl Concluder {
 
     async fn await_predecessor(&self, inquiry: &Inquiry) -> Result<(), EngineError> {
         while self.clock.now().abs_diff(inquiry.submitted) < PREDECESSOR.0
-            && let Some(takeover) = self.journal.lineage(&inquiry.id).await?.0.takeover
-            && self.journal.outline(&takeover.predecessor).await?.is_some_and(|one| one.running)
+            && let Some(predecessor) = self.journal.predecessor(&inquiry.id).await?
+            && self.journal.outline(&predecessor).await?.is_some_and(|one| one.running)
         {
             tokio::time::sleep(PREDECESSOR.1).await;
         }

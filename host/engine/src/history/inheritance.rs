@@ -91,10 +91,10 @@ impl Inheritances {
         let mut oldest = inquiry.id.clone();
         let mut inheritance = self.0.lock().get(&oldest).cloned();
         while inheritance.is_none()
-            && let Some(takeover) = journal.lineage(&oldest).await?.0.takeover
-            && let Some(predecessor) = journal.inquiry(&takeover.predecessor).await?
+            && let Some(id) = journal.predecessor(&oldest).await?
+            && let Some(predecessor) = journal.inquiry(&id).await?
         {
-            oldest = takeover.predecessor;
+            oldest = id;
             let history = read_rounds(journal, &predecessor, true).await?;
             let is_enough = has_own_summary(&predecessor, &history);
             chain.push((predecessor, history));

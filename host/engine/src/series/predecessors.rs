@@ -48,8 +48,8 @@ impl<'a> Predecessors<'a> {
     ) -> Result<Option<&Inquiry>, JournalError> {
         if position == self.loaded.len() {
             let later = self.loaded.last().unwrap_or(self.inquiry);
-            if let Some(takeover) = journal.lineage(&later.id).await?.0.takeover {
-                self.loaded.extend(journal.definition(&takeover.predecessor).await?);
+            if let Some(predecessor) = journal.predecessor(&later.id).await? {
+                self.loaded.extend(journal.definition(&predecessor).await?);
             }
         }
         Ok(self.loaded.get(position))

@@ -35,13 +35,7 @@ impl Revisions {
         while let Some(id) = next
             && let Some(inquiry) = store.definition(&id).await?
         {
-            next = store
-                .lineage(&id)
-                .await?
-                .0
-                .takeover
-                .map(|takeover| takeover.predecessor)
-                .filter(|_| inquiry.submitted > times.start);
+            next = if inquiry.submitted > times.start { store.predecessor(&id).await? } else { None };
             all.retain(|later| later.submitted < times.end);
             all.insert(0, Arc::new(inquiry));
         }

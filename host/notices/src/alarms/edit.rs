@@ -87,19 +87,19 @@ pub async fn ending_edit(conductor: &Conductor, stored: &StoredAlarm) -> Result<
     let Some(closing) = alarm.closing else { return Ok(None) };
     let mut id = conductor.lineage(&stored.lineage).await?.1.newest;
     while id != alarm.inquiry
-        && let Some(takeover) = conductor.lineage(&id).await?.0.takeover
+        && let Some(predecessor) = conductor.predecessor(&id).await?
         && let Some(summary) = conductor.summary(&id).await?
         && summary.submitted >= alarm.opened
     {
         // The closing reading may have been taken a moment before the edit under which it was judged.
         if summary.submitted <= closing.until + inquisitor_values::TimeSpan::MINUTE
             && let Some(after) = conductor.definition(&id).await?
-            && let Some(before) = conductor.definition(&takeover.predecessor).await?
+            && let Some(before) = conductor.definition(&predecessor).await?
             && has_ended(alarm, &before.plan, &after.plan)
         {
             return Ok(Some(Edit { by: author(conductor, &after), at: after.submitted }));
         }
-        id = takeover.predecessor;
+        id = predecessor;
     }
     Ok(None)
 }
