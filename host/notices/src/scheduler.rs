@@ -163,16 +163,9 @@ impl MemberNotices {
             let sender = self.scheduler.sender.clone();
             let conditions = [self.conditions.stopped(&sender)];
             self.watches.refresh(&sender.conductor).await?;
-            loop {
-                let batches = self.board.due(&sender, &self.watches, &conditions).await?;
-                if batches.is_empty() {
-                    self.board.store(&sender.conductor).await;
-                    return Ok::<(), JournalError>(());
-                }
-                self.scheduler.start(batches);
-                tokio::time::sleep(TICK).await;
-                self.scheduler.collect(false).await;
-            }
+            while self.scheduler.push_on(self.board.due(&sender, &self.watches, &conditions).await?).await {}
+            self.board.store(&sender.conductor).await;
+            Ok::<(), JournalError>(())
         };
         Box::pin(async move {
             if let Ok(Err(error)) = tokio::time::timeout(LAST_BULLETIN_TIMEOUT, tell).await {
@@ -220,13 +213,7 @@ pub fn send_verdicts(
     let mut outbox = Outbox::new(sender.clone());
     let mut scheduler = Scheduler::new(sender);
     let began = Instant::now();
-    let send = async move {
-        while let Some(batches) = outbox.verdicts().await.ok().filter(|batches| !batches.is_empty()) {
-            scheduler.start(batches);
-            tokio::time::sleep(TICK / 20).await;
-            scheduler.collect(false).await;
-        }
-    };
+    let send = async move { while scheduler.push_on(outbox.verdicts().await.unwrap_or_default()).await {} };
     Box::pin(async move { drop(tokio::time::timeout_at(began + patience, send).await) })
 }
 
@@ -254,6 +241,17 @@ impl Scheduler {
         for queue in self.queues.values_mut() {
             queue.collect(waits).await;
         }
+    }
+
+    /// Gives the last batches of a process a moment to be sent. Returns false if there are none.
+    async fn push_on(&mut self, batches: Batches) -> bool {
+        if batches.is_empty() {
+            return false;
+        }
+        self.start(batches);
+        tokio::time::sleep(TICK / 20).await;
+        self.collect(false).await;
+        true
     }
 
     fn start(&mut self, batches: Batches) {

@@ -1,11 +1,12 @@
-//! Keeps a short description of each running watch, so that no plan is read twice.
+//! Keeps a short description of each running watch, so that no plan is read again and again.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use inquisitor_conductor::Conductor;
-use inquisitor_journal::{AttemptStore as _, Journal as _, JournalError, LineageStore as _};
+use inquisitor_journal::{AttemptStore as _, Inquiry, Journal as _, JournalError, LineageStore as _};
 use inquisitor_values::{InquiryId, Timestamp};
+use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
 use crate::recipient::Recipient;
@@ -21,6 +22,8 @@ pub(super) struct Watch {
     pub(super) instruments: Vec<String>,
     pub(super) calibrations_due: Vec<(String, Timestamp)>,
     pub(super) first_seen: Instant,
+    /// The whole plan is large, so it is kept only once a bulletin has needed its receivers.
+    definition: OnceCell<Option<Arc<Inquiry>>>,
 }
 
 impl Watch {
@@ -30,8 +33,9 @@ impl Watch {
         conductor: &Conductor,
         now: Timestamp,
     ) -> Result<Vec<Recipient>, JournalError> {
-        let Some(inquiry) = conductor.definition(&self.id).await? else { return Ok(Vec::new()) };
-        Ok(Recipient::at(Recipient::of_alarms(conductor, &Arc::new(inquiry))?, now))
+        let load = || async { Ok::<_, JournalError>(conductor.definition(&self.id).await?.map(Arc::new)) };
+        let Some(inquiry) = self.definition.get_or_try_init(load).await? else { return Ok(Vec::new()) };
+        Ok(Recipient::at(Recipient::of_alarms(conductor, inquiry)?, now))
     }
 }
 
@@ -81,5 +85,6 @@ async fn describe(conductor: &Conductor, id: &InquiryId) -> Result<Option<Watch>
         tenant: inquiry.bounds.tenant,
         name: inquiry.plan.name,
         first_seen: Instant::now(),
+        definition: OnceCell::new(),
     }))
 }

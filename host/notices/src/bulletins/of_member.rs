@@ -81,14 +81,21 @@ impl MemberConditions {
 
     /// Returns the condition of a member that has stopped because it cannot write its log.
     pub(crate) fn stopped(&self, sender: &Sender) -> Condition<'static> {
-        let name = &self.name;
         let is_full = sender.executor.disk().is_full(Work::Watch);
-        let cause = if is_full { "its disk is full" } else { "its storage has failed" };
-        let subject = format!("Inquisitor on {name} cannot store readings: {cause}");
-        let advice = "Unless another member has taken over, no excursion is noticed, so check the sensors by hand. The \
-                      host keeps trying, and its log says more.";
-        let bulletin = Bulletin::begun(self.writing_id(), Urgency::Critical, subject, advice);
-        Condition { bulletin, lasted: Duration::ZERO, watch: None }
+        Condition { bulletin: self.cannot_store(is_full), lasted: Duration::ZERO, watch: None }
+    }
+
+    fn cannot_store(&self, is_full: bool) -> Bulletin {
+        let (cause, remedy) = if is_full {
+            ("its disk is full", "Make room on the data directory's volume.")
+        } else {
+            ("its storage has failed", "The host keeps trying, and its log says more.")
+        };
+        let subject = format!("Inquisitor on {} cannot store readings: {cause}", self.name);
+        let advice = format!(
+            "Unless another member has taken over, no excursion is noticed, so check the sensors by hand. {remedy}"
+        );
+        Bulletin::begun(self.writing_id(), Urgency::Critical, subject, advice)
     }
 
     fn writing_id(&self) -> String {
@@ -111,24 +118,17 @@ impl MemberConditions {
 
     fn writing(&mut self, is_full: bool, leads: bool, has_leader: bool) -> Option<Condition<'static>> {
         let name = &self.name;
-        let id = self.writing_id();
         let lasted = self.cannot_write.note(is_full && (leads || !has_leader));
         if self.cannot_write.holds {
-            let subject = format!("Inquisitor on {name} cannot store readings: its disk is full");
-            let advice = "No excursion is noticed, so check the sensors by hand. Make room on the data directory's volume.";
-            return after(
-                CANNOT_WRITE_AFTER,
-                lasted,
-                Bulletin::begun(id, Urgency::Critical, subject, advice),
-            )
-            .filter(|_| leads);
+            // Only a leader says so.
+            return if leads { after(CANNOT_WRITE_AFTER, lasted, self.cannot_store(is_full)) } else { None };
         }
         let subject = if is_full {
             format!("Inquisitor on {name} has handed its work to another member")
         } else {
             format!("Inquisitor on {name} can store readings again")
         };
-        after(CANNOT_WRITE_AFTER, lasted, Bulletin::over(id, Urgency::Critical, subject))
+        after(CANNOT_WRITE_AFTER, lasted, Bulletin::over(self.writing_id(), Urgency::Critical, subject))
     }
 
     fn disk(&mut self, is_low: bool) -> Option<Condition<'static>> {
