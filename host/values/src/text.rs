@@ -47,6 +47,15 @@ pub fn cut(text: &str, bytes: usize) -> String {
     }
 }
 
+/// Like [`cut`], but keeps only whole words. A word that would take half of the room is cut all the same.
+pub fn cut_between_words(text: &str, bytes: usize) -> String {
+    if text.len() <= bytes {
+        return text.to_owned();
+    }
+    let last_space = text.as_bytes()[..=bytes].iter().rposition(|byte| *byte == b' ');
+    cut(text, last_space.filter(|end| *end > bytes / 2).unwrap_or(bytes))
+}
+
 /// Truncates a text to at most `characters` characters, and appends an ellipsis if anything was removed.
 pub fn shorten(text: &str, characters: usize) -> String {
     match text.char_indices().nth(characters) {
@@ -58,6 +67,14 @@ pub fn shorten(text: &str, characters: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_sentence_is_cut_after_a_whole_word() {
+        assert_eq!(cut_between_words("the probe is missing", 20), "the probe is missing");
+        assert_eq!(cut_between_words("the probe is missing", 16), "the probe is…");
+        assert_eq!(cut_between_words("the probe is missing", 12), "the probe is…");
+        assert_eq!(cut_between_words("a ääääääää", 9), "a äää…");
+    }
 
     #[test]
     fn a_long_text_is_cut_between_characters() {

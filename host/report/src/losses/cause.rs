@@ -3,7 +3,7 @@
 use inquisitor_findings::explanation::{Explanation, Piece};
 use inquisitor_findings::legacy;
 use inquisitor_findings::loss::{Cause, MAX_WHY, MessageProblem};
-use inquisitor_values::text::escape;
+use inquisitor_values::text::{cut_between_words, escape};
 
 use super::words::Words;
 use super::{paging, rows};
@@ -40,7 +40,7 @@ pub fn cause(cause: &Cause, audience: Audience) -> String {
     let words = words(cause, audience);
     // Omit the advice for users of the sensor forms, because no field of those forms can prevent a loss.
     let text = if audience == Audience::SensorForm { words.fact } else { words.sentence() };
-    escape(&text, MAX_WHY)
+    shown(&text)
 }
 
 /// Like [`cause`], without any advice.
@@ -49,10 +49,15 @@ pub(crate) fn fact(cause: &Cause) -> String {
     match cause {
         // These causes hold a ready-made sentence, so any advice has to be cut from its text.
         Cause::Failed { .. } | Cause::Reported { .. } | Cause::Sentence { .. } => {
-            escape(legacy::losses::without_advice(&fact), MAX_WHY)
+            shown(legacy::losses::without_advice(&fact))
         }
-        _ => escape(&fact, MAX_WHY),
+        _ => shown(&fact),
     }
+}
+
+/// Escapes a text, and cuts it after a whole word if it is too long.
+fn shown(text: &str) -> String {
+    cut_between_words(&escape(text, usize::MAX), MAX_WHY)
 }
 
 fn words(cause: &Cause, audience: Audience) -> Words {
