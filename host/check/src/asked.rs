@@ -205,6 +205,16 @@ impl<'o> Asked<'o> {
         }
     }
 
+    /// Returns whether a quantity that a column's name mentions cannot be in the unit of the limits.
+    pub(crate) fn excludes(&self, quantity: &str) -> bool {
+        let mut known = QUANTITIES.into_iter().chain([(HUMIDITY, "%")]);
+        let Some(((_, own), wanted)) = known.find(|(name, _)| *name == quantity).zip(self.unit) else {
+            return false;
+        };
+        // Parts per million and percent are comparable, but a humidity is never given in the former.
+        if quantity == HUMIDITY { wanted != own } else { !units::is_comparable(own, wanted) }
+    }
+
     pub(crate) fn in_words(&self) -> String {
         let unit = self.unit.map(|unit| format!(" in {}", format::unit(unit)));
         format!("{}{}", self.quantity.unwrap_or("readings"), unit.unwrap_or_default())
@@ -214,4 +224,10 @@ impl<'o> Asked<'o> {
 /// The quantity that a unit measures, if it has a usual name.
 pub fn quantity_of(unit: &str) -> Option<&'static str> {
     QUANTITIES.into_iter().find(|(_, known)| units::is_comparable(unit, known)).map(|(quantity, _)| quantity)
+}
+
+/// Converts a value from the unit `from` to the unit `to`. Returns the value unchanged if a unit is missing
+/// or the conversion fails.
+pub(crate) fn converted(value: f64, from: Option<&str>, to: Option<&str>) -> f64 {
+    from.zip(to).and_then(|(from, to)| units::convert(value, from, to).ok()).unwrap_or(value)
 }

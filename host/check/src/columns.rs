@@ -3,22 +3,25 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_columns::{Fit, Unit, best, fit, is_counter, named, names_sensors};
-use inquisitor_findings::{ERROR_CODES, format, units};
+use inquisitor_columns::{
+    Fit, Unit, best, fit, is_calculated, is_counter, is_limit, named, names_sensors, quantity_in,
+};
+use inquisitor_findings::{format, units};
 use inquisitor_report::Audience;
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType, Source};
 use inquisitor_substrate::description::Description;
 use inquisitor_substrate::file::unit_in_name;
 use inquisitor_substrate::roles::{Role, is_statistic};
 
-use crate::asked::{Asked, HUMIDITY};
+use crate::asked::{Asked, HUMIDITY, converted};
+use crate::cells::has_cells;
 use crate::options::{Options, selects};
 use crate::question::{Choice, Question};
 use crate::survey::Survey;
 
 /// The distance from a limit beyond which values count as far away. If a column's quantity is unknown and all
 /// its values are far from the limit, the column is assumed to hold a different quantity. The distance must
-/// exceed both this constant and the limit's absolute value.
+/// exceed both this constant and twice the limit's absolute value.
 const FAR: f64 = 100.0;
 
 /// The columns of one logger export, except the columns that the user ignores.
@@ -28,6 +31,8 @@ pub(crate) struct Columns<'e> {
     description: &'e Description,
     source: &'e dyn Source,
     audience: Audience,
+    /// The largest correction that an option adds to a reading.
+    offset: f64,
 }
 
 impl<'e> Columns<'e> {
@@ -38,13 +43,14 @@ impl<'e> Columns<'e> {
         source: &'e dyn Source,
     ) -> Self {
         let ignored: Vec<&ColumnInfo> =
-            options.reading.ignore_column.iter().flat_map(|name| called(all, name)).collect();
+            options.reading.ignore_column.iter().flat_map(|name| called(all, description, name)).collect();
         Self {
             all,
             used: all.iter().filter(|column| !ignored.contains(column)).collect(),
             description,
             source,
             audience: options.audience,
+            offset: options.offset.iter().map(|one| one.value.abs()).fold(0.0, f64::max),
         }
     }
 
@@ -63,18 +69,46 @@ impl<'e> Columns<'e> {
     /// Returns the columns that the user selected with this quantity's column option.
     fn named_by(&self, asked: &Asked<'_>) -> Vec<&'e ColumnInfo> {
         let named: Vec<&ColumnInfo> =
-            asked.columns.1.iter().flat_map(|name| called(self.all, name)).collect();
+            asked.columns.1.iter().flat_map(|name| called(self.all, self.description, name)).collect();
         self.used.iter().copied().filter(|column| named.contains(column)).collect()
     }
 
     /// Rates how well a column fits the quantity. If the column's own name and unit are inconclusive, uses
     /// the best rating among the columns that hold the same sensor's minima, maxima and means.
     fn fit(&self, column: &ColumnInfo, asked: &Asked<'_>) -> Fit {
-        let own = |column: &ColumnInfo| fit(&column.name, asked.compare(unit_of(column)), asked.quantity);
+        let own = |column: &ColumnInfo| self.own_fit(column, asked);
         match own(column) {
             Fit::Possible => self.extremes(column).into_iter().map(own).max().unwrap_or(Fit::Possible),
             fit => fit,
         }
+    }
+
+    fn own_fit(&self, column: &ColumnInfo, asked: &Asked<'_>) -> Fit {
+        let name = caption(self.description, column);
+        let unit = asked.compare(unit_of(column));
+        let quantity = quantity_in(name);
+        // A unit that fits settles the quantity, unless it is a mere ratio such as percent.
+        let is_open = asked.quantity.is_none() && (unit == Unit::Unknown || quantity == Some(HUMIDITY));
+        let is_excluded = is_open && quantity.is_some_and(|one| asked.excludes(one));
+        match self.role(column) {
+            Role::Label if is_numeric(column) => Fit::No,
+            _ if is_excluded => Fit::No,
+            Role::Unknown if asked.quantity == Some(HUMIDITY) && self.has_strange_unit(column) => Fit::No,
+            // The values have overruled the name.
+            Role::Measurement | Role::Unknown | Role::Extreme(_)
+                if is_limit(name) || is_calculated(name) || is_counter(name) =>
+            {
+                fit(quantity.unwrap_or_default(), unit, asked.quantity)
+            }
+            _ => fit(name, unit, asked.quantity),
+        }
+    }
+
+    fn has_strange_unit(&self, column: &ColumnInfo) -> bool {
+        self.description
+            .strange_units
+            .iter()
+            .any(|(name, unit)| *name == column.name && unit.chars().count() > 2)
     }
 
     fn survey(&self, columns: &[&ColumnInfo]) -> Result<Vec<Survey>, Question> {
@@ -161,89 +195,106 @@ impl<'e> Columns<'e> {
         for (at, column) in candidates.into_iter().enumerate() {
             (if best.contains(&at) || is_probe(column) { &mut chosen } else { &mut unknown }).push(column);
         }
+        if let Some(question) = self.about_failed_probes(&chosen, asked) {
+            return Err(question);
+        }
         let doubtful = match chosen.first().filter(|_| !asked.is_beside) {
-            Some(first) => self.beyond_limits(&unknown, asked, first.unit.as_deref())?,
+            Some(first) => self.doubtful(&unknown, asked, first.unit.as_deref())?,
             None => Vec::new(),
         };
         match (chosen.as_slice(), doubtful.as_slice()) {
             ([] | [_], []) => checked(chosen, asked),
             ([only], _) => {
-                let names = || doubtful.iter().map(|column| &column.name);
+                let names = || doubtful.iter().map(|column| caption(self.description, column));
                 let listed = Vec::from_iter(names().map(|name| format!("\"{name}\""))).join(", ");
+                let only = caption(self.description, only);
                 let text = format!(
-                    "nothing says what the values in {listed} are, and some are outside the limits. Are they readings, like those in \"{}\"?",
-                    only.name
+                    "nothing says what the values in {listed} are. Are they readings, like those in \"{only}\"?"
                 );
                 let answers = vec![
-                    Choice::new(asked.columns.0, [&only.name].into_iter().chain(names())),
+                    Choice::new(asked.columns.0, [only].into_iter().chain(names())),
                     Choice::new("ignore-column", names()),
                 ];
-                Err(Question { answers, ..Question::new(text) })
+                Err(Question { answers, likely: Some(1), ..Question::new(text) })
             }
-            _ => Err(which(&[chosen, doubtful].concat(), asked, fits.contains(&Fit::Stated))),
+            _ => Err(self.which(&[chosen, doubtful].concat(), asked, fits.contains(&Fit::Stated))),
         }
     }
 
-    /// Returns the columns that would violate the limits if they were readings in `unit`. Flags and codes do
-    /// not count as readings.
-    fn beyond_limits(
+    /// Returns a question if a column of texts is numbered like a chosen one. Its probe may have failed throughout.
+    fn about_failed_probes(&self, chosen: &[&ColumnInfo], asked: &Asked<'_>) -> Option<Question> {
+        let stem = |column: &ColumnInfo| column.name.replace(|letter: char| letter.is_ascii_digit(), "");
+        let has_failed = |column: &&ColumnInfo| {
+            column.kind == ColumnType::Text
+                && *self.role(column) == Role::Label
+                && stem(column) != "column "
+                && chosen.iter().any(|own| is_numeric(own) && stem(own) == stem(column))
+                && has_cells(self.source, &column.name)
+        };
+        let failed: Vec<&String> =
+            self.used.iter().copied().filter(has_failed).map(|column| &column.name).collect();
+        let text = format!(
+            "the column \"{}\" is named like the readings, but holds no numbers. Is it unused, or has its probe failed?",
+            failed.first()?
+        );
+        let all = chosen.iter().map(|column| &column.name).chain(failed.iter().copied());
+        let answers = vec![Choice::new("ignore-column", &failed), Choice::new(asked.columns.0, all)];
+        Some(Question::guess(text, answers))
+    }
+
+    fn which(&self, several: &[&ColumnInfo], asked: &Asked<'_>, is_any_stated: bool) -> Question {
+        let answer = |columns: &[&ColumnInfo]| {
+            Choice::new(asked.columns.0, columns.iter().map(|column| caption(self.description, column)))
+        };
+        let text = format!(
+            "{} columns may hold {}. Which of them should be checked?",
+            several.len(),
+            asked.in_words()
+        );
+        let mut question = Question::guess(text, several.chunks(1).map(answer).collect());
+        let is_one_quantity = is_any_stated || asked.quantity.or(asked.unit).is_some();
+        let units: BTreeSet<&str> = several.iter().filter_map(|column| unit_of(column)).collect();
+        if is_one_quantity && (units.len() < 2 || asked.unit.is_some()) {
+            question.likely = Some(question.answers.len());
+            question.answers.push(answer(several));
+        }
+        question
+    }
+
+    /// Returns the columns that may be readings in `unit`, and that might not conform if they were. Flags and codes
+    /// are no readings, and neither are values that are all far from the limits.
+    fn doubtful(
         &self,
         columns: &[&'e ColumnInfo],
         asked: &Asked<'_>,
         unit: Option<&str>,
     ) -> Result<Vec<&'e ColumnInfo>, Question> {
-        let [min, max] =
-            [asked.min, asked.max.or(asked.max_mkt)].map(|limit| Some(converted(limit?, asked.unit, unit)));
-        let is_beyond = |column: &ColumnInfo, survey: &Survey| {
-            let Some((least, greatest)) = survey
-                .range
-                .filter(|_| survey.is_measured || is_statistic(&column.name) || names_sensors(&column.name))
+        let margin = asked.accuracy.unwrap_or(0.0) + self.offset;
+        let lowest_max = [asked.max, asked.max_mkt].into_iter().flatten().reduce(f64::min);
+        let min = asked.min.map(|min| converted(min + margin, asked.unit, unit));
+        let max = lowest_max.map(|max| converted(max - margin, asked.unit, unit));
+        let is_doubtful = |column: &ColumnInfo, survey: &Survey| {
+            let name = caption(self.description, column);
+            let Some((least, greatest)) =
+                survey.range.filter(|_| survey.is_measured || is_statistic(name) || names_sensors(name))
             else {
                 return false;
             };
-            let is_near = |limit: f64| (least - limit).max(limit - greatest) <= FAR.max(limit.abs());
-            min.is_some_and(|min| least < min && is_near(min))
-                || max.is_some_and(|max| greatest > max && is_near(max))
+            let is_near = |limit: f64| (least - limit).max(limit - greatest) <= FAR.max(2.0 * limit.abs());
+            min.is_some_and(|min| (least < min || survey.has_holes) && is_near(min))
+                || max.is_some_and(|max| (greatest > max || survey.has_holes) && is_near(max))
         };
         let all = self.with_extremes(columns);
         let surveyed = all.iter().zip(self.survey(&all)?);
-        let beyond: Vec<_> =
-            surveyed.filter(|(one, survey)| is_beyond(one, survey)).map(|(one, _)| one).collect();
-        let is_doubtful =
-            |column: &&'e ColumnInfo| self.with_extremes(&[column]).iter().any(|one| beyond.contains(&one));
-        Ok(columns.iter().copied().filter(is_doubtful).collect())
+        let found: Vec<_> =
+            surveyed.filter(|(one, survey)| is_doubtful(one, survey)).map(|(one, _)| one).collect();
+        let has_doubtful =
+            |column: &&'e ColumnInfo| self.with_extremes(&[column]).iter().any(|one| found.contains(&one));
+        Ok(columns.iter().copied().filter(has_doubtful).collect())
     }
 
     fn with_extremes(&self, columns: &[&'e ColumnInfo]) -> Vec<&'e ColumnInfo> {
         columns.iter().flat_map(|column| [vec![*column], self.extremes(column)].concat()).collect()
-    }
-
-    /// Returns a question for the user if there is no lower limit and a column holds a value that loggers
-    /// write for a missing probe. Such an error code would otherwise pass any upper limit.
-    pub(crate) fn check_codes(&self, chosen: &[&'e ColumnInfo], asked: &Asked<'_>) -> Result<(), Question> {
-        if asked.min.is_some() || asked.max.or(asked.max_mkt).is_none() {
-            return Ok(());
-        }
-        let all = self.with_extremes(chosen);
-        for (column, survey) in all.iter().zip(self.survey(&all)?) {
-            let Some((code, _)) = survey.range.filter(|(least, _)| ERROR_CODES.contains(least)) else {
-                continue;
-            };
-            // If the user answers that the code is a true reading, the check needs a lower limit, so suggest
-            // one. The code is negative, so twice its value lies far enough below it for any guard band.
-            let min = converted(2.0 * code, column.unit.as_deref(), asked.unit).floor();
-            let answers = vec![
-                Choice::new("null-value", [&code.to_string()]),
-                Choice::new(&format!("{}min", asked.prefix()), [&min.to_string()]),
-            ];
-            let text = format!(
-                "the column \"{}\" holds {code}, which many loggers write for a missing probe. Is it a missing reading, or a true \
-                 one that a lower limit should judge?",
-                column.name
-            );
-            return Err(Question { answers, ..Question::new(text) });
-        }
-        Ok(())
     }
 
     /// Returns the question to ask the user when no column of the file matches the requested quantity.
@@ -265,12 +316,6 @@ impl<'e> Columns<'e> {
     }
 }
 
-/// Converts a value from the unit `from` to the unit `to`. Returns the value unchanged if a unit is missing
-/// or the conversion fails.
-fn converted(value: f64, from: Option<&str>, to: Option<&str>) -> f64 {
-    from.zip(to).and_then(|(from, to)| units::convert(value, from, to).ok()).unwrap_or(value)
-}
-
 /// Returns the chosen columns, or a question if one of them is not numeric or has a unit that does not match
 /// the limits.
 fn checked<'c>(chosen: Vec<&'c ColumnInfo>, asked: &Asked<'_>) -> Result<Vec<&'c ColumnInfo>, Question> {
@@ -283,7 +328,8 @@ fn checked<'c>(chosen: Vec<&'c ColumnInfo>, asked: &Asked<'_>) -> Result<Vec<&'c
             )));
         }
     }
-    match chosen.iter().find(|column| !is_numeric(column)) {
+    // Beside readings, a column of texts is a probe that has failed. Its cells become losses.
+    match chosen.first().filter(|_| !chosen.iter().any(|column| is_numeric(column))) {
         Some(ColumnInfo { name, .. }) => Err(Question::new(format!(
             "most cells of the column \"{name}\" are not numbers; {} names a text that stands for a missing reading",
             asked.audience.option("null-value")
@@ -292,28 +338,34 @@ fn checked<'c>(chosen: Vec<&'c ColumnInfo>, asked: &Asked<'_>) -> Result<Vec<&'c
     }
 }
 
-fn which(several: &[&ColumnInfo], asked: &Asked<'_>, is_any_stated: bool) -> Question {
-    let answer =
-        |columns: &[&ColumnInfo]| Choice::new(asked.columns.0, columns.iter().map(|column| &column.name));
-    let mut answers: Vec<Choice> = several.chunks(1).map(answer).collect();
-    let units: BTreeSet<&str> = several.iter().filter_map(|column| unit_of(column)).collect();
-    if (is_any_stated || asked.quantity.is_some()) && units.len() < 2 {
-        answers.push(answer(several));
-    }
-    let text =
-        format!("{} columns may hold {}. Which of them should be checked?", several.len(), asked.in_words());
-    Question { answers, ..Question::new(text) }
+/// Returns the name of a column, with the other line of a header of two lines.
+fn caption<'c>(description: &'c Description, column: &'c ColumnInfo) -> &'c str {
+    let own = description.captions.iter().find(|(name, _)| *name == column.name);
+    own.map_or(&column.name, |(_, caption)| caption)
 }
 
 /// Returns the columns that an option value selects. The value is tried as a name, then as a column number,
 /// then as a pattern.
-pub(crate) fn called<'c>(columns: &'c [ColumnInfo], wanted: &str) -> Vec<&'c ColumnInfo> {
+pub(crate) fn called<'c>(
+    columns: &'c [ColumnInfo],
+    description: &Description,
+    wanted: &str,
+) -> Vec<&'c ColumnInfo> {
     let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
     let numbered = || wanted.parse::<usize>().ok()?.checked_sub(1);
+    let captioned: Vec<_> = columns.iter().filter(|column| caption(description, column) == wanted).collect();
+    if !captioned.is_empty() && !names.contains(&wanted) {
+        return captioned;
+    }
     if let Some(column) = named(&names, wanted).or_else(numbered).and_then(|at| columns.get(at)) {
         return vec![column];
     }
-    columns.iter().filter(|column| has_readings(column) && selects(wanted, &[&column.name])).collect()
+    columns
+        .iter()
+        .filter(|column| {
+            has_readings(column) && selects(wanted, &[&column.name, caption(description, column)])
+        })
+        .collect()
 }
 
 /// Returns whether a column may hold readings. A text column counts if its name contains a unit, because its

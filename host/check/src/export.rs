@@ -3,21 +3,36 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
-use inquisitor_columns::Unit;
+use inquisitor_columns::{Unit, quantity_in};
 use inquisitor_findings::{format, units};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_report::{Audience, printable};
-use inquisitor_substrate::batch::{ColumnInfo, ColumnType, MAX_BATCH_ROWS, Selection, Source};
+use inquisitor_substrate::batch::{ColumnInfo, ColumnType, MAX_BATCH_ROWS, Selection, Source, SourceError};
 use inquisitor_substrate::description::Description;
 use serde_json::Value;
 
 use crate::asked::{Asked, HUMIDITY};
+use crate::cells::Sensor;
 use crate::columns::Columns;
+use crate::far_values::Readings;
 use crate::files::Input;
-use crate::options::{Each, Options};
+use crate::guesses::Guesses;
+use crate::options::{Each, Options, Purpose};
 use crate::question::{Choice, Question};
 use crate::reader::{self, Opened};
-use crate::sensors::{self, Sensor};
+use crate::sensors;
+
+/// The files of a check.
+pub struct Files {
+    /// The files that are read.
+    pub exports: Vec<Export>,
+    /// The files that are not read, each with the reason.
+    pub not_read: Vec<String>,
+    /// The answers that were assumed, because all other answers give the same verdict.
+    pub assumed: Vec<String>,
+    /// The user's options, with those answers.
+    pub(crate) options: Options,
+}
 
 /// An opened file that was exported from a logger.
 pub struct Export {
@@ -103,14 +118,20 @@ impl Export {
         all: &[Asked<'_>],
         options: &Options,
         is_alone: bool,
+        purpose: Purpose,
     ) -> Result<(), Question> {
         let columns = Columns::new(&self.columns, options, &self.description, self.source.as_ref());
+        let guesses = Guesses {
+            source: self.source.as_ref(),
+            description: &self.description,
+            options,
+            keeps_readings: !purpose.wants_verdict,
+        };
         let mut records = Vec::<Record>::new();
         let mut notes = Vec::new();
         columns.check_times(&all[0]).map_err(|question| self.question(question))?;
         for (position, asked) in all.iter().enumerate() {
             let mut chosen = columns.choose(asked).map_err(|question| self.question(question))?;
-            columns.check_codes(&chosen, asked).map_err(|question| self.question(question))?;
             let is_named = !chosen.is_empty();
             if !is_named {
                 // A file in long form has one row per sensor and time, so a single column holds the values of
@@ -151,6 +172,7 @@ impl Export {
                         is_alone,
                         may_be_share() && columns.has_only_fractions(column),
                     )?;
+                    self.ask(self.guess_about(&record, asked, &guesses, is_alone))?;
                     records.push(record);
                 }
             }
@@ -158,13 +180,14 @@ impl Export {
         if records.is_empty() {
             return Err(self.none_fits(&all[0], options));
         }
+        self.ask(guesses.about_times(&all[0]))?;
         // Declare integer columns as numbers. Otherwise the `table` plugin would treat them as counts, not as
-        // a record over time.
+        // a record over time. The same declaration makes the texts of a failed probe losses.
         let names = || records.iter().flat_map(|record| record.extremes.iter().chain([&record.column]));
         for column in self
             .columns
             .iter()
-            .filter(|column| column.kind == ColumnType::Integer && names().any(|name| *name == column.name))
+            .filter(|column| column.kind != ColumnType::Number && names().any(|name| *name == column.name))
         {
             for parameters in [&mut self.given, &mut self.description.parameters] {
                 parameters.entry("types".to_owned()).or_insert(Value::Null)[&column.name] = "number".into();
@@ -174,6 +197,58 @@ impl Export {
         self.notes.extend(notes);
         self.records = records;
         Ok(())
+    }
+
+    /// Returns the first guess about the values of a record that may matter.
+    fn guess_about(
+        &self,
+        record: &Record,
+        asked: &Asked<'_>,
+        guesses: &Guesses<'_>,
+        is_alone: bool,
+    ) -> Result<Option<Question>, SourceError> {
+        let Record { column, sensor, .. } = record;
+        let unit = record.unit.as_deref().or(asked.unit);
+        let all_columns = || [column].into_iter().chain(&record.extremes);
+        if let Some(question) = all_columns().find_map(|column| guesses.about_mark(column, unit, asked)) {
+            return Ok(Some(question));
+        }
+        let is_unstated =
+            !record.has_given_unit && (record.unit.is_none() || guesses.has_guessed_unit(column));
+        if let Some(unit) = unit.filter(|unit| is_unstated && inquisitor_units::is_temperature(unit))
+            && let scales @ [_, ..] = &guesses.scales((column, sensor), unit, asked)?[..]
+        {
+            let text = format!("the column \"{column}\" states no unit. In which unit are its values?");
+            let answers = scales.iter().map(|scale| self.unit_answer(&format::unit(scale), is_alone));
+            return Ok(Some(Question::guess(text, answers.collect())));
+        }
+        let is_temperature =
+            unit.map_or(quantity_in(column) == Some("temperature"), inquisitor_units::is_temperature);
+        for column in all_columns() {
+            let readings = Readings { source: self.source.as_ref(), column, sensor, unit, is_temperature };
+            if let Some(question) = readings.question(asked)? {
+                return Ok(Some(question));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Turns a guess, or a failure to look for one, into an error about this file.
+    fn ask(&self, guess: Result<Option<Question>, SourceError>) -> Result<(), Question> {
+        match guess {
+            Ok(None) => Ok(()),
+            Ok(Some(question)) => Err(self.question(question)),
+            // The run reports the rest of the file as a loss, so no guess can confirm.
+            Err(SourceError::Malformed(_)) => Ok(()),
+            Err(error) => Err(reader::unreadable(&self.shown, error, self.audience)),
+        }
+    }
+
+    fn unit_answer(&self, unit: &str, is_alone: bool) -> Choice {
+        Choice::new(
+            "file-unit",
+            [if is_alone { unit.to_owned() } else { format!("{}={unit}", self.input.name) }],
+        )
     }
 
     /// Returns the question to ask when no file has a record of a quantity.
@@ -246,19 +321,19 @@ impl Export {
             }
             _ => return Ok(()),
         };
-        let file = if is_alone { String::new() } else { format!("{}=", self.input.name) };
-        let answers =
-            choices.iter().map(|unit| Choice::new("file-unit", [&format!("{file}{unit}")])).collect();
-        Err(self.question(Question {
-            answers,
-            ..Question::new(format!("the column \"{}\" {text}", record.column))
-        }))
+        let answers = choices.iter().map(|unit| self.unit_answer(unit, is_alone)).collect();
+        let mut question = Question::guess(format!("the column \"{}\" {text}", record.column), answers);
+        // The answers do not cover all that an unknown unit may mean.
+        if !may_be_share {
+            question.likely = None;
+        }
+        Err(self.question(question))
     }
 
     /// Adds this file's name and first lines to a question.
-    pub(crate) fn question(&self, Question { text, answers, .. }: Question) -> Question {
+    pub(crate) fn question(&self, question: Question) -> Question {
         let first_lines = self.description.first_lines.clone();
-        Question { text: format!("{}: {text}", self.shown), first_lines, answers }
+        Question { text: format!("{}: {}", self.shown, question.text), first_lines, ..question }
     }
 
     /// Reads the chosen columns to their end, and returns the file's description with the number of rows and

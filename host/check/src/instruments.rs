@@ -5,12 +5,15 @@ use std::ops::Not;
 
 use anyhow::bail;
 use inquisitor_findings::{format, units};
+use inquisitor_manifest::spec::Parameters;
 use inquisitor_manifest::{pattern, secret};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::asked::Asked;
+use crate::asked::{self, Asked};
+use crate::cells::Sensor;
 use crate::export::{Export, Record};
+use crate::files::Input;
 use crate::loggers::Logger;
 use crate::options::{Each, Options, selects};
 
@@ -59,6 +62,25 @@ struct Table<'a> {
     repeats: bool,
     #[serde(skip_serializing_if = "Not::not")]
     on_change: bool,
+}
+
+/// What an instrument reads, for a preview.
+pub(crate) struct Feed {
+    pub(crate) id: String,
+    pub(crate) inputs: Vec<Input>,
+    /// The parameters of the reader.
+    pub(crate) parameters: Parameters,
+    pub(crate) time: Option<String>,
+    /// The column of the readings, and those of their extremes.
+    pub(crate) columns: Vec<String>,
+    pub(crate) sensor: Sensor,
+    pub(crate) quantity: String,
+    pub(crate) unit: Option<String>,
+    /// The accuracy and the limits are in `unit`.
+    pub(crate) accuracy: Option<f64>,
+    pub(crate) limits: (Option<f64>, Option<f64>),
+    /// Whether each value holds until the next row.
+    pub(crate) holds: bool,
 }
 
 /// A logger with the id of its instrument.
@@ -128,7 +150,7 @@ impl<'e> Named<'e> {
         (quantity, unit): (&'e str, Option<&'e str>),
         options: &Options,
         is_saved: bool,
-    ) -> anyhow::Result<Instrument<'e>> {
+    ) -> anyhow::Result<(Instrument<'e>, Feed)> {
         let (first, record) = self.logger.0[0];
         let own_unit = record.unit.as_deref().or(unit);
         let time = first.description.time_column.as_deref();
@@ -153,7 +175,22 @@ impl<'e> Named<'e> {
         }
         let paths: Vec<String> =
             self.logger.0.iter().map(|(export, _)| secret::escape(&export.input.path_in_manifest)).collect();
-        Ok(Instrument {
+        let accuracy = asked.accuracy.map(|accuracy| converted(accuracy, unit, own_unit)).transpose()?;
+        let in_own_unit = |limit: Option<f64>| Some(asked::converted(limit?, unit, own_unit));
+        let feed = Feed {
+            id: self.id.clone(),
+            inputs: self.logger.0.iter().map(|(export, _)| export.input.clone()).collect(),
+            parameters: parameters.clone(),
+            time: time.map(str::to_owned),
+            columns: [&record.column].into_iter().chain(&record.extremes).cloned().collect(),
+            sensor: record.sensor.clone(),
+            quantity: quantity.to_owned(),
+            unit: own_unit.map(str::to_owned),
+            accuracy,
+            limits: (in_own_unit(asked.min), in_own_unit(asked.max)),
+            holds: options.on_change,
+        };
+        let instrument = Instrument {
             id: self.id.clone(),
             r#type: "table",
             source: Source {
@@ -172,12 +209,13 @@ impl<'e> Named<'e> {
                     .map(|(column, label)| (column.as_str(), secret::escape(label)))
                     .collect(),
                 unit: own_unit,
-                accuracy: asked.accuracy.map(|accuracy| converted(accuracy, unit, own_unit)).transpose()?,
+                accuracy,
                 repeats: time.is_some(),
                 on_change: options.on_change,
             },
             calibration: self.calibration(asked, unit, options),
-        })
+        };
+        Ok((instrument, feed))
     }
 
     fn calibration(&self, asked: &Asked<'_>, unit: Option<&str>, options: &Options) -> Option<Value> {

@@ -1,160 +1,41 @@
 //! Builds a manifest from logger exports and limits. `inquisitor check` and the host's page "Check files"
 //! both use this crate.
 //!
-//! [`open`] filters the files (module `files`) and opens each export (`export`, `reader`). It chooses the
+//! `reading` filters the files (module `files`) and opens each export (`export`, `reader`). It chooses the
 //! columns and sensors (`columns`, `sensors`) for each quantity that has limits (`asked`). It then groups the
-//! files by logger (`loggers`). [`write()`] writes the manifest, which is run by the same code as any other
-//! manifest.
+//! files by logger (`loggers`). Whatever a file leaves open becomes a question (`guesses`, `far_values`).
+//!
+//! [`open`] answers those questions that cannot change the verdict (`settle`, `preview`). [`write()`] writes the
+//! manifest, which is run by the same code as any other manifest.
 
 mod allowance;
 mod asked;
+mod cells;
 mod columns;
 mod export;
+mod far_values;
 mod files;
+mod guesses;
 mod instruments;
 mod loggers;
 mod manifest;
 mod named;
 mod options;
 mod period;
+mod preview;
 mod question;
 mod reader;
+mod reading;
 mod sensors;
+mod settle;
 mod survey;
 
-use inquisitor_report::printable;
-
-use self::asked::Asked;
 pub use self::asked::quantity_of;
-pub use self::export::{Export, Record};
+pub use self::export::{Export, Files, Record};
 pub use self::files::{Input, is_report};
-pub use self::manifest::{Purpose, Written, write};
+pub use self::manifest::{Written, write};
 pub use self::named::NamedLimits;
-use self::options::selects;
-pub use self::options::{Each, Loggers, Options, Reading, Unit, accuracy};
+pub use self::options::{Each, Loggers, Options, Purpose, Reading, Unit, accuracy};
+pub use self::preview::preview;
 pub use self::question::{Choice, Question};
-
-/// The files of a check.
-pub struct Files {
-    /// The files that are read.
-    pub exports: Vec<Export>,
-    /// The files that are not read, each with the reason.
-    pub not_read: Vec<String>,
-}
-
-/// Opens the files and finds their records.
-///
-/// # Errors
-/// Returns all questions about the files together, so that the user can answer them at once.
-pub async fn open(inputs: &[Input], options: &Options, purpose: Purpose) -> Result<Files, Vec<Question>> {
-    let mistake = |text: String| vec![Question::new(text)];
-    let asked = Asked::all(options).map_err(|error| mistake(error.to_string()))?;
-    if let Some(unused) =
-        options.reading.skip.iter().find(|name| !inputs.iter().any(|input| selects(name, &input.names())))
-    {
-        return Err(mistake(format!("{} {unused} matches no file", options.name("skip"))));
-    }
-    if options.reading.sheet.windows(2).any(|pair| pair[0] != pair[1]) {
-        return Err(mistake(format!(
-            "a check reads one sheet; give {} once, and check each sheet by itself",
-            options.name("sheet")
-        )));
-    }
-    let mut exports = Vec::new();
-    let mut not_read = Vec::new();
-    let mut questions = Vec::new();
-    let or_skip = |mut question: Question, input: &Input| {
-        question.answers.extend(
-            (inputs.len() > 1 && question.answers.is_empty()).then(|| Choice::new("skip", [&input.name])),
-        );
-        question
-    };
-    for input in inputs {
-        match input.why_left_out(inputs, options) {
-            Some(why) => not_read.push(format!("{} ({why})", printable(&input.name))),
-            None => match Export::open(input, options, purpose.is_saved).await {
-                Ok(export) => exports.push(export),
-                Err(question) => questions.push(or_skip(question, input)),
-            },
-        }
-    }
-    if questions.is_empty() {
-        check_names(&exports, options).map_err(|question| vec![question])?;
-    }
-    let is_alone = exports.len() + questions.len() == 1;
-    for export in &mut exports {
-        let question = export.find_records(&asked, options, is_alone).err();
-        questions.extend(question.map(|question| or_skip(question, &export.input)));
-    }
-    if !questions.is_empty() {
-        return Err(questions);
-    }
-    let Some(first) = exports.first() else {
-        return Err(mistake("none of the files is an export".to_owned()));
-    };
-    let records = || exports.iter().flat_map(|export| &export.records);
-    for (position, one) in asked.iter().enumerate() {
-        if records().all(|record| record.asked != position) {
-            return Err(vec![first.none_fits(one, options)]);
-        }
-        let lacking =
-            exports.iter().filter(|export| export.records.iter().all(|record| record.asked != position));
-        not_read.extend(lacking.map(|export| {
-            format!("{} of {} (it has none)", one.quantity.unwrap_or("readings"), export.shown)
-        }));
-    }
-    if !options.reading.file_unit.is_empty() && !records().any(|record| record.has_given_unit) {
-        let why = "each file states its unit, or the unit is of another quantity; write NAME=UNIT to overrule one file";
-        return Err(mistake(format!("{} changes nothing: {why}", options.name("file-unit"))));
-    }
-    loggers::check(&exports, &asked, options).map_err(|question| vec![question])?;
-    Ok(Files { exports, not_read })
-}
-
-/// Returns an error if an option names something, such as a column, that none of the files contains.
-fn check_names(exports: &[Export], options: &Options) -> Result<(), Question> {
-    let Some(first) = exports.first() else { return Ok(()) };
-    let columns = [
-        ("column", options.reading.column.as_slice()),
-        ("humidity-column", &options.humidity_column),
-        ("ignore-column", &options.reading.ignore_column),
-        ("time-column", options.reading.time_column.as_slice()),
-    ];
-    for (option, name) in
-        columns.into_iter().flat_map(|(option, names)| names.iter().map(move |name| (option, name)))
-    {
-        if exports.iter().all(|export| columns::called(&export.columns, name).is_empty()) {
-            return Err(first.question(Question::new(format!(
-                "{} matched nothing: there is no column \"{name}\"",
-                options.name(option)
-            ))));
-        }
-    }
-    if let Some(name) = options
-        .reading
-        .time_column
-        .as_ref()
-        .filter(|_| exports.iter().all(|export| !export.given.contains_key("types")))
-    {
-        return Err(first.question(Question::new(format!(
-            "{} takes the whole name of a column, and not \"{name}\"",
-            options.name("time-column")
-        ))));
-    }
-    let mut files = options.reading.file_unit.iter().filter_map(|given| given.name.as_ref());
-    if let Some(unused) =
-        files.find(|name| !exports.iter().any(|export| selects(name, &export.input.names())))
-    {
-        return Err(Question::new(format!(
-            "{} matched nothing: there is no file {unused}",
-            options.name("file-unit")
-        )));
-    }
-    if !options.reading.sheet.is_empty() && !exports.iter().any(|export| export.given.contains_key("sheet")) {
-        return Err(Question::new(format!(
-            "{} is for workbooks, and none of the files is one",
-            options.name("sheet")
-        )));
-    }
-    Ok(())
-}
+pub use self::settle::open;

@@ -88,7 +88,7 @@ pub(crate) fn check(exports: &[Export], asked: &[Asked<'_>], options: &Options) 
                 elapsed(between),
                 before.shown
             );
-            let answers = ["one", "separate"].map(|which| Choice::new("loggers", [&which.to_owned()]));
+            let answers = ["one", "separate"].map(|which| Choice::new("loggers", [which]));
             return Err(Question { answers: answers.into(), ..Question::new(text) });
         }
         latest = if next.1 > until { next } else { latest };
@@ -111,5 +111,5 @@ fn check_alike(files: &[&Export], quantity: usize) -> Result<(), Question> {
         "{} and {} are of one logger, but their columns differ in name or unit. Export both in the same way, or judge each by itself",
         first.shown, other.shown
     );
-    Err(Question { answers: vec![Choice::new("loggers", [&"separate".to_owned()])], ..Question::new(text) })
+    Err(Question { answers: vec![Choice::new("loggers", ["separate"])], ..Question::new(text) })
 }

@@ -13,11 +13,11 @@ use serde_json::{Value, json};
 
 use crate::allowance::Allowance;
 use crate::asked::{Asked, quantity_of};
-use crate::export::{Export, Record};
-use crate::instruments::{Instrument, Named, as_name};
-use crate::options::Options;
+use crate::export::{Export, Files, Record};
+use crate::instruments::{Feed, Instrument, Named, as_name};
+use crate::loggers;
+use crate::options::Purpose;
 use crate::period::moment;
-use crate::{Files, loggers};
 
 /// The maximum number of unread files and sensors that the report lists by name. Any further ones are only
 /// counted.
@@ -66,17 +66,6 @@ struct Requirement<'a> {
     decision: Value,
 }
 
-/// How the manifest will be used.
-#[derive(Debug, Clone, Copy)]
-pub struct Purpose {
-    /// The `format` of the compliance report, if one is wanted.
-    pub report: Option<&'static str>,
-    /// Whether the manifest is saved for the user. A saved manifest states every option that was detected.
-    pub is_saved: bool,
-    /// A tag for the manifest.
-    pub tag: Option<&'static str>,
-}
-
 /// The manifest of a check.
 #[derive(Debug)]
 pub struct Written {
@@ -93,7 +82,13 @@ pub struct Written {
 ///
 /// # Errors
 /// If the options contradict each other or the files.
-pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Result<Written> {
+pub fn write(purpose: Purpose, files: &Files) -> anyhow::Result<Written> {
+    Ok(compose(purpose, files)?.0)
+}
+
+/// Returns the manifest, and what each of its instruments reads.
+pub(crate) fn compose(purpose: Purpose, files: &Files) -> anyhow::Result<(Written, Vec<Feed>)> {
+    let options = &files.options;
     let exports = files.exports.as_slice();
     let all_asked = Asked::all(options)?;
     let (named, left_out) = Named::all(loggers::all(exports, options), exports, options)?;
@@ -115,6 +110,7 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
         }
     }
     let mut instruments = Vec::new();
+    let mut feeds = Vec::new();
     let mut requirements = Vec::new();
     for (position, asked) in all_asked.iter().enumerate() {
         let own: Vec<&Named<'_>> = named.iter().filter(|one| one.record().asked == position).collect();
@@ -127,7 +123,9 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
         let quantity = asked.quantity.or_else(|| quantity_of(unit?)).or_else(of_name).unwrap_or("value");
         let first = instruments.len();
         for one in own {
-            instruments.push(one.instrument(asked, (quantity, unit), options, purpose.is_saved)?);
+            let (instrument, feed) = one.instrument(asked, (quantity, unit), options, purpose.is_saved)?;
+            instruments.push(instrument);
+            feeds.push(feed);
         }
         requirements.push(Requirement {
             quantity,
@@ -158,7 +156,7 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
             .map(|asked| json!({ "quantity": asked.quantity, "frozen": show_duration(longest) }));
         json!({ "axioms": Vec::from_iter(axioms) })
     };
-    let report = |format| json!({ "artifacts": [artifact(format, options, exports, &not_read)] });
+    let report = |format| json!({ "artifacts": [artifact(format, files, &not_read)] });
     let author = options.author.clone().map(|author| ("author", author.into()));
     let manifest = Manifest {
         name: name(exports),
@@ -170,13 +168,21 @@ pub fn write(options: &Options, purpose: Purpose, files: &Files) -> anyhow::Resu
         reporting: purpose.report.map(report),
     };
     let limits = options.limits.map(|named| format!("the limits are those of {}", named.source()));
-    let notes = limits.into_iter().chain(not_read.iter().map(|one| format!("not read: {one}"))).collect();
-    Ok(Written { text: serde_saphyr::to_string(&manifest)?, assumptions, notes })
+    let mut notes = Vec::from_iter(limits);
+    notes.extend(not_read.iter().map(|one| format!("not read: {one}")));
+    notes.extend(
+        files
+            .assumed
+            .iter()
+            .map(|one| format!("assumed {one}; no other plausible answer changes the result")),
+    );
+    Ok((Written { text: serde_saphyr::to_string(&manifest)?, assumptions, notes }, feeds))
 }
 
 /// Builds the manifest's entry for the report. If every time in the files has its own UTC offset,
 /// `--time-zone` sets the zone in which the report shows times. The report would otherwise show them in UTC.
-fn artifact(format: &str, options: &Options, exports: &[Export], not_read: &[String]) -> Value {
+fn artifact(format: &str, files: &Files, not_read: &[String]) -> Value {
+    let Files { options, exports, assumed, .. } = files;
     let has_offsets = exports.iter().all(|export| export.description.zone == Zone::InEachTime);
     let is_zone = |name: &String| has_offsets && DateTimeParser::new().parse_time_zone(name).is_ok();
     let more = not_read.len().checked_sub(MAX_NOT_READ + 1).map(|more| format!("and {} more", more + 1));
@@ -190,6 +196,7 @@ fn artifact(format: &str, options: &Options, exports: &[Export], not_read: &[Str
         ("note", options.note.clone()),
         ("limits", options.limits.map(|named| named.source().to_owned())),
         ("not_read", not_read.reduce(|a, b| format!("{a}, {b}"))),
+        ("assumed", assumed.iter().map(|one| as_name(one)).reduce(|a, b| format!("{a}; {b}"))),
     ];
     let parameters: Value = texts.into_iter().filter_map(|(name, text)| Some((name, text?))).collect();
     json!({ "type": "compliance_report", "format": format, "parameters": parameters })

@@ -7,11 +7,12 @@ use serde_json::Value;
 use wildmatch::WildMatch;
 
 use crate::named::NamedLimits;
+use crate::question::Choice;
 
 // The doc comments of the fields are the help text of `inquisitor check`. The type has no doc comment,
 // because clap would show it instead of the command's description.
 #[allow(missing_docs)]
-#[derive(Debug, Default, Args)]
+#[derive(Debug, Clone, Default, Args)]
 pub struct Options {
     /// The lowest value that conforms.
     #[arg(long, allow_negative_numbers = true, value_parser = finite, value_name = "NUMBER")]
@@ -192,6 +193,10 @@ pub struct Reading {
     #[arg(long, value_name = "ORDER", value_parser = ["dmy", "mdy", "ymd"], help_heading = READING)]
     pub date_order: Option<String>,
 
+    /// The date of the first row, for files that have only times of day. [default: the date above the table]
+    #[arg(long, value_parser = date, value_name = "DATE", help_heading = READING)]
+    pub date: Option<jiff::civil::Date>,
+
     /// A text or number that marks a missing reading, such as ERR or -127. It sets `null_values` in the
     /// manifest. Repeatable.
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true, help_heading = READING)]
@@ -217,6 +222,32 @@ impl Options {
         self.audience.option(option)
     }
 
+    /// Returns these options with an answer to a guess added. Returns `None` if the answer is of another kind.
+    pub fn with(&self, answer: &Choice) -> Option<Self> {
+        let mut options = self.clone();
+        for value in answer.values.iter().cloned() {
+            let reading = &mut options.reading;
+            match answer.option.as_str() {
+                "column" => reading.column.push(value),
+                "humidity-column" => options.humidity_column.push(value),
+                "ignore-column" => reading.ignore_column.push(value),
+                "file-unit" => reading.file_unit.push(Each::parse(&value, unit).ok()?),
+                "time-column" => reading.time_column = Some(value),
+                "time-format" => reading.time_format = Some(value),
+                "time-zone" => reading.time_zone = Some(value),
+                "date-order" => reading.date_order = Some(value),
+                "null-value" => reading.null_value.push(value),
+                "read" => reading.read.push(parameter(&value).ok()?),
+                "min" => options.min = Some(finite(&value).ok()?),
+                "max" => options.max = Some(finite(&value).ok()?),
+                "humidity-min" => options.humidity_min = Some(finite(&value).ok()?),
+                "humidity-max" => options.humidity_max = Some(finite(&value).ok()?),
+                _ => return None,
+            }
+        }
+        Some(options)
+    }
+
     /// Returns whether the options set any limit.
     pub fn has_limits(&self) -> bool {
         self.has_main_limits() || self.humidity_min.or(self.humidity_max).is_some()
@@ -225,6 +256,19 @@ impl Options {
     pub(crate) fn has_main_limits(&self) -> bool {
         self.limits.is_some() || self.min.or(self.max).or(self.max_mkt).is_some()
     }
+}
+
+/// How the manifest will be used.
+#[derive(Debug, Clone, Copy)]
+pub struct Purpose {
+    /// The `format` of the compliance report, if one is wanted.
+    pub report: Option<&'static str>,
+    /// Whether the manifest is saved for the user. A saved manifest states every option that was detected.
+    pub is_saved: bool,
+    /// A tag for the manifest.
+    pub tag: Option<&'static str>,
+    /// Whether the user wants a verdict. Otherwise the readings themselves are kept, so every guess matters.
+    pub wants_verdict: bool,
 }
 
 /// Whether several files come from one logger.

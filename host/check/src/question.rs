@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use inquisitor_report::{printable, shell_word};
+use inquisitor_report::{Audience, printable, shell_word};
 
 /// The reason why a file cannot be checked with the given options. The `Display` output is safe to print in a
 /// terminal.
@@ -12,8 +12,13 @@ pub struct Question {
     pub text: String,
     /// The first lines of the file, if they help the user to answer the question.
     pub first_lines: Vec<String>,
+    /// The readings that make the difference between the answers.
+    pub rows: Vec<String>,
     /// The possible answers.
     pub answers: Vec<Choice>,
+    /// If the answers are all plausible ways to read a file, the position of the most likely one. It is assumed if
+    /// all answers give the same verdict.
+    pub likely: Option<usize>,
 }
 
 /// An option that answers a question.
@@ -23,17 +28,34 @@ pub struct Choice {
     pub option: String,
     /// The option's values. The user must repeat the option once for each value.
     pub values: Vec<String>,
+    /// What the check gives with this answer, if that is known.
+    pub leads_to: Option<String>,
 }
 
 impl Choice {
-    pub(crate) fn new<'v>(option: &str, values: impl IntoIterator<Item = &'v String>) -> Self {
-        Self { option: option.to_owned(), values: values.into_iter().cloned().collect() }
+    pub(crate) fn new(option: &str, values: impl IntoIterator<Item = impl ToString>) -> Self {
+        let values = values.into_iter().map(|value| value.to_string()).collect();
+        Self { option: option.to_owned(), values, leads_to: None }
+    }
+
+    /// Returns the option with its values, as the user would give them.
+    pub(crate) fn in_words(&self, audience: Audience) -> String {
+        let option = audience.option(&self.option);
+        let each: Vec<String> =
+            self.values.iter().map(|value| format!("{option} {}", shell_word(value))).collect();
+        each.join(" ")
     }
 }
 
 impl Question {
-    pub(crate) fn new(text: String) -> Self {
+    /// Returns a mistake, or a question without answers to choose from.
+    pub fn new(text: String) -> Self {
         Self { text, ..Self::default() }
+    }
+
+    /// Returns a question whose answers are all plausible ways to read a file. The first is the most likely.
+    pub(crate) fn guess(text: String, answers: Vec<Choice>) -> Self {
+        Self { answers, likely: Some(0), ..Self::new(text) }
     }
 }
 
@@ -43,13 +65,20 @@ impl fmt::Display for Question {
         for line in &self.first_lines {
             write!(f, "\n  | {}", printable(line))?;
         }
+        if !self.rows.is_empty() {
+            write!(f, "\n  These readings make the difference:")?;
+        }
+        for row in &self.rows {
+            write!(f, "\n  | {}", printable(row))?;
+        }
         if !self.answers.is_empty() {
             write!(f, "\n  Add one of these to the command:")?;
         }
-        for Choice { option, values } in &self.answers {
-            let flags: Vec<String> =
-                values.iter().map(|value| format!("--{option} {}", shell_word(value))).collect();
-            write!(f, "\n    {}", printable(&flags.join(" ")))?;
+        for answer in &self.answers {
+            write!(f, "\n    {}", printable(&answer.in_words(Audience::Flags)))?;
+            if let Some(outcome) = &answer.leads_to {
+                write!(f, "\n        leads to: {outcome}")?;
+            }
         }
         Ok(())
     }

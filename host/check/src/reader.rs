@@ -9,8 +9,9 @@ use inquisitor_manifest::spec::Parameters;
 use inquisitor_report::{Audience, as_option};
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::{Source, SourceError};
-use inquisitor_substrate::description::Zone;
+use inquisitor_substrate::description::{Zone, ZoneOrigin};
 use inquisitor_substrate::table::{Format, Table};
+use inquisitor_values::Setting;
 use serde_json::Value;
 
 use crate::files::Input;
@@ -46,6 +47,9 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
     ] {
         given.extend(value.map(|value| (name.to_owned(), value.as_str().into())));
     }
+    if let Some(date) = options.reading.date {
+        given.insert("date".to_owned(), date.to_string().into());
+    }
     if !options.reading.null_value.is_empty() {
         given.insert("null_values".to_owned(), options.reading.null_value.clone().into());
     }
@@ -66,7 +70,7 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
     let mut note = None;
     if let Some(zone) = &options.reading.time_zone {
         let stated = source.as_ref().ok().and_then(|source| Some(source.description()?.zone));
-        if let Some(Zone::Named { name, .. }) = &stated {
+        if let Some(Zone::Named { name, origin: ZoneOrigin::Header | ZoneOrigin::Preamble }) = &stated {
             note = Some(format!(
                 "the file states the zone {name}, and {} {zone} is used instead",
                 options.name("time-zone")
@@ -118,7 +122,7 @@ fn content(input: &Input) -> Result<File, OpenError> {
     Ok(inquisitor_substrate::find(&input.file.to_string_lossy(), Some(Path::new("")))?.0)
 }
 
-async fn parse(input: &Input, parameters: &Parameters) -> Result<Arc<dyn Source>, OpenError> {
+pub(crate) async fn parse(input: &Input, parameters: &Parameters) -> Result<Arc<dyn Source>, OpenError> {
     inquisitor_sources::open_file(content(input)?, &input.name, parameters, WORKBOOK_TIME).await
 }
 
@@ -130,7 +134,11 @@ pub(crate) fn refusal(shown: &str, error: OpenError, audience: Audience) -> Ques
         OpenError::Ambiguous { choices, message, first_lines, .. } => {
             let options = choices.iter().filter_map(as_option);
             let answers = options.map(|(option, values)| Choice::new(option, &values)).collect();
-            Question { first_lines, answers, ..about_file(audience.explain(&message)) }
+            // A sheet is a part of the file, and no way to read it.
+            let is_guess =
+                !choices.is_empty() && !choices.iter().any(|one| matches!(one, Setting::Sheet { .. }));
+            let likely = if is_guess { Some(0) } else { None };
+            Question { first_lines, answers, likely, ..about_file(audience.explain(&message)) }
         }
         OpenError::Parameters(problems) => {
             let lines: Vec<String> =

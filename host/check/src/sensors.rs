@@ -15,20 +15,16 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use inquisitor_columns::{Fit, Unit, fit, names_sensors, quantity_in};
 use inquisitor_manifest::MAX_INSTRUMENTS;
 use inquisitor_substrate::batch::{
-    Batch, Column, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Scalar, Selection, Source,
-    SourceError,
+    Batch, Column, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Selection, Source, SourceError,
 };
 use inquisitor_substrate::roles::Role;
 use inquisitor_substrate::ucum_of;
 
 use crate::asked::{Asked, quantity_of};
+use crate::cells::{Sensor, conditions, is_present};
 
 /// How many rows at the start of a file are searched for repeated times.
 const SAMPLE_ROWS: usize = 8192;
-
-/// Identifies a sensor. Maps the name of each column that identifies sensors to the sensor's label in that
-/// column.
-pub(crate) type Sensor = BTreeMap<String, String>;
 
 /// The first and the last time of the rows with each combination of labels.
 type Spans = BTreeMap<Vec<String>, (i64, i64)>;
@@ -228,14 +224,6 @@ fn name_quantities(labels: &BTreeSet<&str>) -> bool {
 
 fn distinct_labels(spans: &Spans, column: usize) -> usize {
     spans.keys().map(|labels| &labels[column]).collect::<BTreeSet<_>>().len()
-}
-
-fn conditions<'a>(labels: impl Iterator<Item = (&'a str, &'a String)>) -> Vec<(String, Scalar)> {
-    labels.map(|(column, label)| (column.to_owned(), Scalar::Text(label.clone()))).collect()
-}
-
-pub(crate) fn is_present(column: &Column, row: usize) -> bool {
-    column.present.as_ref().is_none_or(|bits| bits[row / 8] >> (row % 8) & 1 == 1)
 }
 
 fn label(column: &Column, row: usize) -> String {

@@ -2,9 +2,9 @@
 //! an error code, could change the verdict.
 
 use inquisitor_findings::INTERVALS_SEEN;
-use inquisitor_substrate::batch::{ColumnValues, MAX_BATCH_ROWS, Selection, Source, SourceError};
+use inquisitor_substrate::batch::{MAX_BATCH_ROWS, Selection, Source, SourceError};
 
-use crate::sensors::is_present;
+use crate::cells::number;
 
 /// How many differences between consecutive values are kept to find a column's usual step.
 const MAX_STEPS: usize = 4096;
@@ -17,6 +17,8 @@ pub(crate) struct Survey {
     /// Whether the values look like measurements: they are neither a flag of 0 and 1, nor one constant whole
     /// number.
     pub(crate) is_measured: bool,
+    /// Whether a row has no value.
+    pub(crate) has_holes: bool,
     last: f64,
     rises: bool,
     falls: bool,
@@ -35,11 +37,10 @@ impl Survey {
         let mut rows = source.open(&Selection { columns, ..Selection::default() })?;
         while let Some(batch) = rows.next(MAX_BATCH_ROWS)? {
             for (survey, column) in all.iter_mut().zip(&batch.columns) {
-                for row in (0..batch.rows).filter(|row| is_present(column, *row)) {
-                    match &column.values {
-                        ColumnValues::Number(numbers) => survey.add(numbers[row]),
-                        ColumnValues::Integer(integers) => survey.add(integers[row] as f64),
-                        _ => {}
+                for row in 0..batch.rows {
+                    match number(column, row) {
+                        Some(value) => survey.add(value),
+                        None => survey.has_holes = true,
                     }
                 }
             }

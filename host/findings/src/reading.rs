@@ -182,6 +182,14 @@ impl Observed {
 /// The name of the attribute that marks a reading as imported from an earlier system.
 pub const IMPORTED: &str = "inquisitor:imported";
 
+/// The name of the attribute that marks a series whose sensor reports only changes.
+pub const HOLDS: &str = "inquisitor:holds";
+
+/// The name of the attribute that says when a record began, if its first rows have no values.
+pub const RECORD_FROM: &str = "record_from";
+/// The name of the attribute that says when such a record ended.
+pub const RECORD_UNTIL: &str = "record_until";
+
 /// How far a clock may be off and still count as correct.
 pub const CLOCK_TOLERANCE: TimeSpan = TimeSpan::from_secs(5);
 

@@ -13,7 +13,7 @@ use inquisitor_values::Timestamp;
 
 use crate::column::Column;
 use crate::duplicates::StandIns;
-use crate::reading::{Observed, Reading, Series, Value};
+use crate::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
 
 /// The maximum number of readings in one finding. This many readings take about 4 GB of memory. The
 /// arithmetic could handle more.
@@ -360,7 +360,7 @@ fn record(attributes: &BTreeMap<String, Value>) -> Option<(Timestamp, Timestamp)
         Value::Integer(time) => Some(*time),
         _ => None,
     };
-    Some((Timestamp::from_nanos(time("record_from")?), Timestamp::from_nanos(time("record_until")?)))
+    Some((Timestamp::from_nanos(time(RECORD_FROM)?), Timestamp::from_nanos(time(RECORD_UNTIL)?)))
 }
 
 /// Maps a stated NaN to infinity, because in the table NaN means that no uncertainty is stated. A reading

@@ -37,7 +37,8 @@ const LABELS: &[(&str, &str)] = &[
     ("loggers", "Loggers"), ("sensor", "Sensors"), ("offset", "Calibration offset"), ("calibrated", "Calibration date"),
     ("stuck", "Stuck after"), ("on-change", "Changes only"), ("consensus", "Consensus"), ("max-faulty", "Faulty loggers"),
     ("column", "Columns"), ("ignore-column", "Ignored columns"), ("file-unit", "Scale of the files"), ("time-column", "Time column"),
-    ("time-format", "Time format"), ("time-zone", "Time zone"), ("date-order", "Date order"), ("null-value", "Missing readings"),
+    ("time-format", "Time format"), ("time-zone", "Time zone"), ("date-order", "Date order"), ("date", "Day of the first row"),
+    ("null-value", "Missing readings"),
     ("sheet", "Sheet"), ("skip", "Skipped files"), ("read", "Reader settings"),
     ("author", "Author"), ("shipment", "Shipment"), ("room", "Room"), ("product", "Product"), ("note", "Note"),
 ];

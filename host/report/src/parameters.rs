@@ -20,13 +20,14 @@ pub(crate) struct ArtifactOptions {
 }
 
 /// The parameters that are printed on the first page of a report, each with its label.
-const FACTS: [(&str, &str); 6] = [
+const FACTS: [(&str, &str); 7] = [
     ("shipment", "Shipment"),
     ("room", "Room"),
     ("product", "Product"),
     ("note", "Note"),
     ("limits", "Source of the limits"),
     ("not_read", "Not read"),
+    ("assumed", "Assumed, without effect on the result"),
 ];
 
 pub(crate) fn artifact(parameters: &Parameters) -> Result<ArtifactOptions, Vec<ParameterProblem>> {

@@ -5,6 +5,7 @@ use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::spec::Parameters;
 use serde::Serialize;
 
+use crate::guess::Guess;
 use crate::roles::Role;
 
 /// A snapshot of what is known about a source. The counts are zero until a reader has reached the end.
@@ -19,6 +20,9 @@ pub struct Description {
     pub time_column: Option<String>,
     /// The name and the role of each column.
     pub roles: Vec<(String, Role)>,
+    /// For a header of two lines, the name of each column with the text of both lines.
+    #[serde(skip)]
+    pub captions: Vec<(String, String)>,
     /// The columns whose header has a unit-like text that is not a known unit. Each entry is the column's
     /// name and that text.
     pub strange_units: Vec<(String, String)>,
@@ -28,6 +32,9 @@ pub struct Description {
     pub logger: Logger,
     /// Short sentences about the assumptions that were made where the file was ambiguous.
     pub assumptions: Vec<Explanation>,
+    /// The assumptions that have plausible alternatives.
+    #[serde(skip)]
+    pub guesses: Vec<Guess>,
     /// The header and the first rows as written in the file, without control characters. Long lines are
     /// truncated.
     pub first_lines: Vec<String>,
@@ -94,6 +101,8 @@ pub enum ZoneOrigin {
     Header,
     /// In the lines above the header.
     Preamble,
+    /// In letters such as `EST` after each time.
+    Cells,
 }
 
 /// Counts of the lines that are not rows.

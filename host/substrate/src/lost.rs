@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use inquisitor_findings::legacy;
-use inquisitor_findings::loss::Cause;
+use inquisitor_findings::loss::{Cause, Loss, Part};
+use inquisitor_values::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -73,6 +74,17 @@ impl Marker {
     /// to distinguish a marker from a row.
     fn line(&self) -> String {
         format!(" {}\n", json!({ MEMBER: self }))
+    }
+}
+
+impl From<Marker> for Loss {
+    fn from(marker: Marker) -> Self {
+        Self::new(
+            Part::Message,
+            Timestamp::from_nanos(marker.from),
+            Timestamp::from_nanos(marker.until),
+            marker.cause,
+        )
     }
 }
 

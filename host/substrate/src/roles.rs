@@ -64,9 +64,30 @@ impl Role {
     }
 }
 
+/// Returns whether a name is that of another quantity, such as `Dew point` or `Wind speed`. In `Light room` and
+/// `Std fridge`, the word for such a quantity only describes a place.
+pub(crate) fn names_other_quantity(name: &str) -> bool {
+    let words = words(&outside_brackets(name));
+    if let [first, second, ..] = words.as_slice()
+        && first == "std"
+    {
+        return second.starts_with("dev");
+    }
+    let is_of_quantity = |word: &String| {
+        word.len() <= 2 || OTHER_QUANTITIES.contains(&word.as_str()) || statistic(word).is_some()
+    };
+    is_calculated(name) || words.iter().all(is_of_quantity)
+}
+
+fn outside_brackets(name: &str) -> String {
+    Vec::from_iter(name.split(['(', ')', '[', ']']).step_by(2)).join(" ")
+}
+
 /// A column with its values in the first rows.
 pub(crate) struct Sampled<'a> {
     pub(crate) info: &'a ColumnInfo,
+    /// The column's name, with the other line of a header of two lines.
+    pub(crate) caption: &'a str,
     pub(crate) role: Role,
     /// One value for each sampled row. NaN if the row has no number.
     pub(crate) values: Vec<f64>,
@@ -81,6 +102,21 @@ enum Statistic {
     Greatest,
 }
 
+fn statistic(word: &str) -> Option<Statistic> {
+    match word {
+        "avg" | "ave" | "average" | "mean" | "tavg" | "mittel" | "mittelwert" | "moy" => {
+            Some(Statistic::Mean)
+        }
+        "min" | "mini" | "minimum" | "tmin" | "mintemp" | "tempmin" | "lo" | "low" | "lowest" => {
+            Some(Statistic::Least)
+        }
+        "max" | "maxi" | "maximum" | "tmax" | "maxtemp" | "tempmax" | "hi" | "high" | "highest" => {
+            Some(Statistic::Greatest)
+        }
+        _ => None,
+    }
+}
+
 /// The parts of a column name. For example, `Door temp. max (°C)` is the maximum temperature of the sensor
 /// `door`.
 struct Parts {
@@ -91,21 +127,11 @@ struct Parts {
 
 impl Parts {
     fn of(name: &str) -> Self {
-        let statistic = |word: &str| match word {
-            "avg" | "average" | "mean" | "tavg" | "mittel" | "mittelwert" | "moy" => Some(Statistic::Mean),
-            "min" | "mini" | "minimum" | "tmin" | "mintemp" | "tempmin" | "lo" | "low" | "lowest" => {
-                Some(Statistic::Least)
-            }
-            "max" | "maxi" | "maximum" | "tmax" | "maxtemp" | "tempmax" | "hi" | "high" | "highest" => {
-                Some(Statistic::Greatest)
-            }
-            _ => None,
-        };
-        let outside: Vec<&str> = name.split(['(', ')', '[', ']']).step_by(2).collect();
-        let outside = outside.join(" ");
+        let outside = outside_brackets(name);
         let is_of_sensor = |word: &String| {
             let is_scale = crate::units::spelled(word).is_some_and(inquisitor_units::is_temperature);
-            statistic(word).is_none() && quantity_in(word).is_none() && !is_scale
+            let is_plain_value = matches!(word.as_str(), "last" | "actual" | "current" | "now" | "inst");
+            statistic(word).is_none() && quantity_in(word).is_none() && !is_scale && !is_plain_value
         };
         let mut sensor: Vec<String> = words(&outside).into_iter().filter(is_of_sensor).collect();
         let numbers =
@@ -122,7 +148,7 @@ impl Parts {
 /// Assigns the columns of minima, maxima and means to their sensors. If a sensor has no column of plain
 /// values, one of these columns becomes its main column.
 pub(crate) fn find_extremes(columns: &mut [Sampled<'_>]) {
-    let parts: Vec<Parts> = columns.iter().map(|column| Parts::of(&column.info.name)).collect();
+    let parts: Vec<Parts> = columns.iter().map(|column| Parts::of(column.caption)).collect();
     let may_be_read = |at: &usize| matches!(columns[*at].role, Role::Measurement | Role::Unknown);
     let (statistics, plain): (Vec<usize>, Vec<usize>) =
         (0..columns.len()).filter(may_be_read).partition(|at| parts[*at].statistic.is_some());
@@ -220,7 +246,12 @@ mod tests {
         let mut sampled = Vec::new();
         for (info, (_, first)) in infos.iter().zip(columns) {
             let values = [0.0, 1.0, 2.0].map(|step| first + step * first.fract()).into();
-            sampled.push(Sampled { info, role: Role::of_numbers(&info.name, info.unit.is_some()), values });
+            sampled.push(Sampled {
+                info,
+                caption: &info.name,
+                role: Role::of_numbers(&info.name, info.unit.is_some()),
+                values,
+            });
         }
         find_extremes(&mut sampled);
         let main = |column: &Sampled<'_>| match &column.role {
@@ -243,6 +274,7 @@ mod tests {
             (&[("Air_Max", 6.1), ("Air_Avg", 5.1), ("Soil_Avg", 5.1)], &["Air_Max of Air_Avg"]),
             (&[("Crates", 60.1), ("Tmin", 4.1), ("Tmax", 6.1)], &["Tmax of Tmin"]),
             (&[("Temp Out", 5.1), ("Hi Temp", 6.1), ("High Alarm", 8.1)], &["Hi Temp of Temp Out"]),
+            (&[("A Last", 5.1), ("A Ave.", 5.2), ("A Max.", 6.1)], &["A Ave. of A Last", "A Max. of A Last"]),
             (&[("Temp (°C)", 5.1), ("Min", 2.0), ("Max", 8.0), ("Duration (min)", 10.1)], &[]),
         ] {
             assert_eq!(mains(columns), expected, "{columns:?}");

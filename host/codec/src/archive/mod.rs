@@ -7,7 +7,7 @@ mod encoding;
 use std::collections::{BTreeMap, HashMap};
 
 use inquisitor_findings::reading::IMPORTED;
-use inquisitor_findings::reading::{Observed, Reading, Series, Value};
+use inquisitor_findings::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +16,7 @@ pub use self::encoding::ArchiveError;
 
 /// The names of the attributes that give the time span of a round's rows. These attributes are not archived,
 /// because they differ in each round and a period has its own span.
-const OF_THE_ROUND: [&str; 2] = ["record_from", "record_until"];
+const OF_THE_ROUND: [&str; 2] = [RECORD_FROM, RECORD_UNTIL];
 /// The limit up to which an `f64` represents every integer exactly.
 const MAX_EXACT: u64 = 1 << 53;
 

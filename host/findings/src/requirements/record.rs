@@ -11,12 +11,10 @@ use crate::arithmetic::mean_of;
 use crate::pairing::Unset;
 use crate::points::{Point, PointList, Points};
 use crate::reading;
+use crate::reading::HOLDS;
 use crate::table::{Place, Row, Table};
 use crate::trace::{INTERVALS_SEEN, LONGEST_GAP, SAME_MOMENT, Trace, traces};
 use crate::units::Converter;
-
-/// The name of the attribute that marks a series whose sensor reports only changes.
-const HOLDS: &str = "inquisitor:holds";
 
 pub(super) struct Record<'t, 'a> {
     pub(super) table: &'t Table<'a>,

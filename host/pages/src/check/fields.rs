@@ -90,6 +90,7 @@ pub(super) fn groups() -> [Group; 7] {
             [
                 text("time-zone", "Of the loggers’ clocks, such as Europe/Berlin"),
                 text("date-order", "dmy, mdy or ymd"),
+                text("date", "For files with only times of day, such as 2026-03-02"),
                 text("time-column", "The name of the column with the times"),
                 text("time-format", "Such as %d.%m.%Y %H:%M, or minutes"),
                 lines("column", "One name or number in each line"),

@@ -83,7 +83,7 @@ pub(super) async fn submit(
             let work = move || {
                 let folder = tempfile::tempdir_in(incoming)?;
                 let opened = reading::open(&files, &options, folder.path())?;
-                std::io::Result::Ok(opened.and_then(|opened| outcome(&opened, &options, only_reads, &times)))
+                std::io::Result::Ok(opened.and_then(|opened| outcome(&opened, only_reads, &times)))
             };
             app.in_turn(&principal, work).await?.map_err(|error| HttpError::internal(&error))?
         }
@@ -113,15 +113,10 @@ fn complete(form: &Form, only_reads: bool) -> Result<Options, String> {
     Ok(options)
 }
 
-fn outcome(
-    files: &Files,
-    options: &Options,
-    only_reads: bool,
-    times: &Times,
-) -> Result<FormResult, Vec<Question>> {
+fn outcome(files: &Files, only_reads: bool, times: &Times) -> Result<FormResult, Vec<Question>> {
     if !only_reads {
         let read = files.exports.iter().map(|export| export.input.name.clone()).collect();
-        return Ok(FormResult::Manifest(reading::manifest(files, options).map_err(mistake)?, read));
+        return Ok(FormResult::Manifest(reading::manifest(files).map_err(mistake)?, read));
     }
     let readings = files.exports.iter().map(|export| Reading::of(export, times));
     let readings = readings.collect::<Result<_, _>>().map_err(|question| vec![question])?;
@@ -129,7 +124,7 @@ fn outcome(
 }
 
 fn mistake(text: String) -> Vec<Question> {
-    vec![Question { text, ..Question::default() }]
+    vec![Question::new(text)]
 }
 
 /// Submits the manifest with its files, and redirects to the inquiry's page.

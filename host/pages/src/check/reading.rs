@@ -14,7 +14,8 @@ use inquisitor_values::Timestamp;
 const MAX_RECORDS: usize = 8;
 /// The tag of the inquiries that this page submits.
 pub(crate) const TAG: &str = "check";
-const PURPOSE: Purpose = Purpose { report: Some("pdf"), is_saved: false, tag: Some(TAG) };
+const PURPOSE: Purpose =
+    Purpose { report: Some("pdf"), is_saved: false, tag: Some(TAG), wants_verdict: true };
 
 /// A description of how an uploaded file was interpreted.
 pub(super) struct Reading {
@@ -60,8 +61,8 @@ pub(super) fn open(
 /// Returns the manifest's text, or a message about the mistake in the options. It is also an error if the
 /// manifest needs an assumption, such as a time zone, because the finding's page could not show that
 /// assumption.
-pub(super) fn manifest(files: &Files, options: &Options) -> Result<String, String> {
-    let written = inquisitor_check::write(options, PURPOSE, files).map_err(|error| format!("{error:#}"))?;
+pub(super) fn manifest(files: &Files) -> Result<String, String> {
+    let written = inquisitor_check::write(PURPOSE, files).map_err(|error| format!("{error:#}"))?;
     match written.assumptions.first() {
         None => Ok(written.text),
         Some(note) => {

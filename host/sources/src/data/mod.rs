@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use inquisitor_findings::files::FileRead;
-use inquisitor_findings::loss::{Loss, Part};
+use inquisitor_findings::loss::Loss;
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::recording::MAX_KEPT_FILE_BYTES;
@@ -113,12 +113,7 @@ impl Data {
     /// instrument has read its rows.
     pub fn losses(&self) -> Vec<Loss> {
         let markers = self.rows.lost(self.written.unwrap_or_else(Timestamp::now).as_nanos()).into_iter();
-        let unreadable = markers.map(|marker| {
-            let from = Timestamp::from_nanos(marker.from);
-            let until = Timestamp::from_nanos(marker.until);
-            Loss::new(Part::Message, from, until, marker.cause)
-        });
-        self.losses.iter().cloned().chain(unreadable).collect()
+        self.losses.iter().cloned().chain(markers.map(Loss::from)).collect()
     }
 
     /// Returns whether a replay can get its rows from the files. For that, each file must have come with the

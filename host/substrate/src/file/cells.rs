@@ -8,7 +8,7 @@ use inquisitor_units::OVERLOAD;
 use super::dialect::Dialect;
 use super::record::Record;
 use super::time::History;
-use super::value::{Value, boolean, integer};
+use super::value::{Value, boolean, integer, other_mark};
 use crate::batch::ColumnType;
 use crate::cell::Cell;
 use crate::units::{self, Conversion};
@@ -115,10 +115,9 @@ fn label<'a>(dialect: &Dialect, text: &'a [u8]) -> Cell<'a> {
 }
 
 fn why_no_number(text: &[u8], mark: u8) -> CellProblem {
-    let (other_mark, problem) =
-        if mark == b'.' { (b',', CellProblem::HasComma) } else { (b'.', CellProblem::HasPoint) };
-    match Value::of(text, other_mark) {
-        Value::Number(..) => problem,
+    match Value::of(text, other_mark(mark)) {
+        Value::Number(..) if mark == b'.' => CellProblem::HasComma,
+        Value::Number(..) => CellProblem::HasPoint,
         _ => CellProblem::NoNumber,
     }
 }

@@ -30,6 +30,8 @@ pub(super) struct Layout {
     pub(super) skip_rows: u64,
     pub(super) preamble: Vec<Record>,
     pub(super) header: Option<Record>,
+    /// Whether the first column has no field in the header, as R writes the names of its rows.
+    pub(super) has_row_names: bool,
     pub(super) unit_rows: Vec<Record>,
     /// The number of columns.
     pub(super) width: usize,
@@ -40,6 +42,14 @@ pub(super) struct Layout {
 }
 
 impl Layout {
+    /// Returns the header's text for a column, which may be empty.
+    pub(super) fn heading(&self, column: usize) -> String {
+        match (&self.header, column.checked_sub(usize::from(self.has_row_names))) {
+            (Some(header), Some(field)) => header.text(field).into_owned(),
+            _ => String::new(),
+        }
+    }
+
     /// Returns whether the record repeats the header, a row of units or the preamble, as happens when a
     /// logger restarts.
     fn repeats(&self, record: &Record) -> bool {
@@ -112,7 +122,7 @@ pub(super) struct Delimited {
     next_table: u64,
     pub(super) skipped: Skipped,
     /// The first record of the trailer.
-    pub(super) trailer: Option<Record>,
+    pub(super) trailer: Option<Box<Record>>,
 }
 
 impl Delimited {
@@ -217,7 +227,7 @@ impl Delimited {
         }
         self.ahead.clear();
         self.skipped = Skipped { trailer: self.lines.number() + 1 - first.line, ..before };
-        self.trailer = Some(first.clone());
+        self.trailer = Some(Box::new(first.clone()));
         Ok(true)
     }
 

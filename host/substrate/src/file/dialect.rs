@@ -45,12 +45,14 @@ pub(super) struct Column {
 pub(super) struct Numbers {
     /// The decimal mark.
     pub(super) mark: u8,
+    /// Whether the other mark separates thousands.
+    has_thousands: bool,
     null_texts: Vec<String>,
     pub(super) null_numbers: Vec<f64>,
 }
 
 impl Numbers {
-    pub(super) fn new(mark: u8, null_values: &[String]) -> Self {
+    pub(super) fn new(mark: u8, has_thousands: bool, null_values: &[String]) -> Self {
         // Accept both decimal marks, because a manifest may give the null value as `-999.0` even if the file
         // uses decimal commas.
         let number =
@@ -60,6 +62,7 @@ impl Numbers {
             };
         Self {
             mark,
+            has_thousands,
             null_texts: null_values.to_vec(),
             null_numbers: null_values.iter().filter_map(number).collect(),
         }
@@ -72,7 +75,11 @@ impl Numbers {
     /// Parses a trimmed field. A number in `null_values` becomes a placeholder, however the file formats that
     /// number.
     pub(super) fn value(&self, text: &[u8]) -> Value {
-        match Value::of(text, self.mark) {
+        let mut value = Value::of(text, self.mark);
+        if self.has_thousands && value == Value::Other {
+            value = Value::with_thousands(text, self.mark).unwrap_or(value);
+        }
+        match value {
             Value::Number(number, _) if self.null_numbers.contains(&number) => Value::Placeholder,
             _ if self.is_null(text) => Value::Placeholder,
             value => value,
@@ -170,7 +177,7 @@ impl RawRows {
     /// The lines skipped so far, and the first record of the trailer.
     pub(super) fn skipped(&self) -> (Skipped, Option<&Record>) {
         match &self.parser {
-            Parser::Delimited(rows) => (rows.skipped, rows.trailer.as_ref()),
+            Parser::Delimited(rows) => (rows.skipped, rows.trailer.as_deref()),
             _ => (Skipped { preamble: self.preamble, ..Skipped::default() }, None),
         }
     }

@@ -14,6 +14,12 @@ const MAX_FOUND_NESTED: usize = MAX_COLUMNS / 2;
 /// The names that the column for a row's time may have.
 pub(super) const TIMES: [&str; 2] = ["time", "timestamp"];
 
+/// A quick test of whether a field with this name may hold a unit.
+pub(super) fn may_name_unit(name: &str) -> bool {
+    let has = |word: &[u8]| name.as_bytes().windows(word.len()).any(|part| part.eq_ignore_ascii_case(word));
+    has(b"unit") || has(b"uom")
+}
+
 #[derive(Debug, Clone, Default)]
 pub(super) struct Members {
     pub(super) names: Vec<String>,
@@ -29,6 +35,8 @@ pub(super) struct Members {
     pub(super) values: HashSet<usize>,
     /// Whether numbers in quotes have a decimal comma.
     has_comma: bool,
+    /// Whether [`Record::units`] is filled.
+    pub(super) notes_units: bool,
 }
 
 impl Members {
@@ -69,9 +77,29 @@ impl Members {
         Some(next)
     }
 
+    /// Returns whether a value with this name is a column, or may be the unit of one.
+    pub(super) fn is_wanted(&self, name: &str) -> bool {
+        self.position(name).is_some() || (self.notes_units && may_name_unit(name))
+    }
+
+    /// Notes a text of the row if its name suggests that it is a unit.
+    pub(super) fn note_unit(&self, record: &mut Record, name: &str, text: impl FnOnce() -> String) {
+        if self.notes_units && may_name_unit(name) {
+            record.units.push((name.to_owned(), text()));
+        }
+    }
+
     /// Whether the object or list at this path may hold a column.
     pub(super) fn is_parent(&self, path: &str) -> bool {
         self.is_open || self.parents.contains(path)
+    }
+
+    /// Returns the path that stands for each entry of a list, if a column lies under that path.
+    pub(super) fn path_of_entries(&self, list: &str) -> Option<String> {
+        if !self.parents.contains(list) {
+            return None;
+        }
+        Some(format!("{list}.*")).filter(|path| self.parents.contains(path))
     }
 
     /// Stores a number in a field of `record`. `number` has a decimal point, which is replaced by a comma if

@@ -21,6 +21,7 @@ mod limits;
 mod lines;
 mod members;
 pub mod message;
+mod narrow;
 mod options;
 mod origin;
 mod points;
@@ -91,6 +92,26 @@ impl<'a> Opened<'a> {
 /// All problems of the parameters.
 pub fn check(path: &str, parameters: &Parameters, origin: Origin) -> Result<(), Vec<ParameterProblem>> {
     check_explained(path, parameters, origin).map_err(|problems| for_manifest(&problems))
+}
+
+/// Declares the nested fields of JSON among `names` as times, unless `types` has them. The reader by itself takes a
+/// nested field for a time only if its name says so, and if the row has no other time.
+pub fn declare_nested_times<'a>(
+    path: &str,
+    parameters: &mut Parameters,
+    names: impl Iterator<Item = &'a str>,
+) {
+    for name in names.filter(|name| name.contains('.')) {
+        let format =
+            options::read(path, parameters, Origin::Finished).ok().and_then(|options| options.format);
+        if format != Some(TextFormat::Json) {
+            return;
+        }
+        let types = parameters.entry("types").or_insert_with(|| serde_json::json!({}));
+        if let Some(types) = types.as_object_mut() {
+            types.entry(name).or_insert_with(|| "timestamp".into());
+        }
+    }
 }
 
 /// Like [`check`], but keeps the advice in each problem as structured data.

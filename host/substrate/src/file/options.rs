@@ -17,6 +17,7 @@ use super::record::Delimiter;
 use super::time::written::{DateOrder, Written};
 use super::time::zone::NamedZone;
 use super::time::{COUNTS, Format};
+use super::value::other_mark;
 use crate::batch::ColumnType;
 use crate::parameters::{ExplainedProblem, Reader, check_unit, one_of, position_of, rfc3339, shown};
 
@@ -51,6 +52,8 @@ pub(super) struct Options {
     pub(super) unit_rows: Option<usize>,
     /// The decimal mark.
     pub(super) mark: Option<u8>,
+    /// Whether the other mark is known to separate thousands.
+    pub(super) has_thousands: bool,
     pub(super) encoding: Option<&'static Encoding>,
     pub(super) columns: Option<Vec<String>>,
     pub(super) types: Vec<(String, ColumnType)>,
@@ -70,6 +73,8 @@ pub(super) struct TimeOptions {
     pub(super) order: Option<DateOrder>,
     pub(super) zone: Option<NamedZone>,
     pub(super) since: Option<Start>,
+    /// The date of the first row, in days since 1970, if the rows have only times of day.
+    pub(super) date: Option<i64>,
     /// The name of a time-related parameter, if one is set. In that case, some column must contain times.
     pub(super) parameter: Option<&'static str>,
 }
@@ -92,13 +97,14 @@ const COMMON: &[&str] = &[
     "date_order",
     "time_zone",
     "since",
+    "date",
     "join",
     "encoding",
     "skip_rows",
     "decimal",
 ];
 /// Additional parameters that apply only to delimited text.
-const OF_TEXT: &[&str] = &["delimiter", "comment", "has_header", "headers", "unit_rows"];
+const OF_TEXT: &[&str] = &["delimiter", "comment", "has_header", "headers", "unit_rows", "thousands"];
 
 /// The maximum length of a time pattern in bytes. The pattern is applied to each row.
 const MAX_PATTERN: usize = 64;
@@ -153,6 +159,11 @@ pub(super) fn read(
         by_column(&mut reader, "units", known.as_deref(), |unit| check_unit(unit).map(|()| unit.to_owned()));
     let comment = comment(&mut reader);
     let has_header = reader.alias("has_header", "headers");
+    let decimal = mark(&mut reader, "decimal");
+    let thousands = mark(&mut reader, "thousands");
+    if thousands.is_some() && thousands == decimal {
+        reader.problem("thousands", "must differ from `decimal`");
+    }
     let options = Options {
         format: named.or(is_delimited.then_some(TextFormat::Delimited)),
         is_message: false,
@@ -170,7 +181,8 @@ pub(super) fn read(
         units,
         null_values: null_values(&mut reader),
         times: times(&mut reader, origin),
-        mark: decimal_mark(&mut reader),
+        mark: decimal.or(thousands.map(other_mark)),
+        has_thousands: thousands.is_some(),
         join,
         encoding: encoding(&mut reader),
         skip_rows: reader.whole("skip_rows", 0..=MAX_SKIPPED_ROWS),
@@ -183,12 +195,12 @@ pub(super) fn read(
     if reader.problems.is_empty() { Ok(options) } else { Err(reader.problems) }
 }
 
-fn decimal_mark(reader: &mut Reader<'_>) -> Option<u8> {
-    match reader.text("decimal")? {
+fn mark(reader: &mut Reader<'_>, name: &str) -> Option<u8> {
+    match reader.text(name)? {
         "point" => Some(b'.'),
         "comma" => Some(b','),
         _ => {
-            reader.problem("decimal", "must be `point` or `comma`");
+            reader.problem(name, "must be `point` or `comma`");
             None
         }
     }
@@ -210,6 +222,9 @@ fn times(reader: &mut Reader<'_>, origin: Origin) -> TimeOptions {
         format!("there is no zone {}; write it as `Europe/Berlin` or `\"+02:00\"`", shown(name))
     });
     let since = parsed(reader, "since", start, |_| "must be a time, as `2026-02-16T06:00:00Z`".to_owned());
+    let days =
+        |text: &str| Written::scan(text.as_bytes()).filter(|day| day.clock.is_none())?.date?.days(None);
+    let date = parsed(reader, "date", days, |_| "must be a date, as `2026-02-16`".to_owned());
     let order = |name: &str| DateOrder::ALL.into_iter().find(|order| order.name() == name);
     let order = parsed(reader, "date_order", order, |_| "must be `dmy`, `mdy` or `ymd`".to_owned());
     let format = |name: &str| if name.contains('%') { of_pattern(name) } else { Format::from_name(name) };
@@ -245,10 +260,10 @@ fn times(reader: &mut Reader<'_>, origin: Origin) -> TimeOptions {
         let message = Explanation::from("is for dates that are read without a ");
         reader.problem("date_order", message.then(Parameter::TimestampFormat));
     }
-    let parameter = ["timestamp_format", "since", "join", "time_zone", "date_order"]
+    let parameter = ["timestamp_format", "since", "date", "join", "time_zone", "date_order"]
         .into_iter()
         .find(|name| reader.value(name).is_some());
-    TimeOptions { format, order, zone, since, parameter }
+    TimeOptions { format, order, zone, since, date, parameter }
 }
 
 /// Reads a text parameter and parses it with `parse`. If parsing fails, `problem` supplies the error message.

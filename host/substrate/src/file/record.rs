@@ -119,6 +119,8 @@ pub(super) struct Record {
     /// and line protocol.
     named: Option<Vec<bool>>,
     pub(super) fault: Option<Box<Fault>>,
+    /// The path and the text of each field of a message that may hold a unit, even if it is no column.
+    pub(super) units: Vec<(String, String)>,
 }
 
 impl Record {
@@ -141,6 +143,7 @@ impl Record {
     pub(super) fn empty(&mut self) {
         let fields = self.len();
         self.clear();
+        self.units.clear();
         self.named.iter_mut().for_each(Vec::clear);
         self.resize(fields);
     }
@@ -168,6 +171,14 @@ impl Record {
         match was_named && self.get(field) != text {
             true => self.set(field, &FieldFault::Repeated.to_bytes()),
             false => self.set(field, text),
+        }
+    }
+
+    /// Makes a field as if the row did not have it.
+    pub(super) fn forget(&mut self, field: usize) {
+        if let Some(is_named) = self.named.as_mut().and_then(|named| named.get_mut(field)) {
+            *is_named = false;
+            self.set(field, b"");
         }
     }
 

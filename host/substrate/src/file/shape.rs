@@ -27,9 +27,15 @@ impl Look {
             Value::Empty => Self::Empty,
             Value::Placeholder | Value::Overload(_) => Self::Missing,
             Value::Number(..) => Self::Number,
+            Value::Other if has_both_marks(text) => Self::Number,
             Value::Other => Self::Text,
         }
     }
+}
+
+/// Returns whether a text is a number such as `1,305.5` or `1.305,5`.
+fn has_both_marks(text: &[u8]) -> bool {
+    [b'.', b','].into_iter().any(|mark| text.contains(&mark) && Value::with_thousands(text, mark).is_some())
 }
 
 /// The most common [`Look`] of each column.

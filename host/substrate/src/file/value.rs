@@ -3,6 +3,7 @@
 
 use inquisitor_units::{OVERLOAD, Word};
 
+use super::narrow::{is_no_break, narrow};
 use crate::units;
 
 /// What a field of a numeric column can hold.
@@ -32,7 +33,9 @@ impl Value {
         if text.len() > LONGEST || text.contains(&b':') {
             return Self::Other;
         }
-        let text = String::from_utf8_lossy(text).replace(['−', '–', '—'], "-");
+        let text = String::from_utf8_lossy(text);
+        let text: String =
+            ungrouped(&text, is_no_break).as_deref().unwrap_or(&text).chars().map(narrow).collect();
         let text = text.trim();
         if let Some((number, unit)) = measured(text, mark) {
             return if number.is_finite() {
@@ -54,6 +57,38 @@ impl Value {
             None => Self::Other,
         }
     }
+
+    /// Parses a number such as `1,305.5`, in which the mark that is not the decimal `mark` separates thousands.
+    pub(super) fn with_thousands(text: &[u8], mark: u8) -> Option<Self> {
+        let separator = char::from(other_mark(mark));
+        let plain = ungrouped(std::str::from_utf8(text).ok()?, |letter| letter == separator)?;
+        Some(Self::of(plain.as_bytes(), mark)).filter(|value| matches!(value, Self::Number(..)))
+    }
+}
+
+/// Returns the point for the comma, and the comma for the point.
+pub(super) fn other_mark(mark: u8) -> u8 {
+    if mark == b'.' { b',' } else { b'.' }
+}
+
+/// Removes the separators from a number that begins with groups of three digits. Returns `None` for any other text.
+fn ungrouped(text: &str, is_separator: impl Fn(char) -> bool) -> Option<String> {
+    let digits = |text: &str| text.bytes().take_while(u8::is_ascii_digit).count();
+    let (first, mut rest) = text.split_once(&is_separator)?;
+    let unsigned = first.trim_start_matches(['+', '-', '−']);
+    if !(1..=3).contains(&unsigned.len()) || digits(unsigned) < unsigned.len() || unsigned.starts_with('0') {
+        return None;
+    }
+    let mut plain = first.to_owned();
+    while digits(rest) == 3 {
+        let (group, after) = rest.split_at(3);
+        plain.push_str(group);
+        match after.strip_prefix(&is_separator).filter(|next| digits(next) > 0) {
+            Some(next) => rest = next,
+            None => return Some(plain + after),
+        }
+    }
+    None
 }
 
 /// Parses a number and the unit that follows it. A number with the other decimal mark is rejected, because
@@ -61,8 +96,13 @@ impl Value {
 fn measured(text: &str, mark: u8) -> Option<(f64, Option<&'static str>)> {
     let is_of_number =
         |letter: char| letter.is_ascii_digit() || letter == char::from(mark) || "+-eE".contains(letter);
+    // Meters keep the sign in a place of its own, as in `+  5.0`.
+    let (sign, text) = text.split_at(usize::from(text.starts_with(['+', '-'])));
+    let text = text.trim_start();
     let (digits, rest) = text.split_at(text.find(|letter| !is_of_number(letter)).unwrap_or(text.len()));
-    let number = digits.replace(',', ".").parse().ok()?;
+    let number = format!("{sign}{}", digits.replace(',', ".")).parse().ok()?;
+    // Meters name the kind of current after the unit.
+    let rest = [" AC", " DC", " AC+DC"].iter().find_map(|kind| rest.strip_suffix(kind)).unwrap_or(rest);
     // A single letter after an integer is not a unit: `12A` and `3C` are labels.
     let is_label = rest.len() == 1 && rest != "%" && !digits.contains(char::from(mark));
     match rest {
@@ -167,8 +207,10 @@ mod tests {
                 assert_eq!(Value::of(text.as_bytes(), b'.'), expected, "{text}");
             }
         };
-        all(&["-4.5", "−4.5", "-45e-1", "-04.50"], Value::Number(-4.5, None));
+        all(&["-4.5", "−4.5", "-45e-1", "-04.50", "-  4.5", "－４．５"], Value::Number(-4.5, None));
         all(&["4.6 °C", "+4.6°C", "4.6C", "4.6\u{a0}℃"], Value::Number(4.6, Some("Cel")));
+        all(&["5.28 A AC", "+ 5.28 A"], Value::Number(5.28, Some("A")));
+        all(&["1\u{a0}305", "1\u{202f}305.0"], Value::Number(1305.0, None));
         all(&["---", "--.-", "NaN", "NAN", "#N/A", "unavailable", "No data"], Value::Placeholder);
         all(&["Hi", "OL", ">70", "> 70 °C", "Inf", "1e999", "OVER RANGE"], Value::Overload(OVERLOAD));
         all(&["Lo", "<-40", "-INF"], Value::Overload(-OVERLOAD));
@@ -181,6 +223,15 @@ mod tests {
         assert_eq!(Value::of(b"1,5E+3 Pa", b','), Value::Number(1500.0, Some("Pa")));
         for ambiguous in ["1.234,5", "1.234", "1,2,3"] {
             assert_eq!(Value::of(ambiguous.as_bytes(), b','), Value::Other, "{ambiguous}");
+        }
+    }
+
+    #[test]
+    fn thousands_come_in_groups_of_three() {
+        let read = |text: &str| Value::with_thousands(text.as_bytes(), b'.');
+        assert_eq!(read("-1,305,000.5 Pa"), Some(Value::Number(-1_305_000.5, Some("Pa"))));
+        for other in ["1305", "1,30", "1,3050", "0,305", "1305,000", "1,305,5", ",305"] {
+            assert_eq!(read(other), None, "{other}");
         }
     }
 

@@ -57,6 +57,29 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 }
 
 #[test]
+fn a_unit_that_a_message_states_is_converted_or_a_loss() {
+    for (column, body, expected) in [
+        ("probe.Temperature", r#"{"probe":{"Temperature":41},"TempUnit":"F"}"#, Some(5.0)),
+        ("probe.DewPoint", r#"{"probe":{"DewPoint":41},"PressureUnit":"hPa","TempUnit":"F"}"#, Some(5.0)),
+        ("probe.Temperature", r#"{"probe":{"Temperature":5,"unit":"\u00b0C"},"unit":"F"}"#, Some(5.0)),
+        ("value", "value,unit\n41,°F\n", Some(5.0)),
+        ("value", "fridge,unit=F value=41\0", Some(5.0)),
+        ("tmp.tC", r#"{"tmp":{"tC":5,"value":41,"units":"F"}}"#, Some(5.0)),
+        ("inside", r#"{"inside":5,"outside":41,"outside_unit":"F","unit":"%"}"#, Some(5.0)),
+        ("value", r#"{"value":5,"unit":"%"}"#, None),
+    ] {
+        let decoder = decoder(&json!({ "types": { column: "number" }, "units": { column: "Cel" } }));
+        let decoded = push(&decoder, body);
+        let row: Value = serde_json::from_str(decoded.lines.lines().next().unwrap()).unwrap();
+        assert_eq!(
+            (row[column].as_f64(), decoded.unreadable),
+            (expected, usize::from(expected.is_none())),
+            "{body}"
+        );
+    }
+}
+
+#[test]
 fn every_format_comes_to_the_same_row() {
     let decoder = fridge(json!({ "time_zone": "Europe/Berlin" }));
     let utf_16: Vec<u8> = "\u{feff}Site\tV\tTime\r\na\t4,5\t2026-03-02 09:00\r\n"

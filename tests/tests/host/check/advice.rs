@@ -13,7 +13,7 @@ fn assert_followed(desk: &Desk, command: &str, expected: &[(&str, i32)]) {
 
 #[test]
 fn each_answer_about_a_file_settles_its_question() {
-    let cases: [(String, &[(&str, i32)]); 5] = [
+    let cases: [(String, &[(&str, i32)]); 4] = [
         (
             table("Temp (°C),Window", &["5.0,5.5", "5.1,11.3"]),
             &[("--column 'Temp (°C)' --column Window", 4), ("--ignore-column Window", 0)],
@@ -32,10 +32,6 @@ fn each_answer_about_a_file_settles_its_question() {
                 [1, 1, 2, 2, 3, 3, 20, 20].map(|day| format!("2026-03-{day:02},5.{day}\n")).concat()
             ),
             &[("--time-column Date", 3), ("--ignore-column Date", 0)],
-        ),
-        (
-            "Time,Temp\n03/02/2026 08:00,4.5\n03/02/2026 08:10,4.6\n".to_owned(),
-            &[("--date-order dmy", 0), ("--date-order mdy", 0)],
         ),
     ];
     for (text, expected) in &cases {
@@ -108,5 +104,9 @@ fn a_stuck_value_is_a_remark_until_an_option_makes_it_missing() {
 fn the_code_of_a_missing_probe_does_not_conform_to_an_upper_limit() {
     let desk =
         Desk::new().logger("a.csv", "Temp", 8, &[-20.5, -20.1, -127.0, -127.0, -127.0, -127.0, -20.3, -20.4]);
-    assert_followed(&desk, "check a.csv --max -15 --unit °C", &[("--null-value -127", 3), ("--min -254", 0)]);
+    assert_followed(
+        &desk,
+        "check a.csv --max -15 --unit °C",
+        &[("--null-value -127", 3), ("--min -254", 0), ("--min -116", 4)],
+    );
 }

@@ -109,12 +109,13 @@ async fn prepare(remote: &Remote, args: &Check) -> anyhow::Result<(Outputs, Vec<
     if report.zip(carrier).is_some_and(|(report, carrier)| report != carrier) {
         bail!("--bundle names a PDF, which is the report; leave out --report, or let it name a PDF too");
     }
-    let purpose = Purpose { report: report.or(carrier), is_saved: args.save.is_some(), tag: None };
+    let purpose =
+        Purpose { report: report.or(carrier), is_saved: args.save.is_some(), tag: None, wants_verdict: true };
     let files = match inquisitor_check::open(&inputs, &args.options, purpose).await {
         Ok(files) => files,
         Err(questions) => bail!(questions.iter().join("\nerror: ")),
     };
-    let Written { text, assumptions, notes } = inquisitor_check::write(&args.options, purpose, &files)?;
+    let Written { text, assumptions, notes } = inquisitor_check::write(purpose, &files)?;
     let differs =
         |path: &&PathBuf| path.is_file() && std::fs::read(path).is_ok_and(|old| old != text.as_bytes());
     if let Some(path) = args.save.as_ref().filter(differs) {

@@ -77,12 +77,12 @@ async fn manifest(args: &Import, Target { asked, .. }: &Target<'_>) -> anyhow::R
     let name =
         file.file_name().and_then(|name| name.to_str()).context("the file's name is not UTF-8")?.to_owned();
     let inputs = [Input { file: file.clone(), name: name.clone(), path_in_manifest: name }];
-    let purpose = Purpose { report: None, is_saved: false, tag: None };
+    let purpose = Purpose { report: None, is_saved: false, tag: None, wants_verdict: false };
     let files = match inquisitor_check::open(&inputs, &options, purpose).await {
         Ok(files) => files,
         Err(questions) => bail!(questions.iter().join("\nerror: ")),
     };
-    let Written { text, assumptions, .. } = inquisitor_check::write(&options, purpose, &files)?;
+    let Written { text, assumptions, .. } = inquisitor_check::write(purpose, &files)?;
     for note in assumptions.iter().chain(files.exports.iter().flat_map(|export| &export.notes)) {
         print::note(&printable(&format!("note: {note}")));
     }

@@ -16,11 +16,39 @@ use crate::file::delimited::Layout;
 use crate::file::options::{Start, TimeOptions};
 use crate::file::origin::Origin;
 use crate::file::record::Record;
-use crate::file::time::written::{DateOrder, SECOND, Written};
+use crate::file::shape::Look;
+use crate::file::time::written::{DAY, DateOrder, SECOND, Written};
 use crate::file::time::zone::NamedZone;
-use crate::file::time::{Clock, Format, History, has_offset};
+use crate::file::time::{Clock, Format, History, has_offset, rfc3339};
+use crate::guess::Guess;
 use crate::parameters::shown;
 use crate::words::words;
+
+/// Returns the value of a preamble line whose key names a time or a start.
+fn time_setting(line: &Record) -> Option<String> {
+    let (key, value) = match line.filled() {
+        1 => line
+            .text(0)
+            .split_once([':', '='])
+            .map(|(key, value)| (key.to_owned(), value.trim().to_owned()))?,
+        _ => (line.text(0).into_owned(), line.text(1).into_owned()),
+    };
+    let names_start = words(&key).iter().any(|word| word.starts_with("start") || word == "begin");
+    if names::is_time(&key) || names_start { Some(value) } else { None }
+}
+
+/// Returns the text and the line number of the first date in a preamble that stands alone, or after a key such as `Date`.
+pub(super) fn stated_date(preamble: &[Record]) -> Option<(String, u64)> {
+    let is_date = |text: &String| Look::of(text.as_bytes()) == Look::Time && has_date(text.as_bytes());
+    preamble.iter().find_map(|line| {
+        let text = time_setting(line).filter(is_date).or(Some(spaced(line)).filter(is_date))?;
+        Some((text, line.line))
+    })
+}
+
+fn has_date(text: &[u8]) -> bool {
+    Written::scan(text).is_some_and(|written| written.date.is_some())
+}
 
 /// Returns the text and the line number of the start time in a preamble. The start may be on one line, or its
 /// date and time may be on two lines.
@@ -28,18 +56,7 @@ pub(super) fn stated_start(preamble: &[Record]) -> Option<(String, u64)> {
     let mut date = None;
     let mut start = None;
     for line in preamble {
-        let (key, value) = match line.filled() {
-            1 => line
-                .text(0)
-                .split_once([':', '='])
-                .map(|(key, value)| (key.to_owned(), value.trim().to_owned()))
-                .unwrap_or_default(),
-            _ => (line.text(0).into_owned(), line.text(1).into_owned()),
-        };
-        let words = words(&key);
-        if !(names::is_time(&key) || words.iter().any(|word| word.starts_with("start") || word == "begin")) {
-            continue;
-        }
+        let Some(value) = time_setting(line) else { continue };
         match (Written::scan(value.as_bytes()), &date) {
             (Some(Written { date: Some(_), clock: Some(_), .. }), _) => start = Some((value, line.line)),
             (Some(Written { date: Some(_), .. }), _) => date = Some(value),
@@ -119,7 +136,12 @@ impl Evidence<'_> {
             };
             description.assumptions.extend(zone.reversed_offset().map(note));
         }
-        let zone = named.map(|(zone, _)| zone).or((description.zone == Zone::AsWritten).then(NamedZone::utc));
+        let first_day = self.first_day(description)?;
+        let reads_letters = named.is_none() && self.origin == Origin::Finished;
+        let mut zone = named.map(|(zone, _)| zone);
+        if description.zone == Zone::AsWritten {
+            zone = Some(self.zone_of_letters(order, description).unwrap_or_else(NamedZone::utc));
+        }
         if let (true, None, false, Some(time)) =
             (is_local, &zone, self.is_declared, sample.cells(column).next())
         {
@@ -133,7 +155,8 @@ impl Evidence<'_> {
                 .then(". If these are not the times of the rows, declare the column in `types` as `text`");
             return Err(Refusal::Question { choices: Vec::new(), message });
         }
-        let mut clock = Clock { format: times.format.clone(), order, zone, since: 0 };
+        let mut clock =
+            Clock { format: times.format.clone(), order, zone, since: 0, first_day, reads_letters };
         clock.since = match start {
             None => 0,
             Some(Start::Moment(moment)) => moment,
@@ -151,6 +174,9 @@ impl Evidence<'_> {
             // The parameter `time_zone` is not allowed for numeric times, such as seconds since the epoch.
             description.parameters.remove("time_zone");
         }
+        if times.is_elapsed && options.format.is_none() && names::count(name).is_none() {
+            description.guesses.push(Guess::TimeUnit);
+        }
         let order = order.filter(|_| clock.format == Format::Written).map(DateOrder::name);
         description.parameters.remove("date_order");
         for (name, value) in
@@ -161,16 +187,67 @@ impl Evidence<'_> {
         Ok(clock)
     }
 
+    /// Returns the zone that letters such as `EST` in the first time suggest, and notes it in the description.
+    fn zone_of_letters(&self, order: Option<DateOrder>, description: &mut Description) -> Option<NamedZone> {
+        let written = self.sample.cells(self.times.columns[0]).find_map(Written::scan)?;
+        let regional = written.regional?;
+        let zone = NamedZone::of_letters(regional, written.shown(order)?)?;
+        description.zone = Zone::Named { name: zone.name.clone(), origin: ZoneOrigin::Cells };
+        if regional.zones.len() > 1 {
+            description
+                .assumptions
+                .push(format!("{} is read as the zone {}.", regional.letters, zone.name).into());
+            description.guesses.push(Guess::Zone { letters: regional.letters, zones: regional.zones });
+        }
+        Some(zone)
+    }
+
+    /// Returns the date of the first row in days since 1970, if the rows have only times of day.
+    fn first_day(&self, description: &mut Description) -> Result<Option<i64>, Refusal> {
+        let mut cells = self.sample.cells(self.times.columns[0]).filter_map(Written::scan);
+        if self.times.format != Format::Written || cells.next().is_none_or(|written| written.date.is_some()) {
+            return match self.options.date {
+                Some(_) if !self.sample.rows.is_empty() => Err(Refusal::malformed(
+                    "a date is given for times of day, but the times have dates; leave it out",
+                )),
+                _ => Ok(None),
+            };
+        }
+        let stated = self.layout.and_then(|layout| stated_date(&layout.preamble));
+        let Some((text, line)) = stated.filter(|_| self.options.date.is_none()) else {
+            return Ok(self.options.date);
+        };
+        let order = self.order_of(&text, line, &mut description.assumptions)?;
+        let day = Written::scan(text.as_bytes()).and_then(|written| written.date?.days(order));
+        if let Some(midnight) = day.and_then(|day| day.checked_mul(DAY)) {
+            let date = rfc3339(midnight).replace("T00:00:00Z", "");
+            let assumption = format!("The times in {} begin on {date} (line {line}).", shown(self.name));
+            description.assumptions.push(assumption.into());
+            description.parameters.insert("date".to_owned(), date.into());
+        }
+        Ok(day)
+    }
+
+    /// Returns the order of a date in the preamble.
+    fn order_of(
+        &self,
+        text: &str,
+        line: u64,
+        assumptions: &mut Vec<Explanation>,
+    ) -> Result<Option<DateOrder>, Refusal> {
+        if self.options.order.is_some() {
+            return Ok(self.options.order);
+        }
+        let mut votes = Votes::default();
+        votes.see(text.as_bytes(), false, line);
+        votes.decide("the preamble", None, assumptions)
+    }
+
     fn start(&self, assumptions: &mut Vec<Explanation>) -> Result<Option<Start>, Refusal> {
         let Some((text, line)) = self.layout.and_then(|layout| stated_start(&layout.preamble)) else {
             return Ok(None);
         };
-        let mut votes = Votes::default();
-        votes.see(text.as_bytes(), false, line);
-        let order = match self.options.order {
-            None => votes.decide("the preamble", None, assumptions)?,
-            given => given,
-        };
+        let order = self.order_of(&text, line, assumptions)?;
         let start = Written::scan(text.as_bytes()).and_then(|written| {
             match (written.shown(order)?, written.offset) {
                 (shown, None) => Some(Start::Shown(shown)),

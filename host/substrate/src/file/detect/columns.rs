@@ -1,6 +1,7 @@
 //! Determines the columns of a table: their names, and the properties that the other detection steps find.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use inquisitor_columns::quantity_in;
@@ -8,13 +9,14 @@ use inquisitor_findings::explanation::Explanation;
 use inquisitor_values::Parameter;
 use serde_json::Value as Json;
 
-use super::clock::{Evidence, stated_start};
-use super::kinds::{Seen, decimal_mark};
+use super::clock::{Evidence, stated_date, stated_start};
+use super::kinds::Seen;
+use super::marks::{self, Marks};
 use super::order::Votes;
 use super::refusal::Refusal;
 use super::sample::Sample;
 use super::times::{Search, Times};
-use super::{logger, names, units};
+use super::{captions, logger, names, roles, units};
 use crate::batch::{ColumnInfo, ColumnType, SourceError};
 use crate::description::Description;
 use crate::file::delimited::Layout;
@@ -25,17 +27,14 @@ use crate::file::points::MEASUREMENT;
 use crate::file::record::Record;
 use crate::file::time::written::Written;
 use crate::file::time::{Clock, Format};
-use crate::file::value::{Value, integer};
+use crate::file::value::{Value, integer, other_mark};
+use crate::guess::Guess;
 use crate::parameters::{ExplainedProblem, nearest, position_of, shown};
-use crate::roles::{self, Role, Sampled};
 use crate::units::{Conversion, spelled};
 use crate::words::words;
 
 /// The maximum number of distinct units that are tracked in one column.
 const MAX_UNITS: usize = 64;
-/// The number of rows in which a minimum or maximum column is compared with the columns that it may belong
-/// to.
-const COMPARED_ROWS: usize = 100;
 
 /// The state of the columns during detection.
 struct Table<'a> {
@@ -46,6 +45,13 @@ struct Table<'a> {
     numbers: Numbers,
     columns: Vec<Column>,
     join: Vec<usize>,
+}
+
+/// What [`Table::survey`] has found.
+struct Surveyed {
+    votes: Votes,
+    /// The columns that hold only 0 and 1.
+    flags: Vec<usize>,
 }
 
 pub(super) fn dialect(
@@ -59,19 +65,15 @@ pub(super) fn dialect(
         Syntax::Delimited(layout) => (Some(&**layout), column_names(layout, options)?),
         Syntax::Named { members, .. } => (None, members.names.clone()),
     };
-    let header_units = units::of_header(&names, layout);
-    let mark = match (options.mark, layout) {
-        (Some(mark), _) => mark,
-        (None, Some(layout)) if layout.splits_numbers => b',',
-        (None, Some(layout)) => decimal_mark(&sample, layout.delimiter, &header_units),
-        (None, None) => b'.',
-    };
-    if layout.is_some() {
-        description
-            .parameters
-            .insert("decimal".to_owned(), if mark == b',' { "comma" } else { "point" }.into());
+    if let Some(layout) = layout.filter(|_| options.columns.is_none()) {
+        description.captions = captions::of(&names, layout);
     }
-    let numbers = Numbers::new(mark, &options.null_values);
+    let header_units = units::of_header(&names, layout);
+    let marks = match layout {
+        Some(layout) => detect_marks(&sample, layout, &header_units, options, description),
+        None => Marks { decimal: options.mark.unwrap_or(b'.'), has_thousands: false, open: Vec::new() },
+    };
+    let numbers = Numbers::new(marks.decimal, marks.has_thousands, &options.null_values);
     let mut table = Table { options, origin, layout, sample, numbers, columns: Vec::new(), join: Vec::new() };
     for (name, unit) in names.into_iter().zip(header_units) {
         table.add(name, unit);
@@ -81,23 +83,47 @@ pub(super) fn dialect(
     }
     let times = table.find_times(description)?;
     table.find_units(description);
-    let votes = table.survey(times.as_ref())?;
+    let Surveyed { votes, flags } = table.survey(times.as_ref(), &marks.open, description)?;
     table.declare_units(description);
     let time_column = times.as_ref().map(|times| times.columns[0]);
     table.find_case_sensitive_labels(time_column);
     let clock = match &times {
         Some(times) => table.clock(times, &votes, description)?,
-        None => Clock { format: Format::Written, order: None, zone: None, since: 0 },
+        None => Clock::default(),
     };
     table.describe(time_column, description);
     if !options.is_message {
-        table.describe_roles(description);
+        table.describe_roles(&flags, description);
     }
     let Table { columns, join, numbers, .. } = table;
     if let Syntax::Named { members, .. } = &mut syntax {
-        Arc::make_mut(members).values = values(&columns).collect();
+        let members = Arc::make_mut(members);
+        members.values = values(&columns).collect();
+        members.notes_units = options.is_message;
     }
     Ok(Dialect { syntax, columns, join, time_column, clock, numbers })
+}
+
+/// Detects the marks of delimited text, and records them in the description.
+fn detect_marks(
+    sample: &Sample,
+    layout: &Layout,
+    units: &[Option<&str>],
+    options: &Options,
+    description: &mut Description,
+) -> Marks {
+    let given = if layout.splits_numbers { options.mark.or(Some(b',')) } else { options.mark };
+    let mut marks = marks::detect(sample, layout.delimiter, units, given);
+    // One message is too little evidence.
+    marks.has_thousands = options.has_thousands || (marks.has_thousands && !options.is_message);
+    description.parameters.insert("decimal".to_owned(), marks::name(marks.decimal).into());
+    if marks.has_thousands {
+        let separator = marks::name(other_mark(marks.decimal));
+        if description.parameters.insert("thousands".to_owned(), separator.into()).is_none() {
+            description.assumptions.push(format!("The {separator} in numbers separates thousands.").into());
+        }
+    }
+    marks
 }
 
 /// Returns the indexes of the columns with measured values, which are the numeric and boolean columns. If
@@ -122,9 +148,7 @@ fn column_names(layout: &Layout, options: &Options) -> Result<Vec<String>, Refus
             layout.width
         ))),
         (None, header) => {
-            let written =
-                |column| header.as_ref().map(|header| header.text(column).into_owned()).unwrap_or_default();
-            let mut written: Vec<String> = (0..layout.width).map(written).collect();
+            let mut written: Vec<String> = (0..layout.width).map(|column| layout.heading(column)).collect();
             let channels: Vec<String> = layout.preamble.iter().filter_map(channel).collect();
             if let Some(first) = layout.width.checked_sub(channels.len()).filter(|_| header.is_none()) {
                 written.splice(first.., channels);
@@ -221,6 +245,8 @@ impl Table<'_> {
             numbers,
             origin: *origin,
             has_joined: !self.join.is_empty(),
+            has_date: self.options.times.date.is_some()
+                || self.layout.is_some_and(|layout| stated_date(&layout.preamble).is_some()),
             is_nested: false,
             // A message already has its arrival time, so the search for a time column is stricter than in a
             // file: the column needs a suitable name.
@@ -260,6 +286,10 @@ impl Table<'_> {
             let nested = Search { is_nested: true, needs_name: true, ..search };
             nested.times(has_start, &mut description.assumptions).ok()?
         });
+        let others = times.as_ref().map(|times| search.rivals(times.columns[0])).unwrap_or_default();
+        if !others.is_empty() {
+            description.guesses.push(Guess::TimeColumn { others });
+        }
         for column in times.iter().flat_map(|times| &times.columns) {
             self.columns[*column].info.kind = ColumnType::Timestamp;
         }
@@ -328,7 +358,9 @@ impl Table<'_> {
             let is_fixed = self.origin == Origin::Live && self.columns[column].is_declared;
             self.columns[column].unit_column = Some(units).filter(|_| !is_fixed);
         }
-        let Some(unit) = self.layout.and_then(|layout| units::of_preamble(&layout.preamble)) else { return };
+        let Some(preamble) = self.layout.map(|layout| &layout.preamble) else { return };
+        let stated = units::stated_in(preamble);
+        let Some(unit) = stated.or_else(|| units::mentioned_in(preamble)) else { return };
         for column in &values {
             let Column { info, unit_column, .. } = &mut self.columns[*column];
             let is_generic = values.len() == 1 && names::is_generic(&info.name);
@@ -337,6 +369,9 @@ impl Table<'_> {
                 && (is_generic || names::is_temperature(&info.name))
             {
                 info.unit = Some(unit.to_owned());
+                if stated.is_none() {
+                    description.guesses.push(Guess::Unit { column: info.name.clone() });
+                }
                 description
                     .assumptions
                     .push(format!("The unit of {} is taken from the preamble.", shown(&info.name)).into());
@@ -346,8 +381,13 @@ impl Table<'_> {
 
     /// Determines the properties that the sampled rows leave undecided: the order of day and month in dates,
     /// whether integer columns contain only integers, and whether all units in a unit column are of one kind.
-    /// Reads further rows only while one of these is undecided.
-    fn survey(&mut self, times: Option<&Times>) -> Result<Votes, Refusal> {
+    /// Reads further rows only while one of these is undecided. Also notes the guesses about the `open_marks`.
+    fn survey(
+        &mut self,
+        times: Option<&Times>,
+        open_marks: &[u8],
+        description: &mut Description,
+    ) -> Result<Surveyed, Refusal> {
         let is_whole = |column: &usize| {
             self.columns[*column].info.kind == ColumnType::Integer && !self.columns[*column].is_declared
         };
@@ -367,10 +407,23 @@ impl Table<'_> {
         let is_joined = !self.join.is_empty() && dated == Some(self.columns.len() - 1);
         let mut votes = Votes::default();
         let mut fractional = Vec::new();
+        let mut flags = whole.clone();
+        let mut guesses = BTreeMap::new();
+        let numeric: Vec<usize> =
+            (0..self.columns.len()).filter(|at| is_numeric(&self.columns[*at])).collect();
         let mut see = |row: &Record, is_sampled: bool| {
             if let Some(column) = dated.filter(|_| is_sampled || votes.is_open()) {
                 votes.see(row.trimmed(column), is_joined, row.line);
             }
+            for column in if is_sampled { &numeric } else { &whole } {
+                if let Entry::Vacant(first) = guesses.entry(*column)
+                    && let Some(guess) =
+                        marks::guess(open_marks, &self.columns[*column].info.name, row.trimmed(*column))
+                {
+                    first.insert(guess);
+                }
+            }
+            flags.retain(|column| matches!(row.trimmed(*column), b"" | b"0" | b"1"));
             whole.retain(|column| {
                 let text = row.trimmed(*column);
                 let stays = integer(text).is_some()
@@ -408,7 +461,8 @@ impl Table<'_> {
             fractional.extend((units.len() > 1 && !*is_declared).then_some(column));
         }
         fractional.into_iter().for_each(|column| self.columns[column].info.kind = ColumnType::Number);
-        Ok(votes)
+        description.guesses.extend(guesses.into_values());
+        Ok(Surveyed { votes, flags })
     }
 
     /// Applies the declared units, which override those in the header. Then sets each column's range of
@@ -470,39 +524,17 @@ impl Table<'_> {
     }
 
     /// Adds each column's role to the description, with other details from the header that help a user.
-    fn describe_roles(&self, description: &mut Description) {
+    fn describe_roles(&self, flags: &[usize], description: &mut Description) {
         let search = self.search();
         let names = self.names();
-        let sampled = |(column, Column { info, .. }): (usize, &'_ Column)| {
-            let is_numeric = is_numeric(&self.columns[column]);
-            let of_name = Role::of_numbers(&info.name, info.unit.is_some());
-            let role = match () {
-                () if info.kind == ColumnType::Timestamp
-                    || self.join.contains(&column)
-                    || search.has_times(column) =>
-                {
-                    Role::Time
-                }
-                () if !is_numeric || (of_name == Role::Unknown && !self.is_value(column)) => Role::Label,
-                () if of_name == Role::Unknown && units::is_foreign(column, &info.name, self.layout) => {
-                    Role::Other
-                }
-                () => of_name,
-            };
-            let value = |row: &Record| match self.numbers.value(row.trimmed(column)) {
-                Value::Number(number, _) => number,
-                _ => f64::NAN,
-            };
-            (
-                role,
-                self.sample.rows.iter().take(if is_numeric { COMPARED_ROWS } else { 0 }).map(value).collect(),
-            )
+        let is_time = |column: usize| {
+            self.columns[column].info.kind == ColumnType::Timestamp
+                || self.join.contains(&column)
+                || search.has_times(column)
         };
-        let all = self.columns.iter().enumerate().map(sampled).zip(&self.columns);
-        let mut all: Vec<Sampled<'_>> =
-            all.map(|((role, values), Column { info, .. })| Sampled { info, role, values }).collect();
-        roles::find_extremes(&mut all);
-        description.roles = all.into_iter().map(|column| (column.info.name.clone(), column.role)).collect();
+        let Self { sample, columns, numbers, layout, .. } = self;
+        let evidence = roles::Evidence { sample, columns, numbers, layout: *layout, flags };
+        description.roles = evidence.roles(&description.captions, is_time);
         let without_unit = (0..names.len()).filter(|column| self.columns[*column].info.unit.is_none());
         let strange =
             |column: usize| Some((names[column].to_owned(), units::strange(column, &names, self.layout)?));

@@ -1,41 +1,11 @@
-//! Detects the decimal mark of a file and the types of its columns from the first rows.
+//! Detects the types of a file's columns from the first rows.
 
 use std::collections::HashSet;
 
 use super::sample::Sample;
 use crate::batch::ColumnType;
 use crate::file::dialect::Numbers;
-use crate::file::record::Delimiter;
-use crate::file::time::written::is_bare_clock;
-use crate::file::value::{Value, boolean, integer};
-
-/// Returns the decimal mark that most numbers use. In a value such as `1,234`, the comma could be a thousands
-/// separator. Such a value therefore counts as evidence of a decimal comma only in a semicolon-delimited
-/// file, or in a column of temperatures or percentages.
-pub(super) fn decimal_mark(sample: &Sample, delimiter: Delimiter, units: &[Option<&str>]) -> u8 {
-    let (mut points, mut commas) = (0, 0);
-    for (column, unit) in units.iter().enumerate() {
-        let is_small = unit.is_some_and(|unit| inquisitor_units::is_temperature(unit) || unit == "%");
-        let is_clear = is_small || (delimiter == Delimiter::Byte(b';') && units.len() > 1);
-        let has =
-            |text: &[u8], mark| text.contains(&mark) && matches!(Value::of(text, mark), Value::Number(..));
-        // A sample of rows is enough, and avoids trying to parse a date column as numbers a thousand times.
-        let cells = || sample.cells(column).take(200);
-        if cells().all(is_bare_clock) {
-            continue;
-        }
-        points += cells().filter(|text| has(text, b'.')).count();
-        if cells().any(|text| has(text, b',') && (is_clear || !may_be_thousands(text))) {
-            commas += cells().filter(|text| has(text, b',')).count();
-        }
-    }
-    if commas > points { b',' } else { b'.' }
-}
-
-fn may_be_thousands(text: &[u8]) -> bool {
-    let digits = text.strip_prefix(b"-").unwrap_or(text);
-    matches!(digits, [b'1'..=b'9', .., b',', _, _, b'0'..=b'9'] if digits.len() <= "999,999".len())
-}
+use crate::file::value::{Value, boolean, integer, other_mark};
 
 /// Counts of the kinds of cells in the first rows of a column.
 #[derive(Debug, Clone, Default)]
@@ -61,7 +31,7 @@ pub(super) struct Seen {
 impl Seen {
     pub(super) fn of(sample: &Sample, column: usize, numbers: &Numbers) -> Self {
         let mut seen = Self::default();
-        let other_mark = if numbers.mark == b'.' { b',' } else { b'.' };
+        let other_mark = other_mark(numbers.mark);
         let (mut measured, mut texts) = (HashSet::new(), HashSet::new());
         for text in sample.cells(column) {
             match numbers.value(text) {

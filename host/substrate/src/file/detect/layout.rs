@@ -6,6 +6,7 @@
 
 use std::ops::Range;
 
+use inquisitor_columns::{is_counter, quantity_in};
 use inquisitor_findings::explanation::Explanation;
 use inquisitor_values::Setting;
 
@@ -16,6 +17,7 @@ use crate::file::limits::MAX_COLUMNS;
 use crate::file::options::{MAX_UNIT_ROWS, Options};
 use crate::file::record::{Delimiter, Record};
 use crate::file::shape::{Look, Shape};
+use crate::file::value::integer;
 use crate::parameters::position_of;
 use crate::units;
 
@@ -96,7 +98,7 @@ pub(super) fn detect(
         Some(delimiter) => read(delimiter, false),
         None => best_reading(below, options),
     };
-    let splits_numbers = options.mark != Some(b'.') && best.splits_numbers();
+    let splits_numbers = options.mark != Some(b'.') && !best.has_row_names() && best.splits_numbers();
     if splits_numbers {
         // A row such as `4,6,` is ambiguous: besides 4.6 with a decimal comma, it may be two whole numbers
         // followed by a trailing delimiter.
@@ -139,7 +141,10 @@ fn best_reading<'a>(lines: &Head, options: &'a Options) -> Reading<'a> {
     // single column of numbers with decimal commas is read.
     let may_be_single = occurs(b',') && best.header.is_none_or(|header| best.lines[header].looks.len() == 1);
     let others = DELIMITERS.into_iter().filter(|byte| occurs(*byte) || (*byte == b';' && may_be_single));
+    // R puts quotes around names, and spaces between them.
+    let has_quoted_names = lines.iter().any(|(_, line)| memchr::memmem::find(line, b"\" \"").is_some());
     let others = others
+        .chain(if has_quoted_names { Some(b' ') } else { None })
         .filter(|byte| Some(*byte) != options.comment)
         .map(Delimiter::Byte)
         .filter(|other| *other != usual);
@@ -487,6 +492,26 @@ impl<'a> Reading<'a> {
         })
     }
 
+    /// Returns whether each row begins with a field that the header lacks. The position of the times shows that, or
+    /// else that the field counts the rows.
+    fn has_row_names(&self) -> bool {
+        let Some(position) = self.header.filter(|_| self.options.columns.is_none()) else { return false };
+        let header = &self.lines[position].record;
+        let below = self.lines.get(position + 1..self.run.end).unwrap_or_default();
+        if below.len() < 2 || below.iter().any(|row| row.looks.len() != header.len() + 1) {
+            return false;
+        }
+        let named_time = (0..header.len()).find(|field| names::mentions_time(&header.text(*field)));
+        let counts = self.rows().zip(1..).all(|(row, number)| integer(row.record.trimmed(0)) == Some(number));
+        let has_last = self.rows().any(|row| row.record.filled() > header.len());
+        has_last
+            && match (named_time, self.shape.time) {
+                (Some(name), Some(time)) => time == name + 1,
+                (None, Some(0)) => quantity_in(&header.text(0)).is_some(),
+                _ => counts && !is_counter(&header.text(0)),
+            }
+    }
+
     /// Returns the number of fields in the widest row, ignoring empty fields at the end.
     fn filled(&self) -> usize {
         self.rows().map(|row| row.record.filled()).max().unwrap_or(0)
@@ -495,11 +520,10 @@ impl<'a> Reading<'a> {
     /// Returns a rank for comparing delimiters, where greater is better. The criteria, in order: whether
     /// there is a table, whether its header fits its rows, whether it has times, and its number of values.
     fn rank(&self) -> (u8, bool, usize) {
-        let names = self.header.map(|header| self.lines[header].looks.len()).or(self
-            .options
-            .columns
-            .as_ref()
-            .map(Vec::len));
+        let names = self
+            .header
+            .map(|header| self.lines[header].looks.len() + usize::from(self.has_row_names()))
+            .or(self.options.columns.as_ref().map(Vec::len));
         let fits =
             |names| 2 * self.rows().filter(|row| row.record.filled() > names).count() <= self.rows().count();
         let fit = match names {
@@ -543,7 +567,9 @@ impl<'a> Reading<'a> {
         let header = self.header.map(|header| self.lines[header].record.clone());
         let top = self.lines.get(self.header.unwrap_or(self.first)).map(|line| line.record.line);
         let skip_rows = skip_rows.or(top.map(|line| line - 1)).unwrap_or(skipped);
+        let has_row_names = self.has_row_names();
         let width = match (&header, columns) {
+            (Some(header), _) if has_row_names => header.len() + 1,
             // Ignore empty header fields at the end unless the rows fill them, because many programs end each
             // line with a delimiter.
             (Some(header), _) => header.filled().max(self.filled().min(header.len())),
@@ -581,6 +607,7 @@ impl<'a> Reading<'a> {
             skip_rows,
             preamble: preamble.filter(|record| record.filled() > 0).collect(),
             header,
+            has_row_names,
             unit_rows: self.lines[below_header].iter().map(|line| line.record.clone()).collect(),
             width,
             shape: self.shape,

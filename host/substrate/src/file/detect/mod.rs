@@ -6,6 +6,7 @@
 //! `kinds` and `units` of the columns, from a sample of rows; the columns with `times`; the `order` of day,
 //! month and year in their dates; their zone and start (`clock`); the roles of the columns; and the `logger`.
 
+mod captions;
 mod clock;
 mod columns;
 mod encoding;
@@ -13,9 +14,11 @@ pub(super) mod format;
 mod kinds;
 mod layout;
 mod logger;
-mod names;
+mod marks;
+pub(super) mod names;
 mod order;
 pub(super) mod refusal;
+mod roles;
 mod sample;
 mod times;
 mod units;

@@ -93,14 +93,15 @@ pub(super) const PARTS: [&[&str]; 6] = [
     &["second", "sec", "ss", "sekunde"],
 ];
 
-pub(super) fn mentions_units(name: &str) -> bool {
-    let is_word =
-        |word: &String| matches!(word.as_str(), "unit" | "units" | "uom" | "einheit" | "unité" | "unidad");
+pub(in crate::file) fn mentions_units(name: &str) -> bool {
+    let is_word = |word: &String| {
+        matches!(word.as_str(), "unit" | "units" | "uom" | "einheit" | "unité" | "unidad" | "単位" | "单位")
+    };
     words(name).iter().any(is_word)
 }
 
 /// Whether a column name is generic, such as `value`, and so does not identify a quantity.
-pub(super) fn is_generic(name: &str) -> bool {
+pub(in crate::file) fn is_generic(name: &str) -> bool {
     matches!(words(name).as_slice(), [word] if ["value", "state", "reading", "readings", "wert", "messwert", "column"].contains(&word.as_str()))
 }
 

@@ -112,7 +112,14 @@ impl Votes {
             return Ok(Some(DateOrder::ALL[order]));
         }
         let setting = |order: usize| Setting::DateOrder { order: DateOrder::ALL[order].name().to_owned() };
-        let choices: Vec<Setting> = self.left().map(setting).collect();
+        // Most records are short, so the order that gives the shortest one comes first.
+        let length = |order: &usize| {
+            let order = Some(DateOrder::ALL[*order]);
+            Some(self.previous?.date?.days(order)?.abs_diff(date.days(order)?))
+        };
+        let mut orders: Vec<usize> = self.left().collect();
+        orders.sort_by_key(length);
+        let choices: Vec<Setting> = orders.into_iter().map(setting).collect();
         let mut message = Explanation::from(format!(
             "{column} has dates such as {text:?} (line {line}), and nothing tells the order of day, month and year; write "
         ));

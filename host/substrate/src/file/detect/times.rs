@@ -58,6 +58,8 @@ pub(super) struct Search<'a> {
     pub(super) origin: Origin,
     /// Whether the last column was joined from other columns.
     pub(super) has_joined: bool,
+    /// Whether the preamble or a parameter gives a date for times of day.
+    pub(super) has_date: bool,
     /// Whether to search the nested columns instead of the top-level ones.
     pub(super) is_nested: bool,
     /// Whether a column is considered only if its name suggests a time.
@@ -234,6 +236,9 @@ impl Search<'_> {
             let Some(part) = self.open().find(is_part) else { break };
             parts.push(part);
         }
+        if date.is_none() && parts.len() == 3 {
+            parts.extend(with(Holds::Clocks).next());
+        }
         if parts.len() < if date.is_some() { 2 } else { 3 } { Vec::new() } else { parts }
     }
 
@@ -260,6 +265,7 @@ impl Search<'_> {
         }
         let mut columns: Vec<usize> = self.declared().collect();
         let mut counted = None;
+        let mut counts_from_start = false;
         match &given {
             Some(Format::Pattern { .. }) => {
                 columns.extend(self.open().filter(|column| self.fits_pattern(*column)));
@@ -278,6 +284,12 @@ impl Search<'_> {
                 counted = unit
                     .filter(|_| self.options.format.is_none() && self.declared().next().is_none())
                     .map(|unit| (unit, false));
+                // Small numbers count from the start that the preamble states, whatever their unit.
+                let is_small =
+                    |column: &usize| self.values(*column).is_some_and(|all| epoch(all[0]).is_none());
+                if has_start && self.options.since.is_none() && given != Some(Format::Excel) {
+                    counts_from_start = columns.first().is_some_and(is_small);
+                }
                 columns.extend(with(Holds::Moments).filter(|column| !is_counter(column)));
             }
             None | Some(Format::Written) => {
@@ -298,6 +310,9 @@ impl Search<'_> {
                     columns.push(self.columns.len() - 1);
                     counted = Some(("excel", false));
                 }
+                if columns.is_empty() && self.has_date {
+                    columns.extend(with(Holds::Clocks).find(|column| self.goes_forward(*column)));
+                }
                 if columns.is_empty() && given.is_none() && self.is_record() {
                     let mut candidates = self.open().filter(|column| names::may_be_epoch(self.name(*column)));
                     if let Some((column, found)) = candidates
@@ -316,10 +331,35 @@ impl Search<'_> {
         if columns.is_empty() {
             return self.unread_times(&holds).map_or(Ok(None), Err);
         }
-        columns.sort_by_key(|column| (self.preference(*column), *column));
+        columns.sort_by_key(|column| (self.preference(*column), !self.columns[*column].is_declared, *column));
         let format =
             counted.and_then(|(name, _)| Format::from_name(name)).or(given).unwrap_or(Format::Written);
-        Ok(Some(Times { columns, format, is_elapsed: counted.is_some_and(|(_, is_elapsed)| is_elapsed) }))
+        let is_elapsed = counts_from_start || counted.is_some_and(|(_, is_elapsed)| is_elapsed);
+        Ok(Some(Times { columns, format, is_elapsed }))
+    }
+
+    /// Returns the names of the other columns that are as likely as `chosen` to hold the times of the rows.
+    pub(super) fn rivals(&self, chosen: usize) -> Vec<String> {
+        let holds = self.holds(chosen);
+        if self.columns[chosen].is_declared || !matches!(holds, Holds::Moments | Holds::LocalTimes) {
+            return Vec::new();
+        }
+        let is_rival = |column: &usize| {
+            *column != chosen
+                && self.preference(*column) == self.preference(chosen)
+                && self.holds(*column) == holds
+                && self.cells(*column).zip(self.cells(*column).skip(1)).any(|(one, next)| one != next)
+        };
+        self.open().filter(is_rival).map(|column| self.columns[column].info.name.clone()).collect()
+    }
+
+    /// Returns whether most times of day in a column are later than the one before. Only then is it clear where a new
+    /// day begins.
+    fn goes_forward(&self, column: usize) -> bool {
+        let clocks: Vec<i64> = self.cells(column).filter_map(|text| Written::scan(text)?.clock).collect();
+        let back = clocks.windows(2).filter(|pair| pair[1] < pair[0]).count();
+        let forward = clocks.windows(2).filter(|pair| pair[1] > pair[0]).count();
+        forward > 0 && forward >= back
     }
 
     /// Adds columns of local times (times without a UTC offset) to `columns`. If `time_zone` is given, all of
@@ -523,7 +563,7 @@ impl Search<'_> {
         }
         let advice = match holds {
             Holds::Clocks => Explanation::from(
-                "with no date; add a column with the date, or name the columns that have it, as ",
+                "with no date; give the date of the first row with the setting `date`, or name the columns that have the date, as ",
             )
             .then(Setting::Join),
             Holds::Other if self.columns.len() == 1 && self.name(0).contains([',', ';']) => {

@@ -44,13 +44,16 @@ fn is_of_units(line: &Record) -> bool {
 }
 
 /// Returns whether the header gives the column a unit that is not in the table of known units and is clearly
-/// not a temperature. This is the case for a UCUM code, for empty brackets, and for any text without degrees
-/// in the row of units.
+/// not a temperature. This is the case for a UCUM code, for an abbreviation such as `r.U.`, for empty brackets,
+/// and for any text without degrees in the row of units.
 pub(super) fn is_foreign(column: usize, name: &str, layout: Option<&Layout>) -> bool {
     let is_code = |text: &str| {
         let code = text.replace(['µ', 'μ'], "u").replace('^', "");
         let is_unit = code.len() > 1 && code.contains(char::is_alphabetic) && ucum::validate(&code).is_ok();
-        code.is_empty() || (is_unit && units::Conversion::between(&code, "K").is_none())
+        let is_abbreviation = code.contains('.')
+            && !names::has_degrees(&code)
+            && code.split('.').all(|part| part.len() <= 1 && part.chars().all(char::is_alphabetic));
+        code.is_empty() || is_abbreviation || (is_unit && units::Conversion::between(&code, "K").is_none())
     };
     let has_units = |row: &&Record| (0..row.len()).any(|field| units::spelled(&row.text(field)).is_some());
     let below =
@@ -74,15 +77,17 @@ pub(super) fn strange(column: usize, names: &[&str], layout: Option<&Layout>) ->
     })
 }
 
-/// Returns the temperature unit that the preamble declares, as in `Temp unit: C`. Otherwise returns the
-/// temperature unit that the preamble mentions, if it mentions only one.
-pub(super) fn of_preamble(preamble: &[Record]) -> Option<&'static str> {
-    let lines: Vec<String> = preamble.iter().map(spaced).collect();
-    let stated = |line: &String| {
-        let last = line.rsplit([':', '=', ' ']).next().filter(|_| names::mentions_units(line))?;
+/// Returns the temperature unit that the preamble declares, as in `Temp unit: C`.
+pub(super) fn stated_in(preamble: &[Record]) -> Option<&'static str> {
+    preamble.iter().map(spaced).find_map(|line| {
+        let last = line.rsplit([':', '=', ' ']).next().filter(|_| names::mentions_units(&line))?;
         units::spelled(last).filter(|unit| inquisitor_units::is_temperature(unit))
-    };
-    lines.iter().find_map(stated).or_else(|| names::temperature_in(&lines.join("\n")))
+    })
+}
+
+/// Returns the temperature unit that the preamble mentions anywhere, if it mentions only one.
+pub(super) fn mentioned_in(preamble: &[Record]) -> Option<&'static str> {
+    names::temperature_in(&Vec::from_iter(preamble.iter().map(spaced)).join("\n"))
 }
 
 /// Pairs each value column with the column that holds its units.

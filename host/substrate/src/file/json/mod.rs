@@ -1,6 +1,7 @@
 //! Reads rows from JSON: a sequence of objects as in JSON Lines, or a list of objects. Each value becomes a
 //! text field, as in delimited files.
 
+mod entries;
 mod split;
 
 use std::borrow::Cow;
@@ -13,6 +14,7 @@ use serde::Deserialize;
 use serde::de::{Deserializer as _, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
+use self::entries::{Entries, Entry};
 use self::split::{End, MAX_DEPTH, end_of_damage, end_of_object};
 use super::members::Members;
 use super::record::{Fault, FieldFault, Record, decoded};
@@ -39,15 +41,19 @@ pub(super) struct JsonRows {
     items: Option<u64>,
     /// Whether the file is still being written, so that its last row may be incomplete.
     is_growing: bool,
+    entries: Entries,
 }
 
 impl JsonRows {
     pub(super) fn new(window: Window, members: Arc<Members>, is_growing: bool) -> Self {
-        Self { window, members, items: None, is_growing }
+        Self { window, members, items: None, is_growing, entries: Entries::default() }
     }
 
     /// Reads the next row into `record`. Returns false at the end of the input.
     pub(super) fn read(&mut self, record: &mut Record) -> Result<bool, SourceError> {
+        if self.entries.read(record, &mut self.members) {
+            return Ok(true);
+        }
         let is_there = self.skip_to_row()?;
         record.reset(self.members.names.len(), self.window.line);
         if !is_there {
@@ -59,9 +65,14 @@ impl JsonRows {
         record.item = self.items;
         let text = self.window.rest();
         let end = if text.starts_with(b"{") { end_of_object(text) } else { End::Broken };
+        let mut entries = Vec::new();
         let fault: fn(Excerpt) -> RowFault = match end {
-            End::After(length) if read_object(&text[..length], &mut self.members, record) => {
+            End::After(length) if read_object(&text[..length], &mut self.members, record, &mut entries) => {
                 self.window.consume(length);
+                let is_own_row = self.entries.begin(entries, record, &self.members);
+                if !is_own_row {
+                    self.entries.read(record, &mut self.members);
+                }
                 return Ok(true);
             }
             End::Open if self.is_growing => return self.window.check_end().map(|()| false),
@@ -98,10 +109,17 @@ impl JsonRows {
 }
 
 /// Parses a JSON object into `record`. Returns `false` if the text is not JSON.
-fn read_object(text: &[u8], members: &mut Arc<Members>, record: &mut Record) -> bool {
+fn read_object(
+    text: &[u8],
+    members: &mut Arc<Members>,
+    record: &mut Record,
+    entries: &mut Vec<Entry>,
+) -> bool {
     let mut read = |text: &[u8]| {
         record.empty();
-        Walk { members: &mut *members, record: &mut *record, path: String::new() }.inside(&decoded(text), 0)
+        entries.clear();
+        Walk { members: &mut *members, record: &mut *record, path: String::new(), entries: &mut *entries }
+            .inside(&decoded(text), 0)
     };
     read(text) || read(&inquisitor_loose_json::strict(text))
 }
@@ -112,6 +130,8 @@ struct Walk<'a> {
     record: &'a mut Record,
     /// The path of the current value.
     path: String,
+    /// The entries of the lists that a column names with `*`.
+    entries: &'a mut Vec<Entry>,
 }
 
 impl Walk<'_> {
@@ -132,6 +152,9 @@ impl Walk<'_> {
             if let Some(field) = self.members.position(&self.path) {
                 self.record.put_unreadable(field, FieldFault::Nested);
             }
+            if json.starts_with('[') {
+                self.note_entries(json);
+            }
             if self.path == lost::MEMBER {
                 self.marker(json);
             } else if level < MAX_PATH_LEVELS
@@ -142,6 +165,11 @@ impl Walk<'_> {
             }
             return;
         }
+        if json.starts_with('"') {
+            // The degree sign may be escaped.
+            self.members
+                .note_unit(self.record, &self.path, || serde_json::from_str(json).unwrap_or_default());
+        }
         let Some(field) = self.members.find(&self.path, level > 0, self.record) else { return };
         match json {
             "null" => self.record.put(field, b""),
@@ -150,6 +178,13 @@ impl Walk<'_> {
                 Ok(Text(text)) => self.record.put(field, text.as_bytes()),
                 Err(_) => self.record.put_unreadable(field, FieldFault::WrongEscape),
             },
+        }
+    }
+
+    fn note_entries(&mut self, list: &str) {
+        let Some(path) = self.members.path_of_entries(&self.path) else { return };
+        for entry in serde_json::from_str::<Vec<&RawValue>>(list).unwrap_or_default() {
+            self.entries.push(Entry { path: path.clone(), json: entry.get().to_owned() });
         }
     }
 

@@ -1,20 +1,24 @@
 //! Writes the rows of one message as JSON lines, and a loss marker for each part that cannot be read.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use inquisitor_findings::loss::{Cause, CellProblem, Channel, Excerpt, RowFault, UnreadableRow};
 use serde_json::{Map, Value as Json};
 
 use super::schema::{Declared, RECEIVED, Schema, TOPIC};
+use super::stated_units::{ExpectedUnit, conversion};
 use super::{Decoded, MAX_BYTES, Message, Refused};
 use crate::batch::ColumnType;
 use crate::cell::Cell;
 use crate::file::cells::{self, ColumnState, Unreadable};
-use crate::file::dialect::Dialect;
+use crate::file::dialect::{Dialect, Syntax};
+use crate::file::members::may_name_unit;
 use crate::file::record::Record;
 use crate::file::time::rfc3339;
 use crate::file::value::Value;
 use crate::lost::{Marker, Timeline};
+use crate::units::Conversion;
 
 /// The maximum size of a stored row in bytes.
 const MAX_ROW_BYTES: usize = 64 << 10;
@@ -37,6 +41,16 @@ pub(super) struct Reading<'a> {
 impl<'a> Reading<'a> {
     pub(super) fn new(dialect: &'a Dialect, sources: &'a [Vec<usize>]) -> Self {
         Self { dialect, sources, states: vec![ColumnState::default(); dialect.columns.len()] }
+    }
+
+    /// Returns the name and the text of each field of a record that may hold a unit.
+    fn unit_fields<'r>(&self, record: &'r Record) -> Cow<'r, [(String, String)]> {
+        if matches!(self.dialect.syntax, Syntax::Named { .. }) {
+            return Cow::Borrowed(&record.units);
+        }
+        let names = self.dialect.columns.iter().map(|column| &column.info.name).enumerate();
+        let fields = names.filter(|(_, name)| may_name_unit(name));
+        fields.map(|(field, name)| (name.clone(), record.text(field).into_owned())).collect()
     }
 
     /// Converts a cell to the JSON value that is stored for it. The value is `null` if the cell has no value.
@@ -107,6 +121,7 @@ impl LostPart {
 
 pub(super) struct Collector<'a> {
     schema: &'a Schema,
+    expected_units: &'a [ExpectedUnit],
     message: &'a Message<'a>,
     decoded: Decoded,
     timeline: Timeline,
@@ -117,9 +132,13 @@ pub(super) struct Collector<'a> {
 }
 
 impl<'a> Collector<'a> {
-    pub(super) fn new(schema: &'a Schema, message: &'a Message<'a>) -> Self {
+    pub(super) fn new(
+        schema: &'a Schema,
+        expected_units: &'a [ExpectedUnit],
+        message: &'a Message<'a>,
+    ) -> Self {
         let (decoded, timeline, untimed) = Default::default();
-        Self { schema, message, decoded, timeline, untimed, has_values: false }
+        Self { schema, expected_units, message, decoded, timeline, untimed, has_values: false }
     }
 
     /// Returns true if no row so far had a value for a declared column, and no row was unreadable.
@@ -173,7 +192,40 @@ impl<'a> Collector<'a> {
                 }
             }
         }
+        let unit_fields = reading.unit_fields(record);
+        if !unit_fields.is_empty() {
+            for column in self.schema.columns.iter().filter(|column| column.is_value) {
+                self.apply_stated_unit(&mut row, column, &unit_fields);
+            }
+        }
         row
+    }
+
+    /// Converts a value whose unit another field of its row states. The value is lost if that is not possible.
+    fn apply_stated_unit(&self, row: &mut Row<'a>, column: &'a Declared, fields: &[(String, String)]) {
+        let name = &column.info.name;
+        let Some(value) = row.members.get(name).and_then(Json::as_f64) else { return };
+        let readers =
+            self.expected_units.iter().filter(|one| one.column == *name && one.may_select(&row.labels));
+        let expected: BTreeSet<&str> = match &column.info.unit {
+            Some(declared) => BTreeSet::from([declared.as_str()]),
+            None => readers.map(|one| one.unit.as_str()).collect(),
+        };
+        let mut conversions = expected.iter().map(|unit| conversion(name, unit, fields));
+        let Some(mut first) = conversions.next() else { return };
+        // The row is stored once, so it cannot serve instruments that expect different units.
+        if conversions.any(|other| other != first) {
+            first = Err(CellProblem::UnexpectedUnit);
+        }
+        match first {
+            Ok(conversion) if conversion == Conversion::NONE => {}
+            Ok(conversion) => drop(row.members.insert(name.clone(), conversion.apply(value).into())),
+            Err(problem) => {
+                row.members.remove(name);
+                let text = Excerpt::of(&value.to_string());
+                row.unreadable.push((column, RowFault::Cell { column: Excerpt::of(name), text, problem }));
+            }
+        }
     }
 
     /// Adds a record to the output as a row, or as a loss marker if it cannot be read.

@@ -7,10 +7,12 @@
 
 mod collector;
 mod schema;
+mod stated_units;
 
 use std::borrow::Cow;
 use std::collections::HashSet;
 use std::io::Read as _;
+use std::sync::Arc;
 
 use flate2::read::MultiGzDecoder;
 use inquisitor_findings::loss::{Cause, Excerpt, MessageProblem, RowFault};
@@ -20,6 +22,7 @@ use inquisitor_manifest::spec::Parameters;
 use self::collector::{Collector, Reading};
 use self::schema::{Declared, Schema};
 pub use self::schema::{RECEIVED, TOPIC};
+pub use self::stated_units::ExpectedUnit;
 use super::content::{Content, GZIP};
 use super::detect::refusal::Refusal;
 use super::detect::{self, format};
@@ -112,6 +115,7 @@ pub struct Decoder {
     /// The mapping from declared columns to message columns (see [`Schema::sources`]), computed once for all
     /// messages that are not delimited tables.
     sources: Vec<Vec<usize>>,
+    expected_units: Arc<[ExpectedUnit]>,
 }
 
 impl Decoder {
@@ -122,7 +126,13 @@ impl Decoder {
     /// All problems of the parameters.
     pub fn new(parameters: &Parameters) -> Result<Self, Vec<ParameterProblem>> {
         let schema = Schema::new(parameters).map_err(|problems| for_manifest(&problems))?;
-        Ok(Self { sources: schema.sources(&schema.dialect), schema })
+        Ok(Self { sources: schema.sources(&schema.dialect), schema, expected_units: Arc::default() })
+    }
+
+    /// Converts each value to the unit of its instrument if the message states another unit.
+    #[must_use]
+    pub fn expecting(self, expected_units: Arc<[ExpectedUnit]>) -> Self {
+        Self { expected_units, ..self }
     }
 
     /// The parameters for reading [`Decoded::lines`] as a file.
@@ -149,16 +159,16 @@ impl Decoder {
         let body = unpacked(message.body)?;
         let text = match encoding_rs::Encoding::for_bom(&body) {
             Some((encoding, _)) => encoding.decode(&body).0.as_bytes().to_vec().into(),
-            None => Cow::Borrowed(&*body),
+            None => Cow::Borrowed(without_final_zero(&body)),
         };
-        let mut collector = Collector::new(&self.schema, message);
+        let mut collector = Collector::new(&self.schema, &self.expected_units, message);
         let format = self.format(&text, message.format);
         let json = Notation::Json { is_growing: false };
         let points = Notation::Points { unit: message.precision };
         let names = match format {
             _ if text.trim_ascii().is_empty() => Vec::new(),
             None => self.read_value(&text, message.topic, &mut collector).map(|()| Vec::new())?,
-            Some(TextFormat::Delimited) => self.read_table(&body, &mut collector)?,
+            Some(TextFormat::Delimited) => self.read_table(without_final_zero(&body), &mut collector)?,
             Some(TextFormat::Json) => self.read_named(&text, json, &mut collector)?,
             Some(TextFormat::LineProtocol) => self.read_named(&text, points, &mut collector)?,
         };
@@ -286,6 +296,11 @@ impl Decoder {
     }
 }
 
+/// Removes the zero that ends a string in C, which small devices send too. Text in UTF-16 has more zeros, and keeps it.
+fn without_final_zero(body: &[u8]) -> &[u8] {
+    body.strip_suffix(b"\0").filter(|text| !text.contains(&0)).unwrap_or(body)
+}
+
 fn read_rows(
     content: &Content,
     syntax: &Syntax,
@@ -317,8 +332,9 @@ pub fn preview(body: &[u8]) -> Vec<Vec<(String, String)>> {
     let (Ok(decoder), Ok(body)) = (Decoder::new(&value), unpacked(body)) else { return Vec::new() };
     let named =
         |notation| (Syntax::Named { notation, skip_rows: 0, members: Members::new(None, None) }, Vec::new());
-    let mut content = Content::of(&body);
-    let (syntax, header) = match decoder.format(&body, None) {
+    let body = without_final_zero(&body);
+    let mut content = Content::of(body);
+    let (syntax, header) = match decoder.format(body, None) {
         None => {
             return vec![vec![(VALUE.to_owned(), decoded(body.trim_ascii()).trim_matches('"').to_owned())]];
         }

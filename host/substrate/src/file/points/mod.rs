@@ -136,6 +136,7 @@ fn fill(
     let own = own.map(|(name, (kind, text))| (&**name, *kind, &**text));
     for (name, kind, text) in own.chain(time.as_ref().map(|(name, kind, text)| (*name, *kind, text.as_str())))
     {
+        members.note_unit(record, name, || text.to_owned());
         let field = if is_sound { members.find(name, false, record) } else { members.position(name) };
         match (field, kind) {
             (None, _) => {}

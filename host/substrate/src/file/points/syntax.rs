@@ -98,7 +98,7 @@ impl<'a> Parser<'a, '_> {
     /// with the same name.
     fn keep(&mut self, name: Cow<'a, str>, kind: Kind, value: Cow<'a, str>) -> bool {
         let has_room = self.columns.is_open && self.point.members.len() < MAX_COLUMNS;
-        (has_room || self.columns.position(&name).is_some())
+        (has_room || self.columns.is_wanted(&name))
             && self.point.members.insert(name, (kind, value)).is_some()
     }
 

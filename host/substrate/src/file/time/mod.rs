@@ -13,6 +13,7 @@ use jiff::fmt::strtime;
 use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::TimeZone;
 
+use self::offset::RegionalZone;
 use self::written::{DAY, DateOrder, SECOND, Written};
 use self::zone::{NamedZone, Placer, Unplaced};
 
@@ -42,9 +43,10 @@ pub(super) fn rfc3339(moment: i64) -> String {
 }
 
 /// How times are written.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) enum Format {
     /// Any of the common date and time formats. See [`Written`].
+    #[default]
     Written,
     /// A format given by a `strftime` pattern.
     Pattern { pattern: String, has_offset: bool },
@@ -77,7 +79,7 @@ impl Format {
 }
 
 /// All settings that are needed to parse the times of a file.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct Clock {
     pub(super) format: Format,
     pub(super) order: Option<DateOrder>,
@@ -85,11 +87,33 @@ pub(super) struct Clock {
     pub(super) zone: Option<NamedZone>,
     /// The start from which numeric times are counted, in nanoseconds since the Unix epoch.
     pub(super) since: i64,
+    /// The date of the first row in days since 1970, if the rows have only times of day.
+    pub(super) first_day: Option<i64>,
+    /// Whether letters such as `EST` give a time its offset. They do if nothing else states a zone.
+    pub(super) reads_letters: bool,
 }
 
 /// The state that one reader keeps about the earlier times in a column.
 #[derive(Debug, Clone, Default)]
-pub(super) struct History(Placer);
+pub(super) struct History {
+    placer: Placer,
+    /// The local time of the last row, if the rows have only times of day.
+    last_shown: Option<i64>,
+}
+
+impl History {
+    /// Gives a time of day its date. A new day begins when the time goes back by more than clocks are ever set back.
+    fn dated(&mut self, first_day: i64, clock: i64) -> Option<i64> {
+        const SET_BACK: i64 = 3_600 * SECOND;
+        let day = self.last_shown.map_or(first_day, |last| last.div_euclid(DAY));
+        let mut shown = day.checked_mul(DAY)?.checked_add(clock)?;
+        if self.last_shown.is_some_and(|last| last - shown > SET_BACK) {
+            shown = shown.checked_add(DAY)?;
+        }
+        self.last_shown = Some(shown);
+        Some(shown)
+    }
+}
 
 static PARSER: DateTimeParser = DateTimeParser::new();
 
@@ -126,8 +150,13 @@ impl Clock {
             // A date and time in text form is also accepted in a column of numeric times.
             _ => match Written::scan_parts(text, is_joined).filter(|written| !is_unix_time(text, *written)) {
                 Some(written) => {
-                    let shown = written.shown(self.order).ok_or_else(|| self.why_no_day(written))?;
-                    if let Some(offset) = written.offset {
+                    let shown = match (written.date, self.first_day.zip(written.clock)) {
+                        (None, Some((first_day, clock))) => history.dated(first_day, clock),
+                        _ => written.shown(self.order),
+                    };
+                    let shown = shown.ok_or_else(|| self.why_no_day(written))?;
+                    let regional = written.regional.filter(|_| self.reads_letters);
+                    if let Some(offset) = written.offset.or(regional.map(RegionalZone::offset)) {
                         return shown
                             .checked_sub(i64::from(offset) * SECOND)
                             .ok_or(CellProblem::TimeOutOfRange);
@@ -148,14 +177,14 @@ impl Clock {
         let shown = written.shown(None)?;
         match written.offset {
             Some(_utc) => Some(shown),
-            None => history.0.place(self.zone.as_ref()?, shown).ok(),
+            None => history.placer.place(self.zone.as_ref()?, shown).ok(),
         }
     }
 
     /// Converts the local time `shown` to nanoseconds since the Unix epoch, using the clock's time zone.
     pub(super) fn place(&self, shown: i64, history: &mut History) -> Result<i64, CellProblem> {
         let Some(zone) = &self.zone else { return Err(CellProblem::NoOffset) };
-        history.0.place(zone, shown).map_err(|unplaced| match unplaced {
+        history.placer.place(zone, shown).map_err(|unplaced| match unplaced {
             Unplaced::OutOfRange => CellProblem::TimeOutOfRange,
             Unplaced::Skipped => CellProblem::SkippedTime { zone: zone.name.clone() },
             Unplaced::ShownTwice => CellProblem::RepeatedTime { zone: zone.name.clone() },
@@ -263,7 +292,7 @@ mod tests {
     use super::*;
 
     fn read(format: Format, zone: Option<&str>, text: &str) -> Option<i64> {
-        let clock = Clock { format, order: None, zone: zone.and_then(NamedZone::parse), since: 0 };
+        let clock = Clock { format, zone: zone.and_then(NamedZone::parse), ..Clock::default() };
         clock.read(text.as_bytes(), false, &mut History::default()).ok()
     }
 
@@ -274,7 +303,7 @@ mod tests {
     #[test]
     fn the_quick_way_reads_the_same_moments() {
         let zone = NamedZone::parse("Europe/Berlin");
-        let clock = Clock { format: Format::Written, order: None, zone, since: 0 };
+        let clock = Clock { zone, ..Clock::default() };
         let mut quick = History::default();
         let mut general = History::default();
         for text in [

@@ -1,6 +1,7 @@
 //! Parses common formats of dates and times of day, in one pass and without a pattern.
 
-use super::offset::offset_of;
+use super::offset::{RegionalZone, offset_of};
+use crate::file::narrow::narrowed;
 
 pub(in crate::file) const SECOND: i64 = 1_000_000_000;
 pub(in crate::file) const DAY: i64 = 86_400 * SECOND;
@@ -83,6 +84,8 @@ pub(in crate::file) struct Written {
     pub(in crate::file) clock: Option<i64>,
     /// Seconds ahead of UTC.
     pub(in crate::file) offset: Option<i32>,
+    /// The zone that letters after the time suggest, if they do not determine `offset`.
+    pub(in crate::file) regional: Option<&'static RegionalZone>,
 }
 
 impl Written {
@@ -102,6 +105,9 @@ impl Written {
         if text.len() > LONGEST {
             return None;
         }
+        if let Some(narrowed) = narrowed(text) {
+            return Self::scan_parts(narrowed.as_bytes(), is_joined);
+        }
         let mut cursor = Cursor { text, at: 0, is_joined };
         let (date, clock) = if matches!(text, [_, b':', ..] | [_, _, b':', ..]) {
             let clock = cursor.clock(false)?;
@@ -117,18 +123,18 @@ impl Written {
             }
             (Some(date), clock)
         };
-        let offset = match text[cursor.at..].trim_ascii() {
+        let zone = text[cursor.at..].trim_ascii();
+        let offset = match zone {
             [] => None,
             _ if clock.is_none() => return None,
             b"Z" | b"z" => Some(0),
-            // Ignore an ambiguous zone abbreviation such as `CST`: the time is accepted, but without an
-            // offset.
+            // An ambiguous abbreviation such as `CST` gives no offset.
             rest @ ([_, _, b'T'] | [_, _, _, b'T']) if rest.iter().all(u8::is_ascii_uppercase) => {
                 offset_of(rest)
             }
             rest => Some(offset_of(rest)?),
         };
-        Some(Self { date, clock, offset })
+        Some(Self { date, clock, offset, regional: RegionalZone::of(zone) })
     }
 
     /// A fast path for the most common form: `2026-03-02 08:00:00` or `2026-03-02T08:00:00Z`.
@@ -150,6 +156,7 @@ impl Written {
             date: Some(Date { numbers, order: Some(DateOrder::Ymd), ends_with_year: false, has_dots: false }),
             clock: Some(i64::from((hour * 60 + minute) * 60 + second) * SECOND),
             offset: rest.first().map(|_| 0),
+            regional: None,
         })
     }
 
@@ -372,7 +379,7 @@ impl<'a> Cursor<'a> {
 
     /// Parses a suffix such as `AM`, `pm` or `p. m.`, and returns whether it means the afternoon.
     fn half_of_day(&mut self) -> Option<bool> {
-        let _ = self.take(b' ') || self.take_text("\u{202f}") || self.take_text("\u{a0}");
+        self.take(b' ');
         let is_afternoon = match self.peek().to_ascii_lowercase() {
             b'a' => false,
             b'p' => true,
@@ -412,6 +419,8 @@ mod tests {
             ("2026 3 2 14 5", None),
             ("2026/03/02 14:05'00", None),
             ("2026年3月2日 14:05", None),
+            ("２０２６／０３／０２\u{3000}１４：０５", None),
+            ("02.03.2026\u{a0}14:05", Some(Dmy)),
             ("02.03.2026, 14:05", Some(Dmy)),
             ("3/2/26 2:05:00 PM", Some(Mdy)),
             ("3/2/2026 2:05\u{202f}p.m.", Some(Mdy)),

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 
-use super::offset::offset_of;
+use super::offset::{RegionalZone, offset_of};
 use super::written::{DAY, SECOND};
 
 /// A zone, with a name that the parameter `time_zone` accepts for it.
@@ -22,6 +22,18 @@ impl NamedZone {
     pub(in crate::file) fn parse(name: &str) -> Option<Self> {
         let named = TimeZone::get(name).ok().map(|zone| Self { name: name.to_owned(), zone });
         named.or_else(|| Self::fixed(offset_of(name.trim().as_bytes())?))
+    }
+
+    /// Returns the zone of a time whose letters suggest `regional`. That is a fixed offset if the letters do not fit
+    /// the season, as in Arizona's summer. `shown` is the local time.
+    pub(in crate::file) fn of_letters(regional: &RegionalZone, shown: i64) -> Option<Self> {
+        let named = Self::parse(regional.zones.first()?)?;
+        let moment = Timestamp::from_second(shown / SECOND - i64::from(regional.offset())).ok()?;
+        if named.zone.to_offset(moment).seconds() == regional.offset() {
+            Some(named)
+        } else {
+            Self::fixed(regional.offset())
+        }
     }
 
     fn fixed(seconds: i32) -> Option<Self> {

@@ -1,0 +1,113 @@
+//! A seeded hunt for wrong verdicts. A seed makes up readings, and writes them as an export. The check must give the
+//! true verdict, or ask a question with an answer that does.
+//!
+//! The verdicts are those of the check's preview, which is fast. The end-to-end tests put such files through the real
+//! binary. `INQUISITOR_SEEDS=100..200` chooses other seeds.
+
+#![allow(missing_docs, clippy::unwrap_used, reason = "a panic is how a test fails")]
+
+mod export;
+mod truth;
+
+use std::ops::Range;
+use std::path::PathBuf;
+
+use clap::{Args as _, Command, FromArgMatches as _};
+use inquisitor_check::{Input, Options, Purpose};
+use inquisitor_report::shell_word;
+
+use self::truth::{Dice, Truth};
+
+const PURPOSE: Purpose = Purpose { report: None, is_saved: false, tag: None, wants_verdict: true };
+
+/// One way through the questions, to its verdict.
+#[derive(Debug)]
+struct Path {
+    answers: String,
+    verdict: String,
+}
+
+/// Follows every answer to every question. Returns an error if there is no way to a verdict.
+async fn paths(file: PathBuf, options: &str) -> Result<Vec<Path>, String> {
+    let inputs = [Input { file, name: "d.csv".into(), path_in_manifest: "d.csv".into() }];
+    let command = Options::augment_args(Command::new("check").no_binary_name(true));
+    let options = Options::from_arg_matches(&command.get_matches_from(options.split(' '))).unwrap();
+    let mut pending = vec![(options, String::new(), None)];
+    let mut paths = Vec::new();
+    while let Some((options, answers, announced)) = pending.pop() {
+        match inquisitor_check::open(&inputs, &options, PURPOSE).await {
+            Ok(files) => {
+                let verdict = inquisitor_check::preview(&files)
+                    .await
+                    .map_err(|error| format!("{answers}: {error:#}"))?;
+                if announced.is_some_and(|announced| {
+                    announced != inquisitor_report::wording::verdict(verdict).to_lowercase()
+                }) {
+                    return Err(format!("{answers} gives {verdict}, which the question did not announce"));
+                }
+                paths.push(Path { answers, verdict: verdict.to_string() });
+            }
+            Err(questions) if questions[0].answers.is_empty() => {
+                return Err(format!("{answers}: {}", questions[0]));
+            }
+            Err(questions) => {
+                for answer in &questions[0].answers {
+                    let words = answer
+                        .values
+                        .iter()
+                        .map(|value| format!(" --{} {}", answer.option, shell_word(value)));
+                    let all = answers.clone() + &words.collect::<String>();
+                    pending.push((options.with(answer).unwrap(), all, answer.leads_to.clone()));
+                }
+            }
+        }
+    }
+    Ok(paths)
+}
+
+/// Returns whether the check had to ask.
+async fn try_seed(seed: u64) -> Result<bool, String> {
+    let mut dice = Dice::new(seed);
+    let truth = Truth::new(&mut dice);
+    let text = export::write(&truth, &mut dice);
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("d.csv");
+    std::fs::write(&file, &text).unwrap();
+    let story =
+        |breach: String| format!("seed {seed}: {} is {}, but {breach}\n{text}", truth.options, truth.verdict);
+    let paths = paths(file, &truth.options).await.map_err(story)?;
+    let Some(right) = paths.iter().find(|path| path.verdict == truth.verdict) else {
+        return Err(story(format!("the check gives {paths:?}")));
+    };
+    Ok(!right.answers.is_empty())
+}
+
+#[allow(clippy::print_stdout, reason = "the share of questions is a result")]
+async fn hunt(usual: Range<u64>) {
+    let chosen = std::env::var("INQUISITOR_SEEDS").ok().map(|range| {
+        let (first, end) = range.split_once("..").unwrap();
+        first.parse().unwrap()..end.parse().unwrap()
+    });
+    let seeds = chosen.unwrap_or(usual);
+    let mut asked = 0;
+    let mut stories = Vec::new();
+    for seed in seeds.clone() {
+        match try_seed(seed).await {
+            Ok(has_asked) => asked += usize::from(has_asked),
+            Err(story) => stories.push(story),
+        }
+    }
+    println!("{asked} of {} files needed a question", seeds.count());
+    assert!(stories.is_empty(), "{} files failed\n\n{}", stories.len(), stories.join("\n"));
+}
+
+#[tokio::test]
+async fn no_guess_gives_a_wrong_verdict() {
+    hunt(0..60).await;
+}
+
+#[tokio::test]
+#[ignore = "slow: checks twenty thousand files"]
+async fn no_guess_gives_a_wrong_verdict_in_twenty_thousand_files() {
+    hunt(0..20_000).await;
+}

@@ -1,0 +1,88 @@
+//! Gives each column its role. A name suggests a role, and the column's values overrule the name.
+
+use inquisitor_columns::quantity_in;
+
+use super::sample::Sample;
+use super::{names, units};
+use crate::batch::ColumnType;
+use crate::file::delimited::Layout;
+use crate::file::dialect::{Column, Numbers};
+use crate::file::value::Value;
+use crate::movement::Movement;
+use crate::roles::{Role, Sampled, find_extremes, names_other_quantity};
+
+/// What is known about the columns.
+pub(super) struct Evidence<'a> {
+    pub(super) sample: &'a Sample,
+    pub(super) columns: &'a [Column],
+    pub(super) numbers: &'a Numbers,
+    pub(super) layout: Option<&'a Layout>,
+    /// The columns that hold only 0 and 1 in the whole file.
+    pub(super) flags: &'a [usize],
+}
+
+impl Evidence<'_> {
+    /// Returns the name and the role of each column. `captions` replace the names of some columns.
+    pub(super) fn roles(
+        &self,
+        captions: &[(String, String)],
+        is_time: impl Fn(usize) -> bool,
+    ) -> Vec<(String, Role)> {
+        let mut all = Vec::new();
+        for (column, Column { info, .. }) in self.columns.iter().enumerate() {
+            let caption = captions.iter().find(|(name, _)| *name == info.name);
+            let caption = caption.map_or(&info.name, |(_, caption)| caption);
+            let mut sampled = Sampled { info, caption, role: Role::Label, values: Vec::new() };
+            if is_time(column) {
+                sampled.role = Role::Time;
+            } else if matches!(info.kind, ColumnType::Number | ColumnType::Integer) {
+                sampled.values = self.values(column);
+                sampled.role = self.role(column, caption, Movement::of(&sampled.values));
+            }
+            all.push(sampled);
+        }
+        find_extremes(&mut all);
+        all.into_iter().map(|column| (column.info.name.clone(), column.role)).collect()
+    }
+
+    fn values(&self, column: usize) -> Vec<f64> {
+        let value = |text| match self.numbers.value(text) {
+            Value::Number(number, _) => number,
+            _ => f64::NAN,
+        };
+        self.sample.rows.iter().map(|row| value(row.trimmed(column))).collect()
+    }
+
+    fn role(&self, column: usize, caption: &str, movement: Movement) -> Role {
+        let Column { info, unit_column, .. } = &self.columns[column];
+        let has_unit = info.unit.is_some() || unit_column.is_some();
+        let by_name = Role::of_numbers(caption, info.unit.is_some());
+        let is_overruled = match (&by_name, movement) {
+            (Role::Limit | Role::Label, Movement::Measurement) | (Role::Label, Movement::Steady) => true,
+            (Role::Other, Movement::Measurement) => !names_other_quantity(caption),
+            _ => false,
+        };
+        let role = match by_name {
+            _ if !is_overruled => by_name,
+            _ if has_unit || quantity_in(caption).is_some() => Role::Measurement,
+            _ => Role::Unknown,
+        };
+        let is_whole = info.kind == ColumnType::Integer;
+        let is_label =
+            !has_unit && is_whole && (movement == Movement::Counts || self.flags.contains(&column));
+        match role {
+            Role::Measurement | Role::Unknown if is_label => Role::Label,
+            Role::Unknown if self.has_own_unit(column, movement) => Role::Other,
+            role => role,
+        }
+    }
+
+    /// Returns whether the header gives the column a unit that is not known. A word in brackets may also name the
+    /// place of a probe, as in `Probe (door)`, so it counts only if the values are no measurement.
+    fn has_own_unit(&self, column: usize, movement: Movement) -> bool {
+        let name = &self.columns[column].info.name;
+        let is_plural = |text: &str| text.ends_with('s') && text.chars().all(char::is_lowercase);
+        units::is_foreign(column, name, self.layout)
+            || (movement == Movement::Label && names::bracketed(name).any(is_plural))
+    }
+}

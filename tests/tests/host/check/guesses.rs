@@ -1,0 +1,74 @@
+//! A verdict rests on a guess only if the other readings of the file give the same verdict.
+
+use super::{Desk, FRIDGE, flat, table};
+
+#[test]
+fn a_question_shows_the_rows_that_matter_and_where_each_answer_leads() {
+    let rows = table("Air temp (°C),Sample", &["5.0,5.3", "5.3,5.5", "5.5,12.1", "5.6,12.4", "5.4,5.2"]);
+    let desk = Desk::new().file("a.csv", &rows);
+    let command = format!("check a.csv {FRIDGE}");
+    insta::assert_snapshot!(desk.run(&command).stderr);
+    let codes: Vec<i32> = desk.followed(&command).into_iter().map(|(_, code)| code).collect();
+    assert_eq!(codes, [4, 0]);
+}
+
+#[test]
+fn a_guess_that_changes_nothing_is_noted_also_in_the_report() {
+    let rows = "Time,Temp (°C)\n03/02/2026 08:00,5.0\n03/02/2026 08:10,5.2\n03/02/2026 08:20,5.1\n";
+    let desk = Desk::new().file("a.csv", rows);
+    let ended = desk.run(&format!("check a.csv {FRIDGE} --report r.md"));
+    assert!(ended.code == 0 && ended.stderr.contains("note: assumed --date-order dmy"), "{}", ended.stderr);
+    assert!(desk.read("r.md").contains("date-order dmy"));
+    // With a period, the order decides whether there are any readings.
+    assert_eq!(desk.run(&format!("check a.csv {FRIDGE} --from '2026-02-03 08:00'")).code, 2);
+}
+
+#[test]
+fn the_columns_of_one_sensor_are_judged_together() {
+    let header = "Shelf Last (C),Shelf Ave. (C),Shelf Min. (C),Shelf Max. (C)";
+    let desk = Desk::new()
+        .file("a.csv", &table(header, &["5.0,5.1,4.6,5.4", "4.4,4.4,4.0,11.3", "4.6,4.5,4.2,5.0"]));
+    for option in ["", " --column 'Shelf Last (C)'"] {
+        assert!(
+            flat(&desk.run(&format!("check a.csv {FRIDGE}{option}"))).contains("peak 11.3 °C"),
+            "{option}"
+        );
+    }
+}
+
+#[test]
+fn both_lines_of_a_header_say_what_a_column_holds() {
+    let rows = table("Out,Pt.,Hum", &["5.0,-1.0,50", "5.2,-1.2,55", "5.1,-0.9,52"]);
+    let ended =
+        Desk::new().file("a.csv", &format!(",Temp,Dew,Out\n{rows}")).run(&format!("check a.csv {FRIDGE}"));
+    assert!(ended.code == 0 && flat(&ended).contains(r#"reading "Out""#), "{}{}", ended.stdout, ended.stderr);
+}
+
+#[test]
+fn times_of_day_take_their_date_from_an_option_and_pass_midnight() {
+    let desk = Desk::new().file("a.csv", "Time,Temp (°C)\n23:40,5.0\n23:50,5.1\n00:00,5.2\n00:10,5.1\n");
+    assert_eq!(desk.run(&format!("check a.csv {FRIDGE}")).code, 2);
+    assert_eq!(
+        desk.run(&format!("check a.csv {FRIDGE} --date 2026-03-02 --until '2026-03-03 00:10'")).code,
+        0
+    );
+}
+
+#[test]
+fn a_mark_that_first_appears_far_down_is_a_guess_too() {
+    let row = |minute: usize| {
+        format!("{};{}\n", 1_772_438_400 + 60 * minute, if minute == 1500 { "1.305" } else { "640" })
+    };
+    let desk =
+        Desk::new().file("a.csv", &format!("Time;CO2 (ppm)\n{}", (0..2000).map(row).collect::<String>()));
+    let expected = [("--read decimal=point".to_owned(), 0), ("--read thousands=point".to_owned(), 4)];
+    assert_eq!(desk.followed("check a.csv --max 1000 --unit ppm"), expected);
+}
+
+#[test]
+fn a_probe_that_has_failed_throughout_is_not_passed_over() {
+    let desk =
+        Desk::new().file("a.csv", &table("CH1,CH2,CH3", &["BURNOUT,5.0,", "BURNOUT,5.2,", "BURNOUT,5.1,"]));
+    let expected = [("--ignore-column CH1".to_owned(), 0), ("--column CH2 --column CH1".to_owned(), 3)];
+    assert_eq!(desk.followed(&format!("check a.csv {FRIDGE}")), expected);
+}
