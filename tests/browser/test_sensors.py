@@ -1,6 +1,7 @@
 """Each way to a sensor, and the changes that it sees in its life."""
 
 import json
+import time
 from urllib.parse import urlparse
 
 import pytest
@@ -125,6 +126,26 @@ def test_the_life_of_two_fridges_behind_one_gateway(visitor, host, tenant):
     page.goto("/sensors")
     page.get_by_text("Retired:").get_by_role("link", name="Fridge 2").click()
     expect(page.locator("#chart")).to_have_attribute("data-drawn", "2")
+
+
+def test_a_sensor_can_be_changed_to_read_the_stored_readings_of_its_messages(visitor, host, tenant):
+    page = visitor(host, host.create_key("admin", tenant.name)["secret"])
+    page.goto("/sensors/new?via=webhook")
+    send(page, "Continue")
+    send(page, "Create a key for the gateway")
+    address = page.locator("#address").inner_text().removeprefix(host.url)
+    key = page.locator("#key").inner_text().split()[1]
+    host.api("POST", address, {"temperature": 4.1}, key=key)
+    follow(page, "temperature 4.1")
+    send(page, "Start watching", {"Name": "Fridge", "Usual limits": "Fridge"})
+
+    host.api("POST", address, {"temperature": 4.2, "log": [{"temperature": 12, "at": int(time.time())}]}, key=key)
+    page.reload()
+    follow(page, "Change what is read")
+    send(page, "Save", {"Stored readings": "Read every entry of log"})
+    parameters = manifest(host, tenant)["instruments"][0]["parameters"]
+    assert (parameters["value"], parameters["time"]) == ("log.*.temperature", "log.*.at")
+    expect(page.get_by_text("stored readings")).to_have_count(0)
 
 
 def test_any_other_manifest_is_edited_as_text(page, fridge):

@@ -104,6 +104,14 @@ impl Plan {
         instrument.source.as_ref().or(self.substrate.as_ref())
     }
 
+    /// Returns the columns of a source that instruments name as their `time`.
+    pub fn times_named_in<'a>(&'a self, source: &'a Substrate) -> impl Iterator<Item = &'a str> + Clone {
+        self.instruments.values().filter_map(move |instrument| {
+            let name = instrument.parameters.get("time")?.as_str()?;
+            if self.source_of(instrument) == Some(source) { Some(name) } else { None }
+        })
+    }
+
     /// The source that the instrument with this id reads.
     pub fn source_of_id(&self, id: &str) -> Option<&Substrate> {
         self.instruments.get(id).and_then(|one| one.source.as_ref()).or(self.substrate.as_ref())

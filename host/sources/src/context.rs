@@ -19,6 +19,7 @@ use inquisitor_substrate::table::{Format, unfinished};
 use inquisitor_values::Failure;
 
 use crate::failure::{ReadError, file_failure, invalid, redact_losses, unavailable};
+use crate::recent::RecentMessages;
 
 /// The timeout for connecting to a server, and for its first answer.
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -89,6 +90,7 @@ pub(crate) struct Pools {
     pub(crate) disk: Shares,
     /// The memory for buffering brokers' messages between two rounds, counted in KiB.
     pub(crate) messages: Shares,
+    pub(crate) recent_messages: Arc<RecentMessages>,
 }
 
 /// The state of one request while a source works on it.

@@ -7,12 +7,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::Source;
-use inquisitor_substrate::file::{Opened, Origin};
+use inquisitor_substrate::file::{Opened, Origin, declare_nested_times};
 use inquisitor_substrate::table::Table;
 
 use crate::shared::parse::one_table;
@@ -79,6 +80,7 @@ pub async fn open_file(
 /// # Errors
 /// As for [`open_file`], and if the source refers to a secret.
 pub async fn open_contents(
+    plan: &Plan,
     source: &Substrate,
     contents: &[(String, impl AsRef<[u8]>)],
     timeout: Duration,
@@ -87,14 +89,15 @@ pub async fn open_contents(
     for (path, content) in contents {
         let failed =
             |error: &dyn Display| OpenError::Unavailable { path: path.clone(), message: error.to_string() };
-        let parameters =
-            secret::resolve(source.parameters(), &mut |_| None).map_err(|error| failed(&error))?;
+        let mut parameters =
+            secret::resolve(source.parameters(), &mut |_| None).map_err(|error| failed(&error))?.value;
+        declare_nested_times(path, &mut parameters, plan.times_named_in(source));
         let written = tempfile::tempfile().and_then(|mut file| {
             file.write_all(content.as_ref())?;
             file.rewind().map(|()| file)
         });
         let file = written.map_err(|error| failed(&error))?;
-        parts.push((path.clone(), open_file(file, path, &parameters.value, timeout).await?));
+        parts.push((path.clone(), open_file(file, path, &parameters, timeout).await?));
     }
     one_table(parts)
 }

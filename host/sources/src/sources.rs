@@ -1,5 +1,6 @@
 //! Finds the connector for a request, and runs it under the host's limits.
 
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::files::FileRead;
@@ -16,6 +17,7 @@ use crate::connector::{Connector, Kind, Output, Registration, unknown_scheme};
 use crate::context::{Context, Host, Leaving, Pools, Request};
 use crate::data::Data;
 use crate::failure::{ReadError, invalid, invalid_at, unavailable};
+use crate::recent::RecentMessages;
 use crate::shared::broker::MIN_MESSAGE_KIB;
 use crate::shared::parse::{Input, parse, table_problems};
 
@@ -53,6 +55,7 @@ impl Sources {
         let pools = Pools {
             disk: Shares::with_least(slots.clamp(2 * MIN_DISK_SLOTS, MAX_DISK_SLOTS), MIN_DISK_SLOTS),
             messages: Shares::with_least(message_kib.max(MIN_MESSAGE_KIB), MIN_MESSAGE_KIB),
+            recent_messages: Arc::default(),
         };
         let connectors =
             Registration::all().map(|registered| ((registered.kind)(), (registered.new)())).collect();
@@ -62,6 +65,11 @@ impl Sources {
     /// The parts of the host that the sources use.
     pub fn host(&self) -> &Host {
         &self.host
+    }
+
+    /// The latest messages of each watch.
+    pub fn recent_messages(&self) -> &RecentMessages {
+        &self.pools.recent_messages
     }
 
     /// Finds the connector for a request, and waits for a disk slot if the request needs one.

@@ -2,6 +2,7 @@
 //! replicated state, so that every member can show them.
 
 mod cells;
+mod unread;
 
 use std::collections::BTreeMap;
 
@@ -19,6 +20,7 @@ use crate::saved::{Sample, SensorDraft};
 use crate::state::off_thread;
 
 pub use self::cells::leaf;
+pub use self::unread::{StoredReadings, Unread, unread};
 
 /// The maximum number of samples for one channel. A channel is a stream of messages that the form for adding
 /// a sensor listens to. [`MAX_OF_TENANT`] is the maximum for one tenant.

@@ -7,15 +7,16 @@ use inquisitor_app::admission::{self, alarms};
 use inquisitor_app::error::shortened;
 use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::inquiries;
+use inquisitor_app::samples;
 use inquisitor_findings::format::unit;
 use inquisitor_ledger::rfc3339;
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::problem::{HttpError, Result};
 
 use super::json::text;
-use super::limits;
 use super::rebase::rebase;
 use super::told::Told;
+use super::{limits, unread};
 use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::{Frame, link};
 use crate::setup::{self, Document, Sensor, Watch};
@@ -57,8 +58,13 @@ pub(crate) async fn edit(
         back: page_of(&id, &name),
         warning: None,
     };
+    let offer = samples::unread(&app, &watch.inquiry, &name).await?;
+    if let Some(offer) = &offer {
+        page.groups.push(Group::open("Messages", [unread::field(offer)]));
+    }
     told.add_to(&mut page, &frame, &document, &mut form);
     let save = async {
+        unread::apply(offer.as_ref(), &mut sensor, &form)?;
         limits::apply(&mut sensor, &form)?;
         document.put(&name, sensor);
         told.apply(&mut document, &form);

@@ -13,4 +13,5 @@ pub(super) mod manifest;
 pub(super) mod one;
 mod rebase;
 mod told;
+mod unread;
 mod value;

@@ -13,6 +13,7 @@ use inquisitor_app::gate::Action;
 use inquisitor_app::queries::board::{self, Gauge};
 use inquisitor_app::queries::plan::from_plan;
 use inquisitor_app::queries::{chart, inquiries, pauses, range, watches};
+use inquisitor_app::samples;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::with_unit;
 use inquisitor_findings::numbers::Numbers;
@@ -21,7 +22,7 @@ use inquisitor_report::{Plot, reading_in_words};
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::problem::Result;
 use inquisitor_values::Timestamp;
-use inquisitor_values::text::cut;
+use inquisitor_values::text::cut_between_words;
 
 use super::list::told;
 use crate::alarms;
@@ -47,6 +48,8 @@ struct Sensor {
     gauge: Option<Gauge>,
     /// Why the latest attempt gave no reading.
     failure: Option<String>,
+    /// What the messages have beyond what is read.
+    unread: Option<String>,
     /// The lowest and the highest reading of today, each with its time.
     today: Vec<(&'static str, String, Timestamp)>,
     from: String,
@@ -118,11 +121,13 @@ pub(crate) async fn page(
             .step_details
             .iter()
             .filter(|one| one.step.instrument == own)
-            .find_map(|one| Some(cut(one.message.as_ref()?, MAX_MESSAGE)))
+            .find_map(|one| Some(cut_between_words(one.message.as_ref()?, MAX_MESSAGE)))
     };
     let mut pauses = pauses::list(&app, &principal, id).await?.items;
     pauses.retain(|pause| pause.subjects.is_empty() || pause.subjects.contains(&name));
+    let unread = if is_retired { None } else { samples::unread(&app, &watch.inquiry, &name).await? };
     render(&Sensor {
+        unread: unread.as_ref().map(super::unread::notice),
         today: today.await.unwrap_or_default(),
         failure: if is_retired {
             None

@@ -1,7 +1,7 @@
 //! The section of the sensor forms that selects which value of a message is the reading, and what that value
 //! means.
 
-use inquisitor_app::samples::leaf;
+use inquisitor_app::samples::{StoredReadings, Unread, leaf};
 use inquisitor_app::saved::Sample;
 use inquisitor_journal::saved::Saved;
 use inquisitor_manifest::secret::escape;
@@ -12,6 +12,7 @@ use jiff::tz::TimeZone;
 use serde_json::json;
 
 use super::json::set;
+use super::unread;
 use crate::form::{Field, Form};
 use crate::setup::Sensor;
 
@@ -22,6 +23,12 @@ pub(super) struct Picked {
 }
 
 impl Picked {
+    /// Returns the offer to read every entry of a list, if the message has one for the picked value.
+    fn stored_readings(&self, sensor: &Sensor) -> Option<Unread> {
+        let stored = self.sample.value.stored_readings(&self.cell)?;
+        if sensor.instrument["type"] == "table" { Some(Unread::List(stored)) } else { None }
+    }
+
     pub(super) fn fields(&self, sensor: &Sensor, time_zone: &str, form: &mut Form) -> Vec<Field> {
         let sample = &self.sample.value;
         let cell = &self.cell;
@@ -57,10 +64,18 @@ impl Picked {
             "Time of a reading",
             "With a field, readings that arrive late keep their time",
         );
+        let stored = self.stored_readings(sensor);
+        // Somebody who picks an entry of the list would lose the other entries.
+        if let Some(offer @ Unread::List(StoredReadings { list, .. })) = &stored
+            && cell.starts_with(&format!("{list}."))
+        {
+            form.suggest(unread::FIELD, unread::answer(offer));
+        }
         let fields = [
             Some(Field::new("unit", "Unit", "In which the sensor sends, such as °C, °F or %").required(true)),
             choice(device, "Anything", sample.cells.iter().filter(|_| is_table).collect()),
             choice(time, "When it arrives", sample.times(is_table).collect()),
+            stored.as_ref().map(unread::field),
         ];
         fields.into_iter().flatten().collect()
     }
@@ -100,6 +115,6 @@ impl Picked {
         );
         sensor.requirement = json!({ "quantity": quantity, "unit": unit });
         super::limits::set_rule(sensor, false);
-        Ok(())
+        unread::apply(self.stored_readings(sensor).as_ref(), sensor, form)
     }
 }

@@ -8,6 +8,7 @@ use inquisitor_executor::{Replay, Replayed};
 use inquisitor_findings::reading::Observation;
 use inquisitor_journal::recording::{KeptFile, MAX_TAPE_BYTES, Recording, SessionUse};
 use inquisitor_journal::{Attached, StepRecord, StepResult};
+use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Substrate;
@@ -105,7 +106,7 @@ pub(super) async fn replay(
             ));
         }
         None => None,
-        Some((source, inputs)) => match rows(audit, source, inputs).await? {
+        Some((source, inputs)) => match rows(audit, &question.plan, source, inputs).await? {
             Ok(rows) => Some(rows),
             Err(why) => return Ok(Shown::OtherRows(why)),
         },
@@ -172,13 +173,14 @@ fn inputs(audit: &Audit, source: &Substrate, kept: &[KeptFile]) -> Option<Vec<(S
 /// Parses the input files of an attempt again. The inner error explains why no rows could be read from them.
 async fn rows(
     audit: &mut Audit,
+    plan: &Plan,
     source: &Substrate,
     inputs: &[(String, String)],
 ) -> Result<std::result::Result<Arc<dyn Source>, String>> {
     let contents =
         inputs.iter().map(|(path, sha256)| Ok((path.clone(), audit.member(&layout::input(sha256, path))?)));
     let contents = contents.collect::<Result<Vec<_>>>()?;
-    let opened = inquisitor_sources::open_contents(source, &contents, CONVERSION).await;
+    let opened = inquisitor_sources::open_contents(plan, source, &contents, CONVERSION).await;
     Ok(opened.map_err(|error| format!("its files in inputs/ cannot be read: {error}")))
 }
 

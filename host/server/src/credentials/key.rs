@@ -20,9 +20,10 @@ const MAX_KEY: usize = 512;
 
 static KEY_HEADER: HeaderName = HeaderName::from_static("x-inquisitor-key");
 
-/// Returns the path pattern of the route that matched the request.
+/// Returns the path pattern of the route that matched the request. A push may have a slash after it.
 pub(crate) fn route(request: &Request) -> &str {
-    request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str)
+    let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
+    route.strip_suffix('/').filter(|route| PUSH_ROUTES.contains(route)).unwrap_or(route)
 }
 
 /// Whether the request pushes rows.

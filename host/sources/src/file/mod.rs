@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use inquisitor_manifest::spec::{NamedFile, Parameters, Substrate};
 use inquisitor_manifest::{ParameterProblem, secret};
 use inquisitor_substrate::file::Origin;
+use inquisitor_substrate::file::declare_nested_times;
 use inquisitor_substrate::table::Table;
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -59,7 +60,13 @@ impl Connector for Files {
         let mut bytes = 0_u64;
         let parameters = context.parameters()?;
         for file in named {
-            let data = read_one(context, file, parameters.clone()).await?;
+            let mut parameters = parameters.clone();
+            declare_nested_times(
+                &file.path,
+                &mut parameters,
+                context.request.inquiry.plan.times_named_in(source),
+            );
+            let data = read_one(context, file, parameters).await?;
             files.extend(data.files);
             stops.extend(data.stops);
             written = written.max(data.written);

@@ -30,6 +30,7 @@ use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::{Grants, HostHeaders};
 use inquisitor_substrate::batch::{MAX_BATCH_ROWS, Selection, SourceError};
 use inquisitor_substrate::file::Origin;
+use inquisitor_substrate::file::declare_nested_times;
 use inquisitor_substrate::table::Table;
 use inquisitor_values::{InquiryId, Timestamp};
 use url::Url;
@@ -108,7 +109,8 @@ impl Connector for Http {
             self.tries.succeed(context.request);
         }
 
-        let parameters = file_parameters(source.parameters(), is_json);
+        let mut parameters = file_parameters(source.parameters(), is_json);
+        declare_nested_times(NAME, &mut parameters, inquiry.plan.times_named_in(source));
         if let Some(total) = total {
             let rows = count_rows(context, &file, &parameters).await?;
             missing.extend(total.missing_rows(rows).map(Cause::from));

@@ -6,6 +6,7 @@ mod damage;
 mod databases;
 mod files;
 mod loss;
+mod messages;
 mod push;
 mod sensors;
 mod site;

@@ -88,10 +88,12 @@ pub(super) async fn keep(
     };
     let format = app.conductor.format();
     let at = Timestamp::now();
+    target.note(app, tenant, &sent.body, at);
     let decode = move || {
         let Sent { body, format: text_format, precision } = sent;
         let decoder = Decoder::new(&target.parameters)
-            .map_err(|problems| HttpError::conflict(ParameterProblem::list(&problems)))?;
+            .map_err(|problems| HttpError::conflict(ParameterProblem::list(&problems)))?
+            .expecting(target.units.clone());
         let message = Message {
             format: text_format,
             precision: Some(precision as i64),

@@ -3,6 +3,7 @@
 //! Three routes lead to [`commit::keep`]: by inquiry id, by manifest id, and InfluxDB's write endpoint.
 
 mod commit;
+mod form;
 mod influx;
 mod manifest;
 
@@ -10,6 +11,7 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::body::Body;
+use axum::routing::post;
 use http::{HeaderMap, header};
 use inquisitor_api_types::problem::Problem;
 use inquisitor_api_types::rows::Pushed;
@@ -45,7 +47,13 @@ const TYPES: [(&str, TextFormat); 6] = [
 ];
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
-    OpenApiRouter::new().routes(routes!(push)).routes(routes!(push_to_manifest)).merge(influx::routes())
+    OpenApiRouter::new()
+        .routes(routes!(push))
+        .routes(routes!(push_to_manifest))
+        // Some senders add a slash to each address, and follow no redirect.
+        .route("/v1/inquiries/{id}/rows/", post(push))
+        .route("/v1/manifests/{id}/rows/", post(push_to_manifest))
+        .merge(influx::routes())
 }
 
 /// The query parameters of a push. Unknown parameters are ignored, because gateways add their own, such as
@@ -67,11 +75,23 @@ struct TenantQuery {
 
 async fn sent(mut headers: HeaderMap, query: PushQuery, body: Body) -> Result<Sent> {
     let encoding = headers.remove(header::CONTENT_ENCODING);
-    expect_type(&headers, &TYPES.map(|(name, _)| name))?;
-    headers.extend(encoding.map(|encoding| (header::CONTENT_ENCODING, encoding)));
     let stated = content_type(&headers)?;
+    let is_form = stated.as_deref() == Some(form::TYPE);
+    let types = TYPES.map(|(name, _)| name);
+    expect_type(&headers, if is_form { &[form::TYPE] } else { &types })?;
+    headers.extend(encoding.map(|encoding| (header::CONTENT_ENCODING, encoding)));
+    let mut body = commit::body(&headers, body, HttpError::UnsupportedMediaType).await?;
+    if is_form {
+        body = form::as_json(&body).ok_or_else(|| {
+            let detail = format!(
+                "the body has no form fields, although its type says so; send {}",
+                types.join(" or ")
+            );
+            HttpError::UnsupportedMediaType(detail)
+        })?;
+    }
     Ok(Sent {
-        body: commit::body(&headers, body, HttpError::UnsupportedMediaType).await?,
+        body,
         format: TYPES
             .into_iter()
             .find(|(name, _)| Some(*name) == stated.as_deref())
@@ -95,7 +115,7 @@ async fn sent(mut headers: HeaderMap, query: PushQuery, body: Body) -> Result<Se
     tag = "inquiries",
     params(("id" = String, Path, description = "Id of the inquiry, or of its manifest."), PushQuery),
     request_body(
-        description = "JSON, CSV or InfluxDB's line protocol, gzip or not; 1 MiB at most, unpacked.",
+        description = "JSON, CSV or InfluxDB's line protocol, gzip or not, or the fields of a form; 1 MiB at most, unpacked.",
         content(
             (String = "application/jsonl"),
             (Object = "application/json"),
@@ -148,7 +168,7 @@ async fn push(
     tag = "inquiries",
     params(("id" = String, Path, description = "The manifest's `id`."), TenantQuery, PushQuery),
     request_body(
-        description = "JSON, CSV or InfluxDB's line protocol, gzip or not; 1 MiB at most, unpacked.",
+        description = "JSON, CSV or InfluxDB's line protocol, gzip or not, or the fields of a form; 1 MiB at most, unpacked.",
         content((Object = "application/json"), (String = "application/jsonl"), (String = "text/csv"), (String = "text/plain")),
     ),
     responses(

@@ -1,5 +1,7 @@
 //! Converts messages to rows, and tracks why messages gave no rows.
 
+use std::sync::Arc;
+
 use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
@@ -8,6 +10,7 @@ use inquisitor_values::Timestamp;
 use serde_json::Value;
 
 use super::message::{Delivery, Message};
+use crate::recent::{RecentMessages, WatchName};
 
 /// Turns messages into rows.
 pub(crate) trait Decode: Send + Sync {
@@ -73,6 +76,27 @@ impl Decode for Decoder {
 
     fn file_parameters(&self) -> Parameters {
         self.stored_parameters()
+    }
+}
+
+/// A decoder that also keeps each new message among the recent ones of its watch.
+pub(super) struct Noting {
+    pub(super) decoder: Arc<dyn Decode>,
+    pub(super) recent: Arc<RecentMessages>,
+    pub(super) watch: WatchName,
+    pub(super) instrument: Arc<str>,
+}
+
+impl Decode for Noting {
+    fn decode(&self, message: &Message, received: Timestamp) -> Result<Rows, MessageProblem> {
+        if let Some(body) = message.payload.as_ref().filter(|_| !message.delivery.is_retained) {
+            self.recent.note(&self.watch, Some(self.instrument.clone()), body, received);
+        }
+        self.decoder.decode(message, received)
+    }
+
+    fn file_parameters(&self) -> Parameters {
+        self.decoder.file_parameters()
     }
 }
 

@@ -2,14 +2,16 @@
 //! (the `window` parameter), or all messages since the previous round.
 
 use std::fs::File;
+use std::sync::Arc;
 
 use inquisitor_findings::legacy::losses::sentence;
 use inquisitor_findings::loss::Loss;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_substrate::message::ExpectedUnit;
 use inquisitor_values::Failure;
 
-use super::decode::RowsSoFar;
+use super::decode::{Noting, RowsSoFar};
 use super::endpoint::Endpoint;
 use super::listener::Listeners;
 use super::parameters::{NAME, Topics};
@@ -19,6 +21,7 @@ use super::window;
 use crate::connector::{Output, scheme};
 use crate::context::{Context, Leaving, Request, Wanted};
 use crate::failure::{ReadError, failed, invalid, problems, unavailable};
+use crate::recent::WatchName;
 use crate::shared::spool::Spool;
 
 /// Returns whether the host keeps listening to the broker between the rounds of a step. The host does not
@@ -50,7 +53,20 @@ pub(crate) async fn listen<P: Protocol>(
 }
 
 fn of_source<P: Protocol>(context: &mut Context<'_>) -> Result<(Endpoint, Topics), Failure> {
-    let (asked, tls) = Topics::of_source(&context.parameters()?).map_err(problems)?;
+    let Request { inquiry, step, .. } = context.request;
+    let planned = inquiry.plan.steps.iter().find(|planned| planned.name == step);
+    let id = planned.and_then(|planned| planned.action.instrument()).unwrap_or_default();
+    let units = inquiry.plan.instruments.get(id).map(ExpectedUnit::of).unwrap_or_default();
+    let (mut asked, tls) = Topics::of_source(&context.parameters()?, units).map_err(problems)?;
+    asked.decoder = Arc::new(Noting {
+        decoder: asked.decoder,
+        recent: context.pools.recent_messages.clone(),
+        watch: WatchName {
+            tenant: context.tenant().to_owned(),
+            manifest_id: inquiry.plan.manifest_id.clone(),
+        },
+        instrument: id.into(),
+    });
     let endpoint = Endpoint {
         url: context.url().to_owned(),
         authority: context.authority(),

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_substrate::message::ExpectedUnit;
 use inquisitor_substrate::parameters::{Reader, only};
 
 use super::decode::{self, Decode};
@@ -85,11 +86,14 @@ pub(super) struct Tls {
 }
 
 impl Topics {
-    /// Parses the parameters of a `stream` source.
+    /// Parses the parameters of a `stream` source. `units` are those of the instrument that reads it.
     ///
     /// # Errors
     /// Returns every problem in the parameters.
-    pub(super) fn of_source(parameters: &Parameters) -> Result<(Self, Tls), Vec<ParameterProblem>> {
+    pub(super) fn of_source(
+        parameters: &Parameters,
+        units: Vec<ExpectedUnit>,
+    ) -> Result<(Self, Tls), Vec<ParameterProblem>> {
         let own = only(parameters, &OWN);
         let mut reader = Reader::new(&own, "/parameters", &OWN);
         if reader.value("topics").is_none() {
@@ -123,7 +127,7 @@ impl Topics {
         let mut of_rows = parameters.clone();
         of_rows.retain(|name, _| !OWN.contains(&name.as_str()));
         let decoder = match decode::of_source(of_rows) {
-            Ok(decoder) if reader.problems.is_empty() => Arc::new(decoder),
+            Ok(decoder) if reader.problems.is_empty() => Arc::new(decoder.expecting(units.into())),
             decoder => return Err([reader.into_problems(), decoder.err().unwrap_or_default()].concat()),
         };
         let asked = Self {
@@ -175,7 +179,7 @@ mod tests {
     #[test]
     fn wrong_parameters_are_told() {
         let window = |parameters: Value| {
-            Topics::of_source(parameters.as_object().unwrap()).map(|(asked, _)| asked.window)
+            Topics::of_source(parameters.as_object().unwrap(), Vec::new()).map(|(asked, _)| asked.window)
         };
         let right = json!({ "topics": ["plant/+/level"], "window": "2s", "types": { "level": "number" } });
         assert_eq!(window(right).unwrap(), Duration::from_secs(2));

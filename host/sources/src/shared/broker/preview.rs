@@ -51,7 +51,7 @@ pub(crate) async fn preview<P: Protocol>(
     let mut parameters = source.parameters().clone();
     let authority = source.authority().unwrap_or_default();
     parameters.insert("types".to_owned(), serde_json::json!({ "value": "number" }));
-    let (asked, tls) = Topics::of_source(&parameters).map_err(problems)?;
+    let (asked, tls) = Topics::of_source(&parameters, Vec::new()).map_err(problems)?;
     grants.trust.extend(
         tls.certificates.map(|own| Trust::new(authority.clone(), &own, None)).transpose().map_err(invalid)?,
     );
