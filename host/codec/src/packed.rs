@@ -15,17 +15,20 @@ const MAX_PLACES: u8 = 9;
 /// of the last place. For example, 1.5 and 2.25 become 150 and 225 with two places. Returns `None` if
 /// [`MAX_PLACES`] places are not enough.
 pub(crate) fn decimals(numbers: &[f64]) -> Option<(u8, Vec<i64>)> {
-    let mut integers = Vec::with_capacity(numbers.len());
-    let places = (0..=MAX_PLACES).find(|places| {
-        let scale = 10_f64.powi((*places).into());
-        integers.clear();
-        numbers.iter().all(|number| {
-            let integer = (number * scale + 0.5_f64.copysign(*number)) as i64;
-            integers.push(integer);
-            (integer as f64 / scale).to_bits() == number.to_bits()
-        })
-    })?;
-    Some((places, integers))
+    (0..=MAX_PLACES).find_map(|places| {
+        let integers: Vec<i64> = scaled(numbers, places).collect();
+        if integers.len() == numbers.len() { Some((places, integers)) } else { None }
+    })
+}
+
+/// Returns the numbers as integers in units of the last of `places` decimal places. It ends before the first number
+/// that needs more places.
+fn scaled(numbers: &[f64], places: u8) -> impl Iterator<Item = i64> {
+    let scale = 10_f64.powi(places.into());
+    numbers.iter().map_while(move |number| {
+        let integer = (number * scale + 0.5_f64.copysign(*number)) as i64;
+        if (integer as f64 / scale).to_bits() == number.to_bits() { Some(integer) } else { None }
+    })
 }
 
 /// The reverse of [`decimals`].
@@ -37,10 +40,15 @@ pub(crate) fn from_decimals(places: u8, integers: Vec<i64>) -> Vec<f64> {
 /// Packs a list of values without loss. The values are stored as scaled integers if possible, and as raw
 /// `f64` otherwise.
 pub fn pack_values(values: &[f64]) -> Vec<u8> {
-    match decimals(values) {
-        Some((places, integers)) => [vec![places], pack_integers(integers.into_iter())].concat(),
-        None => [BINARY].into_iter().chain(values.iter().flat_map(|value| value.to_le_bytes())).collect(),
+    let mut packed = Vec::with_capacity(values.len() + 20);
+    for places in 0..=MAX_PLACES {
+        packed.clear();
+        packed.push(places);
+        if pack_integers(scaled(values, places), &mut packed) == values.len() {
+            return packed;
+        }
     }
+    [BINARY].into_iter().chain(values.iter().flat_map(|value| value.to_le_bytes())).collect()
 }
 
 /// The reverse of [`pack_values`].
@@ -54,12 +62,14 @@ pub fn unpack_values(packed: &[u8]) -> Vec<f64> {
 
 /// Packs a list of times without loss. The times need not be sorted or evenly spaced.
 pub fn pack_times(times: &[Timestamp]) -> Vec<u8> {
-    pack_integers(times.iter().map(|time| time.as_nanos()))
+    let mut packed = Vec::with_capacity(times.len() + 20);
+    pack_integers(times.iter().map(|time| time.as_nanos()), &mut packed);
+    packed
 }
 
-/// Packs integers as second differences (delta of delta), each encoded as a zigzag varint.
-fn pack_integers(integers: impl ExactSizeIterator<Item = i64>) -> Vec<u8> {
-    let mut packed = Vec::with_capacity(integers.len() + 20);
+/// Appends integers as second differences (delta of delta), each encoded as a zigzag varint. Returns their number.
+fn pack_integers(integers: impl Iterator<Item = i64>, packed: &mut Vec<u8>) -> usize {
+    let mut count = 0;
     let mut last = 0;
     let mut distance = 0;
     for integer in integers {
@@ -71,8 +81,9 @@ fn pack_integers(integers: impl ExactSizeIterator<Item = i64>) -> Vec<u8> {
             zigzag >>= 7;
         }
         packed.push(zigzag as u8);
+        count += 1;
     }
-    packed
+    count
 }
 
 /// Counts the values in the output of [`pack_values`], without unpacking them.

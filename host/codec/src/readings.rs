@@ -16,6 +16,7 @@
 use std::io::{self, Write};
 
 use inquisitor_findings::reading::{Observation, Series};
+use inquisitor_values::parallel::{MANY_READINGS, both};
 use inquisitor_values::{DataFormat, MAX_BLOB_BYTES, Timestamp};
 
 use crate::packed;
@@ -101,10 +102,13 @@ pub fn decode_readings(blob: &[u8]) -> Result<Observation, DecodeError> {
         } else {
             let times = take::<1>(&mut rest)?.as_flattened();
             let values = take::<1>(&mut rest)?.as_flattened();
-            room = room
-                .checked_sub(packed::count_times(times) + packed::count_values(values))
-                .ok_or(DecodeError::TooLarge)?;
-            (series.times, series.values) = (packed::unpack_times(times), packed::unpack_values(values));
+            let readings = packed::count_values(values);
+            room = room.checked_sub(packed::count_times(times) + readings).ok_or(DecodeError::TooLarge)?;
+            (series.times, series.values) = both(
+                readings >= MANY_READINGS,
+                || packed::unpack_times(times),
+                || packed::unpack_values(values),
+            );
         }
         series.uncertainties = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
     }
@@ -139,8 +143,13 @@ fn columns(observation: &Observation, is_packed: bool) -> Option<Vec<u8>> {
     put(&mut blob, &head, u8::to_le_bytes);
     for series in &observation.series {
         if is_packed {
-            put(&mut blob, &packed::pack_times(&series.times), u8::to_le_bytes);
-            put(&mut blob, &packed::pack_values(&series.values), u8::to_le_bytes);
+            let (times, values) = both(
+                series.values.len() >= MANY_READINGS,
+                || packed::pack_times(&series.times),
+                || packed::pack_values(&series.values),
+            );
+            put(&mut blob, &times, u8::to_le_bytes);
+            put(&mut blob, &values, u8::to_le_bytes);
         } else {
             put(&mut blob, &series.times, |time| time.as_nanos().to_le_bytes());
             put(&mut blob, &series.values, f64::to_le_bytes);

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Axiom, Term};
 use inquisitor_values::Timestamp;
+use inquisitor_values::parallel::{MANY_READINGS, both};
 
 use crate::analysis;
 use crate::axioms::{self, Judged};
@@ -319,24 +320,6 @@ fn whole(
     });
     finding.estimates = estimated.into_iter().map(|one| one.estimate).collect();
     (Draft(finding), next)
-}
-
-/// The number of readings from which a second thread saves more time than it costs.
-const MANY_READINGS: usize = 500_000;
-
-/// Runs two computations. They run on two threads if `in_parallel` is set and a thread can be started.
-fn both<A: Send, B>(in_parallel: bool, first: impl Fn() -> A + Sync, second: impl FnOnce() -> B) -> (A, B) {
-    std::thread::scope(|scope| {
-        let thread =
-            in_parallel.then(|| std::thread::Builder::new().spawn_scoped(scope, &first).ok()).flatten();
-        let second = second();
-        (
-            thread.map_or_else(&first, |thread| {
-                thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-            }),
-            second,
-        )
-    })
 }
 
 /// Returns the verdict: `Falsified` if a requirement or the belief does not conform, and otherwise
