@@ -217,7 +217,7 @@ impl<'e> Columns<'e> {
                 ];
                 Err(Question { answers, likely: Some(1), ..Question::new(text) })
             }
-            _ => Err(self.which(&[chosen, doubtful].concat(), asked, fits.contains(&Fit::Stated))),
+            _ => Err(self.which(&chosen, &doubtful, asked, fits.contains(&Fit::Stated))),
         }
     }
 
@@ -242,7 +242,14 @@ impl<'e> Columns<'e> {
         Some(Question::guess(text, answers))
     }
 
-    fn which(&self, several: &[&ColumnInfo], asked: &Asked<'_>, is_any_stated: bool) -> Question {
+    fn which(
+        &self,
+        chosen: &[&ColumnInfo],
+        doubtful: &[&ColumnInfo],
+        asked: &Asked<'_>,
+        is_any_stated: bool,
+    ) -> Question {
+        let several = &[chosen, doubtful].concat();
         let answer = |columns: &[&ColumnInfo]| {
             Choice::new(asked.columns.0, columns.iter().map(|column| caption(self.description, column)))
         };
@@ -256,7 +263,10 @@ impl<'e> Columns<'e> {
         let units: BTreeSet<&str> = several.iter().filter_map(|column| unit_of(column)).collect();
         if is_one_quantity && (units.len() < 2 || asked.unit.is_some()) {
             question.likely = Some(question.answers.len());
-            question.answers.push(answer(several));
+            question.answers.push(answer(chosen));
+            if !doubtful.is_empty() {
+                question.answers.push(answer(several));
+            }
         }
         question
     }
@@ -281,8 +291,10 @@ impl<'e> Columns<'e> {
                 return false;
             };
             let is_near = |limit: f64| (least - limit).max(limit - greatest) <= FAR.max(2.0 * limit.abs());
-            min.is_some_and(|min| (least < min || survey.has_holes) && is_near(min))
-                || max.is_some_and(|max| (greatest > max || survey.has_holes) && is_near(max))
+            // On a side without a limit, a wrapped value or a code may hide among the others.
+            let may_hide_more = survey.has_holes || min.is_none() || max.is_none();
+            min.is_some_and(|min| (least < min || may_hide_more) && is_near(min))
+                || max.is_some_and(|max| (greatest > max || may_hide_more) && is_near(max))
         };
         let all = self.with_extremes(columns);
         let surveyed = all.iter().zip(self.survey(&all)?);

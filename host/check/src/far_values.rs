@@ -58,7 +58,8 @@ impl Readings<'_> {
         };
         let text = format!(
             "the column \"{}\" holds {}, which looks like a code or a fault of the logger, and passes only because there \
-             is no {} limit. Is it a missing reading, a true one, or out of limits?",
+             is no {} limit. Is it a missing reading, a true one, or out of limits? For the last two, give the \
+             limit of your procedure. The numbers below only lie on either side of the value.",
             self.column,
             format::plain(sign * farthest),
             if sign > 0.0 { "upper" } else { "lower" },

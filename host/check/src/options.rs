@@ -2,6 +2,7 @@
 
 use clap::{Args, ValueEnum};
 use inquisitor_report::Audience;
+use inquisitor_units::{Place, code_of};
 use inquisitor_values::TimeSpan;
 use serde_json::Value;
 use wildmatch::WildMatch;
@@ -334,8 +335,12 @@ impl Unit {
 }
 
 fn unit(text: &str) -> Result<Unit, String> {
-    let code = inquisitor_substrate::ucum_of(text)
-        .ok_or("write °C, C, °F, %RH, or a UCUM code such as kPa or mg")?;
+    let code = inquisitor_substrate::ucum_of(text).ok_or_else(|| {
+        match code_of(&text.to_lowercase(), Place::Advice) {
+            Some(code) => format!("write the UCUM code {code}"),
+            None => "write °C, C, °F, %RH, or a UCUM code such as kPa or mg".to_owned(),
+        }
+    })?;
     Ok(Unit { is_humidity: code == "%" && text.trim() != "%", code })
 }
 

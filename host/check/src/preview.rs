@@ -51,6 +51,7 @@ pub(crate) async fn of(files: &Files) -> anyhow::Result<Preview> {
     let mut observed = Vec::new();
     let mut unread = Carryover::default();
     let mut rows = Vec::new();
+    let period = plan.requirements.first().map_or((None, None), |asked| (asked.from, asked.until));
     for feed in &feeds {
         let is_reading =
             |action: &Action| matches!(action, Action::Observe { instrument, .. } if *instrument == feed.id);
@@ -63,7 +64,7 @@ pub(crate) async fn of(files: &Files) -> anyhow::Result<Preview> {
             [(_, only)] => only.clone(),
             _ => inquisitor_substrate::concatenate(parts)?,
         };
-        let mut read = Read { feed, rows: &mut rows, losses: Vec::new() };
+        let mut read = Read { feed, period, rows: &mut rows, losses: Vec::new() };
         let series = feed.columns.iter().map(|column| read.series(source.as_ref(), column));
         let series: Vec<Series> = series.collect::<Result<_, _>>()?;
         let losses = read.losses.into_iter().chain(source.lost(0).into_iter().map(Loss::from));
@@ -86,6 +87,8 @@ pub(crate) async fn of(files: &Files) -> anyhow::Result<Preview> {
 /// Reads the columns of one instrument.
 struct Read<'a> {
     feed: &'a Feed,
+    /// The start and the end of the period that is judged.
+    period: (Option<Timestamp>, Option<Timestamp>),
     rows: &'a mut Vec<String>,
     losses: Vec<Loss>,
 }
@@ -141,7 +144,11 @@ impl Read<'_> {
     fn note(&mut self, column: &str, cell: Cell, value: f64) {
         let (min, max) = self.feed.limits;
         let is_beyond = min.is_some_and(|min| value < min) || max.is_some_and(|max| value > max);
-        if is_beyond && self.rows.len() < MAX_ROWS {
+        let (from, until) = self.period;
+        let is_judged = cell.time.map(Timestamp::from_nanos).is_none_or(|time| {
+            from.is_none_or(|from| from <= time) && until.is_none_or(|until| time <= until)
+        });
+        if is_beyond && is_judged && self.rows.len() < MAX_ROWS {
             let value = format::with_unit(&format::plain(value), self.feed.unit.as_deref().unwrap_or("1"));
             self.rows.push(format!(
                 "{}, row {}: \"{column}\" is {value}",

@@ -159,7 +159,12 @@ impl Table<'_> {
     fn label_columns<'c>(&self, columns: &'c [ColumnInfo]) -> Result<Vec<&'c str>, SourceError> {
         let may_hold_labels = |column: &&ColumnInfo| match column.kind {
             ColumnType::Text => true,
-            ColumnType::Integer | ColumnType::Number => column.unit.is_none() && names_sensors(&column.name),
+            // `Probe 2` is the name of one sensor, so its numbers are readings.
+            ColumnType::Integer | ColumnType::Number => {
+                column.unit.is_none()
+                    && names_sensors(&column.name)
+                    && !column.name.ends_with(char::is_numeric)
+            }
             _ => false,
         };
         let names = columns.iter().filter(may_hold_labels).map(|column| column.name.as_str());
@@ -180,7 +185,14 @@ impl Table<'_> {
             let separates =
                 times < sample.len() && count(&|row| (row.time, Some(&row.labels[*at]))) == sample.len();
             let labels: BTreeSet<&str> = sample.iter().map(|row| row.labels[*at].as_str()).collect();
-            !labels.contains("") && repeats && (is_named || separates || name_quantities(&labels))
+            // Two channels take turns or begin anew, but a flag such as `Sensor OK` changes seldom along one record.
+            let changes = sample.windows(2).filter(|pair| pair[0].labels[*at] != pair[1].labels[*at]).count();
+            let is_one_record =
+                sample.is_sorted_by(|a, b| a.time < b.time) || sample.is_sorted_by(|a, b| a.time > b.time);
+            let is_flag = labels.iter().all(|label| matches!(*label, "0" | "1"))
+                && is_one_record
+                && 2 * changes < sample.len();
+            !labels.contains("") && !is_flag && repeats && (is_named || separates || name_quantities(&labels))
         };
         let mut found: Vec<&str> = (0..names.len()).filter(is_label).map(|at| names[at]).collect();
         found.sort_by_key(|name| !names_sensors(name));

@@ -83,7 +83,8 @@ impl Trials<'_> {
                 Ok(files) => previews.push(preview::of(&files).await.ok()?),
                 Err(questions) => {
                     let guess = questions.first().filter(|question| question.likely.is_some())?;
-                    for answer in &guess.answers {
+                    // The first answer is the most likely one, so its rows are the ones to show.
+                    for answer in guess.answers.iter().rev() {
                         pending.push(options.with(answer)?);
                     }
                 }

@@ -146,6 +146,7 @@ const READ: &str = "read";
 fn option_of(parameter: Parameter) -> Option<&'static str> {
     match parameter {
         Parameter::TimeZone => Some("time-zone"),
+        Parameter::Date => Some("date"),
         Parameter::DateOrder => Some("date-order"),
         Parameter::TimestampFormat => Some("time-format"),
         Parameter::Sheet => Some("sheet"),

@@ -64,8 +64,8 @@ impl Role {
     }
 }
 
-/// Returns whether a name is that of another quantity, such as `Dew point` or `Wind speed`. In `Light room` and
-/// `Std fridge`, the word for such a quantity only describes a place.
+/// Returns whether a name is that of another quantity. The last word decides, as in `Dissolved oxygen`. In `Light room`,
+/// the word for such a quantity only describes a place.
 pub(crate) fn names_other_quantity(name: &str) -> bool {
     let words = words(&outside_brackets(name));
     if let [first, second, ..] = words.as_slice()
@@ -73,10 +73,8 @@ pub(crate) fn names_other_quantity(name: &str) -> bool {
     {
         return second.starts_with("dev");
     }
-    let is_of_quantity = |word: &String| {
-        word.len() <= 2 || OTHER_QUANTITIES.contains(&word.as_str()) || statistic(word).is_some()
-    };
-    is_calculated(name) || words.iter().all(is_of_quantity)
+    let last = words.iter().rfind(|word| word.len() > 2 && statistic(word).is_none());
+    is_calculated(name) || last.is_none_or(|word| OTHER_QUANTITIES.contains(&word.as_str()))
 }
 
 fn outside_brackets(name: &str) -> String {

@@ -185,6 +185,7 @@ parameters! {
     Accuracy = "accuracy",
     Axioms = "axioms",
     Calibration = "calibration",
+    Date = "date",
     DateOrder = "date_order",
     Decimal = "decimal",
     Decision = "decision",

@@ -10,8 +10,8 @@ const TEMPERATURES: [&str; 7] =
 const PLACES: [&str; 7] = ["Shelf", "Kühlschrank", "Nevera", "Probe 2", "Product", "Bottom", "Value"];
 const MISLEADING: [&str; 7] =
     ["Sample", "Fridge No 2", "Row 2", "Light room", "Std fridge", "Alarm probe", "Limit shelf"];
-const COUNTERS: [&str; 6] = ["#", "Reading", "Nr", "Temp no", "Messung", "Current row"];
-const FLAGS: [&str; 5] = ["Door", "Low temperature reached", "Pump", "Temp OK", "Current flows"];
+const COUNTERS: [&str; 7] = ["", "#", "Reading", "Nr", "Temp no", "Messung", "Current row"];
+const FLAGS: [&str; 6] = ["Sensor OK", "Door", "Low temperature reached", "Pump", "Temp OK", "Current flows"];
 
 /// A name, and a cell for each row.
 type Column = (String, Vec<String>);
@@ -84,7 +84,7 @@ impl Writer<'_> {
         }
         let is_wrapped = subject == Subject::FrostGuard && self.dice.one_in(2);
         let separator = match (self.dice.one_in(2), self.has_decimal_comma) {
-            (false, _) => "",
+            (false, _) => self.dice.one_of(&["", "", "'"]),
             (true, false) => ",",
             (true, true) => ".",
         };
@@ -100,8 +100,16 @@ impl Writer<'_> {
                 names.iter().filter(|name| columns.iter().all(|(own, _)| !own.starts_with(**name))),
             );
             let name = self.dice.one_of(&unused);
-            let has_unit = states_units && (columns.is_empty() || is_fahrenheit || self.dice.one_in(2));
+            let has_unit = states_units
+                && (columns.is_empty()
+                    || is_fahrenheit
+                    || subject == Subject::Current
+                    || self.dice.one_in(2));
             let is_unit_in_cells = has_unit && (subject == Subject::Current || style == 0);
+            if is_unit_in_cells && self.truth.probes.len() == 1 && style >= 8 {
+                let cells = self.column("Value", |row| self.decimal(values[row]));
+                return vec![cells, self.column("Unit", |_| "A".to_owned())];
+            }
             let name =
                 if has_unit && !is_unit_in_cells { format!("{name} ({unit})") } else { (*name).to_owned() };
             columns.push(self.column(&name, |row| {
@@ -109,6 +117,7 @@ impl Writer<'_> {
                 let text = match subject {
                     Subject::Air if value >= 1000.0 => format!("1{separator}{:03}", value - 1000.0),
                     Subject::Air => value.to_string(),
+                    Subject::Current if !has_unit => self.decimal(value * 1000.0),
                     _ if is_fahrenheit => self.decimal(value * 1.8 + 32.0),
                     _ if is_wrapped && value < 0.0 => self.decimal(value + 6553.6),
                     _ => self.decimal(value),
@@ -127,7 +136,7 @@ impl Writer<'_> {
     fn others(&mut self) -> Vec<Column> {
         let wave = |row: usize| (row as f64 / 3.0).sin();
         let flag = self.dice.one_of(&FLAGS);
-        let all = [
+        let mut all = vec![
             self.column(flag, |row| usize::from(row % 7 == 3).to_string()),
             self.column("High alarm", |_| self.decimal(9.0)),
             self.column("Humidity (%)", |row| self.decimal(50.0 + 5.0 * wave(row))),
@@ -138,6 +147,10 @@ impl Writer<'_> {
             // Nothing tells these values from readings, so they may need a question.
             self.column("Aux", |row| self.decimal(20.0 + wave(row))),
         ];
+        if self.truth.subject.is_temperature() {
+            all.push(self.column("Dissolved oxygen", |row| self.decimal(100.0 + wave(row))));
+            all.push(self.column("Device tilt", |row| self.decimal(6.0 + wave(row))));
+        }
         all.into_iter().filter(|_| self.dice.one_in(6)).collect()
     }
 

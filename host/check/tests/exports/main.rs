@@ -20,6 +20,10 @@ use self::truth::{Dice, Truth};
 
 const PURPOSE: Purpose = Purpose { report: None, is_saved: false, tag: None, wants_verdict: true };
 
+/// Columns that state another quantity than any subject has.
+const NEVER_OFFERED: [&str; 5] =
+    ["Humidity (%)", "Battery (V)", "Dew point (°C)", "Dissolved oxygen", "Device tilt"];
+
 /// One way through the questions, to its verdict.
 #[derive(Debug)]
 struct Path {
@@ -52,6 +56,9 @@ async fn paths(file: PathBuf, options: &str) -> Result<Vec<Path>, String> {
             }
             Err(questions) => {
                 for answer in &questions[0].answers {
+                    if answer.values.iter().any(|value| NEVER_OFFERED.contains(&value.as_str())) {
+                        return Err(format!("{answers}: another quantity is offered: {}", questions[0]));
+                    }
                     let words = answer
                         .values
                         .iter()

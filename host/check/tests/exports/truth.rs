@@ -47,7 +47,7 @@ impl Subject {
             Self::Freezer => ("--max -15 --unit °C", -20.0, 1.5, -9.0),
             Self::FrostGuard => ("--min 0 --unit °C", 3.0, 1.0, -2.0),
             Self::Air => ("--max 1000 --unit ppm", 650.0, 90.0, 1400.0),
-            Self::Current => ("--min 0 --max 6 --unit A", 3.0, 0.8, 8.0),
+            Self::Current => ("--min 0 --max 6000 --unit mA", 3.0, 0.8, 8.0),
         }
     }
 }

@@ -121,6 +121,8 @@ pub(super) struct Record {
     pub(super) fault: Option<Box<Fault>>,
     /// The path and the text of each field of a message that may hold a unit, even if it is no column.
     pub(super) units: Vec<(String, String)>,
+    /// Whether a message in JSON has a number that is no column.
+    pub(super) has_other_numbers: bool,
 }
 
 impl Record {
@@ -144,6 +146,7 @@ impl Record {
         let fields = self.len();
         self.clear();
         self.units.clear();
+        self.has_other_numbers = false;
         self.named.iter_mut().for_each(Vec::clear);
         self.resize(fields);
     }

@@ -34,8 +34,10 @@ impl Value {
             return Self::Other;
         }
         let text = String::from_utf8_lossy(text);
+        // In Switzerland, an apostrophe separates thousands.
+        let is_separator = |letter: char| is_no_break(letter) || matches!(letter, '\'' | '’');
         let text: String =
-            ungrouped(&text, is_no_break).as_deref().unwrap_or(&text).chars().map(narrow).collect();
+            ungrouped(&text, is_separator).as_deref().unwrap_or(&text).chars().map(narrow).collect();
         let text = text.trim();
         if let Some((number, unit)) = measured(text, mark) {
             return if number.is_finite() {
@@ -210,7 +212,7 @@ mod tests {
         all(&["-4.5", "−4.5", "-45e-1", "-04.50", "-  4.5", "－４．５"], Value::Number(-4.5, None));
         all(&["4.6 °C", "+4.6°C", "4.6C", "4.6\u{a0}℃"], Value::Number(4.6, Some("Cel")));
         all(&["5.28 A AC", "+ 5.28 A"], Value::Number(5.28, Some("A")));
-        all(&["1\u{a0}305", "1\u{202f}305.0"], Value::Number(1305.0, None));
+        all(&["1\u{a0}305", "1\u{202f}305.0", "1'305", "1’305.0"], Value::Number(1305.0, None));
         all(&["---", "--.-", "NaN", "NAN", "#N/A", "unavailable", "No data"], Value::Placeholder);
         all(&["Hi", "OL", ">70", "> 70 °C", "Inf", "1e999", "OVER RANGE"], Value::Overload(OVERLOAD));
         all(&["Lo", "<-40", "-INF"], Value::Overload(-OVERLOAD));

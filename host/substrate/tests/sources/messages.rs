@@ -67,6 +67,8 @@ fn a_unit_that_a_message_states_is_converted_or_a_loss() {
         ("tmp.tC", r#"{"tmp":{"tC":5,"value":41,"units":"F"}}"#, Some(5.0)),
         ("inside", r#"{"inside":5,"outside":41,"outside_unit":"F","unit":"%"}"#, Some(5.0)),
         ("value", r#"{"value":5,"unit":"%"}"#, None),
+        ("t", r#"{"t":5,"unit":"V"}"#, None),
+        ("t", r#"{"t":5,"battery":3.1,"unit":"V"}"#, Some(5.0)),
     ] {
         let decoder = decoder(&json!({ "types": { column: "number" }, "units": { column: "Cel" } }));
         let decoded = push(&decoder, body);
@@ -77,6 +79,18 @@ fn a_unit_that_a_message_states_is_converted_or_a_loss() {
             "{body}"
         );
     }
+}
+
+#[test]
+fn each_entry_of_a_list_is_a_row_with_the_labels_of_its_message() {
+    let types = json!({ "time": "timestamp", "id": "text", "t": "number", "log.*.at": "timestamp", "log.*.t": "number" });
+    let body = r#"{"id":"a","t":4,"log":[{"at":1772440000,"t":5},{"at":1772441000,"t":9}]}"#;
+    let decoded = push(&decoder(&json!({ "types": types })), body);
+    let rows = decoded.lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let cells: Vec<Value> =
+        rows.map(|row| json!([row["id"], row["t"].as_f64(), row["log.*.t"].as_f64()])).collect();
+    assert_eq!(json!(cells), json!([["a", 4.0, null], ["a", null, 5.0], ["a", null, 9.0]]));
+    assert_eq!(decoded.unreadable, 0);
 }
 
 #[test]

@@ -13,6 +13,30 @@ fn a_question_shows_the_rows_that_matter_and_where_each_answer_leads() {
 }
 
 #[test]
+fn the_last_word_of_a_name_states_its_quantity() {
+    let rows = ["100.5,5.0,9.1", "101.2,5.3,9.4", "100.7,5.1,9.2"];
+    let check = |header: &str| {
+        Desk::new().file("a.csv", &table(header, &rows)).run(&format!("check a.csv {FRIDGE}")).code
+    };
+    assert_eq!(check("Dissolved oxygen,Temperature,Device tilt"), 0);
+    assert_eq!(check("Dissolved oxygen,Temperature,Light room"), 2);
+}
+
+#[test]
+fn a_column_of_single_letters_states_the_unit_of_values_that_have_none() {
+    let meter = Desk::new().file("a.csv", &table("Value,Unit", &["4.2,A", "4.5,A", "4.3,A"]));
+    assert_eq!(meter.run("check a.csv --max 500 --unit mA").code, 4);
+    let fridge = Desk::new().file("a.csv", &table("Temp,Unit", &["4.2,A", "4.5,A", "4.3,A"]));
+    assert_eq!(fridge.run(&format!("check a.csv {FRIDGE}")).code, 0);
+}
+
+#[test]
+fn the_row_numbers_of_a_filtered_data_frame_are_no_readings() {
+    let rows = ",time,value\n0,2026-03-02 08:00,4.2\n4,2026-03-02 08:10,4.5\n11,2026-03-02 08:20,4.4\n";
+    assert_eq!(Desk::new().file("a.csv", rows).run(&format!("check a.csv {FRIDGE}")).code, 0);
+}
+
+#[test]
 fn a_guess_that_changes_nothing_is_noted_also_in_the_report() {
     let rows = "Time,Temp (°C)\n03/02/2026 08:00,5.0\n03/02/2026 08:10,5.2\n03/02/2026 08:20,5.1\n";
     let desk = Desk::new().file("a.csv", rows);

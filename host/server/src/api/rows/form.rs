@@ -5,7 +5,7 @@ use serde_json::json;
 
 pub(super) const TYPE: &str = "application/x-www-form-urlencoded";
 
-/// Converts the fields to a JSON object. Returns `None` for any other body, because `curl` gives this type to everything.
+/// Converts the fields to a JSON object. Returns `None` for any other body.
 pub(super) fn as_json(body: &[u8]) -> Option<Bytes> {
     let body = body.strip_suffix(b"\0").unwrap_or(body).trim_ascii();
     let is_encoded = body.iter().all(|byte| byte.is_ascii_graphic() && !b"{\"".contains(byte));

@@ -81,7 +81,8 @@ async fn sent(mut headers: HeaderMap, query: PushQuery, body: Body) -> Result<Se
     expect_type(&headers, if is_form { &[form::TYPE] } else { &types })?;
     headers.extend(encoding.map(|encoding| (header::CONTENT_ENCODING, encoding)));
     let mut body = commit::body(&headers, body, HttpError::UnsupportedMediaType).await?;
-    if is_form {
+    // `curl` gives this type to everything, and JSON is read under every type.
+    if is_form && !matches!(body.trim_ascii_start().first(), Some(b'{' | b'[')) {
         body = form::as_json(&body).ok_or_else(|| {
             let detail = format!(
                 "the body has no form fields, although its type says so; send {}",

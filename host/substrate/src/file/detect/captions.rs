@@ -13,7 +13,8 @@ pub(super) fn of(names: &[String], layout: &Layout) -> Vec<(String, String)> {
         let has_values =
             (0..line.len()).any(|field| matches!(Look::of(line.trimmed(field)), Look::Number | Look::Time));
         // A line such as `Site,Berlin` has a key in its first field, and one value.
-        let texts = layout.shape.numeric().filter(|column| !line.trimmed(*column).is_empty()).count();
+        let texts =
+            layout.shape.numeric().filter(|column| *column > 0 && !line.trimmed(*column).is_empty()).count();
         // Without delimiters, a blank cell shifts the cells after it.
         let is_aligned = layout.delimiter != Delimiter::Whitespace || line.len() == header.len();
         let has_units = (0..line.len()).any(|field| units::spelled(&line.text(field)).is_some());

@@ -364,7 +364,9 @@ impl Table<'_> {
         for column in &values {
             let Column { info, unit_column, .. } = &mut self.columns[*column];
             let is_generic = values.len() == 1 && names::is_generic(&info.name);
+            let is_flag = self.sample.cells(*column).all(|text| matches!(text, b"0" | b"1"));
             if info.unit.is_none()
+                && !(is_flag && stated.is_none())
                 && unit_column.is_none()
                 && (is_generic || names::is_temperature(&info.name))
             {

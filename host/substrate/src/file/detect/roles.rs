@@ -68,13 +68,21 @@ impl Evidence<'_> {
             _ => Role::Unknown,
         };
         let is_whole = info.kind == ColumnType::Integer;
-        let is_label =
-            !has_unit && is_whole && (movement == Movement::Counts || self.flags.contains(&column));
+        let is_label = !has_unit
+            && is_whole
+            && (movement == Movement::Counts || self.flags.contains(&column) || self.has_row_names(column));
         match role {
             Role::Measurement | Role::Unknown if is_label => Role::Label,
             Role::Unknown if self.has_own_unit(column, movement) => Role::Other,
             role => role,
         }
+    }
+
+    /// Returns whether this is the first column, and the only one without a name. R and pandas write the numbers of rows
+    /// so, also if they have filtered or sorted the rows.
+    fn has_row_names(&self, column: usize) -> bool {
+        let is_unnamed = |at: usize| self.columns[at].info.name == format!("column {}", at + 1);
+        column == 0 && self.columns.len() > 1 && is_unnamed(0) && !(1..self.columns.len()).any(is_unnamed)
     }
 
     /// Returns whether the header gives the column a unit that is not known. A word in brackets may also name the

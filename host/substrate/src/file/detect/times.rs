@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::ops::Range;
 
 use inquisitor_findings::explanation::Explanation;
-use inquisitor_values::{Setting, Timestamp};
+use inquisitor_values::{Parameter, Setting, Timestamp};
 use jiff::fmt::strtime;
 
 use super::names;
@@ -276,7 +276,12 @@ impl Search<'_> {
                         && (self.values(*column).is_some() || self.holds(*column) == Holds::Moments)
                 };
                 if columns.is_empty() {
-                    columns.extend(self.open().find(is_counter));
+                    // A column without a name may only number the rows.
+                    columns.extend(
+                        self.open()
+                            .filter(is_counter)
+                            .min_by_key(|column| names::is_generic(self.name(*column))),
+                    );
                 }
                 // Infer the unit from the column's name if the parameters give `since`, but neither a format
                 // nor a time column.
@@ -562,10 +567,10 @@ impl Search<'_> {
             return Some(Refusal::Question { choices: Vec::new(), message });
         }
         let advice = match holds {
-            Holds::Clocks => Explanation::from(
-                "with no date; give the date of the first row with the setting `date`, or name the columns that have the date, as ",
-            )
-            .then(Setting::Join),
+            Holds::Clocks => Explanation::from("with no date; give the date of the first row in ")
+                .then(Parameter::Date)
+                .then(", or name the columns that have the date, as ")
+                .then(Setting::Join),
             Holds::Other if self.columns.len() == 1 && self.name(0).contains([',', ';']) => {
                 "as each whole line is one field; remove the quotes around the lines".into()
             }

@@ -1,8 +1,11 @@
 //! Detects the units of columns from all the places where a file may give them.
 
+use inquisitor_columns::quantity_in;
+
 use super::layout::spaced;
 use super::names;
 use super::sample::Sample;
+use crate::batch::{ColumnInfo, ColumnType};
 use crate::file::delimited::Layout;
 use crate::file::dialect::Column;
 use crate::file::record::Record;
@@ -45,7 +48,7 @@ fn is_of_units(line: &Record) -> bool {
 
 /// Returns whether the header gives the column a unit that is not in the table of known units and is clearly
 /// not a temperature. This is the case for a UCUM code, for an abbreviation such as `r.U.`, for empty brackets,
-/// and for any text without degrees in the row of units.
+/// for an area or a volume as in `lum/ft²`, and for any text without degrees in the row of units.
 pub(super) fn is_foreign(column: usize, name: &str, layout: Option<&Layout>) -> bool {
     let is_code = |text: &str| {
         let code = text.replace(['µ', 'μ'], "u").replace('^', "");
@@ -59,6 +62,7 @@ pub(super) fn is_foreign(column: usize, name: &str, layout: Option<&Layout>) -> 
     let below =
         layout.and_then(|layout| layout.unit_rows.first()).filter(has_units).map(|row| row.text(column));
     names::bracketed(name).any(is_code)
+        || name.contains(['²', '³'])
         || below.is_some_and(|text| text.len() > 1 && !names::has_degrees(&text))
 }
 
@@ -97,19 +101,23 @@ pub(super) fn unit_columns(
     is_value: impl Fn(usize) -> bool,
 ) -> Vec<(usize, usize)> {
     let names: Vec<Vec<String>> = columns.iter().map(|column| words(&column.info.name)).collect();
-    let holds_units = |column: &usize| {
-        let is_named = names::mentions_units(&columns[*column].info.name);
-        let spelled = |text: &[u8]| units::spelled(&String::from_utf8_lossy(text)).is_some();
-        // A column named `unit` may instead list machines, such as `A`, `B` and `C`, so a single letter is
-        // not clearly a unit.
-        let is_clear = |text: &[u8]| spelled(text) && (text.len() > 1 || text == b"%");
-        let cells = || sample.cells(*column);
+    let is_spelled = |text: &[u8]| units::spelled(&String::from_utf8_lossy(text)).is_some();
+    let holds_units = |column: usize, value: usize| {
+        let is_named = names::mentions_units(&columns[column].info.name);
+        // A column named `unit` may instead list machines, such as `A`, `B` and `C`. So single letters are units only if
+        // all of them can be, and if the values have no other unit.
+        let is_clear = |text: &[u8]| is_spelled(text) && (text.len() > 1 || text == b"%");
+        let cells = || sample.cells(column);
         let is_scale = |text: &[u8]| matches!(text, b"C" | b"F" | b"K" | b"c" | b"f");
+        let ColumnInfo { name, unit, .. } = &columns[value].info;
+        let lacks_unit = unit.is_none() && !matches!(quantity_in(name), Some("temperature" | "humidity"));
         cells().next().is_some()
             && match is_named {
-                true => cells().any(is_clear) || cells().all(is_scale),
+                true => {
+                    cells().any(is_clear) || cells().all(is_scale) || (lacks_unit && cells().all(is_spelled))
+                }
                 false => cells().all(|text| {
-                    is_clear(text) && !text.is_ascii() || text.starts_with(b"%") && spelled(text)
+                    is_clear(text) && !text.is_ascii() || text.starts_with(b"%") && is_spelled(text)
                 }),
             }
     };
@@ -130,5 +138,7 @@ pub(super) fn unit_columns(
             .or_else(|| neighbour(Some(units + 1)))
             .or_else(|| values().next().filter(|_| values().count() == 1))
     };
-    (0..columns.len()).filter(holds_units).filter_map(|units| Some((values_of(units)?, units))).collect()
+    let texts = (0..columns.len()).filter(|column| columns[*column].info.kind == ColumnType::Text);
+    let pairs = texts.filter_map(|units| Some((values_of(units)?, units)));
+    pairs.filter(|(value, units)| holds_units(*units, *value)).collect()
 }

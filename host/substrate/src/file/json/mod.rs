@@ -170,7 +170,12 @@ impl Walk<'_> {
             self.members
                 .note_unit(self.record, &self.path, || serde_json::from_str(json).unwrap_or_default());
         }
-        let Some(field) = self.members.find(&self.path, level > 0, self.record) else { return };
+        let Some(field) = self.members.find(&self.path, level > 0, self.record) else {
+            if self.members.notes_units {
+                self.record.has_other_numbers |= json.trim_matches('"').parse().is_ok_and(f64::is_finite);
+            }
+            return;
+        };
         match json {
             "null" => self.record.put(field, b""),
             _ if !json.starts_with('"') => self.members.put_number(self.record, field, json),

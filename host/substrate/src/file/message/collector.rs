@@ -12,7 +12,7 @@ use super::{Decoded, MAX_BYTES, Message, Refused};
 use crate::batch::ColumnType;
 use crate::cell::Cell;
 use crate::file::cells::{self, ColumnState, Unreadable};
-use crate::file::dialect::{Dialect, Syntax};
+use crate::file::dialect::{Dialect, Notation, Syntax};
 use crate::file::members::may_name_unit;
 use crate::file::record::Record;
 use crate::file::time::rfc3339;
@@ -95,6 +95,8 @@ struct Row<'a> {
     members: Map<String, Json>,
     labels: Labels,
     time: Option<i64>,
+    /// Whether any declared column has a time. Instruments may take their times from different columns.
+    has_any_time: bool,
     /// The non-time columns that appear in the record, with or without a value.
     named: Vec<&'a Declared>,
     /// The cells that cannot be read, each with the reason.
@@ -184,6 +186,7 @@ impl<'a> Collector<'a> {
                     let label = value.as_str().filter(|_| column.info.kind == ColumnType::Text);
                     row.labels.extend(label.map(|label| (name.clone(), label.to_owned())));
                     row.time = row.time.or(time.filter(|_| is_time));
+                    row.has_any_time |= time.is_some();
                     row.members.insert(name.clone(), value);
                 }
                 Err(why) => {
@@ -194,15 +197,27 @@ impl<'a> Collector<'a> {
         }
         let unit_fields = reading.unit_fields(record);
         if !unit_fields.is_empty() {
+            let is_json =
+                matches!(reading.dialect.syntax, Syntax::Named { notation: Notation::Json { .. }, .. });
+            let values = row.named.iter().filter(|column| column.is_value).count();
+            // A declared field such as `unit` may name a machine.
+            let are_labels = unit_fields.iter().any(|(name, _)| row.labels.contains_key(name));
+            let is_only_value = is_json && values == 1 && !record.has_other_numbers && !are_labels;
             for column in self.schema.columns.iter().filter(|column| column.is_value) {
-                self.apply_stated_unit(&mut row, column, &unit_fields);
+                self.apply_stated_unit(&mut row, column, &unit_fields, is_only_value);
             }
         }
         row
     }
 
     /// Converts a value whose unit another field of its row states. The value is lost if that is not possible.
-    fn apply_stated_unit(&self, row: &mut Row<'a>, column: &'a Declared, fields: &[(String, String)]) {
+    fn apply_stated_unit(
+        &self,
+        row: &mut Row<'a>,
+        column: &'a Declared,
+        fields: &[(String, String)],
+        is_only_value: bool,
+    ) {
         let name = &column.info.name;
         let Some(value) = row.members.get(name).and_then(Json::as_f64) else { return };
         let readers =
@@ -211,7 +226,7 @@ impl<'a> Collector<'a> {
             Some(declared) => BTreeSet::from([declared.as_str()]),
             None => readers.map(|one| one.unit.as_str()).collect(),
         };
-        let mut conversions = expected.iter().map(|unit| conversion(name, unit, fields));
+        let mut conversions = expected.iter().map(|unit| conversion(name, unit, fields, is_only_value));
         let Some(mut first) = conversions.next() else { return };
         // The row is stored once, so it cannot serve instruments that expect different units.
         if conversions.any(|other| other != first) {
@@ -274,8 +289,11 @@ impl<'a> Collector<'a> {
             };
             let repetitions = values().map(count).max().unwrap_or(0);
             arrival = arrival.saturating_add(repetitions);
-            if let Some(column) =
-                self.schema.columns.iter().find(|column| column.is_own_time && repetitions > 0)
+            if let Some(column) = self
+                .schema
+                .columns
+                .iter()
+                .find(|column| column.is_own_time && repetitions > 0 && !row.has_any_time)
             {
                 let why = RowFault::RepeatedWithoutTime { time_column: column.info.name.clone() };
                 lost = Some(lost_part(&why, &mut row.named.iter().copied().filter(|column| column.is_value)));

@@ -60,7 +60,7 @@ fn split(path: &str) -> (&str, &str) {
 }
 
 /// Returns the conversion of a column's value into the `expected` unit. `fields` has the path and the text of each field
-/// of the row that may hold a unit.
+/// of the row that may hold a unit. `is_only_value` says that no other number of the row could have that unit.
 ///
 /// # Errors
 /// If the row clearly gives the value a unit that cannot be converted.
@@ -68,6 +68,7 @@ pub(super) fn conversion(
     column: &str,
     expected: &str,
     fields: &[(String, String)],
+    is_only_value: bool,
 ) -> Result<Conversion, CellProblem> {
     let (parent, name) = split(column);
     // A name such as `tC` states the unit itself.
@@ -86,7 +87,7 @@ pub(super) fn conversion(
         let mut subject = words(field);
         subject.retain(|word| !UNIT_WORDS.contains(&word.as_str()));
         let is_own = match &subject[..] {
-            [] => scope == parent && names::is_generic(name),
+            [] => scope == parent && (is_only_value || names::is_generic(name)),
             _ => subject.iter().all(|word| own_words.iter().any(|own| own.starts_with(word.as_str()))),
         };
         // A field such as `unit` or `TempUnit` holds for all values of its kind.
