@@ -17,6 +17,7 @@ use inquisitor_manifest::MAX_INSTRUMENTS;
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, MAX_BATCH_ROWS, Selection, Source, SourceError,
 };
+use inquisitor_substrate::movement::Movement;
 use inquisitor_substrate::roles::Role;
 use inquisitor_substrate::ucum_of;
 
@@ -185,14 +186,17 @@ impl Table<'_> {
             let separates =
                 times < sample.len() && count(&|row| (row.time, Some(&row.labels[*at]))) == sample.len();
             let labels: BTreeSet<&str> = sample.iter().map(|row| row.labels[*at].as_str()).collect();
-            // Two channels take turns or begin anew, but a flag such as `Sensor OK` changes seldom along one record.
-            let changes = sample.windows(2).filter(|pair| pair[0].labels[*at] != pair[1].labels[*at]).count();
-            let is_one_record =
-                sample.is_sorted_by(|a, b| a.time < b.time) || sample.is_sorted_by(|a, b| a.time > b.time);
-            let is_flag = labels.iter().all(|label| matches!(*label, "0" | "1"))
-                && is_one_record
-                && 2 * changes < sample.len();
-            !labels.contains("") && !is_flag && repeats && (is_named || separates || name_quantities(&labels))
+            // Values overrule the name, unless the rows clearly share their times. A clock that is set back repeats a few.
+            let shares_times = 3 * times <= 2 * sample.len();
+            let has_decimals =
+                columns.iter().any(|one| one.name == names[*at] && one.kind == ColumnType::Number);
+            let in_order: Vec<&str> = sample.iter().map(|row| row.labels[*at].as_str()).collect();
+            let holds_values =
+                !shares_times && (is_flag(&in_order) || (has_decimals && is_measurement(&in_order)));
+            !labels.contains("")
+                && !holds_values
+                && repeats
+                && (is_named || separates || name_quantities(&labels))
         };
         let mut found: Vec<&str> = (0..names.len()).filter(is_label).map(|at| names[at]).collect();
         found.sort_by_key(|name| !names_sensors(name));
@@ -217,6 +221,17 @@ impl Table<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns whether labels are a flag such as `Sensor OK`. Two channels would take turns, or come one after the other.
+fn is_flag(labels: &[&str]) -> bool {
+    let changes = labels.windows(2).filter(|pair| pair[0] != pair[1]).count();
+    labels.iter().all(|label| matches!(*label, "0" | "1")) && (2..labels.len() / 2).contains(&changes)
+}
+
+fn is_measurement(labels: &[&str]) -> bool {
+    let values: Vec<f64> = labels.iter().filter_map(|label| label.parse().ok()).collect();
+    Movement::of(&values) == Movement::Measurement
 }
 
 /// Returns whether the labels refer to more than one quantity, either by name or by unit.

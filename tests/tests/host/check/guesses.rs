@@ -37,6 +37,19 @@ fn the_row_numbers_of_a_filtered_data_frame_are_no_readings() {
 }
 
 #[test]
+fn neither_a_flag_nor_a_second_probe_names_sensors() {
+    let flags = [1, 1, 0, 1, 1, 1, 1, 1, 1, 1, 0, 1].map(|flag| format!("5.1,{flag}"));
+    let probes = [4, 4, 5, 6, 5, 4, 4, 5, 6, 6, 5, 4].map(|value| format!("5.1,{value}.0"));
+    for (header, rows) in [("Temp (°C),Sensor OK", flags), ("Temp (°C),Door probe", probes)] {
+        let rows: String =
+            rows.iter().enumerate().map(|(hour, row)| format!("2026-03-02 {hour:02}:00,{row}\n")).collect();
+        let desk = Desk::new().file("a.csv", &format!("Time,{header}\n{rows}"));
+        let requirement = desk.requirement(&format!("check a.csv {FRIDGE} --column Temp*"));
+        assert_eq!(super::decisions(&requirement), [("a", "conforms")], "{header}");
+    }
+}
+
+#[test]
 fn a_guess_that_changes_nothing_is_noted_also_in_the_report() {
     let rows = "Time,Temp (°C)\n03/02/2026 08:00,5.0\n03/02/2026 08:10,5.2\n03/02/2026 08:20,5.1\n";
     let desk = Desk::new().file("a.csv", rows);
