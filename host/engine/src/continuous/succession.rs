@@ -59,18 +59,17 @@ impl Successions {
         run: &mut Run<'_>,
         progress: &mut Progress,
     ) -> Result<(), EngineError> {
-        let Some(takeover) = run.journal.lineage(&run.inquiry.id).await?.0.takeover else {
+        let Some(predecessor) = run.journal.predecessor(&run.inquiry.id).await? else {
             return Ok(());
         };
-        let sender = self.0.lock().remove(&takeover.predecessor);
+        let sender = self.0.lock().remove(&predecessor);
         let Some(sender) = sender.filter(|_| run.inquiry.steps.is_empty()) else { return Ok(()) };
         let (answer, passed) = oneshot::channel();
         drop(sender.send(Request { successor: run.inquiry.clone(), answer }));
         for Passed { position, state, home, subscription } in passed.await.unwrap_or_default() {
             progress.set_state(&run.inquiry.plan.steps[position], state);
             run.homes.get_mut().extend(home.map(|home| (position, home)));
-            run.inherited
-                .insert(position, Inherited { predecessor: takeover.predecessor.clone(), subscription });
+            run.inherited.insert(position, Inherited { predecessor: predecessor.clone(), subscription });
         }
         Ok(())
     }
