@@ -104,10 +104,10 @@ impl Plan {
         instrument.source.as_ref().or(self.substrate.as_ref())
     }
 
-    /// Returns the columns of a source that instruments name as their `time`.
-    pub fn times_named_in<'a>(&'a self, source: &'a Substrate) -> impl Iterator<Item = &'a str> + Clone {
+    /// Returns the nested fields of a source that instruments name as their `time`.
+    pub fn nested_times_in<'a>(&'a self, source: &'a Substrate) -> impl Iterator<Item = &'a str> {
         self.instruments.values().filter_map(move |instrument| {
-            let name = instrument.parameters.get("time")?.as_str()?;
+            let name = instrument.parameters.get("time")?.as_str().filter(|name| name.contains('.'))?;
             if self.source_of(instrument) == Some(source) { Some(name) } else { None }
         })
     }

@@ -91,7 +91,7 @@ pub async fn open_contents(
             |error: &dyn Display| OpenError::Unavailable { path: path.clone(), message: error.to_string() };
         let mut parameters =
             secret::resolve(source.parameters(), &mut |_| None).map_err(|error| failed(&error))?.value;
-        declare_nested_times(path, &mut parameters, plan.times_named_in(source));
+        declare_nested_times(path, &mut parameters, plan.nested_times_in(source));
         let written = tempfile::tempfile().and_then(|mut file| {
             file.write_all(content.as_ref())?;
             file.rewind().map(|()| file)

@@ -3,7 +3,7 @@
 use inquisitor_conductor::Summary;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_sources::{RecentMessage, WatchName};
-use inquisitor_substrate::message::{RECEIVED, preview};
+use inquisitor_substrate::message::{RECEIVED, TIMES, preview};
 use inquisitor_values::Timestamp;
 use jiff::tz::TimeZone;
 use serde_json::Value;
@@ -89,7 +89,7 @@ impl Reader {
     }
 
     fn takes_time_from(&self, cell: &str) -> bool {
-        let is_usual = |name: &str| matches!(name, "time" | "timestamp");
+        let is_usual = |name: &str| TIMES.contains(&name);
         let reads = |column: &str| column == cell || (is_usual(column) && is_usual(cell));
         match self.text("time") {
             Some(column) => reads(column),

@@ -64,7 +64,7 @@ impl Connector for Files {
             declare_nested_times(
                 &file.path,
                 &mut parameters,
-                context.request.inquiry.plan.times_named_in(source),
+                context.request.inquiry.plan.nested_times_in(source),
             );
             let data = read_one(context, file, parameters).await?;
             files.extend(data.files);

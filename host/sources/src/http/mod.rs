@@ -110,7 +110,7 @@ impl Connector for Http {
         }
 
         let mut parameters = file_parameters(source.parameters(), is_json);
-        declare_nested_times(NAME, &mut parameters, inquiry.plan.times_named_in(source));
+        declare_nested_times(NAME, &mut parameters, inquiry.plan.nested_times_in(source));
         if let Some(total) = total {
             let rows = count_rows(context, &file, &parameters).await?;
             missing.extend(total.missing_rows(rows).map(Cause::from));

@@ -12,7 +12,7 @@ use super::record::Record;
 const MAX_FOUND_NESTED: usize = MAX_COLUMNS / 2;
 
 /// The names that the column for a row's time may have.
-pub(super) const TIMES: [&str; 2] = ["time", "timestamp"];
+pub const TIMES: [&str; 2] = ["time", "timestamp"];
 
 /// A quick test of whether a field with this name may hold a unit.
 pub(super) fn may_name_unit(name: &str) -> bool {

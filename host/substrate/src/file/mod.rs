@@ -94,14 +94,14 @@ pub fn check(path: &str, parameters: &Parameters, origin: Origin) -> Result<(), 
     check_explained(path, parameters, origin).map_err(|problems| for_manifest(&problems))
 }
 
-/// Declares the nested fields of JSON among `names` as times, unless `types` has them. The reader by itself takes a
+/// Declares nested fields of JSON as times, unless `types` has them. The reader by itself takes a
 /// nested field for a time only if its name says so, and if the row has no other time.
 pub fn declare_nested_times<'a>(
     path: &str,
     parameters: &mut Parameters,
     names: impl Iterator<Item = &'a str>,
 ) {
-    for name in names.filter(|name| name.contains('.')) {
+    for name in names {
         let format =
             options::read(path, parameters, Origin::Finished).ok().and_then(|options| options.format);
         if format != Some(TextFormat::Json) {

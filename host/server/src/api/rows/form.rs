@@ -1,13 +1,14 @@
 //! Reads the fields of an HTML form as one row. Weather stations and small gateways send their readings so.
 
 use bytes::Bytes;
+use inquisitor_substrate::message::without_final_zero;
 use serde_json::json;
 
 pub(super) const TYPE: &str = "application/x-www-form-urlencoded";
 
 /// Converts the fields to a JSON object. Returns `None` for any other body.
 pub(super) fn as_json(body: &[u8]) -> Option<Bytes> {
-    let body = body.strip_suffix(b"\0").unwrap_or(body).trim_ascii();
+    let body = without_final_zero(body).trim_ascii();
     let is_encoded = body.iter().all(|byte| byte.is_ascii_graphic() && !b"{\"".contains(byte));
     if !is_encoded || !body.contains(&b'=') {
         return None;

@@ -28,6 +28,7 @@ use super::detect::refusal::Refusal;
 use super::detect::{self, format};
 use super::dialect::{Notation, Syntax};
 use super::members::Members;
+pub use super::members::TIMES;
 use super::options::{Options, TextFormat};
 use super::origin::Origin;
 use super::record::{Record, decoded};
@@ -297,7 +298,7 @@ impl Decoder {
 }
 
 /// Removes the zero that ends a string in C, which small devices send too. Text in UTF-16 has more zeros, and keeps it.
-fn without_final_zero(body: &[u8]) -> &[u8] {
+pub fn without_final_zero(body: &[u8]) -> &[u8] {
     body.strip_suffix(b"\0").filter(|text| !text.contains(&0)).unwrap_or(body)
 }
 
