@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Subject;
 use inquisitor_values::Timestamp;
+use inquisitor_values::text::shorten;
 
 use crate::axioms::Judged;
 use crate::belief::Believed;
@@ -196,7 +197,7 @@ fn failures(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
     });
     for failure in failures.iter().take(MAX_OF_ONE_KIND) {
         let step = failure.step.clone();
-        let message = failure.message.chars().take(MAX_MESSAGE_CHARS).collect();
+        let message = shorten(&failure.message, MAX_MESSAGE_CHARS);
         reasons.push(if failure.is_of_measurement(input.plan) {
             Reason::StepFailed { step, instrument: failure.instrument.clone(), message }
         } else {

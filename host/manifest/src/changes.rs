@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use inquisitor_values::TimeSpan;
+use inquisitor_values::text::cut;
 use serde_json::{Value, json};
 
 use crate::plan::Plan;
@@ -24,8 +25,7 @@ pub fn changes(before: &Plan, after: &Plan) -> Vec<String> {
         let more = lines.drain(MAX_LINES - 1..).count();
         lines.push(format!("and {more} more"));
     }
-    lines.iter_mut().for_each(|line| line.truncate(line.floor_char_boundary(MAX_LINE)));
-    lines
+    lines.iter().map(|line| cut(line, MAX_LINE)).collect()
 }
 
 /// Returns the plan as JSON for comparison. Requirements are keyed by id, and fields that change with every

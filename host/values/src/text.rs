@@ -16,47 +16,45 @@ pub fn truncate(text: &mut String, bytes: usize) {
     }
 }
 
-/// Escapes control characters and truncates the text to `bytes` bytes, with a mark at the cut. Line breaks
-/// inside the text are escaped too, so that a log entry is always one line.
+/// Escapes control characters, and cuts the text as [`cut`] does. Line breaks inside the text are escaped too,
+/// so that a log entry is always one line.
 pub fn escape(text: &str, bytes: usize) -> String {
     let mut out = String::with_capacity(text.len().min(bytes));
     for character in text.trim_end_matches(['\n', '\r']).chars() {
-        // Bidirectional overrides make a terminal display a text that differs from the real one.
-        let hidden = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
         let start = out.len();
-        if (character.is_control() && character != '\t') || hidden {
-            out.extend(character.escape_default());
-        } else {
-            out.push(character);
-        }
+        push_escaped(&mut out, character);
         if out.len() > bytes {
-            out.truncate(start);
-            out.push('…');
-            break;
+            return cut(&out, start);
         }
     }
     out
 }
 
-/// Truncates a text to at most `bytes` bytes, and appends an ellipsis if anything was removed.
-pub fn cut(text: &str, bytes: usize) -> String {
-    if text.len() <= bytes {
-        text.to_owned()
+/// Appends a character to a text, as an escape sequence if it is a control character.
+pub fn push_escaped(text: &mut String, character: char) {
+    // Bidirectional overrides make a terminal display a text that differs from the real one.
+    let hidden = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    if (character.is_control() && character != '\t') || hidden {
+        text.extend(character.escape_default());
     } else {
-        format!("{}…", &text[..text.floor_char_boundary(bytes)])
+        text.push(character);
     }
 }
 
-/// Like [`cut`], but keeps only whole words. A word that would take half of the room is cut all the same.
-pub fn cut_between_words(text: &str, bytes: usize) -> String {
-    if text.len() <= bytes {
+/// Keeps the whole words that fit into `bytes` bytes, and appends an ellipsis if anything was removed. A word that
+/// would take half of the room is cut all the same. Cutting a text a second time changes nothing.
+pub fn cut(text: &str, bytes: usize) -> String {
+    if text.strip_suffix('…').unwrap_or(text).len() <= bytes {
         return text.to_owned();
     }
-    let last_space = text.as_bytes()[..=bytes].iter().rposition(|byte| *byte == b' ');
-    cut(text, last_space.filter(|end| *end > bytes / 2).unwrap_or(bytes))
+    let end = match text.as_bytes()[..=bytes].iter().rposition(u8::is_ascii_whitespace) {
+        Some(space) if space > bytes / 2 => space,
+        _ => text.floor_char_boundary(bytes),
+    };
+    format!("{}…", &text[..end])
 }
 
-/// Truncates a text to at most `characters` characters, and appends an ellipsis if anything was removed.
+/// Like [`cut`], but counts characters instead of bytes.
 pub fn shorten(text: &str, characters: usize) -> String {
     match text.char_indices().nth(characters) {
         Some((end, _)) => cut(text, end),
@@ -70,10 +68,13 @@ mod tests {
 
     #[test]
     fn a_sentence_is_cut_after_a_whole_word() {
-        assert_eq!(cut_between_words("the probe is missing", 20), "the probe is missing");
-        assert_eq!(cut_between_words("the probe is missing", 16), "the probe is…");
-        assert_eq!(cut_between_words("the probe is missing", 12), "the probe is…");
-        assert_eq!(cut_between_words("a ääääääää", 9), "a äää…");
+        assert_eq!(cut("the probe is missing", 20), "the probe is missing");
+        assert_eq!(cut("the probe is missing", 16), "the probe is…");
+        assert_eq!(cut("the probe is missing", 12), "the probe is…");
+        assert_eq!(cut("a ääääääää", 9), "a äää…");
+        assert_eq!(cut("the probe is…", 12), "the probe is…");
+        assert_eq!(shorten("the probe is missing", 16), "the probe is…");
+        assert_eq!(escape("the probe\nis missing", 16), "the probe\\nis…");
     }
 
     #[test]

@@ -11,6 +11,7 @@ mod target;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
+use inquisitor_values::text::cut;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, RETRY_AFTER};
 use reqwest::{Certificate, Method, Response, StatusCode, Url};
 use serde::Serialize;
@@ -484,7 +485,7 @@ fn is_passing(error: &ClientError) -> bool {
 
 fn strange(url: &Url, status: StatusCode, body: &[u8]) -> ClientError {
     let text = String::from_utf8_lossy(body);
-    let body = text.trim().chars().take(MAX_STRANGE).collect();
+    let body = cut(text.trim(), MAX_STRANGE);
     ClientError::NotAHost { url: url.to_string(), status: status.as_u16(), body }
 }
 

@@ -13,6 +13,7 @@ use cel::common::types::{CelDouble, CelInt, CelNull, CelString};
 use cel::common::value::CowVal;
 use cel::context::VariableResolver;
 use inquisitor_values::TimeSpan;
+use inquisitor_values::text::shorten;
 
 use super::judged::Judged;
 use super::language::{Compiled, with_stack};
@@ -158,7 +159,7 @@ fn evaluate(compiled: &Compiled, scope: &Scope<'_, '_>) -> Result<bool, Evaluati
         Ok(other) => Err(EvaluationError::NotBoolean { result_type: other.type_of().to_string() }),
         Err(Unevaluated::Steps) => Err(EvaluationError::TooManySteps { limit: MAX_STEPS }),
         Err(Unevaluated::Error(error)) => {
-            let message = stable_message(&error).chars().take(MAX_ERROR_CHARS).collect();
+            let message = shorten(&stable_message(&error), MAX_ERROR_CHARS);
             Err(EvaluationError::Interpreter { message })
         }
     }

@@ -36,6 +36,7 @@ use cel::common::ast::{EntryExpr, Expr, IdedExpr};
 use cel::common::value::CowVal;
 use cel::context::VariableResolver;
 use cel::{ExecutionError, Program, Value};
+use inquisitor_values::text::shorten;
 
 use super::metered::{MAX_STEPS, Metered, Unevaluated};
 use crate::finding::ExpressionError;
@@ -208,7 +209,7 @@ pub(crate) fn measure(text: &str) -> Result<(), ExpressionError> {
 pub(crate) fn first_error(errors: &cel::ParseErrors) -> ExpressionError {
     let Some(error) = errors.errors.first() else { return ExpressionError::NotCel };
     // Keep only the first line, because the parser's message may continue with a dump of its state.
-    let message: String = error.msg.lines().next().unwrap_or_default().chars().take(200).collect();
+    let message = shorten(error.msg.lines().next().unwrap_or_default(), 200);
     let (line, column) = error.pos;
     if line <= 0 {
         return ExpressionError::Syntax { message };

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use inquisitor_values::text::escape;
+use inquisitor_values::text::push_escaped;
 use inquisitor_values::{Failure, TimeSpan};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -62,7 +62,18 @@ pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Cause, 
 
 /// Returns the sentence for a cause in its stored form: shortened, and without control characters.
 pub fn stored_sentence(cause: &Cause) -> String {
-    escape(&sentence(cause), MAX_WHY)
+    let mut stored = String::new();
+    for character in sentence(cause).trim_end_matches(['\n', '\r']).chars() {
+        let start = stored.len();
+        push_escaped(&mut stored, character);
+        // Earlier releases cut at this very byte, even inside a word, and stored records must keep their digests.
+        if stored.len() > MAX_WHY {
+            stored.truncate(start);
+            stored.push('…');
+            break;
+        }
+    }
+    stored
 }
 
 /// Returns whether two causes are equal or have the same stored sentence, which is how earlier releases

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use http::header::RETRY_AFTER;
 use http::{HeaderMap, StatusCode};
+use inquisitor_values::text::shorten;
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
 
@@ -51,7 +52,7 @@ fn summary(body: &str) -> String {
         (Some(code), None) => code.to_owned(),
         (None, _) => body.to_owned(),
     };
-    text.trim().chars().take(MAX_SHOWN).collect()
+    shorten(text.trim(), MAX_SHOWN)
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::digest;
 use inquisitor_manifest::spec::{ExtraEvent, fill};
 use inquisitor_values::Timestamp;
+use inquisitor_values::text::shorten;
 use serde_json::{Value, json};
 
 use super::channel::{Channel, SendResult};
@@ -122,7 +123,7 @@ fn within(text: &str, most: usize) -> String {
         length += one.len_utf16();
         length <= most
     };
-    text.chars().take_while(fits).chain(['…']).collect()
+    shorten(text, text.chars().take_while(fits).count())
 }
 
 #[cfg(test)]

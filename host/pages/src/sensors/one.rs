@@ -22,7 +22,7 @@ use inquisitor_report::{Plot, reading_in_words};
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::problem::Result;
 use inquisitor_values::Timestamp;
-use inquisitor_values::text::cut_between_words;
+use inquisitor_values::text::cut;
 
 use super::list::told;
 use crate::alarms;
@@ -121,7 +121,7 @@ pub(crate) async fn page(
             .step_details
             .iter()
             .filter(|one| one.step.instrument == own)
-            .find_map(|one| Some(cut_between_words(one.message.as_ref()?, MAX_MESSAGE)))
+            .find_map(|one| Some(cut(one.message.as_ref()?, MAX_MESSAGE)))
     };
     let mut pauses = pauses::list(&app, &principal, id).await?.items;
     pauses.retain(|pause| pause.subjects.is_empty() || pause.subjects.contains(&name));

@@ -3,7 +3,7 @@
 use inquisitor_findings::explanation::{Explanation, Piece};
 use inquisitor_findings::legacy;
 use inquisitor_findings::loss::{Cause, MAX_WHY, MessageProblem};
-use inquisitor_values::text::{cut_between_words, escape};
+use inquisitor_values::text::escape;
 
 use super::words::Words;
 use super::{paging, rows};
@@ -55,9 +55,9 @@ pub(crate) fn fact(cause: &Cause) -> String {
     }
 }
 
-/// Escapes a text, and cuts it after a whole word if it is too long.
+/// Escapes a text, and cuts it if it is too long.
 fn shown(text: &str) -> String {
-    cut_between_words(&escape(text, usize::MAX), MAX_WHY)
+    escape(text, MAX_WHY)
 }
 
 fn words(cause: &Cause, audience: Audience) -> Words {

@@ -14,6 +14,7 @@ use inquisitor_app::App;
 use inquisitor_app::error::AppError;
 use inquisitor_app::gate::Principal;
 use inquisitor_app::metrics::Metrics;
+use inquisitor_values::text::shorten;
 use tracing::Instrument as _;
 
 use super::body::{BodyMemory, TimedBody};
@@ -67,7 +68,7 @@ pub(crate) async fn outermost(mut request: Request, next: Next) -> Response {
         Err(error) => error.into_response(),
     };
     let why: Option<String> =
-        response.extensions().get::<HttpError>().map(|error| error.detail().chars().take(MAX_WHY).collect());
+        response.extensions().get::<HttpError>().map(|error| shorten(error.detail(), MAX_WHY));
     let mut response = problem::with_request(response, &id.0);
     span.in_scope(|| log(&method, &response, why.as_deref(), began));
     if let Ok(value) = HeaderValue::from_str(&id.0) {
