@@ -15,7 +15,7 @@ use inquisitor_findings::{Carryover, conclude_unless, format};
 use inquisitor_manifest::plan::{ANY_QUANTITY, Action};
 use inquisitor_manifest::{Catalogue, PluginInfo, PluginReference, Quantity, ResolveError};
 use inquisitor_substrate::batch::Source;
-use inquisitor_values::{Digest, Timestamp};
+use inquisitor_values::Timestamp;
 
 use crate::cells::{Cell, each_cell};
 use crate::export::Files;
@@ -172,17 +172,8 @@ struct OnlyTable;
 
 impl Catalogue for OnlyTable {
     fn resolve(&self, reference: &PluginReference) -> Result<Arc<PluginInfo>, ResolveError> {
-        Ok(Arc::new(PluginInfo {
-            name: reference.name.clone(),
-            version: "1.0.0".to_owned(),
-            digest: Digest::from_hex("0".repeat(64)),
-            aliases: Vec::new(),
-            parameters_schema: serde_json::Value::Bool(true).into(),
-            step_parameters_schema: serde_json::Value::Bool(true).into(),
-            quantities: vec![Quantity { name: ANY_QUANTITY.to_owned(), unit: "1".to_owned() }],
-            capabilities: Vec::new(),
-            minimum_memory: 0,
-        }))
+        let anything = Quantity { name: ANY_QUANTITY.to_owned(), unit: "1".to_owned() };
+        Ok(Arc::new(PluginInfo::assumed(&reference.name, anything)))
     }
 
     fn check_unit(&self, code: &str) -> Result<(), String> {

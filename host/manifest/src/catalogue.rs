@@ -38,6 +38,24 @@ pub struct PluginInfo {
     pub minimum_memory: u64,
 }
 
+impl PluginInfo {
+    /// Describes a plugin that is not installed, for a plan that never runs in the sandbox. The plugin accepts any
+    /// parameters.
+    pub fn assumed(name: &str, quantity: Quantity) -> Self {
+        Self {
+            name: name.to_owned(),
+            version: "1.0.0".to_owned(),
+            digest: Digest::from_hex("0".repeat(64)),
+            aliases: Vec::new(),
+            parameters_schema: serde_json::Value::Bool(true).into(),
+            step_parameters_schema: serde_json::Value::Bool(true).into(),
+            quantities: vec![quantity],
+            capabilities: Vec::new(),
+            minimum_memory: 0,
+        }
+    }
+}
+
 /// A quantity that a plugin measures.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quantity {

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::{PluginInfo, PluginReference, ResolveError};
-use inquisitor_values::{Digest, InquiryId};
+use inquisitor_values::InquiryId;
 
 /// Returns the test component `plain` with `mark` appended. The mark changes the component's digest and
 /// nothing else.
@@ -28,17 +28,8 @@ pub fn plan(instrument: &str, more: &str) -> Plan {
     struct Any;
     impl inquisitor_manifest::Catalogue for Any {
         fn resolve(&self, reference: &PluginReference) -> Result<Arc<PluginInfo>, ResolveError> {
-            Ok(Arc::new(PluginInfo {
-                name: reference.name.clone(),
-                version: "1.0.0".to_owned(),
-                digest: Digest::from_hex("0".repeat(64)),
-                aliases: Vec::new(),
-                parameters_schema: serde_json::Value::Bool(true).into(),
-                step_parameters_schema: serde_json::Value::Bool(true).into(),
-                quantities: vec![inquisitor_manifest::Quantity { name: "t".into(), unit: "K".into() }],
-                capabilities: Vec::new(),
-                minimum_memory: 0,
-            }))
+            let quantity = inquisitor_manifest::Quantity { name: "t".into(), unit: "K".into() };
+            Ok(Arc::new(PluginInfo::assumed(&reference.name, quantity)))
         }
         fn check_unit(&self, _: &str) -> Result<(), String> {
             Ok(())
