@@ -3,10 +3,10 @@
 use inquisitor_conductor::Summary;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_sources::{RecentMessage, WatchName};
+use inquisitor_substrate::message::conditions::Conditions;
 use inquisitor_substrate::message::{RECEIVED, TIMES, preview};
 use inquisitor_values::Timestamp;
 use jiff::tz::TimeZone;
-use serde_json::Value;
 
 use super::leaf;
 use crate::error::Result;
@@ -79,15 +79,6 @@ impl Reader {
         self.parameters.get(parameter)?.as_str()
     }
 
-    fn selects(&self, sample: &Sample) -> bool {
-        let mut conditions = self.parameters.get("where").and_then(Value::as_object).into_iter().flatten();
-        conditions.all(|(name, wanted)| {
-            let wanted = wanted.as_str().map_or_else(|| wanted.to_string(), str::to_owned);
-            // A condition on the topic has no cell.
-            sample.text(name).is_none_or(|text| text == wanted)
-        })
-    }
-
     fn takes_time_from(&self, cell: &str) -> bool {
         let is_usual = |name: &str| TIMES.contains(&name);
         let reads = |column: &str| column == cell || (is_usual(column) && is_usual(cell));
@@ -100,10 +91,12 @@ impl Reader {
     /// Looks at the latest message that has the instrument's value.
     fn unread_in(&self, messages: &[RecentMessage]) -> Option<Unread> {
         let value = self.text("value")?;
+        let conditions = Conditions::of(&self.parameters);
         let (sample, received) = messages.iter().find_map(|message| {
             let mut samples =
                 preview(&message.body).into_iter().map(|cells| Sample { cells, ..Sample::default() });
-            let sample = samples.find(|sample| sample.is_number(value) && self.selects(sample))?;
+            let sample = samples
+                .find(|sample| sample.is_number(value) && conditions.may_hold(|name| sample.text(name)))?;
             Some((sample, message.received))
         })?;
         self.unread(&sample, value, received)
@@ -147,7 +140,7 @@ pub async fn unread(app: &App, watch: &Summary, sensor: &str) -> Result<Option<U
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 

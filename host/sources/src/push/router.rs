@@ -9,6 +9,7 @@ use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_substrate::lost::Marker;
 use inquisitor_substrate::message::Decoder;
+use inquisitor_substrate::message::conditions::{Conditions, comparable, comparable_value};
 use serde_json::Value;
 
 /// The values of some columns, each as [`comparable`] returns it.
@@ -59,19 +60,12 @@ impl Router {
 
 /// Returns the conditions of a step that the router can check, by column.
 fn conditions(plan: &Plan, step: &PlannedStep, decoder: &Decoder) -> BTreeMap<String, String> {
-    let mut conditions = BTreeMap::new();
-    if !plan.only_reads_pushed_rows(step) {
-        return conditions;
-    }
     let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
-    let written = instrument.and_then(|instrument| instrument.parameters.get("where")?.as_object());
-    for (column, wanted) in written.into_iter().flatten() {
-        // The value of a secret is not known here.
-        let is_literal = wanted.is_number() || wanted.as_str().is_some_and(|text| !text.contains("${"));
-        if is_literal && decoder.is_label(column) {
-            conditions.insert(column.clone(), comparable_value(wanted));
-        }
-    }
+    let Some(instrument) = instrument.filter(|_| plan.only_reads_pushed_rows(step)) else {
+        return BTreeMap::new();
+    };
+    let Conditions(mut conditions) = Conditions::of(&instrument.parameters);
+    conditions.retain(|column, _| decoder.is_label(column));
     conditions
 }
 
@@ -82,20 +76,6 @@ fn labels(row: &Value, marker: Option<&Marker>, columns: &[String]) -> Option<La
         None => Some(comparable_value(&row[column])),
     };
     columns.iter().map(label).collect()
-}
-
-fn comparable_value(value: &Value) -> String {
-    match value {
-        Value::String(text) => comparable(text),
-        other => comparable(&other.to_string()),
-    }
-}
-
-/// Returns one spelling for all texts that `where` takes as equal, such as `7`, `07` and `7.0`.
-fn comparable(text: &str) -> String {
-    let text = text.trim();
-    // Adding zero turns −0 into 0.
-    text.parse::<f64>().map_or_else(|_| text.to_owned(), |number| format!("{:e}", number + 0.0))
 }
 
 #[cfg(test)]

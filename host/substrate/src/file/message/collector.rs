@@ -220,8 +220,9 @@ impl<'a> Collector<'a> {
     ) {
         let name = &column.info.name;
         let Some(value) = row.members.get(name).and_then(Json::as_f64) else { return };
+        let label = |column: &str| row.labels.get(column).map(String::as_str);
         let readers =
-            self.expected_units.iter().filter(|one| one.column == *name && one.may_select(&row.labels));
+            self.expected_units.iter().filter(|one| one.column == *name && one.conditions.may_hold(label));
         let expected: BTreeSet<&str> = match &column.info.unit {
             Some(declared) => BTreeSet::from([declared.as_str()]),
             None => readers.map(|one| one.unit.as_str()).collect(),

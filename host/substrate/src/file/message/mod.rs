@@ -6,6 +6,7 @@
 //! which the round's reader reports as a loss.
 
 mod collector;
+pub mod conditions;
 mod schema;
 mod stated_units;
 

@@ -1,13 +1,12 @@
 //! Applies the units that a message states in fields of their own, such as `"TempUnit": "F"`. The manifest does not
 //! declare those fields, so the value would otherwise be taken in the instrument's unit.
 
-use std::collections::BTreeMap;
-
 use inquisitor_columns::quantity_in;
 use inquisitor_findings::loss::{CellProblem, Excerpt};
 use inquisitor_manifest::plan::PlannedInstrument;
 use serde_json::Value as Json;
 
+use super::conditions::Conditions;
 use crate::file::detect::names;
 use crate::units::{Conversion, spelled};
 use crate::words::words;
@@ -20,8 +19,8 @@ const UNIT_WORDS: [&str; 5] = ["unit", "units", "uom", "of", "measurement"];
 pub struct ExpectedUnit {
     pub(super) column: String,
     pub(super) unit: String,
-    /// The texts by which the instrument selects its rows.
-    labels: BTreeMap<String, String>,
+    /// The labels by which the instrument selects its rows.
+    pub(super) conditions: Conditions,
 }
 
 impl ExpectedUnit {
@@ -38,19 +37,13 @@ impl ExpectedUnit {
         if columns.is_empty() {
             columns.extend(instrument.quantities.iter().map(String::as_str));
         }
-        let conditions = parameter("where").and_then(Json::as_object).into_iter().flatten();
-        let text = |wanted: &Json| wanted.as_str().map_or_else(|| wanted.to_string(), str::to_owned);
-        let labels: BTreeMap<_, _> = conditions.map(|(name, wanted)| (name.clone(), text(wanted))).collect();
-        let expected =
-            |column: &str| Self { column: column.to_owned(), unit: unit.to_owned(), labels: labels.clone() };
+        let conditions = Conditions::of(&instrument.parameters);
+        let expected = |column: &str| Self {
+            column: column.to_owned(),
+            unit: unit.to_owned(),
+            conditions: conditions.clone(),
+        };
         columns.into_iter().map(expected).collect()
-    }
-
-    /// Returns whether the instrument may select a row with these labels.
-    pub(super) fn may_select(&self, labels: &BTreeMap<String, String>) -> bool {
-        self.labels
-            .iter()
-            .all(|(name, wanted)| labels.get(name).is_none_or(|label| label.trim() == wanted.trim()))
     }
 }
 
