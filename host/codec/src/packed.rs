@@ -5,7 +5,9 @@
 //! places, followed by the values as integers in the same encoding. If the values have no short decimal form,
 //! the first byte is 255 and they follow as little-endian `f64`.
 
+use inquisitor_findings::reading::Series;
 use inquisitor_values::Timestamp;
+use inquisitor_values::parallel::{MANY_READINGS, both};
 
 const BINARY: u8 = u8::MAX;
 /// The maximum number of decimal places that a number can have and still be stored as a scaled integer.
@@ -52,7 +54,7 @@ pub fn pack_values(values: &[f64]) -> Vec<u8> {
 }
 
 /// The reverse of [`pack_values`].
-pub fn unpack_values(packed: &[u8]) -> Vec<f64> {
+fn unpack_values(packed: &[u8]) -> Vec<f64> {
     match packed.split_first() {
         Some((places @ ..=MAX_PLACES, integers)) => from_decimals(*places, unpack_integers(integers)),
         Some((_, bytes)) => bytes.as_chunks().0.iter().copied().map(f64::from_le_bytes).collect(),
@@ -101,8 +103,34 @@ pub(crate) fn count_times(packed: &[u8]) -> usize {
 
 /// The inverse of [`pack_times`]. Bytes that [`pack_times`] did not produce cause no error, but decode to
 /// arbitrary times.
-pub fn unpack_times(packed: &[u8]) -> Vec<Timestamp> {
+fn unpack_times(packed: &[u8]) -> Vec<Timestamp> {
     unpack_integers(packed).into_iter().map(Timestamp::from_nanos).collect()
+}
+
+/// Packs the times and the values of each series, on two threads if there are many.
+pub(crate) fn pack_series(series: &[Series]) -> Vec<[Vec<u8>; 2]> {
+    let readings: usize = series.iter().map(|one| one.values.len()).sum();
+    let (times, values): (Vec<_>, Vec<_>) = both(
+        readings >= MANY_READINGS,
+        || series.iter().map(|one| pack_times(&one.times)).collect(),
+        || series.iter().map(|one| pack_values(&one.values)).collect(),
+    );
+    times.into_iter().zip(values).map(Into::into).collect()
+}
+
+/// Fills each series with its packed times and values, on two threads if there are many.
+pub fn unpack_series(series: &mut [Series], packed: &[[impl AsRef<[u8]> + Sync; 2]]) {
+    // Each value takes about one byte.
+    let readings: usize = packed.iter().map(|[_, values]| values.as_ref().len()).sum();
+    let (times, values): (Vec<_>, Vec<_>) = both(
+        readings >= MANY_READINGS,
+        || packed.iter().map(|[times, _]| unpack_times(times.as_ref())).collect(),
+        || packed.iter().map(|[_, values]| unpack_values(values.as_ref())).collect(),
+    );
+    for ((one, times), values) in series.iter_mut().zip(times).zip(values) {
+        one.times = times;
+        one.values = values;
+    }
 }
 
 fn unpack_integers(packed: &[u8]) -> Vec<i64> {

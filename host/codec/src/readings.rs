@@ -16,7 +16,6 @@
 use std::io::{self, Write};
 
 use inquisitor_findings::reading::{Observation, Series};
-use inquisitor_values::parallel::{MANY_READINGS, both};
 use inquisitor_values::{DataFormat, MAX_BLOB_BYTES, Timestamp};
 
 use crate::packed;
@@ -94,6 +93,7 @@ pub fn decode_readings(blob: &[u8]) -> Result<Observation, DecodeError> {
     };
     let mut observation = parse(take::<1>(&mut rest)?.as_flattened())?;
     let mut room = MAX_BLOB_BYTES / 8;
+    let mut packed_series = Vec::new();
     for series in &mut observation.series {
         if blob.starts_with(MAGIC) {
             series.times =
@@ -104,14 +104,11 @@ pub fn decode_readings(blob: &[u8]) -> Result<Observation, DecodeError> {
             let values = take::<1>(&mut rest)?.as_flattened();
             let readings = packed::count_values(values);
             room = room.checked_sub(packed::count_times(times) + readings).ok_or(DecodeError::TooLarge)?;
-            (series.times, series.values) = both(
-                readings >= MANY_READINGS,
-                || packed::unpack_times(times),
-                || packed::unpack_values(values),
-            );
+            packed_series.push([times, values]);
         }
         series.uncertainties = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
     }
+    packed::unpack_series(&mut observation.series, &packed_series);
     if rest.is_empty() { Ok(observation) } else { Err(DecodeError::Trailing) }
 }
 
@@ -141,13 +138,10 @@ fn columns(observation: &Observation, is_packed: bool) -> Option<Vec<u8>> {
     let mut blob = Vec::with_capacity(if is_packed { size / 7 } else { size });
     blob.extend(if is_packed { PACKED_MAGIC } else { MAGIC });
     put(&mut blob, &head, u8::to_le_bytes);
+    let packed_series = if is_packed { packed::pack_series(&observation.series) } else { Vec::new() };
+    let mut packed_series = packed_series.into_iter();
     for series in &observation.series {
-        if is_packed {
-            let (times, values) = both(
-                series.values.len() >= MANY_READINGS,
-                || packed::pack_times(&series.times),
-                || packed::pack_values(&series.values),
-            );
+        if let Some([times, values]) = packed_series.next() {
             put(&mut blob, &times, u8::to_le_bytes);
             put(&mut blob, &values, u8::to_le_bytes);
         } else {

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_codec::packed::{unpack_times, unpack_values};
+use inquisitor_codec::packed::unpack_series;
 use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_journal::{LogLevel, LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
@@ -182,9 +182,7 @@ impl Session {
         let limit = self.store.data().limits.readings;
         let end = self.finish().await;
         if let (Ok(observation), Some(packed)) = (&mut result, packed) {
-            for (series, [times, values]) in observation.series.iter_mut().zip(packed) {
-                (series.times, series.values) = (unpack_times(&times), unpack_values(&values));
-            }
+            unpack_series(&mut observation.series, &packed);
             result = check_limit("readings", observation.len() as u64, limit)
                 .and_then(|()| check_observation(observation, &plugin.description))
                 .and(result);

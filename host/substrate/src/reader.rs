@@ -33,7 +33,16 @@ pub trait Records: Send {
 
     /// Called once for each record after it is certain that its values will stay in the batch.
     fn accept(&mut self) {}
+
+    /// A shortcut after an accepted record, if there are no filters. Adds up to `most` of the following records to the
+    /// selected columns, and returns their number. Each of their values is a number or a time.
+    fn gather_plain(&mut self, _targets: &mut [Gathering], _most: usize) -> usize {
+        0
+    }
 }
+
+/// The size of a number or a time in a batch.
+const PLAIN_VALUE_BYTES: usize = 8;
 
 /// The initial capacity of the first batch in bytes, summed over all columns. The batch grows as needed. Each
 /// later batch starts with the size of the previous batch.
@@ -151,6 +160,16 @@ impl<R: Records> Reader<R> {
         }
         Ok(bytes)
     }
+
+    /// Adds the plain records that follow, as far as the batch has room for them.
+    fn gather_plain(&mut self, batch: &mut Gathered, max_rows: usize) {
+        let row_bytes = PLAIN_VALUE_BYTES * self.selected.len().max(1);
+        let room = (max_rows - batch.rows).min(MAX_BATCH_BYTES.saturating_sub(batch.bytes) / row_bytes);
+        let rows = self.records.gather_plain(&mut batch.columns, room);
+        self.next_row += rows as u64;
+        batch.rows += rows;
+        batch.bytes += rows * row_bytes;
+    }
 }
 
 impl<R: Records> Rows for Reader<R> {
@@ -193,6 +212,9 @@ impl<R: Records> Rows for Reader<R> {
                 batch.first_row = self.next_row - 1;
             }
             batch.rows += 1;
+            if self.filters.is_empty() {
+                self.gather_plain(&mut batch, max_rows);
+            }
         }
         let Gathered { mut columns, rows, first_row, .. } = batch;
         if rows == 0 {

@@ -35,6 +35,18 @@ impl Writer {
         self.numbers.len() + self.bytes.len()
     }
 
+    /// Gives a part that has become large its final `capacity`. Otherwise the allocator would keep a copy from each
+    /// doubling. Capacity that is never written takes no memory.
+    pub(super) fn reserve_if_large(&mut self, capacity: usize) {
+        const LARGE: usize = 2 << 20;
+        for part in [&mut self.numbers, &mut self.bytes] {
+            if part.len() > LARGE {
+                // If this fails, the part just grows as usual.
+                let _ = part.try_reserve_exact(capacity.saturating_sub(part.len()));
+            }
+        }
+    }
+
     pub(super) fn finish(self) -> Vec<u8> {
         let mut whole = Self::default();
         (self.numbers.len() as u64).write(&mut whole);

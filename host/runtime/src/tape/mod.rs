@@ -114,6 +114,9 @@ impl Tape {
             answer.write(writer);
             if writer.len() > *room {
                 *state = State::Overflowed;
+            } else {
+                // The answer that overflows the tape needs space too.
+                writer.reserve_if_large(room.saturating_mul(2));
             }
         }
     }

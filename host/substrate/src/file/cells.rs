@@ -16,7 +16,7 @@ use crate::units::{self, Conversion};
 /// The state that one reader keeps for a column.
 #[derive(Debug, Clone, Default)]
 pub(super) struct ColumnState {
-    history: History,
+    pub(super) history: History,
     /// The row number and the value of the last timestamp that was read. It ensures that a row counts only
     /// once in `history`, even if the row is read twice.
     last_time: Option<(u64, i64)>,
@@ -131,11 +131,10 @@ pub(super) fn usual_time(
     record: &Record,
     state: &mut ColumnState,
 ) -> Option<i64> {
-    let text = record.get(column);
-    if dialect.numbers.is_null(text) || state.last_time.is_some_and(|(row, _)| row == record.number) {
+    if state.last_time.is_some_and(|(row, _)| row == record.number) {
         return None;
     }
-    let moment = dialect.clock.read_usual(text, &mut state.history)?;
+    let moment = dialect.usual_time(record.get(column), &mut state.history)?;
     state.last_time = Some((record.number, moment));
     Some(moment)
 }

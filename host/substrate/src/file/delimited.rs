@@ -7,6 +7,7 @@ use std::sync::Arc;
 use inquisitor_findings::loss::{Cause, DecimalComma, RowFault};
 
 use super::content::Input;
+use super::fields::{Fields, Span, split_first_line};
 use super::limits::{MAX_COLUMNS, MAX_LINE_BYTES};
 use super::lines::{Lines, malformed};
 use super::record::{Delimiter, Record};
@@ -120,6 +121,8 @@ pub(super) struct Delimited {
     /// The line number at which a second table appears to begin. That line may still turn out to be part of
     /// the trailer, the text after the table.
     next_table: u64,
+    /// The fields of the line that [`Self::offer_plain`] looks at. They are kept to reuse their memory.
+    spans: Vec<Span>,
     pub(super) skipped: Skipped,
     /// The first record of the trailer.
     pub(super) trailer: Option<Box<Record>>,
@@ -137,6 +140,7 @@ impl Delimited {
             ahead: VecDeque::new(),
             is_apart: false,
             next_table: u64::MAX,
+            spans: Vec::new(),
             skipped,
             trailer: None,
         };
@@ -181,6 +185,31 @@ impl Delimited {
             record.resize(width);
         }
         Ok(true)
+    }
+
+    /// Offers up to `most` rows to `take`, straight from the input's buffer, and returns how many it took. It stops
+    /// before the first line that `take` refuses, or that only [`Self::read`] can handle.
+    #[inline(always)]
+    pub(super) fn offer_plain(&mut self, most: usize, mut take: impl FnMut(Fields<'_>) -> bool) -> usize {
+        let Layout { delimiter, comment, width, splits_numbers, ref shape, .. } = *self.layout;
+        let Delimiter::Byte(byte) = delimiter else { return 0 };
+        if splits_numbers || !self.ahead.is_empty() || self.next_table != u64::MAX {
+            return 0;
+        }
+        for taken in 0..most {
+            let is_taken = self.lines.advance_with(|text| {
+                let length = split_first_line(text, byte, &mut self.spans)?;
+                let fields = Fields { text, spans: &self.spans };
+                let is_plain = self.spans.len() == width
+                    && !is_comment(text, delimiter, comment)
+                    && shape.is_plain_row(fields);
+                if is_plain && take(fields) { Some(length) } else { None }
+            });
+            if !is_taken {
+                return taken;
+            }
+        }
+        most
     }
 
     /// Rejoins numbers that were split at a decimal comma. Returns a fault if the record's fields do not fit
@@ -237,7 +266,7 @@ impl Delimited {
     fn next(&mut self, record: &mut Record, follows_remark: bool) -> Result<Option<bool>, SourceError> {
         self.is_apart = follows_remark;
         while self.split(record)? {
-            if self.layout.shape.is_plain_row(record) || record.fault.is_some() {
+            if self.layout.shape.is_plain_row(record.fields()) || record.fault.is_some() {
                 return Ok(Some(false));
             } else if record.filled() == 0 {
                 self.skipped.blank += 1;
@@ -295,7 +324,7 @@ impl Delimited {
         let mut row = Record::default();
         let is_row = memchr::memchr_iter(b'"', line).count().is_multiple_of(2)
             && !row.split(line, self.layout.delimiter)
-            && self.layout.shape.is_plain_row(&row);
+            && self.layout.shape.is_plain_row(row.fields());
         if is_row {
             self.lines.hold();
         }

@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use super::content::Input;
 use super::delimited::{Delimited, Layout};
+use super::fields::Fields;
 use super::json::JsonRows;
 use super::members::Members;
 use super::points::PointRows;
 use super::record::Record;
-use super::time::Clock;
+use super::time::{Clock, History};
 use super::value::Value;
 use super::window::Window;
 use crate::batch::{ColumnInfo, SourceError};
@@ -23,6 +24,14 @@ pub(super) struct Dialect {
     pub(super) time_column: Option<usize>,
     pub(super) clock: Clock,
     pub(super) numbers: Numbers,
+}
+
+impl Dialect {
+    /// Reads a time in the most common format. Returns `None` if the field contains anything else.
+    #[inline(always)]
+    pub(super) fn usual_time(&self, field: &[u8], history: &mut History) -> Option<i64> {
+        if self.numbers.is_null(field) { None } else { self.clock.read_usual(field, history) }
+    }
 }
 
 #[derive(Debug, Clone)]
@@ -163,6 +172,15 @@ impl RawRows {
             record.push_joined(join);
         }
         Ok(is_there)
+    }
+
+    /// See [`Delimited::offer_plain`]. Other formats offer no row.
+    #[inline(always)]
+    pub(super) fn offer_plain(&mut self, most: usize, take: impl FnMut(Fields<'_>) -> bool) -> usize {
+        let Parser::Delimited(rows) = &mut self.parser else { return 0 };
+        let taken = rows.offer_plain(most, take);
+        self.count += taken as u64;
+        taken
     }
 
     /// Returns the columns found so far, or `None` for delimited text.

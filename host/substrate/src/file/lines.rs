@@ -78,7 +78,7 @@ impl Lines {
     /// A fast path that lets `read` parse the next line directly from the input buffer. If `read` succeeds,
     /// it must return the length of that line, including its LF. Returns whether a line was consumed.
     /// [`Self::line`] does not return a line that was consumed in this way.
-    #[inline]
+    #[inline(always)]
     pub(super) fn advance_with(&mut self, read: impl FnOnce(&[u8]) -> Option<usize>) -> bool {
         let buffer = self.input.buffer();
         let start = usize::from(self.ended_with_cr && buffer.starts_with(b"\n"));

@@ -9,6 +9,8 @@
 //! 3. `cells` converts the fields to their types, using `value` and `time`.
 //! 4. `records` counts the rows that it passes on, and adds markers for those that it cannot read.
 //!
+//! Runs of rows that hold only usual times and short numbers take the shortcut in `plain`.
+//!
 //! A [`message`] goes through the same steps up to `cells`.
 
 mod cells;
@@ -16,6 +18,7 @@ mod content;
 mod delimited;
 mod detect;
 mod dialect;
+mod fields;
 mod json;
 mod limits;
 mod lines;
@@ -24,6 +27,7 @@ pub mod message;
 mod narrow;
 mod options;
 mod origin;
+mod plain;
 mod points;
 mod record;
 mod records;

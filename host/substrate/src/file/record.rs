@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 
 use inquisitor_findings::loss::{Cause, Excerpt, Place, RowFault};
 
+use super::fields::{Fields, Span, split_first_line};
+
 /// What separates the fields of a line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Delimiter {
@@ -108,7 +110,7 @@ impl Fault {
 pub(super) struct Record {
     bytes: Vec<u8>,
     /// Where each field begins and ends in `bytes`.
-    fields: Vec<(usize, usize)>,
+    fields: Vec<Span>,
     /// The line of the file at which the record begins, from 1.
     pub(super) line: u64,
     /// The position of the record in its JSON list, from 1.
@@ -225,10 +227,12 @@ impl Record {
 
     #[inline]
     pub(super) fn get(&self, field: usize) -> &[u8] {
-        match self.fields.get(field) {
-            Some((start, end)) => &self.bytes[*start..*end],
-            None => &[],
-        }
+        self.fields().get(field)
+    }
+
+    #[inline]
+    pub(super) fn fields(&self) -> Fields<'_> {
+        Fields { text: &self.bytes, spans: &self.fields }
     }
 
     #[inline]
@@ -297,39 +301,14 @@ impl Record {
         false
     }
 
-    /// Splits the first line of `text` into this record, which must be empty. It makes one pass, eight bytes
-    /// at a time. Returns the length of the line, including its line ending. Returns `None` if the line has a
-    /// quote or no LF is found; the caller must then use [`Self::split`].
+    /// Splits the first line of `text` into this record, which must be empty. It returns what
+    /// [`split_first_line`] returns.
     #[inline]
     pub(super) fn split_first_line(&mut self, text: &[u8], delimiter: u8) -> Option<usize> {
-        const ONES: u64 = u64::MAX / 0xff;
-        // Sets the top bit of each byte that is less than `bound`. A few bytes after such a byte may be
-        // marked too, as false positives.
-        let below = |word: u64, bound: u8| word.wrapping_sub(ONES * u64::from(bound)) & !word & (ONES << 7);
-        let mut start = 0;
-        'words: for (index, bytes) in text.as_chunks::<8>().0.iter().enumerate() {
-            let word = u64::from_le_bytes(*bytes);
-            let mut marks = below(word, b'"' + 1) | below(word ^ (ONES * u64::from(delimiter)), 1);
-            self.bytes.extend_from_slice(bytes);
-            while marks != 0 {
-                let at = 8 * index + marks.trailing_zeros() as usize / 8;
-                marks &= marks - 1;
-                match text[at..] {
-                    [byte, ..] if byte == delimiter => {
-                        self.fields.push((std::mem::replace(&mut start, at + 1), at));
-                    }
-                    [b'\n', ..] | [b'\r', b'\n', ..] => {
-                        self.fields.push((start, at));
-                        self.bytes.truncate(at);
-                        return Some(at + 1 + usize::from(text[at] == b'\r'));
-                    }
-                    [b'"' | b'\r', ..] => break 'words,
-                    _ => {}
-                }
-            }
-        }
-        self.clear();
-        None
+        let length = split_first_line(text, delimiter, &mut self.fields)?;
+        let (_, end) = *self.fields.last()?;
+        self.bytes.extend_from_slice(&text[..end]);
+        Some(length)
     }
 
     /// Continues an open quote with the next line. Returns whether a quote is still open.

@@ -13,8 +13,8 @@ use parking_lot::Mutex;
 use super::cells::{self, ColumnState, Unreadable};
 use super::dialect::{Column, Dialect, RawRows};
 use super::lines::malformed;
+use super::plain::{Plain, PlainRow, has_plain_numbers};
 use super::record::Record;
-use super::value::{short_decimal, short_integer};
 use crate::batch::{ColumnType, Selection, SourceError};
 use crate::cell::{Cell, Gathering, Wanted};
 use crate::description::{ColumnRead, Description, Label, MAX_LABELS, MAX_PLACEHOLDER_LINES};
@@ -89,6 +89,10 @@ pub(super) struct FileRecords {
     clock: Option<usize>,
     /// The time of the current row.
     time: Option<i64>,
+    /// Whether that time has the usual format. If not, the next row is probably not plain.
+    has_usual_time: bool,
+    /// The shortcut for plain rows, if the selection allows it.
+    plain_row: Option<PlainRow>,
     /// The indexes of the columns that are selected or filtered on.
     used: Vec<usize>,
     /// If the current row is unreadable as a whole, the reason. None of its cells are then passed on.
@@ -125,6 +129,7 @@ impl FileRecords {
         let of_kind = |kind| used.iter().copied().find(|column| dialect.columns[*column].info.kind == kind);
         let reads_labels = selection.columns.is_empty() || of_kind(ColumnType::Text).is_some();
         let clock = dialect.time_column.filter(|time| used.contains(time)).or(of_kind(ColumnType::Timestamp));
+        let plain_row = clock.and_then(|clock| PlainRow::of(&dialect, &used, clock));
         used.extend(selection.where_equal.iter().filter_map(|(name, _)| position(name)));
         let state = |column: &Column| {
             let mut state = ColumnState::default();
@@ -140,6 +145,8 @@ impl FileRecords {
             held: vec![None; columns],
             clock,
             time: None,
+            has_usual_time: false,
+            plain_row,
             used,
             void: None,
             losses: Losses { timeline, rows: 0, count: 0, last: 0, first: None },
@@ -314,17 +321,19 @@ impl Records for FileRecords {
 
     #[inline(always)]
     fn begin(&mut self) -> bool {
-        self.time = self.clock.and_then(|clock| {
+        self.time = None;
+        if let Some(clock) = self.clock {
             let state = &mut self.column_states.get_mut()[clock];
-            cells::usual_time(&self.dialect, clock, &self.record, state).or_else(|| {
+            self.time = cells::usual_time(&self.dialect, clock, &self.record, state);
+            self.has_usual_time = self.time.is_some();
+            if !self.has_usual_time {
                 match cells::read(&self.dialect, clock, &self.record, state) {
-                    Ok(Cell::Timestamp(time)) => return Some(time),
+                    Ok(Cell::Timestamp(time)) => self.time = Some(time),
                     Ok(_) => {}
                     Err(why) => self.void = Some(UnreadableRow::new(why.into_fault())),
                 }
-                None
-            })
-        });
+            }
+        }
         if self.record.fault.is_none() && self.void.is_some() && !self.note_untimed() {
             return false;
         }
@@ -351,7 +360,6 @@ impl Records for FileRecords {
     #[inline(always)]
     fn gather(&mut self, column: usize, target: &mut Gathering) -> Result<usize, SourceError> {
         let of = &self.dialect.columns[column];
-        let numbers = &self.dialect.numbers;
         let kind = of.info.kind;
         let is_numeric = matches!(kind, ColumnType::Number | ColumnType::Integer);
         if self.void.is_some() {
@@ -364,21 +372,11 @@ impl Records for FileRecords {
         if let Some(time) = self.time.filter(|_| self.clock == Some(column)) {
             return Ok(target.push_time(time));
         }
-        if of.unit_column.is_none() && numbers.null_numbers.is_empty() {
-            let field = self.record.get(column);
-            let bytes = match kind {
-                ColumnType::Number => short_decimal(field, numbers.mark)
-                    .filter(|number| of.possible.contains(number))
-                    .map(|number| target.push_number(number)),
-                ColumnType::Integer => short_integer(field)
-                    .filter(|integer| of.possible.contains(&(*integer as f64)))
-                    .map(|integer| target.push_integer(integer)),
-                _ => None,
-            };
-            if let Some(bytes) = bytes {
-                self.hold(column, Held::Value);
-                return Ok(bytes);
-            }
+        if has_plain_numbers(&self.dialect, of)
+            && let Some(number) = Plain::number(of, self.record.get(column), self.dialect.numbers.mark)
+        {
+            self.hold(column, Held::Value);
+            return Ok(number.push_to(target));
         }
         let (cell, why) = match self.read(column) {
             Ok(cell) => (cell, None),
@@ -418,8 +416,31 @@ impl Records for FileRecords {
             }
         }
         if let Some(time) = self.time.filter(|_| has_value) {
-            let (first, last) = self.period.unwrap_or((time, time));
-            self.period = Some((first.min(time), last.max(time)));
+            extend(&mut self.period, time);
         }
     }
+
+    fn gather_plain(&mut self, targets: &mut [Gathering], most: usize) -> usize {
+        let Some(row) = self.plain_row.as_mut().filter(|_| self.has_usual_time) else { return 0 };
+        let dialect = &*self.dialect;
+        let history = &mut self.column_states.get_mut()[row.clock].history;
+        let rows = self.rows.offer_plain(most, |fields| {
+            let Some(time) = row.gather(dialect, fields, history, targets) else { return false };
+            self.losses.timeline.pass(time);
+            extend(&mut self.period, time);
+            true
+        });
+        self.losses.rows += rows as u64;
+        for (_, read) in &mut self.read {
+            read.values += rows as u64;
+        }
+        rows
+    }
+}
+
+/// Extends a period so that it includes `time`.
+#[inline(always)]
+fn extend(period: &mut Option<(i64, i64)>, time: i64) {
+    let (first, last) = period.unwrap_or((time, time));
+    *period = Some((first.min(time), last.max(time)));
 }

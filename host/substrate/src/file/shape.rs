@@ -1,5 +1,6 @@
 //! Describes what the rows of a table look like, in order to recognize lines that are not rows.
 
+use super::fields::Fields;
 use super::record::Record;
 use super::time::written::Written;
 use super::value::{Value, number};
@@ -68,17 +69,18 @@ impl Shape {
 
     /// A fast check for an ordinary data row. Nearly every data row passes it, and no header or trailer does.
     #[inline(always)]
-    pub(super) fn is_plain_row(&self, record: &Record) -> bool {
-        let begins_with_letter = record.get(0).first().is_some_and(u8::is_ascii_alphabetic);
+    pub(super) fn is_plain_row(&self, fields: Fields<'_>) -> bool {
+        let begins_with_letter = fields.get(0).first().is_some_and(u8::is_ascii_alphabetic);
         match (self.time, self.number) {
             (Some(time), _) => {
-                matches!(record.trimmed(time), [b'0'..=b'9', .., b'0'..=b'9' | b'Z' | b'M'])
+                matches!(fields.get(time).trim_ascii(), [b'0'..=b'9', .., b'0'..=b'9' | b'Z' | b'M'])
                     && !(begins_with_letter && self.looks[0] == Look::Number)
             }
             (None, Some(number)) => {
-                matches!(record.trimmed(number), [.., b'0'..=b'9'])
-                    && matches!(record.trimmed(number), [b'0'..=b'9' | b'-', ..])
-                    && !(begins_with_letter && is_summary(record.get(0)))
+                let number = fields.get(number).trim_ascii();
+                matches!(number, [.., b'0'..=b'9'])
+                    && matches!(number, [b'0'..=b'9' | b'-', ..])
+                    && !(begins_with_letter && is_summary(fields.get(0)))
             }
             (None, None) => false,
         }

@@ -8,6 +8,28 @@ use serde_json::json;
 
 use crate::common::{cells, open_text, rows};
 
+/// Lines that are no plain row, or nearly none. `@` stands for the row's time.
+const FLAWED_ROWS: &[&str] = &[
+    "",
+    "#1,@,4.5,commented",
+    "n,time,temperature,note",
+    "Total,@,4.5,",
+    "1,@,,",
+    "1,@,---,",
+    "1,@,6553.3,",
+    "1,@,-300,",
+    "1,@,40.1 F,",
+    "1,@,4,5,x",
+    "1,@,4.5",
+    "1,@,4.5,\"open",
+    "1,@,\"4.5\",",
+    "1,@, 4.5,",
+    "1,,4.5,",
+    "1,2026-02-30 00:00:00,4.5,",
+    "1,2026-03-29 02:30:00,4.5,",
+    "1,2020-01-01 00:00:00,4.5,",
+];
+
 /// A field as a csv writer would quote it.
 fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('"', "\"\""))
@@ -73,6 +95,32 @@ proptest! {
         let source = source.unwrap();
         let selection = Selection { from_row, ..Selection::default() };
         prop_assert_eq!(drain(&*source, &selection, max_rows), drain(&*source, &selection, 1000));
+    }
+
+    /// A batch of one row never takes the shortcut for plain rows.
+    #[test]
+    fn the_shortcut_for_plain_rows_changes_no_value_count_or_loss(
+        flaws in prop::collection::vec(prop::option::weighted(0.1, prop::sample::select(FLAWED_ROWS)), 1..300),
+        zone in prop::sample::select(vec!["", "Z"]),
+        line_end in prop::sample::select(vec!["\n", "\r\n"]),
+        max_rows in 2_usize..400,
+    ) {
+        let mut text = format!("n,time,temperature,note{line_end}");
+        for (row, flaw) in flaws.iter().enumerate() {
+            // In Berlin, the clocks go back during this morning.
+            let time = format!("2026-10-25 {:02}:{:02}:00{zone}", row / 60, row % 60);
+            let line = flaw.map_or_else(|| format!("{row},@,{}.5,fine", row % 9), str::to_owned);
+            write!(text, "{}{line_end}", line.replace('@', &time)).unwrap();
+        }
+        let parameters = json!({ "time_zone": "Europe/Berlin", "comment": "#", "units": { "temperature": "Cel" } });
+        let columns = ["temperature", "time", "n"].map(str::to_owned).to_vec();
+        let selection = Selection { columns, ..Selection::default() };
+        let read = |max_rows| {
+            let (_folder, source) = open_text("a.csv", &text, &parameters);
+            let source = source.ok()?;
+            Some((drain(&*source, &selection, max_rows), source.description(), source.lost(0)))
+        };
+        prop_assert_eq!(read(max_rows), read(1));
     }
 
     #[test]

@@ -14,7 +14,7 @@ use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::TimeZone;
 
 use self::offset::RegionalZone;
-use self::written::{DAY, DateOrder, SECOND, Written};
+use self::written::{DAY, DateOrder, SECOND, Written, usual_clock, usual_date};
 use self::zone::{NamedZone, Placer, Unplaced};
 
 /// The values of `timestamp_format` for times that are written as numbers, each with its unit in nanoseconds.
@@ -99,9 +99,24 @@ pub(super) struct History {
     placer: Placer,
     /// The local time of the last row, if the rows have only times of day.
     last_shown: Option<i64>,
+    /// The last date in the usual form, and its midnight. Many rows in sequence have the same date.
+    last_date: Option<([u8; 10], i64)>,
 }
 
 impl History {
+    /// Returns the local time at which a date in the usual form begins.
+    #[inline(always)]
+    fn midnight(&mut self, date: &[u8; 10]) -> Option<i64> {
+        if let Some((last, midnight)) = &self.last_date
+            && last == date
+        {
+            return Some(*midnight);
+        }
+        let midnight = usual_date(date)?.days(None)?.checked_mul(DAY)?;
+        self.last_date = Some((*date, midnight));
+        Some(midnight)
+    }
+
     /// Gives a time of day its date. A new day begins when the time goes back by more than clocks are ever set back.
     fn dated(&mut self, first_day: i64, clock: i64) -> Option<i64> {
         const SET_BACK: i64 = 3_600 * SECOND;
@@ -169,13 +184,17 @@ impl Clock {
         self.place(shown, history)
     }
 
-    /// The fast path of [`Self::read`], for the form that [`Written::scan_usual`] accepts. Returns `None` for
+    /// The fast path of [`Self::read`], for `2026-03-02 08:00:00` and `2026-03-02T08:00:00Z`. Returns `None` for
     /// any other form and for an invalid time.
-    #[inline]
+    #[inline(always)]
     pub(super) fn read_usual(&self, text: &[u8], history: &mut History) -> Option<i64> {
-        let written = Written::scan_usual(text).filter(|_| matches!(self.format, Format::Written))?;
-        let shown = written.shown(None)?;
-        match written.offset {
+        if !matches!(self.format, Format::Written) {
+            return None;
+        }
+        let (date, rest) = text.split_first_chunk()?;
+        let (clock, offset) = usual_clock(rest)?;
+        let shown = history.midnight(date)?.checked_add(clock)?;
+        match offset {
             Some(_utc) => Some(shown),
             None => history.placer.place(self.zone.as_ref()?, shown).ok(),
         }

@@ -138,26 +138,10 @@ impl Written {
     }
 
     /// A fast path for the most common form: `2026-03-02 08:00:00` or `2026-03-02T08:00:00Z`.
-    #[inline]
-    pub(super) fn scan_usual(text: &[u8]) -> Option<Self> {
-        let (text, rest) = text.split_first_chunk::<19>()?;
-        let is_usual =
-            matches!([text[4], text[7], text[10], text[13], text[16]], [b'-', b'-', b'T' | b' ', b':', b':']);
-        if !is_usual || !matches!(rest, [] | [b'Z']) {
-            return None;
-        }
-        let two = |at: usize| {
-            let (tens, ones) = (text[at].wrapping_sub(b'0'), text[at + 1].wrapping_sub(b'0'));
-            (tens < 10 && ones < 10).then(|| u32::from(tens) * 10 + u32::from(ones))
-        };
-        let numbers = [two(0)? * 100 + two(2)?, two(5)?, two(8)?];
-        let (hour, minute, second) = (two(11)?, two(14)?, two(17)?);
-        (numbers[0] >= 1000 && hour < 24 && minute < 60 && second < 60).then(|| Self {
-            date: Some(Date { numbers, order: Some(DateOrder::Ymd), ends_with_year: false, has_dots: false }),
-            clock: Some(i64::from((hour * 60 + minute) * 60 + second) * SECOND),
-            offset: rest.first().map(|_| 0),
-            regional: None,
-        })
+    fn scan_usual(text: &[u8]) -> Option<Self> {
+        let (date, rest) = text.split_first_chunk()?;
+        let (clock, offset) = usual_clock(rest)?;
+        Some(Self { date: Some(usual_date(date)?), clock: Some(clock), offset, regional: None })
     }
 
     /// Returns the local time as nanoseconds since 1970, without applying an offset. A date without a time of
@@ -166,6 +150,49 @@ impl Written {
     pub(in crate::file) fn shown(self, order: Option<DateOrder>) -> Option<i64> {
         self.date?.days(order)?.checked_mul(DAY)?.checked_add(self.clock.unwrap_or(0))
     }
+}
+
+/// Parses a date in the form `2026-03-02`.
+pub(super) fn usual_date(text: &[u8; 10]) -> Option<Date> {
+    let [century_1, century_2, year_1, year_2, b'-', month_1, month_2, b'-', day_1, day_2] = *text else {
+        return None;
+    };
+    let year = two_digits(century_1, century_2)? * 100 + two_digits(year_1, year_2)?;
+    if year < 1000 {
+        return None;
+    }
+    let numbers = [year, two_digits(month_1, month_2)?, two_digits(day_1, day_2)?];
+    Some(Date { numbers, order: Some(DateOrder::Ymd), ends_with_year: false, has_dots: false })
+}
+
+/// Parses what follows a usual date: ` 08:00:00` or `T08:00:00Z`. Returns the nanoseconds since midnight, and the
+/// offset from UTC.
+#[inline(always)]
+pub(super) fn usual_clock(text: &[u8]) -> Option<(i64, Option<i32>)> {
+    let [b'T' | b' ', hour_1, hour_2, b':', minute_1, minute_2, b':', second_1, second_2, ref zone @ ..] =
+        *text
+    else {
+        return None;
+    };
+    let offset = match zone {
+        [] => None,
+        [b'Z'] => Some(0),
+        _ => return None,
+    };
+    let hour = two_digits(hour_1, hour_2)?;
+    let minute = two_digits(minute_1, minute_2)?;
+    let second = two_digits(second_1, second_2)?;
+    if hour >= 24 || minute >= 60 || second >= 60 {
+        return None;
+    }
+    Some((i64::from((hour * 60 + minute) * 60 + second) * SECOND, offset))
+}
+
+#[inline(always)]
+fn two_digits(tens: u8, ones: u8) -> Option<u32> {
+    let tens = tens.wrapping_sub(b'0');
+    let ones = ones.wrapping_sub(b'0');
+    if tens < 10 && ones < 10 { Some(u32::from(tens) * 10 + u32::from(ones)) } else { None }
 }
 
 /// Returns whether a text is a time of day without a colon: `08.10`, `8.10`, `08.10.30`, `0810` or `081030`.
