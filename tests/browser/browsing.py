@@ -7,6 +7,7 @@ from hosts import PATIENCE, REPOSITORY
 from playwright.sync_api import Browser, Page, Playwright, expect
 
 LOGGERS = sorted((REPOSITORY / "examples/loggers").glob("*.csv"))
+PASSWORD = "four warm fridges"
 
 expect.set_options(timeout=PATIENCE * 1000)
 
@@ -29,6 +30,8 @@ def launch(playwright: Playwright) -> Browser:
 
 
 def sign_in(page: Page, key: str) -> None:
+    if not page.get_by_label("Key", exact=True).is_visible():
+        page.get_by_text("Or use a key").click()
     page.get_by_label("Key", exact=True).fill(key)
     with page.expect_navigation():
         page.get_by_role("button", name="Sign in").click()
@@ -65,9 +68,9 @@ def follow(page: Page, name: str) -> None:
 
 def send(page: Page, button: str, answers: dict[str, str] | None = None) -> None:
     """Fills in the fields with these labels, and presses a button."""
-    page.locator("details").evaluate_all("(all) => all.forEach((details) => (details.open = true))")
+    page.locator("main details").evaluate_all("(all) => all.forEach((details) => (details.open = true))")
     for label, answer in (answers or {}).items():
-        field = page.get_by_label(label, exact=True)
+        field = page.get_by_label(label, exact=True).or_(page.get_by_role("combobox", name=label, exact=True))
         if field.evaluate("(field) => field.tagName") == "SELECT":
             field.select_option(answer)
         else:
@@ -78,3 +81,19 @@ def send(page: Page, button: str, answers: dict[str, str] | None = None) -> None
 
 def markup(name: str) -> str:
     return f"'\"><img data-injected src=x onerror=alert(1)>{name}"
+
+
+def invite(admin: Page, name: str, role: str, *watches: str) -> str:
+    """Returns the link of a new invitation. `watches` are the names of the watches to which the role is limited."""
+    admin.goto("/people")
+    admin.locator("main details").evaluate_all("(all) => all.forEach((details) => (details.open = true))")
+    for watch in watches:
+        admin.get_by_label(watch, exact=True).check()
+    send(admin, "Create the link", {"Name": name, "Role": role})
+    return admin.locator("#invitation").inner_text()
+
+
+def join(page: Page, link: str, password: str = PASSWORD) -> Page:
+    page.goto(link)
+    send(page, "Sign this browser in", {"Password": password})
+    return page

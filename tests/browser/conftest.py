@@ -106,8 +106,9 @@ def ward(browser, host):
         follow(page, "Pause")
         send(page, "Pause", {"Reason": name})
         ward.pages = {
-            **dict.fromkeys(["/", "/sensors", f"{watch}?{query}"]),
-            **dict.fromkeys(["/alarms", f"/alarms/{alarm['id']}", f"{watch}/pause?{query}"], "responder"),
+            **dict.fromkeys(["/", "/sensors", "/reviews", "/audit-trail", f"{watch}?{query}"]),
+            **dict.fromkeys(["/alarms", f"/alarms/{alarm['id']}", f"{watch}/pause?{query}", f"{watch}/check"], "responder"),
+            **dict.fromkeys([limits.replace("/limits", "/several")], "submitter"),
             **dict.fromkeys([limits, f"{watch}/edit?{query}", f"{watch}/retire?{query}", f"{watch}/manifest"], "submitter"),
             **dict.fromkeys([f"/sensors/new?via=mqtt&replaces={quote(name)}", "/receivers?test=x"], "submitter"),
             **dict.fromkeys([f"/receivers/edit?receiver={quote(name)}", "/receivers?remove=x"], "operator"),
@@ -168,3 +169,9 @@ def other_site():
         threading.Thread(target=server.serve_forever, args=[0.05]).start()
         yield site
         server.shutdown()
+
+
+@pytest.fixture
+def admin(visitor, host, tenant):
+    """A page on which an administrator of `tenant` is signed in."""
+    return visitor(host, host.create_key("admin", tenant.name)["secret"])

@@ -1,7 +1,7 @@
 """Every page passes axe-core in both colour schemes, and fits the screen of a phone."""
 
 import pytest
-from browsing import LOGGERS, contents, drop, sign_in
+from browsing import LOGGERS, PASSWORD, contents, drop, follow, invite, join, send, sign_in
 from hosts import TARGET
 from playwright.sync_api import expect
 
@@ -77,3 +77,27 @@ def test_the_pages_and_forms_of_the_daily_work(visitor, host, ward):
         page.set_viewport_size({"width": 1280, "height": 800})
         assert page.goto(path).ok, path
         expect_accessible(page)
+
+
+def test_the_pages_of_a_person_who_signs(visitor, host, admin, fridge):
+    fridge.read(4.5)
+    page = join(visitor(host), invite(admin, "Gil", "submitter"))
+    page.get_by_role("banner").get_by_role("link", name="Gil").click()
+    expect_accessible(page)
+    page.goto(f"/sensors/{fridge.id}?sensor=shelf")
+    send(page, "Sign this range")
+    expect_accessible(page)
+    send(page, "Sign as Gil", {"Your password": PASSWORD})
+    expect_accessible(page)
+
+    admin.goto("/people")
+    follow(admin, "Gil")
+    admin.get_by_text("Administration").click()
+    expect_accessible(admin)
+
+
+def test_the_form_that_changes_several_sensors(visitor, host, ward):
+    page = visitor(host, ward.key)
+    page.goto("/sensors?tick=all")
+    send(page, "Change the ticked sensors")
+    expect_accessible(page)

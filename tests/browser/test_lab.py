@@ -65,7 +65,7 @@ def test_from_an_empty_host_to_the_e_mail_the_acknowledgement_and_the_report(vis
         send(page, "Create the link", {"Name": "Bo"})
         invitation, phone = page.locator("#invitation").inner_text(), visitor(host, viewport={"width": 390, "height": 844})
         phone.goto(invitation)
-        send(phone, "Sign this browser in")
+        send(phone, "Sign this browser in", {"Password": PASSWORD})
         assert page.request.post(invitation).status == 404, "it works once"
         phone.goto(link.removeprefix("Acknowledge: "))
         expect(phone.locator("#told")).to_contain_text("bo@lab.example")

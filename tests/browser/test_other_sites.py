@@ -29,7 +29,7 @@ def test_a_host_without_a_key_opens_at_once_even_by_a_link_of_another_site(visit
     page = visitor(open_host, also=other_site.url)
     page.goto(other_site.url)
     page.get_by_role("link").click()
-    expect(page.get_by_role("navigation", name="Pages").get_by_role("link")).to_have_count(11)
+    expect(page.get_by_role("navigation", name="Pages").get_by_role("link", include_hidden=True)).to_have_count(13)
     expect(page).to_have_url("/")
     expect(page.get_by_role("button", name="Sign out")).to_have_count(0)
 

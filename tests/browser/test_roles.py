@@ -5,18 +5,21 @@ from playwright.sync_api import expect
 
 pytestmark = pytest.mark.slow
 
-WATCH = {"/", "/sensors", "/alarms", "/procedures", "/inquiries", "/verify"}
-READ = WATCH | {"/receivers", "/plugins"}
+WATCH = {"/", "/sensors", "/alarms", "/reviews"}
+READ = WATCH | {"/audit-trail", "/inquiries", "/verify", "/receivers", "/plugins"}
+SUBMIT = READ | {"/procedures", "/check"}
+# Everybody who may read inquiries can open these pages, even if their menu leaves them out.
+UNLISTED = {"/procedures", "/inquiries"}
 
 # The role, whether the key belongs to a tenant, its pages, and its other rights.
 KEYS = [
-    ("admin", False, READ | {"/people", "/check", "/host"}, {"acknowledge", "upload"}),
-    ("operator", False, READ | {"/check", "/host"}, {"acknowledge", "upload"}),
-    ("submitter", False, READ | {"/check"}, {"acknowledge"}),
+    ("admin", False, SUBMIT | {"/people", "/host"}, {"acknowledge", "upload"}),
+    ("operator", False, SUBMIT | {"/host"}, {"acknowledge", "upload"}),
+    ("submitter", False, SUBMIT, {"acknowledge"}),
     ("author", False, {"/plugins"}, {"upload"}),
     ("auditor", False, READ | {"/people", "/host"}, set()),
     ("responder", True, WATCH, {"acknowledge"}),
-    ("admin", True, READ | {"/people", "/check"}, {"acknowledge", "upload"}),
+    ("admin", True, SUBMIT | {"/people"}, {"acknowledge", "upload"}),
 ]
 
 
@@ -25,14 +28,15 @@ KEYS = [
 )
 def test_a_key_is_offered_what_it_may_do_and_is_refused_the_rest(visitor, host, lab, role, of_tenant, pages, rights):
     page = visitor(host, host.create_key(role, lab.name if of_tenant else None)["secret"])
-    reads_inquiries = "/inquiries" in pages
+    reads_inquiries = "/" in pages
 
     page.goto("/")
     expect(page).to_have_url("/" if reads_inquiries else "/plugins")
-    links = page.get_by_role("navigation", name="Pages", exact=True).get_by_role("link")
+    links = page.get_by_role("navigation", name="Pages", exact=True).get_by_role("link", include_hidden=True)
     assert {link.get_attribute("href") for link in links.all()} == pages
-    for path in ["/sensors", "/alarms", "/receivers", "/people", "/procedures", "/inquiries", "/check", "/host", "/plugins"]:
-        assert page.goto(path).status == (200 if path in pages else 403), path
+    permitted = pages | UNLISTED if reads_inquiries else pages
+    for path in [*sorted((SUBMIT | {"/people", "/host"}) - {"/", "/verify", "/plugins"}), "/plugins"]:
+        assert page.goto(path).status == (200 if path in permitted else 403), path
     expect(page.locator("#upload")).to_have_count(int("upload" in rights))
 
     assert page.goto("/plugins/table").status == (200 if "/plugins" in pages else 403)

@@ -150,13 +150,13 @@ def test_a_sensor_can_be_changed_to_read_the_stored_readings_of_its_messages(vis
 
 def test_any_other_manifest_is_edited_as_text(page, fridge):
     page.goto("/sensors")
-    follow(page, "Manifest")
+    follow(page, "Settings as text")
     text, stale = page.get_by_label("Manifest").input_value(), page.context.new_page()
     stale.goto(page.url)
     send(page, "Save", {"Manifest": text.replace('"max":', '"maxx":')})
     expect(page.locator("#diagnostics")).to_contain_text("maxx")
     send(page, "Save", {"Manifest": text.replace("Vaccine", "Blood")})
-    expect(page.get_by_role("heading", level=2)).to_have_text("Blood fridge")
+    expect(page.get_by_role("heading", level=2).last).to_have_text("Blood fridge")
     send(stale, "Save")
     expect(stale.locator("#problem")).to_contain_text("in the meantime")
     fridge.path = f"/inquiries/{fridge.details()['successor']}"

@@ -24,6 +24,9 @@ pub struct Alarm {
     pub requirement: String,
     /// Id of the instrument, `consensus`, or the name of a derived quantity.
     pub subject: String,
+    /// The instrument's `name`, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject_name: Option<String>,
     /// `above`, `below` or `no_data`.
     #[schema(value_type = String, example = "above")]
     pub cause: AlarmCause,
@@ -171,6 +174,7 @@ impl From<StoredAlarm> for Alarm {
             peak: readings.map(|own| own.peak),
             requirement: incident.topic.requirement,
             subject: incident.topic.subject,
+            subject_name: None,
             cause: incident.topic.cause,
             quantity: incident.quantity,
             unit: incident.unit,
@@ -225,4 +229,11 @@ pub struct NewAcknowledgement {
     /// The number of renewals that the person has seen. If the alarm has had more, the request is refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub renewals: Option<usize>,
+}
+
+impl Alarm {
+    /// Returns the name by which people know the subject.
+    pub fn name(&self) -> &str {
+        self.subject_name.as_deref().unwrap_or(&self.subject)
+    }
 }

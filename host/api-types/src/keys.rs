@@ -1,5 +1,7 @@
 //! API keys.
 
+use std::collections::BTreeSet;
+
 use inquisitor_policy::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -20,6 +22,9 @@ pub struct Key {
     /// If set, the key may only push rows to the manifest with this id. If null, the key may do everything
     /// that its role allows.
     pub push_to: Option<String>,
+    /// The ids of the manifests to which the role is limited. Absent if the role holds for the whole tenant.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub watches: BTreeSet<String>,
     /// When it was created (RFC 3339).
     #[schema(value_type = String)]
     pub created: Rfc3339,
@@ -60,7 +65,7 @@ pub struct CreatedKey {
 }
 
 /// A key to be created.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewKey {
     /// A name that describes the key's purpose.
@@ -74,8 +79,12 @@ pub struct NewKey {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "fridge", min_length = 1, max_length = 256)]
     pub push_to: Option<String>,
+    /// The ids of some manifests. The key then sees only their inquiries. Not for the roles `admin` and `author`.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    #[schema(example = json!(["north"]), max_items = 100)]
+    pub watches: BTreeSet<String>,
     /// The new key's tenant. The default is the tenant of the key that sends this request. If that key has no
-    /// tenant, the new key has none either, except that a key with `push_to` gets the tenant `default`.
+    /// tenant, the new key has none either, except that a key with `push_to` or `watches` gets the tenant `default`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tenant: Option<String>,
     /// When it expires (RFC 3339). If left out, it never does.

@@ -21,6 +21,7 @@ pub mod readings;
 pub mod receivers;
 pub mod roles;
 pub mod rows;
+pub mod signatures;
 pub mod status;
 pub mod tenants;
 pub mod time;

@@ -53,6 +53,9 @@ pub struct Policy {
     /// step can be replayed.
     #[serde(skip_serializing_if = "Recordings::is_whole")]
     pub recordings: Recordings,
+    /// Whether each change of a watch or of a receiver needs a reason, in the header `Inquisitor-Reason`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub requires_reasons: bool,
 }
 
 /// How much a tenant may store. A null field means that only the available space is the limit.

@@ -32,7 +32,10 @@ pub struct Me {
     pub role: Role,
     /// The key's tenant; null if the key is not limited to one tenant.
     pub tenant: Option<String>,
-    /// The policy of the key's tenant; null if the key is not limited to one tenant.
+    /// The ids of the manifests to which the role is limited. Absent if the role holds for the whole tenant.
+    #[serde(default, skip_serializing_if = "std::collections::BTreeSet::is_empty")]
+    pub watches: std::collections::BTreeSet<String>,
+    /// The policy of the key's tenant; null if the key has no tenant, or is limited to some watches.
     pub policy: Option<Policy>,
     /// The actions that the key may perform.
     pub actions: Vec<String>,

@@ -8,6 +8,7 @@ use inquisitor_peer::Credentials;
 use inquisitor_policy::Retention;
 
 use crate::origin::Origin;
+use crate::provider::ProviderConfig;
 
 /// Settings of a host. The command line reads each from a flag of `inquisitor serve`, an environment variable or the
 /// configuration file.
@@ -23,6 +24,8 @@ pub struct ServerConfig {
     /// The previous value of `api_key`. The host still accepts it, so that clients have time to switch to the
     /// new key.
     pub previous_api_key: Option<String>,
+    /// The OpenID provider through which people sign in, if any.
+    pub provider: Option<ProviderConfig>,
     /// The credentials with which workers must authenticate. Without them, this member accepts no workers.
     pub worker_credentials: Option<Credentials>,
     /// Whether a member without a leader reports itself as ready while too few of its peers exist. Kubernetes
@@ -90,6 +93,7 @@ impl ServerConfig {
             tls: None,
             api_key: None,
             previous_api_key: None,
+            provider: None,
             worker_credentials: None,
             is_ready_without_peers: false,
             is_data_ephemeral: false,

@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 
 use inquisitor_journal::saved::{Savable, SavedKind};
+use inquisitor_journal::sign_off::SignedReport;
 use inquisitor_policy::{Access, KeyRecord};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// An invitation. It is saved under the hash of the code in its link.
@@ -18,6 +19,43 @@ pub struct Invitation {
     pub(crate) access: Access,
     /// When the link stops working.
     pub expires: Timestamp,
+    /// Whether the key exists already, and the link only lets its person choose a new password.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub renews: bool,
+}
+
+/// The way in which a person signs in. It is saved under the id of the person's [`KeyRecord`].
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Account {
+    /// With a password, of which this is the Argon2 hash in the PHC format.
+    Password(String),
+    /// Through the OpenID provider.
+    Provider,
+    /// Not at all, because the person has not chosen a password yet.
+    WithoutPassword,
+}
+
+/// A browser in which a person is signed in. It is saved under the hash of the token in its cookie.
+#[derive(Serialize, Deserialize)]
+pub struct Session {
+    /// The id of the person's [`KeyRecord`].
+    pub key: String,
+    /// The beginning of the browser's `User-Agent`.
+    pub browser: String,
+    /// When the session ends.
+    pub expires: Timestamp,
+}
+
+/// The reports that a person is about to sign.
+#[derive(Serialize, Deserialize)]
+pub struct Signing {
+    /// The id of the person's [`KeyRecord`].
+    pub key: String,
+    /// When the person was shown the reports.
+    pub began: Timestamp,
+    /// Each report, with the inquiry that it belongs to.
+    pub reports: Vec<(InquiryId, SignedReport)>,
 }
 
 /// The state of a sensor that is being added, kept between the pages of the form.
@@ -40,7 +78,7 @@ pub struct SensorDraft {
 }
 
 /// One row of a sensor's message.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Sample {
     /// The topic of the message, if it came from a broker.
     pub topic: Option<String>,
@@ -61,4 +99,16 @@ impl Savable for SensorDraft {
 
 impl Savable for Sample {
     const KIND: SavedKind = SavedKind::Sample;
+}
+
+impl Savable for Account {
+    const KIND: SavedKind = SavedKind::Account;
+}
+
+impl Savable for Session {
+    const KIND: SavedKind = SavedKind::Session;
+}
+
+impl Savable for Signing {
+    const KIND: SavedKind = SavedKind::Signing;
 }

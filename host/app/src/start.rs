@@ -21,6 +21,7 @@ use crate::gate::Gate;
 use crate::hub::Hub;
 use crate::metrics::Metrics;
 use crate::plugins::{Plugins, Uploads};
+use crate::provider::Provider;
 use crate::quota::Quotas;
 use crate::ready::Readiness;
 use crate::state::caches::Caches;
@@ -61,6 +62,9 @@ pub enum StartError {
         /// What is wrong.
         message: String,
     },
+    /// The saved secrets cannot be read. The host does not start, because it could tell nobody of an alarm.
+    #[error(transparent)]
+    Secrets(inquisitor_conductor::ConductorError),
     /// A metric is declared incorrectly, which is a bug.
     #[error("the metrics cannot be made: {0}")]
     Metrics(prometheus::Error),
@@ -72,9 +76,10 @@ pub const INCOMING: &str = "incoming";
 /// Puts the state of a host together. Nothing runs until its duties are started.
 ///
 /// # Errors
-/// If a folder cannot be used.
+/// If a folder cannot be used, or the saved secrets cannot be decrypted.
 pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartError> {
     let AppParts { conductor, runtime, mut executor, data_dir, tunnels } = parts;
+    conductor.outdated_secrets().map_err(StartError::Secrets)?;
     let catalogue = Arc::new(Catalogue::default());
     let incoming = data_dir.join(INCOMING);
     let uploads =
@@ -118,6 +123,8 @@ pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartErr
     let workers = Workers::new(config.worker_credentials.clone(), for_workers);
     Ok(Arc::new(App {
         gate: Gate::new(&config, conductor.clone(), metrics.clone()),
+        provider: config.provider.clone().map(|provider| Provider::new(provider, executor.clone())),
+        passwords: Default::default(),
         plugins: Plugins::new(catalogue, runtime, uploads, readiness.clone()),
         execution: Execution { engine, executor, dispatcher, leased, workers },
         caches: Caches::default(),

@@ -31,7 +31,7 @@ pub(crate) const TRACES_HEADERS: [&str; 2] =
     ["OTEL_EXPORTER_OTLP_TRACES_HEADERS", "OTEL_EXPORTER_OTLP_HEADERS"];
 
 /// Options that hold a secret or name a file with one.
-const OPTIONS: [&str; 11] = [
+const OPTIONS: [&str; 14] = [
     "--api-key",
     "--api-key-file",
     "--previous-api-key",
@@ -43,6 +43,9 @@ const OPTIONS: [&str; 11] = [
     "--previous-worker-secret",
     "--ledger-key",
     "--ledger-key-file",
+    "--secrets-key",
+    "--secrets-key-file",
+    "--oidc-client-secret",
 ];
 /// The file name that means standard input.
 const INPUT: &str = "-";

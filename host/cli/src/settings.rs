@@ -56,6 +56,12 @@ pub(crate) struct Settings {
     pub(crate) strict_readiness: Option<bool>,
     pub(crate) ledger_key: Option<Secret>,
     pub(crate) ledger_key_file: Option<PathBuf>,
+    pub(crate) secrets_key: Option<Secret>,
+    pub(crate) secrets_key_file: Option<PathBuf>,
+    pub(crate) oidc_issuer: Option<String>,
+    pub(crate) oidc_client_id: Option<String>,
+    pub(crate) oidc_client_secret: Option<Secret>,
+    pub(crate) oidc_roles: Option<String>,
     pub(crate) raft_tls_ca: Option<PathBuf>,
     pub(crate) raft_tls_cert: Option<PathBuf>,
     pub(crate) raft_tls_key: Option<PathBuf>,
@@ -139,6 +145,8 @@ impl Settings {
     fn holds_a_key(&self) -> bool {
         self.api_key.is_some()
             || self.ledger_key.is_some()
+            || self.secrets_key.is_some()
+            || self.oidc_client_secret.is_some()
             || self.contexts.values().any(|context| context.key.is_some())
     }
 

@@ -56,6 +56,7 @@ use crate::state::{list, read, snapshot};
 use crate::storage::blobs::{Blobs, sync_dir};
 use crate::storage::blocking::blocking;
 use crate::storage::key_file::own_signer;
+use crate::storage::vault::Vault;
 use crate::storage::volume::{SpaceNeed, Volume};
 
 /// The time that opening waits for a single member to become the leader and apply its log. At most a few
@@ -122,7 +123,7 @@ impl Conductor {
             let name = config.cluster.as_ref().map(|cluster| config.member_name(cluster)).transpose()?;
             let node_name = name.as_ref().map_or(config.node_name, ToString::to_string);
             let (opened, signer) = blocking(move || {
-                let opened = open_disk(&config.data_dir, &node_name)?;
+                let opened = open_disk(&config.data_dir, &node_name, config.vault)?;
                 let signer = config.signer.map_or_else(|| own_signer(&config.data_dir).map(Arc::new), Ok)?;
                 Ok((opened, signer))
             })
@@ -327,13 +328,15 @@ impl Conductor {
 }
 
 /// Opens the stores in the data directory. Blocking.
-fn open_disk(data_dir: &Path, node_name: &str) -> Result<Opened> {
+fn open_disk(data_dir: &Path, node_name: &str, vault: Arc<Vault>) -> Result<Opened> {
     let layout = Layout::prepare(data_dir)?;
     rejoin::clear_if_marked(data_dir, &layout)?;
     // Open the log first. While the log is open, no other host can start on the directory.
     let mut log_store = RaftLog::open(&layout.log)?;
     layout.upgrade(data_dir)?;
-    let state = Arc::new(StateStore::open(&layout.state)?);
+    let mut state = StateStore::open(&layout.state)?;
+    state.vault = vault;
+    let state = Arc::new(state);
     // Sync the directory, because redb syncs the content of its files but not the directory entries of new
     // files.
     sync_dir(data_dir).map_err(ConductorError::io("sync", data_dir))?;
@@ -478,7 +481,8 @@ impl AttemptStore for Conductor {
 impl Journal for Conductor {
     async fn propose(&self, mut command: Command) -> Result<Applied, JournalError> {
         let large = is_large(&command);
-        let format = command.format();
+        let is_sealed = crate::state::saved::seal(&self.node.state.vault, &mut command);
+        let format = if is_sealed { DataFormat::V10 } else { command.format() };
         let needs_request_id = logged::needs_request_id(&command);
         let waits_until_applied = logged::waits_until_applied(&command);
         for digest in change::blobs(&command) {

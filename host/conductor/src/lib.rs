@@ -58,4 +58,5 @@ pub use state::registry::Registry;
 pub use state::sweep::{MIN_SWEEP_AGE, Swept};
 pub use state::usage::Usage;
 pub use storage::key_file::{KEY_FILE, own_signer};
+pub use storage::vault::Vault;
 pub use storage::volume::Volume;

@@ -1,5 +1,7 @@
 //! The commands that change the journal, and their results.
 
+use std::collections::BTreeSet;
+
 use inquisitor_codec::MAX_JSON_READINGS;
 use inquisitor_findings::finding::Finding;
 use inquisitor_manifest::plan::Plan;
@@ -11,7 +13,7 @@ use crate::inquiry::{Abort, Token};
 use crate::lineage::{LineageChange, Takeover};
 use crate::record::StepRecord;
 use crate::reports::InlineReports;
-use crate::saved::{Savable, SavedKind};
+use crate::saved::{ReceiverChange, Savable, SavedKind};
 
 /// A change to the journal's state. The proposer fills in every wall-clock time, so that applying the command
 /// is deterministic.
@@ -262,6 +264,21 @@ pub enum Command {
         json: Option<String>,
         /// When the command was proposed.
         at: Timestamp,
+        /// If set, the change gets a ledger entry with these words.
+        told: Option<ReceiverChange>,
+    },
+    /// Change the name and the permissions of a key or a person.
+    UpdateKey {
+        /// The id of the key.
+        id: String,
+        /// The new [`KeyRecord::name`].
+        name: String,
+        /// The new role.
+        role: Role,
+        /// The new [`KeyRecord::watches`].
+        watches: BTreeSet<String>,
+        /// When the command was proposed.
+        at: Timestamp,
     },
 }
 
@@ -283,7 +300,7 @@ impl Command {
     /// Returns a command that saves a value, stamped with `at`.
     pub fn save_at<T: Savable>(tenant: &str, name: &str, value: &T, at: Timestamp) -> Self {
         let json = Some(serde_json::json!(value).to_string());
-        Self::Save { tenant: tenant.to_owned(), kind: T::KIND, name: name.to_owned(), json, at }
+        Self::Save { tenant: tenant.to_owned(), kind: T::KIND, name: name.to_owned(), json, at, told: None }
     }
 
     /// The command that removes a saved value.
@@ -294,6 +311,7 @@ impl Command {
             name: name.to_owned(),
             json: None,
             at: Timestamp::now(),
+            told: None,
         }
     }
 
@@ -305,7 +323,15 @@ impl Command {
             Self::Submit { plan, .. } if plan.needs_format_10() => DataFormat::V10,
             Self::Abort { reason: Abort::Interrupted, .. }
             | Self::Push { routes: Some(_), .. }
-            | Self::Save { kind: SavedKind::FailedCleanup | SavedKind::Bulletins, .. } => DataFormat::V10,
+            | Self::Save { told: Some(_), .. }
+            | Self::UpdateKey { .. } => DataFormat::V10,
+            Self::Save { kind, .. } => kind.format(),
+            Self::CreateKey { key, .. } if !key.watches.is_empty() => DataFormat::V10,
+            Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
+                if tenant.policy.requires_reasons =>
+            {
+                DataFormat::V10
+            }
             Self::CreateKey { key, .. } if key.push_to.is_some() || key.role == Role::Responder => {
                 DataFormat::V9
             }
@@ -322,7 +348,7 @@ impl Command {
                 DataFormat::V8
             }
             Self::Lineage { change, .. } => change.format(),
-            Self::Round { .. } | Self::Save { .. } => DataFormat::V9,
+            Self::Round { .. } => DataFormat::V9,
             Self::Submit { takeover: Some(_), .. } => DataFormat::V7,
             Self::Submit { plan, .. } if plan.monitoring.is_some() => DataFormat::V7,
             Self::Submit { plan, .. } if plan.needs_format_6() => DataFormat::V6,

@@ -20,6 +20,7 @@ pub mod recording;
 mod reports;
 pub mod rounds;
 pub mod saved;
+pub mod sign_off;
 mod traits;
 
 pub use self::call::{LogLevel, LogLine, Transcript, Usage};

@@ -14,6 +14,7 @@ use inquisitor_values::{DataFormat, Digest, InquiryId, TimeSpan, Timestamp, defa
 use serde::{Deserialize, Serialize};
 
 use crate::reports::InlineReports;
+use crate::sign_off::SignOff;
 
 /// The maximum number of pauses in a lineage that have not ended.
 pub const MAX_PAUSES: usize = 100;
@@ -401,6 +402,8 @@ pub enum LineageChange {
         /// How long the acknowledgement covers the alarm.
         cover: TimeSpan,
     },
+    /// Sign a report. The inquiry may have ended.
+    SignOff(Box<SignOff>),
 }
 
 impl LineageChange {
@@ -418,17 +421,21 @@ impl LineageChange {
 
     /// Returns the digests of the blobs that the change refers to.
     pub fn blobs(&self) -> Vec<&Digest> {
-        let reports =
-            if let Self::ClosePeriod(closed) = self { closed.finding.blobs.as_slice() } else { &[] };
-        reports.iter().chain(self.chunks().into_iter().filter_map(Chunk::blob)).collect()
+        let reports = match self {
+            Self::ClosePeriod(closed) => Vec::from_iter(&closed.finding.blobs),
+            Self::SignOff(sign_off) => Vec::from_iter(sign_off.report.blob()),
+            _ => Vec::new(),
+        };
+        reports.into_iter().chain(self.chunks().into_iter().filter_map(Chunk::blob)).collect()
     }
 
     /// Returns the oldest data format that supports the change.
     pub fn format(&self) -> DataFormat {
         match self {
-            Self::Import { .. } | Self::AcknowledgeFor { .. } | Self::Alarm(Transition::Renew(..)) => {
-                DataFormat::V10
-            }
+            Self::Import { .. }
+            | Self::SignOff(_)
+            | Self::AcknowledgeFor { .. }
+            | Self::Alarm(Transition::Renew(..)) => DataFormat::V10,
             Self::Alarm(Transition::GoOn(..))
             | Self::Append { .. }
             | Self::Seal { .. }

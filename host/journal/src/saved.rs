@@ -3,12 +3,14 @@
 //! The state stores them as JSON. They may hold secrets, so neither they nor their digests enter the ledger.
 
 use inquisitor_findings::finding::Verdict;
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-/// The maximum number of values of one kind per tenant.
+/// The maximum number of values of most kinds per tenant. See [`SavedKind::limit`].
 pub const MAX_SAVED: usize = 1000;
+/// The maximum number of sessions of one person.
+pub const MAX_SESSIONS: usize = 10;
 /// The maximum size of a value, in bytes.
 pub const MAX_SAVED_BYTES: usize = 32 << 10;
 
@@ -35,9 +37,36 @@ pub enum SavedKind {
     FailedCleanup,
     /// The troubles and calibrations that a recipient has been told of. It needs data format 10.
     Bulletins,
+    /// The way in which a person signs in. It needs data format 10.
+    Account,
+    /// A browser in which a person is signed in. It needs data format 10.
+    Session,
+    /// The reports that a person is about to sign. It needs data format 10.
+    Signing,
 }
 
 impl SavedKind {
+    /// Returns the maximum number of values of this kind per tenant.
+    pub fn limit(self) -> usize {
+        match self {
+            Self::Session => MAX_SAVED * MAX_SESSIONS,
+            _ => MAX_SAVED,
+        }
+    }
+
+    /// The kinds whose values hold passwords or tokens that the host must be able to read back.
+    pub const WITH_SECRETS: [Self; 2] = [Self::Secret, Self::Receiver];
+
+    /// Returns the oldest data format that has this kind.
+    pub fn format(self) -> DataFormat {
+        match self {
+            Self::FailedCleanup | Self::Bulletins | Self::Account | Self::Session | Self::Signing => {
+                DataFormat::V10
+            }
+            _ => DataFormat::V9,
+        }
+    }
+
     /// Returns the name of this kind of value, in the plural.
     pub fn name(self) -> &'static str {
         match self {
@@ -51,6 +80,9 @@ impl SavedKind {
             Self::Sample => "samples",
             Self::FailedCleanup => "failed cleanups",
             Self::Bulletins => "bulletins",
+            Self::Account => "accounts",
+            Self::Session => "sessions",
+            Self::Signing => "pending signatures",
         }
     }
 }
@@ -74,6 +106,15 @@ pub struct Saved<T> {
     pub value: T,
 }
 
+/// A receiver in words before and after a change, for the ledger. The words have no secrets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReceiverChange {
+    /// `None` if the receiver is new.
+    pub before: Option<String>,
+    /// `None` if the receiver is removed.
+    pub after: Option<String>,
+}
+
 /// A secret that was typed into a form. It never changes, because a new password is saved under a new name.
 #[derive(Serialize, Deserialize)]
 pub struct SavedSecret {
@@ -81,6 +122,10 @@ pub struct SavedSecret {
     pub text: String,
     /// The only party that may receive the secret.
     pub holder: SecretHolder,
+    /// For the secret of a plugin, the `host:port` of each server for which it was typed. An instrument that gets the
+    /// secret may reach no other server. Earlier releases saved no list.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub servers: Option<Vec<String>>,
 }
 
 /// The party that may receive a saved secret.

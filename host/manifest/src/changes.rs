@@ -2,30 +2,66 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_values::TimeSpan;
 use inquisitor_values::text::cut;
+use inquisitor_values::{TimeSpan, Timestamp};
+use serde::Deserialize as _;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::plan::Plan;
-use crate::spec::Monitoring;
+use crate::spec::{Calibration, Monitoring, Route};
 
 /// The maximum number of lines in the list, and the maximum length of a line in bytes.
 const MAX_LINES: usize = 40;
 const MAX_LINE: usize = 200;
 
-/// Returns a line for each difference, such as `requirements.storage.max: 8 → 7`.
-///
-/// A line shows the old and new values only for the numbers and instruments of requirements, for accuracies,
-/// for the period and for plugin versions. The values of other fields are left out, because they may hold a
-/// password and nothing can be removed from the ledger.
+/// One difference between two plans.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Difference {
+    /// The path of the field, such as `requirements`, `storage`, `max`.
+    pub path: Vec<String>,
+    /// The value before.
+    pub before: Shown,
+    /// The value after.
+    pub after: Shown,
+}
+
+/// What a [`Difference`] shows of a value.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Shown {
+    /// The plan does not have the field.
+    Absent,
+    /// The value as text.
+    Text(String),
+    /// The value is left out, because it may hold a password, and nothing can be removed from the ledger.
+    Hidden,
+}
+
+/// Returns all differences. They show the values of limits, times, accuracies, calibrations, names, named receivers,
+/// the period and plugin versions.
+pub fn differences(before: &Plan, after: &Plan) -> Vec<Difference> {
+    let mut found = Vec::new();
+    compare(&mut Vec::new(), &outline(before, after), &outline(after, before), &mut found);
+    found
+}
+
+/// Returns a line for each of the first [`differences`], such as `requirements.storage.max: 8 → 7`.
 pub fn changes(before: &Plan, after: &Plan) -> Vec<String> {
-    let mut lines = Vec::new();
-    compare(&mut Vec::new(), &outline(before, after), &outline(after, before), &mut lines);
+    let line = |Difference { path, before, after }| {
+        let change = match (before, after) {
+            (Shown::Text(before), Shown::Text(after)) => format!("{before} → {after}"),
+            (Shown::Absent, _) => "added".to_owned(),
+            (_, Shown::Absent) => "removed".to_owned(),
+            _ => "changed".to_owned(),
+        };
+        cut(&format!("{}: {change}", path.join(".")), MAX_LINE)
+    };
+    let mut lines: Vec<String> = differences(before, after).into_iter().map(line).collect();
     if lines.len() > MAX_LINES {
         let more = lines.drain(MAX_LINES - 1..).count();
         lines.push(format!("and {more} more"));
     }
-    lines.iter().map(|line| cut(line, MAX_LINE)).collect()
+    lines
 }
 
 /// Returns the plan as JSON for comparison. Requirements are keyed by id, and fields that change with every
@@ -61,29 +97,79 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
         plan.requirements.iter().map(|asked| (asked.id.clone(), json!(asked))).collect();
     for id in plan.instruments.keys() {
         outline["instruments"][id]["script_line"] = Value::Null;
+        outline["instruments"][id]["name"] = plan.name_of(id).into();
     }
+    outline["names"] = Value::Null;
     outline
 }
 
-fn compare<'v>(path: &mut Vec<&'v str>, before: &'v Value, after: &'v Value, lines: &mut Vec<String>) {
-    let change = match (before, after) {
-        _ if before == after => return,
-        (Value::Object(old), Value::Object(new)) => {
-            for key in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
-                path.push(key);
-                compare(path, &before[key], &after[key], lines);
-                path.pop();
-            }
-            return;
+fn compare<'v>(path: &mut Vec<&'v str>, before: &'v Value, after: &'v Value, found: &mut Vec<Difference>) {
+    if before == after {
+        return;
+    }
+    if let (Value::Object(old), Value::Object(new)) = (before, after) {
+        for key in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
+            path.push(key);
+            compare(path, &before[key], &after[key], found);
+            path.pop();
         }
-        _ => match (quoted(path, before), quoted(path, after)) {
-            (Some(before), Some(after)) => format!("{before} → {after}"),
-            _ if before.is_null() => "added".to_owned(),
-            _ if after.is_null() => "removed".to_owned(),
-            _ => "changed".to_owned(),
-        },
+        return;
+    }
+    let shown = |value: &Value| match value {
+        Value::Null => Shown::Absent,
+        value => quoted(path, value).map_or(Shown::Hidden, Shown::Text),
     };
-    lines.push(format!("{}: {change}", path.join(".")));
+    let before = shown(before);
+    let mut after = shown(after);
+    // The change lies in a part of the value that is not shown.
+    if after == before {
+        after = Shown::Hidden;
+    }
+    found.push(Difference { path: path.iter().map(|key| (*key).to_owned()).collect(), before, after });
+}
+
+/// Lists the items of a JSON array in words.
+fn listed<T: DeserializeOwned>(value: &Value, words: impl Fn(&T) -> String) -> Option<String> {
+    let items = Vec::<T>::deserialize(value).ok()?;
+    Some(if items.is_empty() {
+        "none".to_owned()
+    } else {
+        Vec::from_iter(items.iter().map(words)).join("; ")
+    })
+}
+
+fn calibration(one: &Calibration) -> String {
+    let date = |time: Timestamp| time.to_jiff().strftime("%Y-%m-%d").to_string();
+    let parts = [
+        one.certificate.as_ref().map(|number| format!("certificate {number}")),
+        one.serial.as_ref().map(|serial| format!("serial {serial}")),
+        one.date.map(|time| format!("of {}", date(time))),
+        one.due.map(|time| format!("due {}", date(time))),
+        one.offset.map(|offset| format!("offset {offset}")),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(", ")
+}
+
+fn route(one: &Route) -> String {
+    let name = one.name().unwrap_or("a receiver in the manifest");
+    match one.after {
+        Some(after) => format!("{name} after {}", crate::units::show_duration(after)),
+        None => name.to_owned(),
+    }
+}
+
+fn allowance(one: &Value) -> String {
+    let fields = one.as_object().into_iter().flatten().filter(|(_, value)| !value.is_null());
+    let field = |(name, value): (&String, &Value)| match (name.as_str(), value.as_u64()) {
+        ("per_excursion" | "in_total", Some(nanoseconds)) => {
+            format!("{name} {}", crate::units::show_duration(TimeSpan::from_nanos(nanoseconds)))
+        }
+        _ => format!(
+            "{name} {}",
+            value.as_f64().map_or_else(|| value.to_string(), |number| number.to_string())
+        ),
+    };
+    Vec::from_iter(fields.map(field)).join(", ").replace('_', " ")
 }
 
 fn quoted(path: &[&str], value: &Value) -> Option<String> {
@@ -96,9 +182,12 @@ fn quoted(path: &[&str], value: &Value) -> Option<String> {
         }
         ["requirements", .., "min" | "max" | "hysteresis" | "agree_within" | "risk"]
         | ["instruments", .., "accuracy"] => value.as_f64().map(|number| number.to_string()),
-        ["instruments", _, "plugin" | "version"] | ["period" | "time_zone"] => {
-            value.as_str().map(str::to_owned)
-        }
+        ["instruments", _, "calibrations"] => listed(value, calibration).filter(|words| !words.is_empty()),
+        ["requirements", _, "allow"] => listed(value, allowance),
+        ["alarms", "notify"] => listed(value, route),
+        ["instruments", _, "plugin" | "version" | "name"]
+        | ["instruments", _, "parameters", "where", _]
+        | ["period" | "time_zone"] => value.as_str().map(str::to_owned),
         _ => None,
     }
 }

@@ -50,7 +50,7 @@ pub use catalogue::{
 pub use certificate::{
     CertificateError, CertificateOrigin, MAX_CERTIFICATE_MIB, MAX_CERTIFICATES, ReferenceStandard,
 };
-pub use changes::changes;
+pub use changes::{Difference, Shown, changes, differences};
 pub use compile::compiler::MAX_EDGES;
 pub use compile::{Validated, compile, validate, validate_parsed};
 pub use diagnostic::{Code, Diagnostic, Diagnostics, MAX_DIAGNOSTICS, Related, Severity};

@@ -39,6 +39,9 @@ pub struct Plan {
     pub points: Vec<Point>,
     /// Instruments by id.
     pub instruments: BTreeMap<String, PlannedInstrument>,
+    /// The names that people see instead of the ids of some instruments. They never affect a finding.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub names: BTreeMap<String, String>,
     /// Steps in a topological order: a step depends only on steps before it.
     pub steps: Vec<PlannedStep>,
     /// The default data source, for instruments that have no source of their own. Use [`Plan::source_of`] to
@@ -93,6 +96,11 @@ pub fn memory_of(json: &[u8]) -> usize {
 }
 
 impl Plan {
+    /// Returns the name by which people know an instrument. Any other subject is its own name.
+    pub fn name_of<'a>(&'a self, id: &'a str) -> &'a str {
+        self.names.get(id).map_or(id, String::as_str)
+    }
+
     /// Returns the names of all secrets that the plan refers to.
     pub fn secret_names(&self) -> std::collections::BTreeSet<String> {
         serde_json::json!(self).as_object().map(crate::secret::names_in).unwrap_or_default()

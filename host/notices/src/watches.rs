@@ -76,11 +76,14 @@ async fn describe(conductor: &Conductor, id: &InquiryId) -> Result<Option<Watch>
         return Ok(None);
     };
     let (link, _) = conductor.lineage(id).await?;
+    let calibrations_due = inquiry.plan.calibrations_due().into_iter();
     Ok(Some(Watch {
         id: id.clone(),
         lineage: link.lineage,
         predecessor: link.takeover.map(|takeover| takeover.predecessor),
-        calibrations_due: inquiry.plan.calibrations_due(),
+        calibrations_due: calibrations_due
+            .map(|(id, due)| (inquiry.plan.name_of(&id).to_owned(), due))
+            .collect(),
         instruments: inquiry.plan.instruments.into_keys().collect(),
         tenant: inquiry.bounds.tenant,
         name: inquiry.plan.name,

@@ -71,14 +71,14 @@
       const part = needsDetails ? `&from=${Math.floor(this.zoom[0] - margin)}&until=${Math.ceil(this.zoom[1] + margin)}` : "";
       try {
         const response = await fetch(this.box.dataset.source + part, { headers });
-        if (!response.ok) throw new Error(`status ${response.status}`);
+        if (!response.ok) throw new Error((await response.json().catch(() => ({}))).detail ?? `status ${response.status}`);
         const data = await response.json();
         if (request !== this.requests) return;
         if (!part) this.whole = data;
         this.data = data;
         this.draw();
       } catch (error) {
-        this.notes.textContent = `The readings could not be loaded (${error.message}).`;
+        this.notes.textContent = `There is no chart: ${error.message}.`;
       }
     }
 

@@ -50,7 +50,8 @@
       const hadAutofocus = main.querySelector("[autofocus]");
       Idiomorph.morph(main, page.querySelector("main"), {
         callbacks: {
-          beforeNodeMorphed: (old) => !old.hasAttribute?.("data-keep"),
+          // A table with ticked rows stays as it is, so that no tick is lost or moves to another row.
+          beforeNodeMorphed: (old) => !old.matches?.("[data-keep], form:has(.ticks :checked)"),
           beforeAttributeUpdated: (name) => name !== "open",
         },
       });
@@ -104,7 +105,21 @@
     return true;
   }
 
+  /** A preset fills the fields for the limits, in the sensor's unit. Typing a limit deselects the preset. */
+  function fillLimits({ target }) {
+    const fields = target.form?.elements;
+    if (!fields?.preset) return;
+    if (target === fields.min || target === fields.max) fields.preset.value = "";
+    const limits = fields.preset.selectedOptions[0].dataset;
+    if (!limits.min || (target !== fields.preset && target !== fields.unit)) return;
+    const fromCelsius = { C: (degrees) => degrees, F: (degrees) => degrees * 1.8 + 32, K: (degrees) => degrees + 273.15 };
+    const convert = fromCelsius[/^°?([CFK])$/i.exec(fields.unit?.value.trim() ?? "")?.[1].toUpperCase()];
+    // For any other unit the fields stay empty, and the host converts the preset.
+    for (const name of ["min", "max"]) fields[name].value = convert ? Math.round(convert(Number(limits[name])) * 100) / 100 : "";
+  }
+
   async function run() {
+    document.addEventListener("input", fillLimits);
     if (noteZone() && main.querySelector(".foot[data-zone]")) await refresh();
     // A browser has only six connections to a host, so a hidden page gives its stream up.
     document.addEventListener("visibilitychange", () => document.hidden && stream.abort?.abort());

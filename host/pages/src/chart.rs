@@ -5,7 +5,7 @@ use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use http::header;
 use inquisitor_api_types::inquiries::InquiryDetails;
-use inquisitor_app::queries::{chart, inquiries};
+use inquisitor_app::queries::{board, chart, inquiries};
 use inquisitor_report::{Plot, point_chart};
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::api::extract::Query;
@@ -40,7 +40,11 @@ pub(super) async fn json(
     let plot = chart::draw(&app, &principal, &id, period.as_deref(), move |finding, numbers| {
         Plot::of(&quantity, part, finding, numbers)
     });
-    Ok(Json(plot.await?))
+    let mut plot = plot.await?;
+    for line in &mut plot.lines {
+        line.name = board::name_of(&app, &id, &line.name).await?;
+    }
+    Ok(Json(plot))
 }
 
 pub(super) async fn svg(

@@ -9,7 +9,7 @@ use axum::response::{Html, IntoResponse as _, Response};
 use http::request::Parts;
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_app::App;
-use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::gate::{Action, BOOTSTRAP, Principal};
 use inquisitor_findings::finding::State;
 use inquisitor_findings::format;
 use inquisitor_manifest::spec::time_zone_named;
@@ -20,25 +20,10 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use jiff::tz::TimeZone;
 
 use crate::assets::VERSION;
+use crate::menu::{self, Entry};
 
 /// The cookie in which a script stores the browser's time zone.
 const ZONE_COOKIE: &str = "inquisitor-zone";
-
-/// The entries of the navigation. Each has a path, a name, and the action that a key must be allowed to
-/// perform to see the entry.
-const SECTIONS: [(&str, &str, Action); 11] = [
-    ("/", "Now", Action::InquiryRead),
-    ("/sensors", "Sensors", Action::InquiryRead),
-    ("/alarms", "Alarms", Action::InquiryRead),
-    ("/receivers", "Receivers", Action::ReceiverRead),
-    ("/procedures", "Procedures", Action::InquiryRead),
-    ("/inquiries", "Inquiries", Action::InquiryRead),
-    ("/check", "Check files", Action::InquirySubmit),
-    ("/verify", "Verify", Action::InquiryRead),
-    ("/plugins", "Plugins", Action::PluginRead),
-    ("/people", "People", Action::KeyRead),
-    ("/host", "Host", Action::HostRead),
-];
 
 /// A marker in a request's extensions. It shows that this member could not reach a majority of the cluster
 /// before answering.
@@ -59,13 +44,6 @@ pub(super) struct Frame {
     pub(super) times: Times,
     /// The time of the request.
     pub(super) now: Timestamp,
-}
-
-/// An entry of the navigation.
-pub(super) struct Link {
-    pub(super) path: &'static str,
-    pub(super) name: &'static str,
-    pub(super) is_current: bool,
 }
 
 impl FromRequestParts<Arc<App>> for Frame {
@@ -92,7 +70,9 @@ impl Frame {
     pub(super) fn new(app: &App, principal: Option<Principal>, path: &str, zone: Option<TimeZone>) -> Self {
         Self {
             key_name: match &principal {
-                Some(principal) if app.gate.asks_for_key() => Some(app.gate.key_name(principal)),
+                Some(principal) if app.gate.asks_for_key() => {
+                    Some(person(&app.gate.key_name(principal)).to_owned())
+                }
                 _ => None,
             },
             principal,
@@ -111,15 +91,40 @@ impl Frame {
         Times::of(steps, self.zone.clone())
     }
 
+    /// Returns the date in the browser's time zone.
+    pub(super) fn today(&self) -> jiff::civil::Date {
+        self.zone.as_ref().unwrap_or(&TimeZone::UTC).to_datetime(self.now.to_jiff()).date()
+    }
+
     /// The name of the browser's time zone.
     pub(super) fn zone_name(&self) -> &str {
         self.zone.as_ref().and_then(TimeZone::iana_name).unwrap_or("UTC")
     }
 
-    pub(super) fn links(&self) -> impl Iterator<Item = Link> {
-        let section = self.path.split(['/', '?']).nth(1);
-        let offered = SECTIONS.into_iter().filter(|(.., action)| self.may(*action));
-        offered.map(move |(path, name, _)| Link { path, name, is_current: section == path.get(1..) })
+    pub(super) fn daily_pages(&self) -> Vec<Entry> {
+        self.offered(&menu::DAILY)
+    }
+
+    pub(super) fn administration(&self) -> Vec<Entry> {
+        self.offered(&menu::ADMINISTRATION)
+    }
+
+    fn offered(&self, entries: &[Entry]) -> Vec<Entry> {
+        // A check runs under a manifest id of its own, which a role for some watches may not submit.
+        let is_limited = self.principal.as_ref().is_some_and(Principal::is_limited);
+        let offered =
+            entries.iter().filter(|one| self.may(one.needs) && !(is_limited && one.path == "/check"));
+        offered.copied().collect()
+    }
+
+    pub(super) fn is_current(&self, entry: &Entry) -> bool {
+        self.path.split(['/', '?']).nth(1) == entry.path.get(1..)
+    }
+
+    /// The path of the reader's own page, unless the reader has signed in with `API_KEY`.
+    pub(super) fn own_page(&self) -> Option<String> {
+        let principal = self.principal.as_ref().filter(|principal| principal.key != BOOTSTRAP)?;
+        Some(format!("/people/{}", principal.key))
     }
 
     pub(super) fn may(&self, action: Action) -> bool {
@@ -129,7 +134,10 @@ impl Frame {
     /// The role and the tenant of the key.
     pub(super) fn role(&self) -> String {
         let Some(principal) = &self.principal else { return String::new() };
-        let tenant = principal.sees().map(|tenant| format!(" of {tenant}"));
+        let tenant = principal
+            .sees()
+            .filter(|name| *name != inquisitor_policy::DEFAULT_TENANT)
+            .map(|name| format!(" of {name}"));
         format!("{}{}", principal.role.as_str(), tenant.unwrap_or_default())
     }
 
@@ -144,6 +152,15 @@ impl Frame {
     /// `stored` state may be arbitrarily old, so "no data" is returned instead.
     pub(super) fn present(&self, stored: Option<State>) -> Option<State> {
         stored.map(|state| if self.is_cut_off { State::NoData } else { state })
+    }
+
+    pub(super) fn person<'n>(&self, name: &'n str) -> &'n str {
+        person(name)
+    }
+
+    /// Formats the date of a calibration, which has no time zone.
+    pub(super) fn date(&self, time: &Timestamp) -> String {
+        time.to_jiff().strftime("%Y-%m-%d").to_string()
     }
 
     pub(super) fn version(&self) -> &'static str {
@@ -181,6 +198,11 @@ impl Age {
         let shown = if self.seconds < 60 { self.seconds } else { self.seconds - self.seconds % 60 };
         format::elapsed(TimeSpan::from_secs(shown))
     }
+}
+
+/// Returns the name that pages show for a person or a key. The ledger has only an id for `API_KEY`.
+pub(super) fn person(name: &str) -> &str {
+    if name == BOOTSTRAP { "Administrator" } else { name }
 }
 
 /// Formats a size with three significant digits, such as `1.5 MiB`.

@@ -9,6 +9,7 @@ use inquisitor_api_types::raft::Member;
 use inquisitor_api_types::status::HostStatus;
 use inquisitor_app::queries::board::{self, Board};
 use inquisitor_app::queries::manifests;
+use inquisitor_app::queries::search::Search;
 use inquisitor_app::queries::status::{self, Storage};
 use inquisitor_conductor::Volume;
 use inquisitor_server::api::auth::Caller;
@@ -39,7 +40,8 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame) -> Result
         ..Default::default()
     };
     let broken = manifests::list(&app, &principal, broken).await?;
-    render(&Host { frame, status, volume, backup, board: board::board(&app, &principal, 0).await?, broken })
+    let board = board::board(&app, &principal, &Search::default(), board::Order::State, 0).await?;
+    render(&Host { frame, status, volume, backup, board, broken })
 }
 
 impl Host {

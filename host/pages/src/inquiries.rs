@@ -8,9 +8,11 @@ use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary, ListQuery};
 use inquisitor_api_types::page::Page;
 use inquisitor_app::queries::inquiries;
 use inquisitor_findings::finding::Verdict;
+use inquisitor_journal::LineageStore as _;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Query;
 use inquisitor_server::problem::Result;
+use inquisitor_values::InquiryId;
 use serde::Deserialize;
 
 use crate::badge::Badge;
@@ -62,5 +64,14 @@ pub(super) async fn page(
     let any_input = if inputs.is_empty() { given(&filter.input) } else { None };
     let query =
         ListQuery { state, verdict, manifest, tag, cursor, inputs, any_input, ..ListQuery::default() };
-    render(&Inquiries { frame, filter, found: inquiries::list(&app, &principal, query).await? })
+    let mut found = inquiries::list(&app, &principal, query).await?;
+    // An edit ends a watch's inquiry and begins another. People see one watch, whose edits are in the audit trail.
+    let mut edited = Vec::new();
+    for one in found.items.iter().filter(|one| one.continuous && filter.manifest.is_empty()) {
+        if app.conductor.lineage(&InquiryId::new(&one.id)).await?.0.successor.is_some() {
+            edited.push(one.id.clone());
+        }
+    }
+    found.items.retain(|one| !edited.contains(&one.id));
+    render(&Inquiries { frame, filter, found })
 }

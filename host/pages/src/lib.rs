@@ -6,6 +6,7 @@
 mod alarms;
 mod assets;
 mod audience;
+mod audit_trail;
 mod badge;
 mod chart;
 mod check;
@@ -16,13 +17,17 @@ mod guard;
 mod host;
 mod inquiries;
 mod inquiry;
+mod menu;
 mod now;
 mod pace;
 mod parameters;
 mod people;
 mod plugins;
 mod procedures;
+mod ranges;
 mod receivers;
+mod reviews;
+mod search;
 mod sensors;
 mod setup;
 mod sign_in;
@@ -66,6 +71,9 @@ pub fn routes(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/sensors/new", on(FORM, sensors::add::connect))
         .route("/sensors/new/{draft}", on(FORM, sensors::add::pick))
         .route("/sensors/new/{draft}/limits", on(FORM, sensors::add::finish))
+        .route("/sensors/new/{draft}/several", on(FORM, sensors::add_several::page))
+        .route("/sensors/change", post(sensors::change_several::page))
+        .route("/sensors/{id}/check", on(FORM, reviews::daily_check::page))
         .route("/sensors/{id}", get(sensors::one::page))
         .route("/sensors/{id}/edit", on(FORM, sensors::change::edit))
         .route("/sensors/{id}/pause", on(FORM, sensors::change::pause))
@@ -73,7 +81,13 @@ pub fn routes(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/sensors/{id}/manifest", on(FORM, sensors::manifest::page))
         .route("/receivers", on(FORM, receivers::list))
         .route("/receivers/edit", on(FORM, receivers::edit::page))
+        .route("/reviews", get(reviews::list).post(reviews::sign::begin))
+        .route("/reviews/{signing}", on(FORM, reviews::sign::page))
+        .route("/reviews/{signing}/{position}", get(reviews::sign::report))
+        .route("/audit-trail", on(FORM, audit_trail::page))
+        .route("/audit-trail.csv", get(audit_trail::csv))
         .route("/people", on(FORM, people::page))
+        .route("/people/{key}", on(FORM, people::one::page))
         .route("/check", get(check::page).post(check::submit))
         .route("/verify", get(verify::page).post(verify::submit))
         .route("/plugins", get(plugins::list).post(plugins::upload::form).put(plugins::upload::raw))
@@ -82,6 +96,8 @@ pub fn routes(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/host", get(host::page))
         .route_layer(guards)
         .route("/sign-in", get(sign_in::page).post(sign_in::sign_in))
+        .route("/sign-in/provider", get(sign_in::provider::leave))
+        .route(sign_in::provider::CALLBACK, get(sign_in::provider::come_back))
         .route("/join", on(FORM, sign_in::join))
         .route("/sign-out", post(sign_in::sign_out))
         .route_layer(from_fn_with_state(app.clone(), guard::protect))

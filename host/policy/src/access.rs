@@ -42,7 +42,7 @@ pub struct Access {
     pub request: String,
     /// Whether the request was allowed.
     pub allowed: bool,
-    /// The reason for a refusal.
+    /// The reason for a refusal, or the reason that the caller gave for an allowed change.
     pub reason: Option<String>,
     /// The number of decisions that this entry represents. It is 1, except that several refusals of callers
     /// without a key may share one entry.

@@ -1,5 +1,7 @@
 //! Keys and their roles.
 
+use std::collections::BTreeSet;
+
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -42,9 +44,21 @@ impl Role {
             Self::Responder => "responder",
         }
     }
+
+    /// Returns the role with this name.
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|role| role.as_str() == name)
+    }
+
+    /// Whether the role can be limited to some watches. An administrator could lift the limit, and an author sees no
+    /// watch.
+    pub fn can_be_limited(self) -> bool {
+        !matches!(self, Self::Admin | Self::Author)
+    }
 }
 
-/// A key as it is stored. Its secret is shown only once, to the key's creator.
+/// A key as it is stored. Its secret is shown only once, to the key's creator. A person has such a record too, but
+/// nobody knows its secret.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyRecord {
     /// The key's public identifier.
@@ -66,4 +80,7 @@ pub struct KeyRecord {
     /// The id of a manifest in the key's tenant. If set, the key may only push rows to that manifest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub push_to: Option<String>,
+    /// The ids of the manifests to which the role is limited. If empty, the role holds for the whole tenant.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub watches: BTreeSet<String>,
 }

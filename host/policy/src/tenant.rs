@@ -64,6 +64,9 @@ pub struct Policy {
     /// How much of the instruments' input is recorded.
     #[serde(skip_serializing_if = "Recordings::is_whole")]
     pub recordings: Recordings,
+    /// Whether each change of a watch or of a receiver needs a reason.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub requires_reasons: bool,
 }
 
 /// How much the host records of the rows, files and responses that instruments read.

@@ -56,8 +56,10 @@ pub struct Bundle {
 
 #[derive(Debug, Clone)]
 pub(crate) struct Carrier {
-    /// The SHA-256 of the PDF as it was before the bundle was attached.
+    /// The SHA-256 of the PDF as it was before its signatures and the bundle were added.
     pub(crate) digest: String,
+    /// If the PDF has a page of signatures, its SHA-256 with that page.
+    pub(crate) signed_copy: Option<String>,
     /// Whether other data were appended to the PDF in addition to the bundle.
     pub(crate) has_more: bool,
 }
@@ -79,10 +81,12 @@ impl Bundle {
         }
         let mut attached = Attached::find(&file).ok_or(ArchiveError::PlainPdf)?;
         let members = unpack(&mut attached.bundle, limit)?;
+        let original = inquisitor_report::signed_copy::original(attached.report);
         Ok(Self {
             members,
             carrier: Some(Carrier {
-                digest: inquisitor_manifest::digest(attached.report),
+                digest: inquisitor_manifest::digest(original.unwrap_or(attached.report)),
+                signed_copy: original.map(|_| inquisitor_manifest::digest(attached.report)),
                 has_more: !attached.is_all(),
             }),
         })

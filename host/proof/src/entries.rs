@@ -22,6 +22,7 @@ pub(crate) enum Said {
     },
     InquiryConcluded(Concluded),
     PeriodClosed(Closed),
+    ReportSigned(Signed),
 }
 
 impl Said {
@@ -73,6 +74,18 @@ pub(crate) struct Closed {
     pub(crate) until: String,
     pub(crate) judged_by: String,
     pub(crate) readings: String,
+}
+
+/// A person's signature on a report.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Signed {
+    pub(crate) name: String,
+    pub(crate) meaning: String,
+    /// The person's comment.
+    pub(crate) reason: String,
+    /// The name of the report's file.
+    pub(crate) report: String,
+    pub(crate) digest: Digest,
 }
 
 #[derive(Debug, Deserialize)]

@@ -19,6 +19,10 @@ pub(crate) const STAMP: &str = "checkpoint.tsr";
 pub(crate) const MANIFEST: &str = "manifest.yaml";
 pub(crate) const PLAN: &str = "plan.json";
 pub(crate) const FINDING: &str = "finding.json";
+/// The SHA-256 of the PDF that carries the bundle, with its page of signatures and without the bundle.
+pub(crate) const SIGNED_COPY: &str = "signed-copy.sha256";
+/// The folder of the report in a bundle that proves only the signatures on that report.
+pub(crate) const SIGNED_REPORT: &str = "signed/";
 
 /// The maximum length of a user-chosen name, in characters.
 const MAX_NAME: usize = 100;
@@ -45,6 +49,10 @@ pub(crate) fn rounds(index: u64) -> String {
 /// lists the inputs from which the finding was computed.
 pub(crate) fn artifact(name: &str) -> String {
     if name == BASIS { name.to_owned() } else { format!("reports/{}", plain(name)) }
+}
+
+pub(crate) fn signed_report(name: &str) -> String {
+    format!("{SIGNED_REPORT}{}", plain(name))
 }
 
 pub(crate) fn plugin(digest: &str) -> String {

@@ -20,5 +20,5 @@ pub mod timestamp;
 mod verify;
 
 pub use self::archive::{ArchiveError, Bundle, MAX_BUNDLE_BYTES, MAX_MEMBERS};
-pub use self::export::{ExportError, Wanted, export};
+pub use self::export::{ExportError, Wanted, export, export_signed};
 pub use self::verify::{Auditor, Difference, HeldFile, Outcome, Subject, Verification, verify};

@@ -28,18 +28,22 @@ struct Update<'a> {
     catalog: (&'a str, &'a str),
 }
 
+/// Returns the text of a PDF between the last `from` and the next `to`.
+pub(crate) fn last<'a>(pdf: &'a [u8], from: &str, to: &str) -> Option<&'a str> {
+    let rest = &pdf[rfind(pdf, from.as_bytes())? + from.len()..];
+    str::from_utf8(&rest[..find(rest, to.as_bytes())?]).ok()
+}
+
+/// Returns the first unused object number of a PDF, and the offset of its last cross-reference table.
+pub(crate) fn end_of(pdf: &[u8]) -> Option<(u32, u64)> {
+    Some((last(pdf, "/Size ", "\n")?.parse().ok()?, last(pdf, "startxref\n", "\n")?.parse().ok()?))
+}
+
 impl<'a> Update<'a> {
     fn of(report: &'a [u8]) -> Option<Self> {
-        let last = |from: &str, to: &str| {
-            let rest = &report[rfind(report, from.as_bytes())? + from.len()..];
-            str::from_utf8(&rest[..find(rest, to.as_bytes())?]).ok()
-        };
-        Some(Self {
-            start: report.len(),
-            next: last("/Size ", "\n")?.parse::<u32>().ok()?.into(),
-            previous: last("startxref\n", "\n")?.parse().ok()?,
-            catalog: last("\n1 0 obj\n", "\nendobj")?.split_once("/Names [")?,
-        })
+        let (next, previous) = end_of(report)?;
+        let catalog = last(report, "\n1 0 obj\n", "\nendobj")?.split_once("/Names [")?;
+        Some(Self { start: report.len(), next: next.into(), previous, catalog })
     }
 
     fn head(&self) -> String {

@@ -46,6 +46,7 @@ mod points;
 mod reports;
 mod results;
 pub mod sensor_form;
+pub mod signed_copy;
 mod step_outcome;
 mod text;
 mod times;

@@ -3,7 +3,7 @@
 //! postcard stores no field names, so a new field must come last. A value that was written in an earlier
 //! format ends before that field.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::marker::PhantomData;
 
@@ -49,6 +49,13 @@ impl<'de, T: Deserialize<'de>> AppendedField<'de> for Option<T> {
             1 => Ok(Some(next(&mut input)?)),
             _ => Err(A::Error::custom("an option must begin with 0 or 1")),
         }
+    }
+}
+
+impl<'de, T: Deserialize<'de> + Ord> AppendedField<'de> for BTreeSet<T> {
+    fn read_after<A: SeqAccess<'de>>(first_byte: u8, input: A) -> Result<Self, A::Error> {
+        // postcard writes nothing for `()`, so a set has the same bytes as a map without values.
+        Ok(BTreeMap::<T, ()>::read_after(first_byte, input)?.into_keys().collect())
     }
 }
 

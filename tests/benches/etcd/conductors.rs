@@ -136,6 +136,7 @@ fn inquiry(client: usize, number: u64) -> InquiryId {
 /// A submission of one step. Its name is padded to the size of the payload.
 fn submit(inquiry: InquiryId, manifest: Digest) -> Command {
     let plan = Plan {
+        names: Default::default(),
         requirements: Vec::new(),
         derived: Vec::new(),
         notify: Vec::new(),

@@ -9,13 +9,11 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 use crate::error::{AppError, Result, shortened};
-use crate::gate::{Action, Principal};
+use crate::gate::{Action, Principal, checked_reason};
 use crate::queries::plan::from_plan;
 use crate::queries::{alarms, inquiries};
 use crate::state::App;
 
-/// The maximum number of characters in a reason. A reason stays in the ledger for ever.
-const MAX_REASON: usize = 1000;
 /// The longest time that an acknowledgement can cover an open alarm.
 const MAX_COVER: TimeSpan = TimeSpan::from_days(30);
 /// The maximum number of subjects in a pause.
@@ -24,17 +22,10 @@ const MAX_SUBJECTS: usize = 100;
 const CLOCKS_DIFFER: TimeSpan = TimeSpan::MINUTE;
 
 fn sign(app: &App, principal: &Principal, reason: &str) -> Result<Signature> {
-    let reason = reason.trim().replace("\r\n", "\n");
-    let has_controls = reason.chars().any(|one| one.is_control() && !matches!(one, '\n' | '\t'));
-    if reason.is_empty() || reason.chars().count() > MAX_REASON || has_controls {
-        return Err(AppError::invalid(format!(
-            "`reason` must have 1 to {MAX_REASON} characters, and no control characters"
-        )));
-    }
     Ok(Signature {
         key: principal.key.clone(),
         name: app.gate.key_name(principal),
-        reason,
+        reason: checked_reason(reason)?,
         at: Timestamp::now(),
     })
 }

@@ -1,5 +1,7 @@
 //! Checks a plan against the tenant's policy and quota, and against the configuration of the host.
 
+use std::collections::BTreeSet;
+
 use inquisitor_conductor::Usage;
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_folder::confine::AllowedBy;
@@ -7,7 +9,6 @@ use inquisitor_journal::Command;
 use inquisitor_journal::saved::{SavedSecret, SecretHolder};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{ReceiverKind, Route};
-use inquisitor_notices::NamedReceiver;
 use inquisitor_policy::{Bounds, Origin, Tenant};
 use inquisitor_values::Timestamp;
 
@@ -15,6 +16,8 @@ use crate::error::Result;
 use crate::gate::policy::{self, Address};
 use crate::gate::{Action, Permit, Principal, find_tenant, signers};
 use crate::obstacle::{Obstacle, Obstacles};
+use crate::queries::plan::from_plan;
+use crate::queries::{receivers, watches};
 use crate::quota;
 use crate::state::App;
 
@@ -36,7 +39,7 @@ pub(super) async fn admit(
 ) -> Result<(Permit, Bounds)> {
     let action = Action::InquirySubmit;
     let permit = app.gate.permit(principal, action, &plan.manifest_id, Some(tenant)).await?;
-    let (found, obstacles) = examine(app, tenant, plan, bytes).await?;
+    let (found, obstacles) = examine(app, principal, tenant, plan, bytes).await?;
     if !obstacles.violations.is_empty() {
         let reasons: Vec<String> = obstacles.violations.iter().map(ToString::to_string).collect();
         let detail = format!("not allowed by {}: {}", obstacles.who(tenant), reasons.join("; "));
@@ -71,35 +74,49 @@ pub async fn admit_bytes(
 
 /// Returns the obstacles for which [`admit`] would refuse a plan. This is for clients that validate before
 /// they submit.
-pub(super) async fn review(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<Obstacles> {
-    Ok(examine(app, tenant, plan, bytes).await?.1)
+pub(super) async fn review(
+    app: &App,
+    principal: &Principal,
+    tenant: &str,
+    plan: &Plan,
+    bytes: usize,
+) -> Result<Obstacles> {
+    Ok(examine(app, principal, tenant, plan, bytes).await?.1)
 }
 
 /// Returns every obstacle that would make the host refuse the plan, together with a copy of the tenant.
 ///
 /// The copy's policy also allows each saved secret that the plan uses. Each such secret is allowed only for
 /// the server or plugin that it was saved for.
-async fn examine(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<(Tenant, Obstacles)> {
+async fn examine(
+    app: &App,
+    principal: &Principal,
+    tenant: &str,
+    plan: &Plan,
+    bytes: usize,
+) -> Result<(Tenant, Obstacles)> {
     let mut found = find_tenant(&app.conductor.registry(), tenant)?.clone();
     let mut saved = Vec::new();
     app.quotas.measure_if_full(&found).await;
+    let mut strays = Vec::new();
     for name in policy::saved_secrets_of(plan) {
-        match app.conductor.saved::<SavedSecret>(tenant, &name)?.map(|secret| secret.holder) {
-            Some(SecretHolder::Server(to)) => found.policy.secrets.insert(format!("{name}@{to}")),
-            Some(SecretHolder::Plugin(plugin)) => {
-                found.policy.plugin_secrets.entry(plugin).or_default().insert(name.clone())
+        let Some(secret) = app.conductor.saved::<SavedSecret>(tenant, &name)? else { continue };
+        match secret.holder {
+            SecretHolder::Server(to) => {
+                found.policy.secrets.insert(format!("{name}@{to}"));
             }
-            None => continue,
-        };
+            SecretHolder::Plugin(plugin) => {
+                found.policy.plugin_secrets.entry(plugin).or_default().insert(name.clone());
+                strays.extend(stray_secret(app, tenant, plan, &name, secret.servers).await?);
+            }
+        }
         saved.push(name);
     }
     let mut all = obstacles(app, &found, plan, bytes as u64, &saved);
+    all.append(&mut strays);
+    let known = receivers::seen(app, principal, tenant).await?;
     for name in plan.receivers().iter().filter_map(Route::name) {
-        if app
-            .conductor
-            .saved::<NamedReceiver>(tenant, name)?
-            .is_none_or(|named| named.receiver.kind == ReceiverKind::Heartbeat)
-        {
+        if !known.iter().any(|one| one.name == name && one.value.receiver.kind != ReceiverKind::Heartbeat) {
             let message = format!(
                 "the tenant has no receiver `{name}` for alarms; add it on the page Receivers, or with `inquisitor receiver set`"
             );
@@ -107,6 +124,33 @@ async fn examine(app: &App, tenant: &str, plan: &Plan, bytes: usize) -> Result<(
         }
     }
     Ok((found, Obstacles::of(tenant, all)))
+}
+
+/// Returns an obstacle if the plan would let a plugin's saved secret reach a server for which it was not typed. If an
+/// earlier release has saved the secret without `servers`, it may go only where running watches send it.
+async fn stray_secret(
+    app: &App,
+    tenant: &str,
+    plan: &Plan,
+    name: &str,
+    servers: Option<Vec<String>>,
+) -> Result<Option<Obstacle>> {
+    let mut allowed = BTreeSet::from_iter(servers.iter().flatten().cloned());
+    if servers.is_none() {
+        for watch in watches::running(app, Some(tenant)).await? {
+            let name = name.to_owned();
+            let used = from_plan(app, &watch.id, move |plan| policy::servers_of_secret(&plan, &name));
+            allowed.extend(used.await?.unwrap_or_default());
+        }
+    }
+    let reached = policy::servers_of_secret(plan, name);
+    Ok(reached.difference(&allowed).next().map(|server| Obstacle {
+        rule: "secrets".to_owned(),
+        message: format!(
+            "the saved secret `{name}` was not typed for `{server}`; add the sensor with its form again"
+        ),
+        allowed_by: AllowedBy::Nobody,
+    }))
 }
 
 /// Checks that a tenant may connect to these addresses. If `grants` is true, addresses that the tenant's

@@ -1,19 +1,20 @@
-//! Creates and revokes keys. Also handles invitations, which are links that create a key when they are
-//! accepted.
+//! Creates, changes and revokes keys.
+
+use std::collections::BTreeSet;
 
 use inquisitor_api_types::keys::{CreatedKey, NewKey};
-use inquisitor_journal::saved::{Saved, SavedKind};
-use inquisitor_journal::{Applied, Command, Journal as _};
-use inquisitor_policy::{Access, DEFAULT_TENANT, KeyRecord, Role};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_journal::Command;
+use inquisitor_journal::saved::SavedKind;
+use inquisitor_policy::{DEFAULT_TENANT, KeyRecord, Role};
+use inquisitor_values::Timestamp;
 
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Permit, Principal, draw_secret, hash_secret};
 use crate::queries::keys::{self, MAX_NAME};
-use crate::saved::Invitation;
 use crate::state::App;
 
-pub(crate) const INVITATION_LASTS: TimeSpan = TimeSpan::from_days(3);
+/// The maximum number of watches to which a role can be limited.
+const MAX_WATCHES: usize = 100;
 /// The maximum number of keys for one tenant, so that one tenant cannot use up the host's total limit on
 /// keys.
 const MAX_OF_TENANT: usize = 25_000;
@@ -23,9 +24,10 @@ const MAX_MANIFEST_ID: usize = 256;
 
 /// Checks that the principal may create the key, and returns the permit and the key's record. The record has
 /// no secret yet.
-async fn permitted(app: &App, principal: &Principal, new: NewKey) -> Result<(Permit, KeyRecord)> {
-    // A manifest id is unique only within a tenant, so a key with `push_to` always needs a tenant.
-    let of_manifest = new.push_to.as_ref().map(|_| DEFAULT_TENANT.to_owned());
+pub(crate) async fn permitted(app: &App, principal: &Principal, new: NewKey) -> Result<(Permit, KeyRecord)> {
+    // A manifest id is unique only within a tenant, so a key that names a manifest always needs a tenant.
+    let names_manifest = new.push_to.is_some() || !new.watches.is_empty();
+    let of_manifest = if names_manifest { Some(DEFAULT_TENANT.to_owned()) } else { None };
     let tenant = new.tenant.or_else(|| principal.tenant.clone()).or(of_manifest);
     if let Some(tenant) = &tenant {
         principal.tenant(&app.conductor.registry(), tenant)?;
@@ -41,7 +43,11 @@ async fn permitted(app: &App, principal: &Principal, new: NewKey) -> Result<(Per
     let created = Timestamp::now();
     let name = checked_name(&new.name)?;
     let role = checked_role(new.role, new.push_to.is_some())?;
-    let push_to = new.push_to.map(checked_manifest_id).transpose()?;
+    if new.push_to.is_some() && !new.watches.is_empty() {
+        return Err(AppError::invalid("a key with `push_to` has its manifest already; leave `watches` out"));
+    }
+    let push_to = new.push_to.map(|id| checked_manifest_id("push_to", id)).transpose()?;
+    let watches = checked_watches(role, new.watches)?;
     let expires = new.expires.as_deref().map(|expires| checked_expiry(expires, created)).transpose()?;
     Ok((
         permit,
@@ -55,6 +61,7 @@ async fn permitted(app: &App, principal: &Principal, new: NewKey) -> Result<(Per
             expires,
             revoked: None,
             push_to,
+            watches,
         },
     ))
 }
@@ -79,56 +86,50 @@ pub async fn create(app: &App, principal: &Principal, new: NewKey) -> Result<Cre
 
 /// Revokes a key, or withdraws the invitation that would create it.
 pub async fn revoke(app: &App, principal: &Principal, id: String) -> Result<()> {
-    let (key, change) =
-        match keys::invitations(app, principal)?.into_iter().find(|one| one.value.key.id == id) {
-            Some(one) => (one.value.key, Command::discard(SavedKind::Invitation, &one.tenant, &one.name)),
-            None => (
-                keys::find(&app.conductor.registry(), principal, &id)?,
-                Command::RevokeKey { id, at: Timestamp::now() },
-            ),
-        };
+    let invitation = keys::invitations(app, principal)?.into_iter().find(|one| one.value.key.id == id);
+    let (key, change) = match invitation.filter(|one| !one.value.renews) {
+        Some(one) => (one.value.key, Command::discard(SavedKind::Invitation, &one.tenant, &one.name)),
+        None => (
+            keys::find(&app.conductor.registry(), principal, &id)?,
+            Command::RevokeKey { id, at: Timestamp::now() },
+        ),
+    };
     let permit = app.gate.permit(principal, Action::KeyManage, &key.id, key.tenant.as_deref()).await?;
     app.gate.commit(permit, change).await.map(drop)
 }
 
-/// Creates an invitation, and returns the code for its link. Only the hash of the code is stored.
-pub async fn invite(app: &App, principal: &Principal, new: NewKey) -> Result<String> {
-    let (permit, key) = permitted(app, principal, new).await?;
-    let code = draw_secret();
-    let invitation =
-        Invitation { access: permit.access().clone(), expires: key.created + INVITATION_LASTS, key };
-    let tenant = invitation.key.tenant.as_deref().unwrap_or(DEFAULT_TENANT);
-    app.gate.commit(permit, Command::save(tenant, &hash_secret(&code), &invitation)).await?;
-    Ok(code)
+/// Gives a key or a person another role, or other watches.
+pub async fn change(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    role: Role,
+    watches: BTreeSet<String>,
+) -> Result<()> {
+    let key = keys::find(&app.conductor.registry(), principal, id)?;
+    let permit = app.gate.permit(principal, Action::KeyManage, id, key.tenant.as_deref()).await?;
+    if key.push_to.is_some() {
+        return Err(AppError::conflict("a key that only pushes rows cannot be changed; create another"));
+    }
+    if key.tenant.is_none() && !watches.is_empty() {
+        return Err(AppError::conflict("a role for the whole host cannot be limited to some watches"));
+    }
+    let watches = checked_watches(role, watches)?;
+    let change = Command::UpdateKey { id: key.id, name: key.name, role, watches, at: Timestamp::now() };
+    app.gate.commit(permit, change).await.map(drop)
 }
 
-fn not_invited() -> AppError {
-    AppError::not_found(
-        "this invitation was used, has expired or was withdrawn; ask your administrator for a new one",
-    )
-}
-
-/// Returns the open invitation whose link contains `code`.
-pub fn invitation(app: &App, code: &str) -> Result<Saved<Invitation>> {
-    let hash = hash_secret(code);
-    keys::open_invitations(app)?.into_iter().find(|one| one.name == hash).ok_or_else(not_invited)
-}
-
-/// Accepts an invitation: creates its key, and returns the key's secret. Fails if a key with that id already
-/// exists, or if the inviter's key was revoked.
-pub async fn accept(app: &App, code: &str) -> Result<String> {
-    let Invitation { key, access, .. } = invitation(app, code)?.value;
-    let secret = draw_secret();
-    let at = Timestamp::now();
-    let change = Command::CreateKey {
-        key: Box::new(KeyRecord { secret_hash: hash_secret(&secret), created: at, ..key }),
-        at,
-    };
-    let applied = app
-        .conductor
-        .propose(Command::Authorized { access: Box::new(Access { at, ..access }), change: Box::new(change) })
-        .await?;
-    if applied == Applied::Done { Ok(secret) } else { Err(not_invited()) }
+fn checked_watches(role: Role, watches: BTreeSet<String>) -> Result<BTreeSet<String>> {
+    if !watches.is_empty() && !role.can_be_limited() {
+        return Err(AppError::invalid(format!(
+            "the role {} cannot be limited to some watches",
+            role.as_str()
+        )));
+    }
+    if watches.len() > MAX_WATCHES {
+        return Err(AppError::invalid(format!("a role can be limited to at most {MAX_WATCHES} watches")));
+    }
+    watches.into_iter().map(|id| checked_manifest_id("watches", id)).collect()
 }
 
 /// Returns the trimmed name, or an error if the name is empty, is too long or contains control characters.
@@ -155,10 +156,10 @@ fn checked_role(role: Option<Role>, only_pushes: bool) -> Result<Role> {
     }
 }
 
-fn checked_manifest_id(id: String) -> Result<String> {
+fn checked_manifest_id(field: &str, id: String) -> Result<String> {
     if id.trim().is_empty() || id.chars().count() > MAX_MANIFEST_ID || id.chars().any(char::is_control) {
         let detail =
-            format!("`push_to` is the `id` of a manifest, in 1 to {MAX_MANIFEST_ID} characters on one line");
+            format!("`{field}` is the `id` of a manifest, in 1 to {MAX_MANIFEST_ID} characters on one line");
         return Err(AppError::invalid(detail));
     }
     Ok(id)

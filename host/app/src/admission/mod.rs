@@ -13,6 +13,7 @@ pub mod keys;
 pub mod plugins;
 pub mod procedures;
 pub mod receivers;
+pub mod sign_offs;
 mod submit;
 mod takeover;
 mod validate;

@@ -39,7 +39,7 @@ pub async fn start(
         draft.certificates = certificates(app, inquiry).await?;
     }
     // A manifest that names no tenant must stay in the tenant of the procedure.
-    let narrowed = Principal { tenant: Some(tenant.clone()), ..principal.clone() };
+    let narrowed = principal.within(Some(tenant.clone()));
     let validation = validate(app, &narrowed, draft).await?;
     app.metrics.validation(validation.validated.plan.is_some());
     let origin = Origin::Key { key: principal.key.clone() };
@@ -104,6 +104,9 @@ pub async fn acknowledge_cleanup(
     let tenant = app.gate.tenant_of(principal, Some(tenant))?;
     // Somebody else may have been first, or a later cleanup may have succeeded.
     let Some(failed) = app.conductor.saved::<FailedCleanup>(&tenant, name)? else { return Ok(()) };
+    if !crate::queries::inquiries::is_seen(app, principal, &failed.inquiry).await? {
+        return Ok(());
+    }
     if failed.inquiry.as_str() != inquiry {
         return Err(AppError::conflict(format!(
             "the cleanup has failed again, in inquiry {}; check the device once more",

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use inquisitor_api_types::receivers::{ReceiverSummary, TestResults};
-use inquisitor_journal::saved::SavedKind;
+use inquisitor_journal::saved::{ReceiverChange, SavedKind};
 use inquisitor_journal::{AttemptStore as _, Command, LineageStore as _};
 use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_net::Trust;
 use inquisitor_notices::{NamedReceiver, Recipient, send_test};
+use inquisitor_values::text::{MAX_MESSAGE_BYTES, cut};
 use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 
 use super::authorize::admit_addresses;
@@ -46,6 +47,10 @@ pub async fn save(
     if !faults.is_empty() {
         return Err(AppError::invalid(faults.join("; ")));
     }
+    let before = app.conductor.saved::<NamedReceiver>(tenant, &name)?;
+    if before.is_some() {
+        app.gate.require_reason(&permit)?;
+    }
     if receiver.kind == ReceiverKind::Heartbeat {
         check_unused(app, tenant, &name).await?;
     }
@@ -63,16 +68,40 @@ pub async fn save(
         app.conductor.use_format(DataFormat::V10).await?;
     }
     let at = Timestamp::now();
-    app.gate.commit(permit, Command::save_at(tenant, &name, &named, at)).await?;
+    let change = told(app, Command::save_at(tenant, &name, &named, at), before.as_ref(), Some(&named));
+    app.gate.commit(permit, change).await?;
     Ok(receivers::summary(name, receiver, at))
 }
 
 /// Removes a receiver, unless a running watch uses it.
 pub async fn remove(app: &App, principal: &Principal, tenant: &str, name: &str) -> Result<()> {
     let permit = app.gate.permit(principal, Action::ReceiverManage, name, Some(tenant)).await?;
-    receivers::find(app, tenant, name)?;
+    let before = receivers::find(app, tenant, name)?;
     check_unused(app, tenant, name).await?;
-    app.gate.commit(permit, Command::discard(SavedKind::Receiver, tenant, name)).await.map(drop)
+    app.gate.require_reason(&permit)?;
+    let change = told(app, Command::discard(SavedKind::Receiver, tenant, name), Some(&before), None);
+    app.gate.commit(permit, change).await.map(drop)
+}
+
+/// Lets the ledger say what a receiver was and what it becomes. That needs data format 10, but is not worth the switch
+/// to it, which rules out a rollback.
+fn told(
+    app: &App,
+    mut save: Command,
+    before: Option<&NamedReceiver>,
+    after: Option<&NamedReceiver>,
+) -> Command {
+    let words = |named: &NamedReceiver| {
+        let ReceiverSummary { summary, duty, .. } =
+            receivers::summary(String::new(), &named.receiver, Timestamp::EPOCH);
+        cut(&duty.map_or(summary.clone(), |duty| format!("{summary}, on duty {duty}")), MAX_MESSAGE_BYTES)
+    };
+    if let Command::Save { told, .. } = &mut save
+        && app.conductor.format() >= DataFormat::V10
+    {
+        *told = Some(ReceiverChange { before: before.map(words), after: after.map(words) });
+    }
+    save
 }
 
 async fn check_unused(app: &App, tenant: &str, name: &str) -> Result<()> {
@@ -86,7 +115,9 @@ async fn check_unused(app: &App, tenant: &str, name: &str) -> Result<()> {
 /// Sends a test to one of a tenant's receivers.
 pub async fn test_named(app: &App, principal: &Principal, tenant: &str, name: &str) -> Result<TestResults> {
     let permit = app.gate.permit(principal, Action::ReceiverTest, name, Some(tenant)).await?;
-    test(app, principal, permit, Recipient::named(tenant, name, receivers::find(app, tenant, name)?)).await
+    let found = receivers::seen(app, principal, tenant).await?.into_iter().find(|one| one.name == name);
+    let named = found.ok_or_else(|| receivers::missing(name))?.value;
+    test(app, principal, permit, Recipient::named(tenant, name, named)).await
 }
 
 /// Tests all receivers of an inquiry's alarms.

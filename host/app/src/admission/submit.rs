@@ -69,6 +69,7 @@ pub fn submit<'a>(
         let bytes = validation.bytes();
         let Validation { tenant, validated: Validated { parsed, plan, diagnostics }, files } = validation;
         let Some(plan) = plan else { return Err(invalid(&diagnostics)) };
+        app.gate.require_watch(principal, Action::InquirySubmit, &plan.manifest_id).await?;
         let manifest = parsed.text().to_owned();
         drop(parsed);
         let inputs = plan.inputs.clone();
@@ -86,6 +87,10 @@ pub fn submit<'a>(
         }
         let (permit, bounds) = admit(app, principal, &tenant, &plan, bytes).await?;
         let takeover = takeover(app, &tenant, &plan, replaces).await?;
+        // The history of a declared file is kept where the file comes from.
+        if takeover.is_some() && !matches!(origin, Origin::Declared { .. }) {
+            app.gate.require_reason(&permit)?;
+        }
         let predecessor = takeover.clone().map(Predecessor::from);
         let mut inquiry = inquiries::new_inquiry(&plan, &tenant, origin.clone());
         for blob in blobs {
@@ -126,17 +131,21 @@ async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile], inputs: &[Input
 
 /// Requests the cancellation of an inquiry.
 pub async fn cancel(app: &App, permit: Permit, id: &InquiryId) -> Result<()> {
+    let summary = app.conductor.summary(id).await?;
+    if summary.is_some_and(|one| one.continuous && !matches!(one.origin, Origin::Declared { .. })) {
+        app.gate.require_reason(&permit)?;
+    }
     app.gate.commit(permit, Command::Cancel { inquiry: id.to_owned(), at: Timestamp::now() }).await?;
     Ok(())
 }
 
 /// Reports the mistakes of a manifest, everything that [`submit`] would refuse in it, and the plan that would
 /// run.
-pub async fn report(app: &App, validation: Validation) -> Result<ValidationReport> {
+pub async fn report(app: &App, principal: &Principal, validation: Validation) -> Result<ValidationReport> {
     let bytes = validation.bytes();
     let Validation { tenant, validated: Validated { plan, diagnostics, .. }, .. } = validation;
     let Obstacles { violations, remedies } = match &plan {
-        Some(plan) => review(app, &tenant, plan, bytes).await?,
+        Some(plan) => review(app, principal, &tenant, plan, bytes).await?,
         None => Obstacles::default(),
     };
     Ok(ValidationReport {

@@ -1,4 +1,4 @@
-//! Removes saved values that have expired. Only the leader does this.
+//! Looks after saved values: removes those that have expired, and encrypts secrets. Only the leader does this.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -6,19 +6,21 @@ use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_journal::{Command, Journal as _};
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::admission::keys::INVITATION_LASTS;
 use crate::error::Result;
 use crate::gate::policy::saved_secrets_of;
+use crate::people::invitations;
 use crate::queries::inquiries;
 use crate::queries::plan::from_plan;
+use crate::saved::Session;
 use crate::state::App;
 
 /// How long each kind of saved value is kept. A secret is also kept for as long as a running inquiry uses it.
-const LIFETIMES: [(SavedKind, TimeSpan); 5] = [
+const LIFETIMES: [(SavedKind, TimeSpan); 6] = [
+    (SavedKind::Signing, TimeSpan::from_hours(2)),
     (SavedKind::Draft, TimeSpan::from_hours(2)),
     (SavedKind::Sample, TimeSpan::from_hours(2)),
     (SavedKind::Secret, TimeSpan::DAY),
-    (SavedKind::Invitation, INVITATION_LASTS),
+    (SavedKind::Invitation, invitations::LASTS),
     (SavedKind::Outage, TimeSpan::from_days(30)),
 ];
 
@@ -44,7 +46,38 @@ async fn remove_expired(app: &App) -> Result<()> {
             }
         }
     }
+    for session in app.conductor.all_saved::<Session>(None)? {
+        if session.value.expires < Timestamp::now() {
+            app.conductor
+                .propose(Command::discard(SavedKind::Session, &session.tenant, &session.name))
+                .await?;
+        }
+    }
     Ok(())
+}
+
+/// Encrypts the saved secrets that `SECRETS_KEY` has not encrypted yet. Only the leader does this.
+pub(crate) async fn encrypt_secrets(app: &App) {
+    if app.conductor.leads_in().is_none() {
+        return;
+    }
+    let encrypt = async {
+        let mut count = 0_u64;
+        // The list is made again for each secret, so that a change by a person in the meantime is not undone.
+        while let Some(command) = app.conductor.outdated_secrets()?.pop() {
+            app.gate.propose(command).await?;
+            app.conductor.linearize().await?;
+            count += 1;
+        }
+        Result::<u64>::Ok(count)
+    };
+    match encrypt.await {
+        Ok(0) => {}
+        Ok(count) => {
+            tracing::info!(count, "all saved secrets are encrypted with the first key of SECRETS_KEY");
+        }
+        Err(error) => tracing::warn!(problem = error.detail(), "saved secrets cannot be encrypted now"),
+    }
 }
 
 /// Returns the saved secrets that the tenant's running inquiries use, or `None` if there are too many running

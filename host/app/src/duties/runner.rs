@@ -43,6 +43,9 @@ impl Duties {
         duties.spawn(every(quota::EVERY, app.clone(), async |app| app.quotas.measure().await));
         duties.spawn(every(SWEEP_EVERY, app.clone(), async |app| sweep(&app.conductor).await));
         duties.spawn(every(SWEEP_EVERY, app.clone(), async |app| expiry::run(app).await));
+        duties.spawn(every(gate::LEARNS_KEYS_EVERY, app.clone(), async |app| {
+            expiry::encrypt_secrets(app).await;
+        }));
         duties
     }
 

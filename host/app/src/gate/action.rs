@@ -37,6 +37,10 @@ pub enum Action {
     AlarmPause,
     /// Stating that a device is safe after its cleanup has failed.
     CleanupAcknowledge,
+    /// Signing a report as reviewed or approved.
+    ReportSign,
+    /// Recording the daily check of a watch.
+    CheckRecord,
     /// Listing receivers.
     ReceiverRead,
     /// Sending a test to a receiver.
@@ -84,6 +88,8 @@ impl Action {
             AlarmAcknowledge => "alarm.acknowledge",
             AlarmPause => "alarm.pause",
             CleanupAcknowledge => "cleanup.acknowledge",
+            ReportSign => "report.sign",
+            CheckRecord => "check.record",
             ReceiverRead => "receiver.read",
             ReceiverTest => "receiver.test",
             ReceiverManage => "receiver.manage",
@@ -107,8 +113,10 @@ impl Action {
             PluginUpload | PluginRemove => &[Admin, Operator, Author],
             InquiryRead => &[Admin, Operator, Submitter, Responder, Auditor],
             InquiryValidate => &[Admin, Operator, Submitter, Author],
-            AlarmAcknowledge | AlarmPause | CleanupAcknowledge => &[Admin, Operator, Submitter, Responder],
-            InquirySubmit | InquiryCancel | InquiryAnswer | InquiryPush | ReceiverTest => {
+            AlarmAcknowledge | AlarmPause | CleanupAcknowledge | CheckRecord => {
+                &[Admin, Operator, Submitter, Responder]
+            }
+            InquirySubmit | InquiryCancel | InquiryAnswer | InquiryPush | ReceiverTest | ReportSign => {
                 &[Admin, Operator, Submitter]
             }
             InquiryRemove | InquiryImport | ReceiverManage => &[Admin, Operator],
@@ -137,12 +145,39 @@ impl Action {
                 | AlarmAcknowledge
                 | AlarmPause
                 | CleanupAcknowledge
+                | ReportSign
+                | CheckRecord
                 | ReceiverTest
                 | ReceiverManage
                 | TenantManage
                 | KeyManage
                 | HostManage
                 | HostBackup
+        )
+    }
+
+    /// Returns whether a role that is limited to some watches keeps this action. It keeps only the actions whose
+    /// queries and changes leave out the other watches.
+    pub(crate) fn is_of_watches(self) -> bool {
+        matches!(
+            self,
+            PluginRead
+                | InquiryRead
+                | InquiryValidate
+                | InquirySubmit
+                | InquiryCancel
+                | InquiryAnswer
+                | InquiryRemove
+                | InquiryPush
+                | InquiryImport
+                | AlarmAcknowledge
+                | AlarmPause
+                | CleanupAcknowledge
+                | ReportSign
+                | CheckRecord
+                | ReceiverRead
+                | ReceiverTest
+                | LedgerRead
         )
     }
 

@@ -7,12 +7,12 @@ use rand::Rng as _;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq as _;
 
-use super::principal::Principal;
+use super::principal::{Credential, Principal};
 use super::sent::{AuthError, SentCredentials};
 use super::session::Session;
 
 /// The key id that the ledger records for requests that use `API_KEY`.
-const BOOTSTRAP: &str = "bootstrap";
+pub const BOOTSTRAP: &str = "bootstrap";
 /// The key id that the ledger records for all requests if the host requires no key.
 const LOCAL: &str = "local";
 
@@ -70,20 +70,8 @@ pub(super) fn authenticate(
     now: Timestamp,
     request: &str,
 ) -> Result<Principal, AuthError> {
-    let administrator = |key: &str| Principal {
-        key: key.to_owned(),
-        role: Role::Admin,
-        tenant: None,
-        push_to: None,
-        request: request.to_owned(),
-    };
-    let holder = |record: &KeyRecord| Principal {
-        key: record.id.clone(),
-        role: record.role,
-        tenant: record.tenant.clone(),
-        push_to: record.push_to.clone(),
-        request: request.to_owned(),
-    };
+    let administrator = |key: &str| Principal::new(key, Role::Admin, request);
+    let holder = |record: &KeyRecord| Principal::of(record, Credential::Key, request);
     let secret = match sent {
         SentCredentials::Key(secret) => SecretHash::of(&secret),
         SentCredentials::Unusable(error) => return Err(error),
@@ -140,7 +128,7 @@ pub(crate) fn still_good(record: &KeyRecord, now: Timestamp) -> bool {
 }
 
 /// Returns whether the key with this id is still valid.
-pub(super) fn still_holds(id: &str, registry: &Registry, now: Timestamp) -> bool {
+pub(crate) fn still_holds(id: &str, registry: &Registry, now: Timestamp) -> bool {
     id == BOOTSTRAP || id == LOCAL || registry.key(id).is_some_and(|record| still_good(record, now))
 }
 
@@ -174,6 +162,7 @@ mod tests {
             expires: Some(Timestamp::from_nanos(10)),
             revoked: None,
             push_to: None,
+            watches: Default::default(),
         };
         assert!(is_good(&record, &hash, Timestamp::from_nanos(9)));
         assert!(!is_good(&record, &hash, Timestamp::from_nanos(10)));

@@ -12,6 +12,8 @@
 
 mod action;
 mod key;
+mod passwords;
+pub(crate) mod person;
 pub mod policy;
 mod principal;
 mod rates;
@@ -38,9 +40,13 @@ use rates::RateLimits;
 use refusals::Refusals;
 
 pub use action::Action;
-pub(crate) use key::{draw_secret, hash_secret, still_good};
-pub(crate) use principal::find_tenant;
-pub use principal::{Principal, no_tenant};
+pub use key::BOOTSTRAP;
+pub(crate) use key::{draw_secret, hash_secret, still_good, still_holds};
+pub use passwords::MIN_PASSWORD;
+pub(crate) use passwords::Passwords;
+pub use principal::{Credential, Principal, no_tenant};
+pub(crate) use principal::{checked_reason, find_tenant};
+pub(crate) use rates::Slot;
 pub(crate) use refusals::WINDOW;
 pub use sent::{AuthError, NO_GOOD_KEY, SentCredentials};
 pub use session::SESSION_COOKIE;
@@ -131,13 +137,24 @@ impl Gate {
         credentials: SentCredentials<'_>,
         request_id: &str,
     ) -> Result<(Principal, rates::Slot)> {
+        if let SentCredentials::NoKey { session: Some(cookie), .. } = credentials
+            && self.asks_for_key()
+            && let Some(principal) = person::authenticate(&self.conductor, cookie, request_id)
+        {
+            return self.admit(principal);
+        }
         let registry = self.conductor.registry();
         let principal =
             key::authenticate(credentials, &self.bootstrap, &registry, Timestamp::now(), request_id);
         if matches!(principal, Err(AuthError::NoGoodKey)) {
             self.count_stranger();
         }
-        let principal = principal?;
+        self.admit(principal?)
+    }
+
+    /// Like [`Gate::enter`], for a principal that is authenticated already.
+    pub(crate) fn admit(&self, principal: Principal) -> Result<(Principal, rates::Slot)> {
+        let registry = self.conductor.registry();
         if registry.key(&principal.key).is_some() && !self.knows_keys() {
             return Err(AppError::unavailable(CUT_OFF, 1));
         }
@@ -162,8 +179,50 @@ impl Gate {
     /// not reveal whether the manifest exists. If the request names an inquiry, pass the manifest id of the
     /// inquiry that actually gets the rows. That inquiry may be a successor with a different manifest id.
     pub async fn may_push_to(&self, principal: &Principal, manifest_id: &str) -> Result<()> {
+        self.require_watch(principal, Action::InquiryPush, manifest_id).await?;
         let Some(own) = principal.push_to.as_deref().filter(|own| *own != manifest_id) else { return Ok(()) };
         Err(self.refuse_limited(principal, own, Action::InquiryPush.name(), manifest_id).await)
+    }
+
+    /// Returns an error if the role is limited to other watches. The response is the same whether or not the manifest
+    /// exists.
+    pub async fn require_watch(
+        &self,
+        principal: &Principal,
+        action: Action,
+        manifest_id: &str,
+    ) -> Result<()> {
+        if principal.has_watch(manifest_id) {
+            return Ok(());
+        }
+        let reason = format!("{} takes a role for this watch, and {}", action.name(), principal.limit());
+        let obstacles = Obstacles::of_limited_key(action.name(), &reason);
+        Err(self.refuse(principal, action, manifest_id, principal.sees(), reason, obstacles).await)
+    }
+
+    /// Returns an error if the tenant wants a reason for each change, and the permit has none.
+    pub(crate) fn require_reason(&self, permit: &Permit) -> Result<()> {
+        if permit.access.reason.is_none()
+            && permit.access.tenant.as_deref().is_some_and(|name| self.wants_reasons(name))
+        {
+            return Err(AppError::invalid(
+                "this change needs a `reason`; a program sends it with --reason, or as the header Inquisitor-Reason",
+            ));
+        }
+        Ok(())
+    }
+
+    /// Whether each change of a watch or a receiver of this tenant needs a reason.
+    pub fn wants_reasons(&self, tenant: &str) -> bool {
+        self.conductor.registry().tenant(tenant).is_some_and(|tenant| tenant.policy.requires_reasons)
+    }
+
+    /// Counts and records a failed attempt to sign in as a known person.
+    pub(crate) async fn refuse_person(&self, access: Access) {
+        self.metrics.denied(Denied::Unauthenticated);
+        if let Some(access) = self.refusals.refused(access) {
+            refusals::record(&self.conductor, access).await;
+        }
     }
 
     async fn refuse_limited(
@@ -205,7 +264,7 @@ impl Gate {
         self.conductor.registry().key(&principal.key).map_or(&principal.key, |record| &record.name).clone()
     }
 
-    fn count_stranger(&self) {
+    pub(crate) fn count_stranger(&self) {
         self.metrics.denied(Denied::Unauthenticated);
         self.refusals.count_anonymous();
     }
@@ -229,8 +288,20 @@ impl Gate {
     /// Returns whether the key is still valid. Long-running responses check this while they are being sent.
     pub fn still_holds(&self, principal: &Principal) -> bool {
         let registry = self.conductor.registry();
-        key::still_holds(&principal.key, &registry, Timestamp::now())
-            && (registry.key(&principal.key).is_none() || self.knows_keys())
+        let now = Timestamp::now();
+        let Some(record) = registry.key(&principal.key) else {
+            return key::still_holds(&principal.key, &registry, now);
+        };
+        let is_unchanged = record.role == principal.role && record.watches == principal.watches;
+        let holds = match &principal.credential {
+            Credential::Key => is_unchanged,
+            Credential::Session(name) => {
+                let home = person::home(record.tenant.as_deref());
+                is_unchanged && person::open_session(&self.conductor, home, name).is_some()
+            }
+            Credential::Token(expires) => now < *expires,
+        };
+        holds && still_good(record, now) && self.knows_keys()
     }
 
     /// Like [`Gate::still_holds`], but returns an error if the key has become invalid.
@@ -244,7 +315,10 @@ impl Gate {
 
     /// How long until the key expires; `None` if it never does.
     pub fn expires_in(&self, principal: &Principal) -> Option<Duration> {
-        let expires = self.conductor.registry().key(&principal.key)?.expires?;
+        let expires = match principal.credential {
+            Credential::Token(expires) => expires,
+            _ => self.conductor.registry().key(&principal.key)?.expires?,
+        };
         Some(expires.since(Timestamp::now()).into())
     }
 
@@ -329,7 +403,7 @@ impl Gate {
         self.propose(Command::Decide { access: Box::new(permit.access) }).await.map(drop)
     }
 
-    async fn propose(&self, command: Command) -> Result<Applied> {
+    pub(crate) async fn propose(&self, command: Command) -> Result<Applied> {
         match self.conductor.propose(command).await? {
             Applied::Refused(refusal) => Err(refusal.into()),
             applied => Ok(applied),

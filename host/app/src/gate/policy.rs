@@ -280,6 +280,17 @@ pub(crate) fn saved_secrets_of(plan: &Plan) -> BTreeSet<String> {
     all_secrets(plan).filter(|name| name.starts_with(SECRET_PREFIX)).collect()
 }
 
+/// Returns the servers that a secret could reach through the instruments that get it: those that the instruments may
+/// connect to, and those of their sources.
+pub(crate) fn servers_of_secret(plan: &Plan, secret: &str) -> BTreeSet<String> {
+    let mut servers = BTreeSet::new();
+    for (instrument, _) in secrets_of_plugins(plan).into_iter().filter(|(_, name)| name == secret) {
+        servers.extend(instrument.capabilities.http.iter().chain(&instrument.capabilities.tcp).cloned());
+        servers.extend(plan.source_of(instrument).and_then(Substrate::authority));
+    }
+    servers
+}
+
 fn all_secrets(plan: &Plan) -> impl Iterator<Item = String> {
     let given = secrets_of_plugins(plan).into_iter().map(|(_, name)| name);
     secrets_of_the_host(plan).into_iter().map(|(name, _)| name).chain(given)

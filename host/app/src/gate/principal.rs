@@ -1,8 +1,10 @@
 //! The sender of a request, the tenants that the sender can see, and the actions that the sender's role
 //! allows.
 
-use inquisitor_conductor::Registry;
-use inquisitor_policy::{Access, Role, Tenant};
+use std::collections::BTreeSet;
+
+use inquisitor_conductor::{InquiryFilter, Registry};
+use inquisitor_policy::{Access, KeyRecord, Role, Tenant};
 use inquisitor_values::Timestamp;
 
 use super::action::Action;
@@ -23,11 +25,103 @@ pub struct Principal {
     pub tenant: Option<String>,
     /// If the key may only push rows to one manifest of its tenant, the id of that manifest.
     pub push_to: Option<String>,
+    /// The ids of the manifests to which the role is limited. If empty, the role holds for the whole tenant.
+    #[serde(default)]
+    pub watches: BTreeSet<String>,
+    /// What the sender has shown to be admitted.
+    #[serde(default)]
+    pub credential: Credential,
+    /// The reason that the sender gives for the request's change, for the ledger.
+    #[serde(default)]
+    reason: Option<String>,
     /// The id of the request, for the ledger.
     pub request: String,
 }
 
+/// What the sender of a request has shown to be admitted.
+#[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub enum Credential {
+    /// A key, or the cookie of a browser that has signed in with a key.
+    #[default]
+    Key,
+    /// The cookie of the person's session with this name.
+    Session(String),
+    /// A token of the OpenID provider, which expires at this time.
+    Token(Timestamp),
+}
+
+/// Returns a reason without surrounding space, or an error if the ledger should not keep it for ever.
+pub(crate) fn checked_reason(reason: &str) -> Result<String> {
+    const MAX_REASON: usize = 1000;
+    let reason = reason.trim().replace("\r\n", "\n");
+    let has_controls = reason.chars().any(|one| one.is_control() && !matches!(one, '\n' | '\t'));
+    if reason.is_empty() || reason.chars().count() > MAX_REASON || has_controls {
+        return Err(AppError::invalid(format!(
+            "`reason` must have 1 to {MAX_REASON} characters, and no control characters"
+        )));
+    }
+    Ok(reason)
+}
+
 impl Principal {
+    /// Returns a principal whose role holds for the whole host.
+    pub fn new(key: &str, role: Role, request: &str) -> Self {
+        Self {
+            key: key.to_owned(),
+            role,
+            tenant: None,
+            push_to: None,
+            watches: BTreeSet::new(),
+            credential: Credential::Key,
+            reason: None,
+            request: request.to_owned(),
+        }
+    }
+
+    /// Returns the holder of a stored key, or the person with that record.
+    pub(crate) fn of(record: &KeyRecord, credential: Credential, request: &str) -> Self {
+        Self {
+            tenant: record.tenant.clone(),
+            push_to: record.push_to.clone(),
+            watches: record.watches.clone(),
+            credential,
+            ..Self::new(&record.id, record.role, request)
+        }
+    }
+
+    /// Returns this principal as if it belonged to `tenant`. The caller must have checked that it sees that tenant.
+    #[must_use]
+    pub fn within(&self, tenant: Option<String>) -> Self {
+        Self { tenant, ..self.clone() }
+    }
+
+    /// Returns this principal with the reason for its change. An empty reason is no reason.
+    pub fn because(&self, reason: &str) -> Result<Self> {
+        if reason.trim().is_empty() {
+            return Ok(self.clone());
+        }
+        Ok(Self { reason: Some(checked_reason(reason)?), ..self.clone() })
+    }
+
+    /// Whether the role holds only for some watches of the tenant.
+    pub fn is_limited(&self) -> bool {
+        !self.watches.is_empty()
+    }
+
+    /// Returns a filter that passes the inquiries that this principal can see.
+    pub(crate) fn filter(&self) -> InquiryFilter {
+        InquiryFilter {
+            tenant: self.tenant.clone(),
+            manifests: self.watches.clone(),
+            ..InquiryFilter::default()
+        }
+    }
+
+    /// Returns a text that is the same only for principals that see the same inquiries. It serves as the key of caches.
+    pub(crate) fn view(&self) -> String {
+        format!("{:?} {:?}", self.tenant, self.watches)
+    }
+
     /// Returns the only tenant that this principal can see, or `None` if it can see all tenants.
     pub fn sees(&self) -> Option<&str> {
         self.tenant.as_deref()
@@ -47,8 +141,15 @@ impl Principal {
 
     /// Returns whether this principal can see the inquiries of this manifest. If it cannot, responses must
     /// treat those inquiries as nonexistent.
-    pub(crate) fn sees_manifest(&self, tenant: &str, manifest_id: &str) -> bool {
-        self.sees_tenant(tenant) && self.push_to.as_deref().is_none_or(|own| own == manifest_id)
+    pub fn sees_manifest(&self, tenant: &str, manifest_id: &str) -> bool {
+        self.sees_tenant(tenant)
+            && self.push_to.as_deref().is_none_or(|own| own == manifest_id)
+            && self.has_watch(manifest_id)
+    }
+
+    /// Returns whether the role holds for the manifest with this id, if that belongs to the principal's tenant.
+    pub(crate) fn has_watch(&self, manifest_id: &str) -> bool {
+        !self.is_limited() || self.watches.contains(manifest_id)
     }
 
     /// Returns the tenant with this name. If the principal cannot see the tenant, the error is the same as
@@ -79,6 +180,9 @@ impl Principal {
                 self.role.as_str()
             ));
         }
+        if self.is_limited() && !action.is_of_watches() {
+            return Err(format!("{} takes a role for the whole tenant, and {}", action.name(), self.limit()));
+        }
         let Some(own) = self.tenant.as_deref() else { return Ok(()) };
         if action.above_tenants() {
             return Err(format!("{} takes a key above tenants, and this one is of `{own}`", action.name()));
@@ -94,7 +198,14 @@ impl Principal {
         }
     }
 
-    pub(super) fn decision(
+    /// Says to which watches the role is limited.
+    pub(super) fn limit(&self) -> String {
+        let watches = Vec::from_iter(self.watches.iter().map(|id| format!("`{id}`")));
+        format!("this one is limited to {}", watches.join(", "))
+    }
+
+    /// Returns an access decision. It is a refusal if there is a `reason` for one.
+    pub(crate) fn decision(
         &self,
         action: &str,
         resource: &str,
@@ -109,7 +220,7 @@ impl Principal {
             role: Some(self.role),
             request: self.request.clone(),
             allowed: reason.is_none(),
-            reason: reason.map(cut),
+            reason: reason.map(cut).or_else(|| self.reason.clone()),
             count: 1,
             at: Timestamp::now(),
         }

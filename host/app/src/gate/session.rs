@@ -1,4 +1,4 @@
-//! The session cookie of a browser that has signed in.
+//! The session cookie of a browser that has signed in with a key. For the cookie of a person, see `person`.
 //!
 //! The cookie holds the id of a key, an expiry time and an HMAC of both. The host stores no session state, so
 //! every member accepts the cookie. The HMAC's key is the hash of `API_KEY`, which never appears in a log or

@@ -25,7 +25,10 @@ pub async fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAl
         let told = |Receipt { receiver, notice, at }| Told { receiver, notice, at: Rfc3339(at) };
         let failing =
             failures.iter().map(|one| &one.value).filter(|one| one.alarms.contains(&stored.alarm.id));
+        let subject = &stored.alarm.incident.topic.subject;
+        let name = super::board::name_of(app, &stored.lineage, subject).await?;
         all.push(Alarm {
+            subject_name: if name == *subject { None } else { Some(name) },
             ended_by_edit: edit.map(|edit| EndingEdit { by: edit.by, at: Rfc3339(edit.at) }),
             told: app.conductor.receipts(stored.alarm.id)?.into_iter().map(told).collect(),
             undelivered: failing.map(Into::into).collect(),
@@ -60,7 +63,8 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         return Ok(Page { items: Vec::new(), next: None });
     }
     let tenant = query.tenant.or_else(|| principal.tenant.clone());
-    let filter = AlarmFilter { tenant, inquiry, all: query.all == Some(true) };
+    let filter =
+        AlarmFilter { tenant, manifests: principal.watches.clone(), inquiry, all: query.all == Some(true) };
     let page = app.conductor.alarms(filter, before, limit).await?;
     Ok(Page {
         items: with_notices(app, principal, page.items).await?,
@@ -101,12 +105,14 @@ pub async fn look_up(
     id: &str,
 ) -> Result<(StoredAlarm, Permit)> {
     let found = id.parse().ok().map(|id| app.conductor.alarm(id)).transpose()?.flatten();
-    let stored = found.filter(|stored| principal.sees_tenant(&stored.tenant)).ok_or_else(|| {
-        AppError::not_found(format!(
-            "there is no alarm {}; `inquisitor alarm list` shows the ids",
-            shortened(id)
-        ))
-    })?;
+    let stored = found
+        .filter(|stored| principal.sees_manifest(&stored.tenant, &stored.manifest_id))
+        .ok_or_else(|| {
+            AppError::not_found(format!(
+                "there is no alarm {}; `inquisitor alarm list` shows the ids",
+                shortened(id)
+            ))
+        })?;
     let permit = app.gate.permit(principal, action, id, Some(&stored.tenant)).await?;
     Ok((stored, permit))
 }

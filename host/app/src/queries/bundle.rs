@@ -4,6 +4,7 @@
 use std::fs::File;
 use std::io::{self, BufWriter, ErrorKind, Seek as _, Write};
 
+use inquisitor_journal::sign_off::{SignOff, SignedReport};
 use inquisitor_net::Guarded;
 use inquisitor_net::http::ProxyUse;
 use inquisitor_policy::Bounds;
@@ -37,22 +38,54 @@ pub async fn export(
             Some(periods::closed(app, id, name).await?.ok_or_else(|| periods::not_closed(id, name))?)
         }
     };
+    // Include data files from the host only if the key may submit inquiries. Such a key could read those
+    // files in full anyway, by submitting its own inquiry.
+    let with_host_files = principal.may(Action::InquirySubmit);
+    let wanted = Wanted { id, period: period.as_ref(), as_pdf, with_host_files, authority: None };
+    write(app, principal, Content::Finding(wanted)).await
+}
+
+/// Exports the report that has the signature `signature`, with the proof of all its signatures.
+pub async fn export_signed(
+    app: &App,
+    principal: &Principal,
+    id: &InquiryId,
+    signature: u64,
+) -> Result<(SignedReport, File)> {
+    let title = inquiries::readable(app, principal, id).await?.name;
+    let mut sign_offs = app.conductor.sign_offs(id).await?;
+    let signed = sign_offs.iter().find(|one| one.id == signature).map(|one| one.report.clone());
+    let signed =
+        signed.ok_or_else(|| AppError::not_found(format!("the inquiry has no signature {signature}")))?;
+    sign_offs.retain(|one| one.report == signed);
+    let report = super::sign_offs::bytes(app, principal, id, &signed).await?;
+    Ok((signed, write(app, principal, Content::Signed { title, report, sign_offs }).await?))
+}
+
+/// What a bundle proves.
+enum Content<'a> {
+    Finding(Wanted<'a>),
+    Signed { title: String, report: Vec<u8>, sign_offs: Vec<SignOff> },
+}
+
+async fn write(app: &App, principal: &Principal, content: Content<'_>) -> Result<File> {
     let _memory = app.budgets.reading.wait(principal.sees(), MEMORY).await;
     let failed = |error| export_error(ArchiveError::Io(error).into());
     let mut file = tempfile::tempfile().map_err(failed)?;
-    let output = BufWriter::with_capacity(BUFFER, LeavingRoom(file.try_clone().map_err(failed)?));
+    let output = Box::new(BufWriter::with_capacity(BUFFER, LeavingRoom(file.try_clone().map_err(failed)?)));
     let transport = &Guarded(&app.execution.executor.host().egress, &Bounds::of_host(), ProxyUse::ByName);
     let authority = app.config.timestamp_url.clone().map(|url| Authority { url, transport });
-    let wanted = Wanted {
-        id,
-        period: period.as_ref(),
-        as_pdf,
-        // Include data files from the host only if the key may submit inquiries. Such a key could read those
-        // files in full anyway, by submitting its own inquiry.
-        with_host_files: principal.may(Action::InquirySubmit),
-        authority: authority.as_ref(),
+    let authority = authority.as_ref();
+    let exported = match content {
+        Content::Finding(wanted) => {
+            inquisitor_proof::export(&app.conductor, Wanted { authority, ..wanted }, output).await
+        }
+        Content::Signed { title, report, sign_offs } => {
+            inquisitor_proof::export_signed(&app.conductor, &title, report, sign_offs, authority, output)
+                .await
+        }
     };
-    inquisitor_proof::export(&app.conductor, wanted, Box::new(output)).await.map_err(export_error)?;
+    exported.map_err(export_error)?;
     file.rewind().map_err(failed)?;
     Ok(file)
 }

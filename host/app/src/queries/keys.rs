@@ -10,7 +10,7 @@ use inquisitor_values::Timestamp;
 
 use super::page;
 use crate::error::{AppError, Result};
-use crate::gate::{Action, Principal, still_good};
+use crate::gate::{Action, Principal, still_good, still_holds};
 use crate::saved::Invitation;
 use crate::state::App;
 
@@ -24,6 +24,7 @@ pub(crate) fn view(record: &KeyRecord, now: Timestamp) -> Key {
         role: record.role,
         tenant: record.tenant.clone(),
         push_to: record.push_to.clone(),
+        watches: record.watches.clone(),
         created: Rfc3339(record.created),
         expires: record.expires.map(Rfc3339),
         revoked: record.revoked.map(Rfc3339),
@@ -55,7 +56,7 @@ pub async fn show(app: &App, principal: &Principal, id: &str) -> Result<Key> {
 }
 
 /// The key, if the principal sees it. A principal with a tenant sees only keys of its tenant.
-pub(crate) fn find(registry: &Registry, principal: &Principal, id: &str) -> Result<KeyRecord> {
+pub fn find(registry: &Registry, principal: &Principal, id: &str) -> Result<KeyRecord> {
     let visible = |key: &&KeyRecord| principal.sees_of(key.tenant.as_deref());
     let key = registry.key(id).filter(visible).cloned();
     key.ok_or_else(|| {
@@ -63,11 +64,19 @@ pub(crate) fn find(registry: &Registry, principal: &Principal, id: &str) -> Resu
     })
 }
 
-/// The invitations that can still be accepted.
+/// The invitations that can still be accepted. An invitation ends when the key of its inviter is revoked or expires.
 pub(crate) fn open_invitations(app: &App) -> Result<Vec<Saved<Invitation>>> {
     let mut all = app.conductor.all_saved::<Invitation>(None)?;
     let registry = app.conductor.registry();
-    all.retain(|one| Timestamp::now() < one.value.expires && registry.key(&one.value.key.id).is_none());
+    let now = Timestamp::now();
+    all.retain(|Saved { value: Invitation { key, access, expires, renews }, .. }| {
+        let is_unused = match registry.key(&key.id) {
+            Some(person) => *renews && still_good(person, now),
+            None => !renews,
+        };
+        let inviter_holds = access.key.as_deref().is_some_and(|inviter| still_holds(inviter, &registry, now));
+        now < *expires && is_unused && inviter_holds
+    });
     Ok(all)
 }
 

@@ -49,7 +49,7 @@ async fn at(app: &App, size: Option<u64>) -> Result<Checkpoint> {
     }
 }
 
-/// Returns a page of entries. For entries of other tenants, only the hash is included.
+/// Returns a page of entries. For entries of other tenants and watches, only the hash is included.
 pub async fn entries(app: &App, principal: &Principal, query: EntriesQuery) -> Result<Page<LedgerItem>> {
     app.gate.require(principal, Action::LedgerRead).await?;
     let limit = page::limit(query.limit)?;
@@ -69,12 +69,10 @@ pub async fn entries(app: &App, principal: &Principal, query: EntriesQuery) -> R
 }
 
 /// Determines which entries a principal may see.
-struct Owners<'a> {
+pub(super) struct Owners<'a> {
     app: &'a App,
-    /// The tenant whose entries are visible, or `None` if the entries of all tenants are visible.
-    sees: Option<&'a str>,
-    /// A cache of whether each inquiry belongs to the principal's tenant. Most entries of a page belong to
-    /// only a few inquiries.
+    principal: &'a Principal,
+    /// A cache of whether the principal sees each inquiry. Most entries of a page belong to only a few inquiries.
     known: HashMap<String, bool>,
 }
 
@@ -91,16 +89,12 @@ struct WhoseBody {
 }
 
 impl<'a> Owners<'a> {
-    fn new(app: &'a App, principal: &'a Principal) -> Self {
-        Self { app, sees: principal.sees(), known: HashMap::new() }
+    pub(super) fn new(app: &'a App, principal: &'a Principal) -> Self {
+        Self { app, principal, known: HashMap::new() }
     }
 
     async fn item(&mut self, index: u64, bytes: &[u8]) -> Result<LedgerItem> {
-        let is_seen = match self.sees {
-            None => true,
-            Some(own) => self.is_of(own, bytes).await?,
-        };
-        let entry = if is_seen {
+        let entry = if self.is_seen(bytes).await? {
             Some(serde_json::from_slice(bytes).map_err(|error| AppError::internal(&error))?)
         } else {
             None
@@ -108,22 +102,24 @@ impl<'a> Owners<'a> {
         Ok(LedgerItem { index, leaf_hash: leaf_hash(bytes).to_string(), entry })
     }
 
-    async fn is_of(&mut self, own: &str, bytes: &[u8]) -> Result<bool> {
+    pub(super) async fn is_seen(&mut self, bytes: &[u8]) -> Result<bool> {
+        let principal = self.principal;
+        let Some(own) = principal.sees() else { return Ok(true) };
         let whose: Whose = serde_json::from_slice(bytes).map_err(|error| AppError::internal(&error))?;
         // Use the tenant in the entry's body only if the entry is not about an inquiry. An entry about an
         // inquiry belongs to that inquiry's tenant, even if a key of another tenant caused it.
         if whose.inquiry.is_empty() {
-            return Ok(whose.body.tenant.as_deref() == Some(own));
+            return Ok(!principal.is_limited() && whose.body.tenant.as_deref() == Some(own));
         }
         if let Some(known) = self.known.get(&whose.inquiry) {
             return Ok(*known);
         }
         let id = InquiryId::new(&whose.inquiry);
-        let tenant = match self.app.conductor.summary(&id).await? {
-            Some(summary) => Some(summary.tenant),
-            None => self.app.conductor.removed(&id).await?.map(|removed| removed.tenant),
+        let is_own = match self.app.conductor.summary(&id).await? {
+            Some(summary) => principal.sees_manifest(&summary.tenant, &summary.manifest_id),
+            None if principal.is_limited() => false,
+            None => self.app.conductor.removed(&id).await?.is_some_and(|removed| removed.tenant == own),
         };
-        let is_own = tenant.as_deref() == Some(own);
         self.known.insert(whose.inquiry, is_own);
         Ok(is_own)
     }

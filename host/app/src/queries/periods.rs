@@ -48,7 +48,7 @@ enum Found {
     Drawn(Box<PeriodWithReport>),
 }
 
-pub(super) async fn closed(app: &App, id: &InquiryId, name: &str) -> Result<Option<lineage::Period>> {
+pub(crate) async fn closed(app: &App, id: &InquiryId, name: &str) -> Result<Option<lineage::Period>> {
     Ok(app
         .conductor
         .periods(id, Timestamp::EPOCH..Timestamp::MAX, usize::MAX)

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use inquisitor_api_types::plugins::{Outdated, Plugin};
-use inquisitor_conductor::{InquiryFilter, Summary, SummaryStage};
+use inquisitor_conductor::{Summary, SummaryStage};
 use inquisitor_manifest::plan::{Action as StepAction, Plan};
 use inquisitor_values::TimeSpan;
 use semver::Version;
@@ -56,16 +56,13 @@ impl PluginUse {
 /// digest.
 pub async fn all(app: &App, principal: &Principal) -> Result<Arc<BTreeMap<String, PluginUse>>> {
     app.gate.require(principal, Action::PluginRead).await?;
-    app.caches
-        .recent
-        .get_or_make(principal.sees().unwrap_or_default(), FRESH_SHARE, read(app, principal))
-        .await
+    app.caches.recent.get_or_make(&principal.view(), FRESH_SHARE, read(app, principal)).await
 }
 
 async fn read(app: &App, principal: &Principal) -> Result<BTreeMap<String, PluginUse>> {
-    let filter = InquiryFilter { tenant: principal.tenant.clone(), ..InquiryFilter::default() };
+    let filter = principal.filter();
     let latest = app.conductor.inquiries(&filter, None, LATEST).await?.items;
-    let running = inquiries::running_of(app, principal.sees()).await?.0.into_iter().filter(|one| !one.queued);
+    let running = inquiries::running(app, filter).await?.0.into_iter().filter(|one| !one.queued);
     let looked_at: BTreeMap<u64, Summary> = running.chain(latest).map(|one| (one.sequence, one)).collect();
     let mut uses: BTreeMap<String, PluginUse> = BTreeMap::new();
     for inquiry in looked_at.into_values().rev().map(Arc::new) {
@@ -110,9 +107,9 @@ pub async fn outdated(app: &App, principal: &Principal, plugin: &Plugin) -> Resu
     if !principal.may(Action::InquiryRead) {
         return Ok(found);
     }
-    for Summary { id, name, .. } in
-        watches::running(app, principal.sees().or(plugin.tenant.as_deref())).await?
-    {
+    let mut running = watches::running(app, principal.sees().or(plugin.tenant.as_deref())).await?;
+    running.retain(|watch| principal.has_watch(&watch.manifest_id));
+    for Summary { id, name, .. } in running {
         let mut used = from_plan(app, &id, |plan| plan.instruments).await?.unwrap_or_default().into_values();
         let older = used.find(|one| {
             one.plugin == plugin.name

@@ -95,7 +95,13 @@ pub struct Listed {
 pub async fn list(app: &App, principal: &Principal) -> Result<Vec<Listed>> {
     app.gate.require(principal, Action::InquiryRead).await?;
     let mut found = BTreeMap::new();
-    for procedure in app.declared.get().procedures.iter().filter(|one| principal.sees_tenant(&one.tenant)) {
+    for procedure in app
+        .declared
+        .get()
+        .procedures
+        .iter()
+        .filter(|one| principal.sees_manifest(&one.tenant, &one.manifest_id))
+    {
         let Procedure { tenant, manifest_id, name, source, .. } = procedure.as_ref();
         let Source::Declared { file } = source else { continue };
         let listed = Listed {
@@ -108,7 +114,7 @@ pub async fn list(app: &App, principal: &Principal) -> Result<Vec<Listed>> {
         found.insert((tenant.clone(), manifest_id.clone()), listed);
     }
     let room = found.len() + MAX_EARLIER;
-    let filter = InquiryFilter { tenant: principal.sees().map(str::to_owned), ..InquiryFilter::default() };
+    let filter = principal.filter();
     let mut seen = BTreeSet::new();
     let mut plans_read = 0;
     for inquiry in search(app, &filter, usize::MAX).await?.0 {
@@ -142,16 +148,19 @@ pub async fn find(
 ) -> Result<Arc<Procedure>> {
     app.gate.require(principal, Action::InquiryRead).await?;
     let tenant = app.gate.tenant_of(principal, tenant)?;
+    let missing = || {
+        let id = shortened(manifest_id);
+        AppError::not_found(format!("the tenant `{tenant}` has no procedure with the manifest id `{id}`"))
+    };
+    if !principal.has_watch(manifest_id) {
+        return Err(missing());
+    }
     let directory = app.declared.get();
     let declared =
         directory.procedures.iter().find(|one| one.tenant == tenant && one.manifest_id == manifest_id);
     if let Some(declared) = declared {
         return Ok(declared.clone());
     }
-    let missing = || {
-        let id = shortened(manifest_id);
-        AppError::not_found(format!("the tenant `{tenant}` has no procedure with the manifest id `{id}`"))
-    };
     let latest = search(app, &of_manifest(&tenant, manifest_id), 1).await?.0.pop().ok_or_else(missing)?;
     if !is_procedure(app, &latest).await? {
         return Err(missing());
@@ -198,5 +207,11 @@ pub(super) async fn search(app: &App, filter: &InquiryFilter, limit: usize) -> R
 /// Returns the failed cleanups whose devices nobody has made safe yet.
 pub async fn failed_cleanups(app: &App, principal: &Principal) -> Result<Vec<Saved<FailedCleanup>>> {
     app.gate.require(principal, Action::InquiryRead).await?;
-    Ok(app.conductor.all_saved(principal.sees())?)
+    let mut seen = Vec::new();
+    for cleanup in app.conductor.all_saved::<FailedCleanup>(principal.sees())? {
+        if super::inquiries::is_seen(app, principal, &cleanup.value.inquiry).await? {
+            seen.push(cleanup);
+        }
+    }
+    Ok(seen)
 }

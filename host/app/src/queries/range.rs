@@ -26,7 +26,14 @@ pub async fn find(app: &App, id: &InquiryId, name: &str) -> Result<(Revisions, S
             "only a continuous inquiry has ranges; `inquisitor inquiry artifacts` fetches the reports of this one",
         ));
     }
-    let range = parse(name, &plan.time_zone(), Timestamp::now()).map_err(AppError::invalid)?;
+    let mut range = parse(name, &plan.time_zone(), Timestamp::now()).map_err(AppError::invalid)?;
+    if let Some(id) = &range.instrument {
+        // The rest of a report calls an instrument by its id.
+        range.name = match plan.name_of(id) {
+            name if name == id => format!("{id}, {}", range.name),
+            name => format!("{name} (formerly {id}), {}", range.name),
+        };
+    }
     let revisions = Revisions::of(app.conductor.as_ref(), &newest, &range.times).await?;
     if let Some(id) = &range.instrument
         && revisions.iter().all(|one| !one.plan.instruments.contains_key(id))
@@ -58,10 +65,9 @@ fn parse(name: &str, zone: &TimeZone, now: Timestamp) -> std::result::Result<Ser
         local.strftime("%Y-%m-%d %H:%M").to_string()
     };
     let from = if times.start == Timestamp::MIN { "from the start".to_owned() } else { shown(times.start) };
-    let of = instrument.as_ref().map(|id| format!("{id}, ")).unwrap_or_default();
     Ok(SeriesRange {
         name: format!(
-            "{of}{from} to {} {}",
+            "{from} to {} {}",
             shown(times.end.min(now)),
             zone.iana_name()
                 .map_or_else(|| format!("UTC{}", zone.to_offset(jiff::Timestamp::UNIX_EPOCH)), str::to_owned)

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use inquisitor_api_types::receivers::{FailingReceiver, ReceiverSummary, Receivers};
+use inquisitor_conductor::Summary;
+use inquisitor_journal::saved::Saved;
 use inquisitor_manifest::spec::{Duty, Receiver, Route};
 use inquisitor_notices::{Failure, NamedReceiver, in_words};
 use inquisitor_values::Timestamp;
@@ -58,19 +60,40 @@ pub fn uncovered(app: &App, tenant: &str, routes: &[Route]) -> Result<Vec<Range<
 /// Returns a tenant's stored receivers, and the receivers that are failing.
 pub async fn list(app: &App, principal: &Principal, tenant: &str) -> Result<Receivers> {
     let _permit = app.gate.permit(principal, Action::ReceiverRead, "", Some(tenant)).await?;
-    let named = app.conductor.all_saved::<NamedReceiver>(Some(tenant))?.into_iter();
+    let named = seen(app, principal, tenant).await?.into_iter();
     Ok(Receivers {
         items: named.map(|one| summary(one.name, &one.value.receiver, one.at)).collect(),
-        failing: failing(app, Some(tenant))?,
+        failing: failing(app, &principal.within(Some(tenant.to_owned())))?,
     })
 }
 
-/// Returns the failing receivers of one tenant, or of all tenants. Each appears once, even if it fails for
-/// several inquiries.
-pub fn failing(app: &App, tenant: Option<&str>) -> Result<Vec<FailingReceiver>> {
-    let mut all = Vec::from_iter(
-        app.conductor.all_saved::<Failure>(tenant)?.iter().map(|one| FailingReceiver::from(&one.value)),
-    );
+/// Returns the saved receivers of a tenant, with their secrets. A role that is limited to some watches sees only the
+/// receivers that these watches notify.
+pub(crate) async fn seen(
+    app: &App,
+    principal: &Principal,
+    tenant: &str,
+) -> Result<Vec<Saved<NamedReceiver>>> {
+    let mut all = app.conductor.all_saved::<NamedReceiver>(Some(tenant))?;
+    if principal.is_limited() {
+        let users = users_among(app, watches::seen(app, principal).await?).await?;
+        all.retain(|one| users.contains_key(&one.name));
+    }
+    Ok(all)
+}
+
+/// Returns the failing receivers that the principal sees. Each appears once, even if it fails for several inquiries.
+pub fn failing(app: &App, principal: &Principal) -> Result<Vec<FailingReceiver>> {
+    let is_own = |alarm: &u64| {
+        app.conductor
+            .alarm(*alarm)
+            .ok()
+            .flatten()
+            .is_some_and(|stored| principal.has_watch(&stored.manifest_id))
+    };
+    let mut failures = app.conductor.all_saved::<Failure>(principal.sees())?;
+    failures.retain(|one| !principal.is_limited() || one.value.alarms.iter().any(is_own));
+    let mut all = Vec::from_iter(failures.iter().map(|one| FailingReceiver::from(&one.value)));
     all.sort_by(|a, b| (&a.receiver, &a.since).cmp(&(&b.receiver, &b.since)));
     all.dedup_by(|a, b| a.receiver == b.receiver);
     Ok(all)
@@ -78,9 +101,11 @@ pub fn failing(app: &App, tenant: Option<&str>) -> Result<Vec<FailingReceiver>> 
 
 /// Returns a tenant's saved receiver by name, including its secrets.
 pub fn find(app: &App, tenant: &str, name: &str) -> Result<NamedReceiver> {
-    app.conductor
-        .saved(tenant, name)?
-        .ok_or_else(|| AppError::not_found(format!("there is no receiver `{}`", shortened(name))))
+    app.conductor.saved(tenant, name)?.ok_or_else(|| missing(name))
+}
+
+pub(crate) fn missing(name: &str) -> AppError {
+    AppError::not_found(format!("there is no receiver `{}`", shortened(name)))
 }
 
 /// Maps the name of each receiver to the names of the watches that use it.
@@ -89,8 +114,13 @@ pub type Users = BTreeMap<String, Vec<String>>;
 /// Returns a map from the name of each saved receiver that is in use to the names of the watches that notify
 /// it.
 pub async fn users(app: &App, tenant: &str) -> Result<Users> {
+    users_among(app, watches::running(app, Some(tenant)).await?).await
+}
+
+/// Like [`users`], for the given watches only.
+pub async fn users_among(app: &App, watches: Vec<Summary>) -> Result<Users> {
     let mut users = Users::new();
-    for watch in watches::running(app, Some(tenant)).await? {
+    for watch in watches {
         let routes = from_plan(app, &watch.id, |plan| plan.receivers().to_vec()).await?.unwrap_or_default();
         routes
             .iter()

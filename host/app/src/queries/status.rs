@@ -87,6 +87,13 @@ pub async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Stora
     if app.conductor.leads_in().is_some() && app.execution.engine.step_slots() == 0 {
         warnings.push(NO_SLOTS.to_owned());
     }
+    let locked = app.conductor.locked_secrets()?;
+    if locked > 0 {
+        warnings.push(format!(
+            "SECRETS_KEY does not decrypt {locked} saved secrets or receivers, so they do not work; add the key that \
+             encrypted them, or save them again"
+        ));
+    }
     let status = HostStatus {
         workers: workers.collect(),
         warnings,

@@ -10,6 +10,7 @@ use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::inquiries;
+use super::search::natural_order;
 use crate::error::Result;
 use crate::gate::Principal;
 use crate::state::App;
@@ -22,6 +23,14 @@ pub fn is_watching(inquiry: &Summary) -> bool {
 /// Returns the running watches of one tenant, or of all tenants, newest first.
 pub async fn running(app: &App, tenant: Option<&str>) -> Result<Vec<Summary>> {
     Ok(inquiries::running_of(app, tenant).await?.0.into_iter().filter(is_watching).collect())
+}
+
+/// Returns the running watches that the principal sees, in the order of their names.
+pub async fn seen(app: &App, principal: &Principal) -> Result<Vec<Summary>> {
+    let mut all = inquiries::running(app, principal.filter()).await?.0;
+    all.retain(is_watching);
+    all.sort_by_cached_key(|watch| natural_order(&watch.name));
+    Ok(all)
 }
 
 /// Returns the newest version of this inquiry, which is the result of its latest edit.

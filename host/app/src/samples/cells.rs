@@ -27,6 +27,9 @@ const DEVICE_NAMES: [&str; 14] = [
     "id",
 ];
 
+/// The usual names of a field that holds the name which people have given to a device.
+const LABELS: [&str; 4] = ["sensorname", "devicename", "friendlyname", "name"];
+
 type Cell = (String, String);
 
 /// The letters and digits of the last part of a path, in lower case.
@@ -75,6 +78,12 @@ impl Sample {
         let rank = |name: &str| DEVICE_NAMES.iter().position(|known| *known == leaf(name));
         let named = self.cells.iter().filter(|(name, _)| name != value && rank(name).is_some());
         named.min_by_key(|(name, _)| (rank(name), distance(name, value)))
+    }
+
+    /// Returns the name that people have given to the device, if the message has one beside its id.
+    pub fn label(&self, value: &str) -> Option<&str> {
+        let labels = self.cells.iter().filter(|(name, _)| LABELS.contains(&leaf(name).as_str()));
+        labels.min_by_key(|(name, _)| distance(name, value)).map(|(_, text)| text.as_str())
     }
 
     /// Returns the cells that hold a time. `has_zone` is false if the messages will be read without a

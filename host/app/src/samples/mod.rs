@@ -4,7 +4,7 @@
 mod cells;
 mod unread;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use bytes::Bytes;
 use inquisitor_conductor::Conductor;
@@ -24,8 +24,8 @@ pub use self::unread::{StoredReadings, Unread, unread};
 
 /// The maximum number of samples for one channel. A channel is a stream of messages that the form for adding
 /// a sensor listens to. [`MAX_OF_TENANT`] is the maximum for one tenant.
-pub const MAX_SAMPLES: usize = 100;
-const MAX_OF_TENANT: usize = 300;
+pub const MAX_SAMPLES: usize = 250;
+const MAX_OF_TENANT: usize = 750;
 /// The maximum length in bytes of a cell's name or text. A longer cell is dropped, because it can be neither
 /// a value nor the name of a device.
 const MAX_CELL: usize = 200;
@@ -73,6 +73,7 @@ pub async fn keep_message(
 /// that are already saved.
 pub async fn keep(conductor: &Conductor, tenant: &str, channel: &str, samples: Vec<Sample>) -> Result<()> {
     let mut new = BTreeMap::new();
+    let mut looked_up = HashSet::new();
     for mut sample in samples {
         let mut bytes = 0;
         sample.cells.retain(|(name, text)| name.len().max(text.len()) <= MAX_CELL);
@@ -86,7 +87,10 @@ pub async fn keep(conductor: &Conductor, tenant: &str, channel: &str, samples: V
             "{channel}{}",
             &digest(json!([sample.topic, sample.device(""), numbers]).to_string().as_bytes())[..16]
         );
-        if conductor.saved::<Sample>(tenant, &name)?.is_none() {
+        if new.len() < MAX_SAMPLES
+            && looked_up.insert(name.clone())
+            && conductor.saved::<Sample>(tenant, &name)?.is_none()
+        {
             new.insert(name, sample);
         }
     }

@@ -21,10 +21,11 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::config::ServerConfig;
 use crate::error::{AppError, Result};
-use crate::gate::{Gate, Principal};
+use crate::gate::{Gate, Passwords, Principal};
 use crate::hub::Hub;
 use crate::metrics::Metrics;
 use crate::plugins::Plugins;
+use crate::provider::Provider;
 use crate::quota::Quotas;
 use crate::ready::Readiness;
 use crate::workers::Workers;
@@ -43,6 +44,9 @@ pub struct App {
     pub conductor: Arc<Conductor>,
     /// Authenticates and authorizes requests.
     pub gate: Gate,
+    /// The OpenID provider, if there is one.
+    pub provider: Option<Provider>,
+    pub(crate) passwords: Passwords,
     /// How much each tenant has stored.
     pub quotas: Arc<Quotas>,
     /// The installed plugins, and uploads.

@@ -57,6 +57,10 @@ pub(crate) struct Submit {
     #[arg(long)]
     pub(crate) dry_run: bool,
 
+    /// Why the change is made, for the audit trail.
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) reason: Option<String>,
+
     /// Send only the manifest, so that the host reads the data files from its own folder. [default: data
     /// files in or below the manifest's folder are sent too]
     #[arg(long)]
@@ -121,6 +125,9 @@ pub(crate) enum InquiryCommand {
     Cancel {
         /// Id of the inquiry, or of its manifest.
         id: String,
+        /// Why the change is made, for the audit trail.
+        #[arg(long, value_name = "TEXT")]
+        reason: Option<String>,
     },
     /// Answer the question of a step that waits for an operator.
     #[command(
@@ -425,6 +432,9 @@ pub(crate) struct PolicyOptions {
     /// How much the host keeps of the rows, files and responses that instruments read.
     #[arg(long, value_enum, value_name = "WHAT")]
     pub(crate) recordings: Option<Recordings>,
+    /// Whether each change of a watch or of a receiver needs a reason.
+    #[arg(long, value_name = "BOOL")]
+    pub(crate) require_reasons: Option<bool>,
     /// Maximum number of stored inquiries, whether or not they have ended.
     #[arg(long, value_name = "COUNT")]
     pub(crate) quota_inquiries: Option<u64>,
@@ -487,6 +497,9 @@ Examples:
         /// Allow the key only to push rows to the manifest with this id. Such a key needs no --role.
         #[arg(long, value_name = "MANIFEST")]
         push_to: Option<String>,
+        /// Limit the role to the manifest with this id. Repeatable.
+        #[arg(long, value_name = "MANIFEST", conflicts_with = "push_to")]
+        watch: Vec<String>,
         /// The new key's tenant. A key without a tenant has access to all tenants. [default: the tenant of
         /// the key that you use]
         #[arg(long, value_name = "NAME")]

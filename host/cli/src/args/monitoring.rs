@@ -70,11 +70,17 @@ pub(crate) enum ReceiverCommand {
         /// YAML or JSON with the fields of an entry of `alarms.notify`; `-` for standard input.
         #[arg(value_hint = ValueHint::FilePath)]
         file: PathBuf,
+        /// Why the change is made, for the audit trail.
+        #[arg(long, value_name = "TEXT")]
+        reason: Option<String>,
     },
     /// Remove a named receiver.
     Remove {
         /// The name of the receiver.
         name: String,
+        /// Why the change is made, for the audit trail.
+        #[arg(long, value_name = "TEXT")]
+        reason: Option<String>,
     },
     /// Send a test notice. Exits 1 if a receiver does not accept it.
     Test {

@@ -46,6 +46,10 @@ pub(crate) struct Remote {
     /// are safe to repeat are retried. A host that is loading its plugins gets at least 5 minutes.
     #[arg(long, global = true, value_name = "DURATION", default_value = "30s")]
     pub(crate) retry_for: Period,
+
+    /// The reason for a change, which only some commands offer. See [`Remote::because`].
+    #[arg(skip)]
+    pub(crate) reason: Option<String>,
 }
 
 /// The commands that contact no host. Each entry also covers the command's subcommands.
@@ -90,6 +94,11 @@ fn options() -> impl Iterator<Item = clap::Arg> {
 }
 
 impl Remote {
+    /// Returns these options with the reason for the command's change, which the client then sends along.
+    pub(crate) fn because(&self, reason: Option<&String>) -> Self {
+        Self { reason: reason.cloned(), ..self.clone() }
+    }
+
     /// Resolves conflicts between two options for the same thing, such as a context and a server, or a key
     /// and a key file. The command line takes precedence over the environment.
     ///

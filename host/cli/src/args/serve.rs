@@ -202,6 +202,30 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "KEY", env = "PREVIOUS_API_KEY", hide_env_values = true, help_heading = "HTTP")]
     pub(crate) previous_api_key: Option<Secret>,
 
+    /// The OpenID provider through which people sign in, such as `https://login.example.com`. Register
+    /// EXTERNAL_URL/sign-in/callback there. The API accepts its bearer tokens too.
+    #[arg(long, value_name = "URL", env = "OIDC_ISSUER", value_hint = ValueHint::Url, help_heading = "Sign-in")]
+    pub(crate) oidc_issuer: Option<String>,
+
+    /// The id of this host at the provider, which is also the audience of bearer tokens.
+    #[arg(long, value_name = "ID", env = "OIDC_CLIENT_ID", help_heading = "Sign-in")]
+    pub(crate) oidc_client_id: Option<String>,
+
+    /// The secret of this host at the provider, unless it is a public client.
+    #[arg(
+        long,
+        value_name = "SECRET",
+        env = "OIDC_CLIENT_SECRET",
+        hide_env_values = true,
+        help_heading = "Sign-in"
+    )]
+    pub(crate) oidc_client_secret: Option<Secret>,
+
+    /// The role of each group, such as `it=admin,quality=operator@lab-a,north=responder@lab-a/north`. The first entry
+    /// that fits a person decides, and other people get no role.
+    #[arg(long, value_name = "LIST", env = "OIDC_ROLES", help_heading = "Sign-in")]
+    pub(crate) oidc_roles: Option<String>,
+
     /// Certificate chain for HTTPS, PEM; read again when it changes.
     #[arg(long, value_name = "FILE", env = "HTTP_TLS_CERT", value_hint = ValueHint::FilePath, help_heading = "HTTP")]
     pub(crate) http_tls_cert: Option<PathBuf>,
@@ -222,6 +246,21 @@ pub(crate) struct Serve {
     /// Folder with a file for each secret. A secret without a file is read from the environment.
     #[arg(long, value_name = "DIR", env = "INQUISITOR_SECRET_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) secret_dir: Option<PathBuf>,
+
+    /// The key that encrypts saved passwords and tokens, the same on all members: 32 bytes in Base64. To rotate it,
+    /// give the new key, a comma, and the old one. [default: they are not encrypted]
+    #[arg(
+        long,
+        value_name = "KEY",
+        env = "SECRETS_KEY",
+        hide_env_values = true,
+        conflicts_with = "secrets_key_file"
+    )]
+    pub(crate) secrets_key: Option<Secret>,
+
+    /// File with the key that encrypts saved passwords and tokens; `-` reads standard input.
+    #[arg(long, value_name = "FILE", env = "SECRETS_KEY_FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) secrets_key_file: Option<PathBuf>,
 
     /// A folder on this machine that policies may let instruments read, including its contents. Policies
     /// cannot grant any other folder. Repeatable, or separated by commas.
@@ -284,13 +323,15 @@ pub(crate) struct OwnSecret<'a> {
 
 impl Serve {
     /// The host's own secrets, whether they are set or not.
-    pub(crate) fn own_secrets(&mut self) -> [OwnSecret<'_>; 7] {
+    pub(crate) fn own_secrets(&mut self) -> [OwnSecret<'_>; 9] {
         let secret = |name, value, file| OwnSecret { name, value, file };
         [
             secret("API_KEY", &mut self.api_key, self.api_key_file.as_deref()),
             secret("CLUSTER_SECRET", &mut self.cluster_secret, self.cluster_secret_file.as_deref()),
             secret("WORKER_SECRET", &mut self.worker_secret, self.worker_secret_file.as_deref()),
             secret("LEDGER_KEY", &mut self.ledger_key, self.ledger_key_file.as_deref()),
+            secret("SECRETS_KEY", &mut self.secrets_key, self.secrets_key_file.as_deref()),
+            secret("OIDC_CLIENT_SECRET", &mut self.oidc_client_secret, None),
             secret("PREVIOUS_API_KEY", &mut self.previous_api_key, None),
             secret("PREVIOUS_CLUSTER_SECRET", &mut self.previous_cluster_secret, None),
             secret("PREVIOUS_WORKER_SECRET", &mut self.previous_worker_secret, None),

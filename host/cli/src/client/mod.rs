@@ -18,6 +18,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+pub(crate) use self::target::is_exposed;
 use crate::args::remote::Remote;
 use crate::print;
 use crate::settings::Settings;
@@ -127,13 +128,17 @@ impl Client {
         let target = target::resolve(remote, settings)?;
         let mut headers = HeaderMap::new();
         if let Some(key) = &target.key {
-            if target::is_exposed(&target.server) {
+            if is_exposed(&target.server) {
                 print::note("warning: the key goes over the network unencrypted; use https");
             }
             let mut value = HeaderValue::try_from(format!("Bearer {}", key.expose()))
                 .context("the key holds characters that no key has")?;
             value.set_sensitive(true);
             headers.insert(AUTHORIZATION, value);
+        }
+        if let Some(reason) = &remote.reason {
+            let encoded = percent_encoding::utf8_percent_encode(reason, percent_encoding::NON_ALPHANUMERIC);
+            headers.insert("inquisitor-reason", HeaderValue::try_from(encoded.to_string())?);
         }
         let mut builder = reqwest::Client::builder()
             .user_agent(concat!("inquisitor/", env!("CARGO_PKG_VERSION")))

@@ -40,12 +40,14 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &InquiryArgs,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let reason =
+        if let InquiryCommand::Cancel { reason, .. } = &args.command { reason.as_ref() } else { None };
+    let client = Client::new(&remote.because(reason), settings)?;
     match &args.command {
         InquiryCommand::List(args) => list(global, &client, args).await?,
         InquiryCommand::Show { id } => return show(global, &client, id).await,
         InquiryCommand::Events { id, follow, after } => events(global, &client, id, *follow, *after).await?,
-        InquiryCommand::Cancel { id } => cancel(global, &client, id).await?,
+        InquiryCommand::Cancel { id, .. } => cancel(global, &client, id).await?,
         InquiryCommand::Answer { id, step, no } => answer(global, &client, id, step, !no).await?,
         InquiryCommand::Units(args) => units::run(global, &client, args).await?,
         InquiryCommand::Rm(args) => remove(global, &client, args).await?,

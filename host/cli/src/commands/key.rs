@@ -29,11 +29,12 @@ pub(crate) async fn run(
             let answer = client.get(&["v1", "keys", id], &[]).await?;
             print::result(global.output, &answer.value, || Ok(shown(&answer.typed()?)))?;
         }
-        KeyCommand::Create { name, role, push_to, tenant, expires_in } => {
+        KeyCommand::Create { name, role, push_to, watch, tenant, expires_in } => {
             let key = NewKey {
                 name: name.clone(),
                 role: role.map(of_name),
                 push_to: push_to.clone(),
+                watches: watch.iter().cloned().collect(),
                 tenant: tenant.clone(),
                 expires: expires_in.map(expiry).transpose()?,
             };
@@ -97,7 +98,13 @@ fn expiry(period: Period) -> anyhow::Result<String> {
 /// Returns the key's role for display. A key with `push_to` has the role `submitter` but far fewer rights, so
 /// its restriction is shown instead.
 fn role(key: &Key) -> String {
-    key.push_to.as_ref().map_or_else(|| key.role.as_str().to_owned(), |id| format!("pushes to {id}"))
+    match &key.push_to {
+        Some(id) => format!("pushes to {id}"),
+        None if key.watches.is_empty() => key.role.as_str().to_owned(),
+        None => {
+            format!("{} of {}", key.role.as_str(), Vec::from_iter(key.watches.iter().cloned()).join(", "))
+        }
+    }
 }
 
 fn state(key: &Key) -> String {

@@ -20,7 +20,11 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &ReceiverArgs,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let reason = match &args.command {
+        ReceiverCommand::Set { reason, .. } | ReceiverCommand::Remove { reason, .. } => reason.as_ref(),
+        _ => None,
+    };
+    let client = Client::new(&remote.because(reason), settings)?;
     let query = Vec::from_iter(args.tenant.clone().map(|name| ("tenant", name)));
     match &args.command {
         ReceiverCommand::List => {
@@ -31,7 +35,7 @@ pub(crate) async fn run(
                 print::note(&format!("warning: notices are not delivered to {}", failure(one)));
             });
         }
-        ReceiverCommand::Set { name, file } => {
+        ReceiverCommand::Set { name, file, .. } => {
             let fields = input::text(file)?.parsed().json();
             ensure!(
                 fields.is_object(),
@@ -42,7 +46,7 @@ pub(crate) async fn run(
             let answer = client.answer(&request.body("application/json", fields.to_string().into())).await?;
             print::result(global.output, &answer.value, || Ok(table(&[answer.typed()?])))?;
         }
-        ReceiverCommand::Remove { name } => {
+        ReceiverCommand::Remove { name, .. } => {
             client.answer(&client.request(Method::DELETE, &["v1", "receivers", name], &query)?).await?;
             print::note(&format!("removed the receiver {name}"));
         }

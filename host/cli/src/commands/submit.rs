@@ -34,7 +34,7 @@ pub(crate) async fn run(
     args: &Submit,
 ) -> anyhow::Result<ExitCode> {
     let manifest = input::text(&args.manifest)?;
-    let client = Client::new(remote, settings)?;
+    let client = Client::new(&remote.because(args.reason.as_ref()), settings)?;
     let files = if args.no_file { Files::new() } else { named_files(&manifest)? };
     let inputs =
         args.inputs.values()?.into_iter().map(|(name, value)| (format!("{INPUT_PREFIX}{name}"), value));

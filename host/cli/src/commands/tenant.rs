@@ -152,6 +152,7 @@ fn changed(mut policy: Policy, options: &PolicyOptions) -> Policy {
         Some(client::Recordings::Whole) => Recordings::Whole,
         Some(client::Recordings::Digests) => Recordings::Digests,
     };
+    policy.requires_reasons = options.require_reasons.unwrap_or(policy.requires_reasons);
     let quota = &mut policy.quota;
     quota.inquiries = options.quota_inquiries.or(quota.inquiries);
     quota.bytes = options.quota_bytes.map(|size| size.to_string()).or_else(|| quota.bytes.take());

@@ -35,6 +35,8 @@ pub struct ConductorConfig {
     /// The keys that sign checkpoints. If `None`, the conductor uses the key in the data directory, which is
     /// created at the first start.
     pub signer: Option<Arc<Signer>>,
+    /// The keys that encrypt saved secrets, which must be the same on all members.
+    pub vault: Arc<crate::Vault>,
 }
 
 /// The settings of a member that is part of a cluster.
@@ -92,6 +94,7 @@ impl ConductorConfig {
             snapshot_every: SNAPSHOT_EVERY,
             cluster: None,
             signer: None,
+            vault: Arc::default(),
         }
     }
 

@@ -13,14 +13,14 @@
 //! A change of the types in this module needs a new data format, and an arm in [`Command::format`] for the
 //! commands that use it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use inquisitor_journal::lineage::{LineageChange, Takeover};
-use inquisitor_journal::saved::SavedKind;
+use inquisitor_journal::saved::{ReceiverChange, SavedKind};
 use inquisitor_journal::{Command, InlineReports, Route};
 use inquisitor_ledger::Hash;
-use inquisitor_policy::{Access, PluginRecord, Pulled};
+use inquisitor_policy::{Access, PluginRecord, Pulled, Role};
 use inquisitor_values::{Digest, InquiryId, Timestamp, default_at_end};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -28,7 +28,7 @@ use uuid::Uuid;
 use crate::command::facts::{
     PlanFacts, RecordFacts, TenantFacts, idempotency, number, record_json, rounds, to_json,
 };
-use crate::command::key::{KeyFacts, KeyRow};
+use crate::command::key::{KeyFacts, KeyLimits, KeyRow};
 use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
 use crate::storage::encoding::encode;
@@ -136,8 +136,8 @@ pub(crate) enum Change {
     CreateKey {
         key: KeyFacts,
         at: Timestamp,
-        #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
-        push_to: Option<String>,
+        #[serde(skip_serializing_if = "KeyLimits::is_empty")]
+        limits: KeyLimits,
     },
     RevokeKey {
         id: String,
@@ -191,6 +191,16 @@ pub(crate) enum Change {
         kind: SavedKind,
         name: String,
         json: Option<String>,
+        at: Timestamp,
+        /// This field exists since data format 10.
+        #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
+        told: Option<ReceiverChange>,
+    },
+    UpdateKey {
+        id: String,
+        name: String,
+        role: Role,
+        watches: BTreeSet<String>,
         at: Timestamp,
     },
 }
@@ -351,8 +361,11 @@ impl Change {
             }
             Command::RemoveTenant { tenant, at } => Self::RemoveTenant { tenant, at },
             Command::CreateKey { key, at } => {
-                let KeyRow { key, push_to } = KeyRow::from(*key);
-                Self::CreateKey { key, at, push_to }
+                let KeyRow { key, limits } = KeyRow::from(*key);
+                Self::CreateKey { key, at, limits }
+            }
+            Command::UpdateKey { id, name, role, watches, at } => {
+                Self::UpdateKey { id, name, role, watches, at }
             }
             Command::RevokeKey { id, at } => Self::RevokeKey { id, at },
             Command::InstallPlugin { mut plugin, at } => {
@@ -364,7 +377,9 @@ impl Change {
             }
             Command::RemoveInquiry { inquiry, rule, at } => Self::RemoveInquiry { inquiry, rule, at },
             Command::RemoveReadings { inquiry, rule, at } => Self::RemoveReadings { inquiry, rule, at },
-            Command::Save { tenant, kind, name, json, at } => Self::Save { tenant, kind, name, json, at },
+            Command::Save { tenant, kind, name, json, at, told } => {
+                Self::Save { tenant, kind, name, json, at, told }
+            }
             Command::CloseRounds { inquiry, at } => Self::CloseRounds { inquiry, at },
             Command::Lineage { inquiry, change, at } => Self::Lineage { inquiry, change, at },
         })
@@ -385,6 +400,7 @@ impl Change {
             | Self::UpdateTenant { at, .. }
             | Self::RemoveTenant { at, .. }
             | Self::CreateKey { at, .. }
+            | Self::UpdateKey { at, .. }
             | Self::RevokeKey { at, .. }
             | Self::InstallPlugin { at, .. }
             | Self::RemovePlugin { at, .. }
@@ -415,6 +431,7 @@ impl Change {
             | Self::UpdateTenant { .. }
             | Self::RemoveTenant { .. }
             | Self::CreateKey { .. }
+            | Self::UpdateKey { .. }
             | Self::RevokeKey { .. }
             | Self::Save { .. }
             | Self::InstallPlugin { .. }
@@ -462,6 +479,7 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
         | Command::UpdateTenant { .. }
         | Command::RemoveTenant { .. }
         | Command::CreateKey { .. }
+        | Command::UpdateKey { .. }
         | Command::RevokeKey { .. }
         | Command::Save { .. }
         | Command::RemovePlugin { .. }
@@ -473,8 +491,6 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_policy::Role;
-
     use super::*;
     use crate::command::parts::RepeatedSteps;
 
@@ -592,7 +608,7 @@ mod tests {
                     revoked: None,
                 },
                 at: Timestamp::from_nanos(4),
-                push_to: None,
+                limits: KeyLimits::default(),
             },
             Change::RevokeKey { id: "k".into(), at: Timestamp::from_nanos(5) },
             Change::InstallPlugin {
@@ -742,8 +758,10 @@ mod tests {
         else {
             panic!("no key is created")
         };
-        let command = |push_to| Proposal::Plain(Change::CreateKey { key: key.clone(), at, push_to });
-        let row = |push_to| encode(&KeyRow { key: key.clone(), push_to }).unwrap();
+        let limits = |push_to| KeyLimits { push_to, ..KeyLimits::default() };
+        let command =
+            |push_to| Proposal::Plain(Change::CreateKey { key: key.clone(), at, limits: limits(push_to) });
+        let row = |push_to| encode(&KeyRow { key: key.clone(), limits: limits(push_to) }).unwrap();
         let limit = || Some("m".to_owned());
         let logged = command(limit()).encode().unwrap();
         assert_eq!(logged, [&command(None).encode().unwrap()[..], b"\x01\x01m"].concat());

@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::command::change::{Change, Proposal};
 use crate::command::entry::{Note, access_entry};
 use crate::command::facts::{RecordFacts, TenantFacts};
-use crate::command::key::KeyFacts;
+use crate::command::key::{KeyFacts, KeyLimits};
 use crate::error::{ConductorError, Result};
 use crate::storage::encoding::encode;
 
@@ -91,7 +91,7 @@ impl Change {
                 refuse(format!("{count} readings are more than the ledger can count"))?;
             }
             Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. } => check_tenant(tenant)?,
-            Self::CreateKey { key, push_to, .. } => check_key(key, push_to.as_deref())?,
+            Self::CreateKey { key, limits, .. } => check_key(key, limits)?,
             Self::Lineage { change, .. } => {
                 change.blobs().into_iter().try_for_each(|blob| check_digest("a blob's digest", blob))?;
             }
@@ -134,13 +134,13 @@ fn check_tenant(tenant: &TenantFacts) -> Result<()> {
     bounded("the tenant", tenant.description.len() + tenant.policy.len())
 }
 
-fn check_key(key: &KeyFacts, push_to: Option<&str>) -> Result<()> {
+fn check_key(key: &KeyFacts, limits: &KeyLimits) -> Result<()> {
     check_name("a key's id", &key.id)?;
     check_digest("the hash of the key's secret", &key.secret_hash)?;
-    if push_to.is_some() && key.tenant.is_none() {
+    if !limits.is_empty() && key.tenant.is_none() {
         return refuse("a key that is limited to a manifest needs that manifest's tenant".into());
     }
-    bounded("the key", json_bytes(key)? + push_to.map_or(0, str::len))
+    bounded("the key", json_bytes(key)? + json_bytes(limits)?)
 }
 
 fn check_plugin(plugin: &PluginRecord) -> Result<()> {

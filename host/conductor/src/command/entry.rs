@@ -1,10 +1,13 @@
 //! Builds the ledger entry of each command. An entry holds small values directly, and digests of large ones.
 //! It never holds the hash of a key's secret.
 
+use std::collections::BTreeSet;
+
 use inquisitor_findings::alarm::{Signature, Transition};
 use inquisitor_journal::lineage::LineageChange;
+use inquisitor_journal::sign_off::Covered;
 use inquisitor_ledger::{Entry, FORMAT, Hash, rfc3339};
-use inquisitor_policy::Access;
+use inquisitor_policy::{Access, Role};
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde_json::{Map, Value, json};
 
@@ -12,7 +15,7 @@ use crate::command::change::Change;
 use crate::command::facts::TenantFacts;
 
 /// Additional facts for a ledger entry that are not part of the change itself.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Note {
     /// The ledger entry needs no extra information.
     None,
@@ -31,6 +34,8 @@ pub(crate) enum Note {
     Alarm(u64),
     /// The numbers of keys and plugins that were removed together with a tenant.
     Removed { keys: u64, plugins: u64 },
+    /// The permissions of a key before it was changed.
+    KeyWas { role: Role, tenant: Option<String>, watches: BTreeSet<String> },
 }
 
 /// Builds the ledger entry of an access decision. `inquiry` is `None` if the decision is not about an
@@ -136,7 +141,7 @@ impl Change {
                 };
                 ("tenant-removed", json!({ "tenant": tenant, "keys": keys, "plugins": plugins }))
             }
-            Self::CreateKey { key, push_to, .. } => {
+            Self::CreateKey { key, limits, .. } => {
                 let mut body = json!({
                     "key": key.id,
                     "name": key.name,
@@ -144,12 +149,27 @@ impl Change {
                     "tenant": key.tenant,
                     "expires": key.expires.map(rfc3339),
                 });
-                if let Some(manifest) = push_to {
+                if let Some(manifest) = &limits.push_to {
                     body["push_to"] = json!(manifest);
+                }
+                if !limits.watches.is_empty() {
+                    body["watches"] = json!(limits.watches);
                 }
                 ("key-created", body)
             }
-            // Saving a value gets no ledger entry.
+            Self::UpdateKey { id, name, role, watches, .. } => {
+                let mut body = json!({ "key": id, "name": name, "role": role, "watches": watches });
+                if let Note::KeyWas { role, tenant, watches } = note {
+                    body["tenant"] = json!(tenant);
+                    body["before"] = json!({ "role": role, "watches": watches });
+                }
+                ("key-changed", body)
+            }
+            Self::Save { tenant, name, told: Some(told), .. } => (
+                "receiver-changed",
+                json!({ "tenant": tenant, "receiver": name, "before": told.before, "after": told.after }),
+            ),
+            // Saving any other value gets no ledger entry.
             Self::Save { .. } => ("", json!({})),
             Self::RevokeKey { id, .. } => ("key-revoked", json!({ "key": id })),
             Self::InstallPlugin { plugin, pulled, .. } => {
@@ -234,6 +254,17 @@ fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static s
             let until = rfc3339(pause.until);
             let body = json!({ "pause": index, "from": from, "until": until, "subjects": pause.subjects });
             ("pause-planned", signed(body, &pause.signature))
+        }
+        LineageChange::SignOff(sign_off) => {
+            let report = &sign_off.report;
+            let mut body =
+                json!({ "report": report.name, "digest": report.digest, "meaning": sign_off.meaning });
+            match &report.of {
+                Covered::Inquiry(_) => {}
+                Covered::Period(name) => body["period"] = json!(name),
+                Covered::Range(words) => body["range"] = json!(words),
+            }
+            ("report-signed", signed(body, &sign_off.signature))
         }
         LineageChange::EndPause { pause } => ("pause-ended", json!({ "pause": pause })),
         LineageChange::ClosePeriod(closed) => {

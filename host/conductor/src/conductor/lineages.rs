@@ -7,6 +7,7 @@ use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use inquisitor_journal::lineage::{
     Chunk, Chunks, Lineage, Link, Period, PeriodFinding, Receipt, SeriesChunk, StoredAlarm, StoredReadings,
 };
+use inquisitor_journal::sign_off::SignOff;
 use inquisitor_journal::{Inquiry, JournalError, LineageStore, StepRecord};
 use inquisitor_values::{InquiryId, Timestamp};
 
@@ -44,6 +45,14 @@ impl Conductor {
     pub async fn pauses(&self, inquiry: &InquiryId, since: Timestamp) -> Result<Vec<Pause>, JournalError> {
         self.of_inquiry(inquiry, move |view, id| {
             lineages::pauses(view, &lineages::link(view, id)?.lineage, since)
+        })
+        .await
+    }
+
+    /// Returns the signatures on the reports of an inquiry's whole lineage, oldest first.
+    pub async fn sign_offs(&self, inquiry: &InquiryId) -> Result<Vec<SignOff>, JournalError> {
+        self.of_inquiry(inquiry, |view, id| {
+            lineages::all(view, Table::SignOffs, &lineages::link(view, id)?.lineage)
         })
         .await
     }

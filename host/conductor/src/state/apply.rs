@@ -199,9 +199,13 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
         Change::CreateTenant { tenant, .. } => gating::create_tenant(rows, tenant),
         Change::UpdateTenant { tenant, .. } => gating::update_tenant(rows, tenant),
         Change::RemoveTenant { tenant, .. } => gating::remove_tenant(rows, tenant),
-        Change::CreateKey { key, push_to, .. } => gating::create_key(rows, key, push_to.as_ref()),
-        Change::Save { tenant, kind, name, json, at } => {
-            gating::save(rows, *kind, tenant, name, json.as_deref().map(|json| (*at, json)))
+        Change::CreateKey { key, limits, .. } => gating::create_key(rows, key, limits),
+        Change::UpdateKey { id, name, role, watches, .. } => {
+            gating::change_key(rows, id, name, *role, watches)
+        }
+        Change::Save { tenant, kind, name, json, at, told } => {
+            let saved = gating::save(rows, *kind, tenant, name, json.as_deref().map(|json| (*at, json)))?;
+            Ok(Effect { changed: told.is_some() && saved.applied == Applied::Done, ..saved })
         }
         Change::RevokeKey { id, at } => gating::revoke_key(rows, id, *at),
         Change::InstallPlugin { plugin, pulled, .. } => gating::install_plugin(rows, plugin, pulled.clone()),

@@ -12,7 +12,7 @@ use proptest::prelude::*;
 
 use crate::command::change::{Change, Proposal};
 use crate::command::facts::{PlanFacts, RecordFacts};
-use crate::command::key::KeyFacts;
+use crate::command::key::{KeyFacts, KeyLimits};
 use crate::command::parts::{OriginRow, RepeatedSteps};
 use crate::raft::Entry;
 use crate::state::machine::StateMachine;
@@ -121,7 +121,10 @@ fn change() -> impl Strategy<Value = Change> {
         }),
         1 => tenant().prop_map(|tenant| Change::RemoveTenant { tenant, at: Timestamp::from_nanos(1) }),
         2 => (0..3_u8, owner()).prop_map(|(key, tenant)| Change::CreateKey {
-            push_to: (key == 2 && tenant.is_some()).then(|| "m".into()),
+            limits: KeyLimits {
+                push_to: (key == 2 && tenant.is_some()).then(|| "m".into()),
+                watches: (key == 1 && tenant.is_some()).then(|| "m".into()).into_iter().collect(),
+            },
             key: KeyFacts {
                 id: key.to_string(),
                 name: "n".into(),

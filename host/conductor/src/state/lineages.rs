@@ -27,6 +27,8 @@ const ALARM_BYTES: u64 = 400;
 pub struct AlarmFilter {
     /// Lists only the alarms of this tenant.
     pub tenant: Option<String>,
+    /// Unless empty, lists only the alarms of the manifests with these ids.
+    pub manifests: std::collections::BTreeSet<String>,
     /// Lists only the alarms of this inquiry's lineage.
     pub inquiry: Option<InquiryId>,
     /// Whether alarms that are both closed and acknowledged are listed too.
@@ -165,6 +167,7 @@ pub(crate) fn list(
         }
         let stored = indexed(view, key)?;
         if filter.tenant.as_ref().is_none_or(|tenant| *tenant == stored.tenant)
+            && (filter.manifests.is_empty() || filter.manifests.contains(&stored.manifest_id))
             && lineage.as_ref().is_none_or(|lineage| *lineage == stored.lineage)
         {
             page.items.push(stored);

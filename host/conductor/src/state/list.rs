@@ -121,6 +121,8 @@ pub struct InquiryFilter {
     pub inputs: BTreeMap<String, String>,
     /// Matches only inquiries that have this value for any of their inputs.
     pub any_input: Option<String>,
+    /// Unless empty, only the inquiries with one of these manifest ids.
+    pub manifests: std::collections::BTreeSet<String>,
 }
 
 impl InquiryFilter {
@@ -134,6 +136,7 @@ impl InquiryFilter {
             && self.state.is_none_or(|wanted| wanted == state)
             && self.tag.as_ref().is_none_or(|wanted| summary.tags.contains(wanted))
             && self.manifest.as_ref().is_none_or(|wanted| *wanted == summary.manifest_id)
+            && (self.manifests.is_empty() || self.manifests.contains(&summary.manifest_id))
             && self.kind.as_ref().is_none_or(|wanted| summary.kind.as_ref() == Some(wanted))
             && self.verdict.is_none_or(|wanted| verdict == Some(wanted))
             && self.inputs.iter().all(|(name, wanted)| summary.inputs.get(name) == Some(wanted))
@@ -150,6 +153,7 @@ impl InquiryFilter {
         by_state
             || self.tag.is_some()
             || self.manifest.is_some()
+            || !self.manifests.is_empty()
             || self.kind.is_some()
             || self.verdict.is_some()
             || !self.inputs.is_empty()

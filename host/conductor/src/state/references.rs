@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use inquisitor_journal::lineage::{Chunk, PeriodFinding, SeriesChunk};
+use inquisitor_journal::sign_off::SignOff;
 use inquisitor_policy::PluginRecord;
 
 use crate::command::parts::{RawDigest, digest};
@@ -36,6 +37,10 @@ pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<RawDigest>> {
         Table::PeriodFindings => {
             let finding: PeriodFinding = decode("the finding of a period", row)?;
             finding.blobs.iter().map(|blob| digest(blob)).collect::<Result<_>>()?
+        }
+        Table::SignOffs => {
+            let sign_off: SignOff = decode("a signature", row)?;
+            Vec::from_iter(sign_off.report.blob().map(|blob| digest(blob)).transpose()?)
         }
         _ => Vec::new(),
     })

@@ -20,6 +20,7 @@ use crate::state::keys::prefix_end;
 use crate::state::store::{StateStore, Unflushed};
 use crate::state::table::{ChangedRow, Counts, Row, Table};
 use crate::storage::encoding::{decode, encode};
+use crate::storage::vault::Vault;
 
 /// The number of rows that are removed in one batch.
 const SLICE: usize = 100;
@@ -86,17 +87,18 @@ fn present(rows: Rows<'_>) -> impl Iterator<Item = Result<Row>> {
 pub(crate) struct View {
     recent: Unflushed,
     file: Arc<FileReader>,
+    pub(crate) vault: Arc<Vault>,
 }
 
 impl View {
     pub(crate) fn new(store: &StateStore) -> Result<Self> {
         let (recent, file) = store.begin_read()?;
-        Ok(Self { recent, file })
+        Ok(Self { recent, file, vault: store.vault.clone() })
     }
 
     /// Creates a view of only the rows in the file, without the unflushed rows in memory.
     pub(crate) fn of_file(file: Arc<FileReader>) -> Result<Self> {
-        Ok(Self { recent: Unflushed::none(file.counts()?), file })
+        Ok(Self { recent: Unflushed::none(file.counts()?), file, vault: Arc::default() })
     }
 
     /// The rows whose keys begin with `prefix`, one at a time.

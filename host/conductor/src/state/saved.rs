@@ -1,5 +1,8 @@
 //! Reads the [saved values](inquisitor_journal::saved) of tenants.
 
+use std::borrow::Cow;
+
+use inquisitor_journal::Command;
 use inquisitor_journal::saved::{Saved, SavedKind, SavedSecret};
 use inquisitor_policy::{Bounds, SECRET_PREFIX};
 use inquisitor_values::Timestamp;
@@ -10,6 +13,7 @@ use crate::state::keys::text_key;
 use crate::state::rows::{ReadRows as _, View};
 use crate::state::table::{Row, Table};
 use crate::storage::encoding::{decode, decode_json};
+use crate::storage::vault::Vault;
 
 /// Extracts the tenant and the name from the key of a saved value.
 pub(crate) fn place(key: &[u8]) -> (String, String) {
@@ -18,22 +22,66 @@ pub(crate) fn place(key: &[u8]) -> (String, String) {
     (parts.next().unwrap_or_default(), parts.next().unwrap_or_default())
 }
 
-/// Returns the saved values of one kind. `within` is empty for all values, `[tenant]` for one tenant's
+/// Encrypts the value of a command that saves secrets, if there is a key. Returns whether it did.
+pub(crate) fn seal(vault: &Vault, command: &mut Command) -> bool {
+    match command {
+        Command::Authorized { change, .. } => seal(vault, change),
+        Command::Save { tenant, kind, name, json: Some(json), .. }
+            if SavedKind::WITH_SECRETS.contains(kind) =>
+        {
+            let Some(sealed) = vault.seal(&text_key(&[kind.name(), tenant, name]), json) else {
+                return false;
+            };
+            *json = sealed;
+            true
+        }
+        _ => false,
+    }
+}
+
+/// A saved value as it is stored, which may be encrypted.
+pub(crate) struct Stored {
+    key: Vec<u8>,
+    text: String,
+}
+
+impl Stored {
+    /// Returns the value's JSON, or `None` if no key of the vault decrypts it.
+    pub(crate) fn open(&self, vault: &Vault) -> Option<Cow<'_, str>> {
+        vault.open(&self.key, &self.text)
+    }
+
+    pub(crate) fn is_outdated(&self, vault: &Vault) -> bool {
+        vault.is_outdated(&self.key, &self.text)
+    }
+}
+
+/// Returns the stored values of one kind. `within` is empty for all values, `[tenant]` for one tenant's
 /// values, or `[tenant, name]` for one value.
+pub(crate) fn stored(view: &View, kind: SavedKind, within: &[&str]) -> Result<Vec<Saved<Stored>>> {
+    let one = |(key, row): Row| {
+        let (tenant, name) = place(&key);
+        let (at, text): (Timestamp, String) = decode(kind.name(), &row)?;
+        Ok(Saved { tenant, name, at, value: Stored { key, text } })
+    };
+    let prefix = text_key(&[&[kind.name()], within].concat());
+    view.starting_with(Table::Saved, &prefix, usize::MAX)?.into_iter().map(one).collect()
+}
+
+/// Like [`stored`], with the values decoded. A value that cannot be decrypted counts as missing. So only its own steps
+/// and notices fail, and a person can save it again.
 pub(crate) fn list<T: DeserializeOwned>(
     view: &View,
     kind: SavedKind,
     within: &[&str],
 ) -> Result<Vec<Saved<T>>> {
-    let one = |(key, row): Row| {
-        let ((tenant, name), (at, json)): (_, (Timestamp, String)) =
-            (place(&key), decode(kind.name(), &row)?);
-        Ok(Saved { tenant, name, at, value: decode_json(kind.name(), json.as_bytes())? })
-    };
-    view.starting_with(Table::Saved, &text_key(&[&[kind.name()], within].concat()), usize::MAX)?
-        .into_iter()
-        .map(one)
-        .collect()
+    let mut all = Vec::new();
+    for Saved { tenant, name, at, value } in stored(view, kind, within)? {
+        if let Some(json) = value.open(&view.vault) {
+            all.push(Saved { tenant, name, at, value: decode_json(kind.name(), json.as_bytes())? });
+        }
+    }
+    Ok(all)
 }
 
 /// Looks up the tenant's saved secrets that `bounds` allows, and returns `bounds` with their values filled

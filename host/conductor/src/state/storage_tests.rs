@@ -14,7 +14,7 @@ use tempfile::TempDir;
 use crate::cluster::identity::Layout;
 use crate::command::change::{Change, Proposal};
 use crate::command::facts::{PlanFacts, TenantFacts};
-use crate::command::key::KeyFacts;
+use crate::command::key::{KeyFacts, KeyLimits};
 use crate::command::parts::OriginRow;
 use crate::log::RaftLog;
 use crate::raft::{Batch, COMMAND_FORMAT, Entry, LogId, SnapshotData, StorageError, TypeConfig, Vote};
@@ -324,7 +324,11 @@ async fn an_old_entry_that_is_applied_again_keeps_what_a_revoked_key_did() {
     };
     let Ok(Proposal::Plain(submit)) = Proposal::decode(&submission("q")) else { unreachable!() };
     let proposals = [
-        Proposal::Plain(Change::CreateKey { key, at: Timestamp::from_nanos(1), push_to: None }),
+        Proposal::Plain(Change::CreateKey {
+            key,
+            at: Timestamp::from_nanos(1),
+            limits: KeyLimits::default(),
+        }),
         Proposal::Plain(Change::RevokeKey { id: "k".into(), at: Timestamp::from_nanos(2) }),
         Proposal::Authorized(access, submit),
     ];

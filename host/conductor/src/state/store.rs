@@ -26,6 +26,7 @@ use crate::state::memtable::Memtable;
 use crate::state::table::{ChangedRow, Counts, Table};
 use crate::storage::database::{Commit, Store};
 use crate::storage::format::mark;
+use crate::storage::vault::Vault;
 
 /// The size at which the rows in memory are flushed to the file. A larger value means fewer transactions, so
 /// pages with frequently changed rows are rewritten less often. But after an unclean stop, up to this many
@@ -45,6 +46,8 @@ pub(crate) struct StateStore {
     /// The blobs that lost their last reference since the last [`Self::take_released`]. `None` means that
     /// this is unknown, so any blob may be unreferenced.
     released: Mutex<Option<HashSet<RawDigest>>>,
+    /// The keys for saved secrets.
+    pub(crate) vault: Arc<Vault>,
 }
 
 /// A memtable that is being flushed to the file.
@@ -111,7 +114,7 @@ impl StateStore {
         let found = FileReader::new(&file)?;
         let recent = Mutex::new(Unflushed::none(found.counts()?));
         let (writing, flushing, released) = Default::default();
-        let store = Self { file, recent, writing, flushing, released };
+        let store = Self { file, recent, writing, flushing, released, vault: Arc::default() };
         if found.row_bytes()?.is_none() && found.range(Table::Meta, &[], &prefix_end(&[]))?.next().is_some() {
             tracing::info!("the state of an earlier version is compressed, which is done once");
             store.replace(|rows| found.for_each(|table, key, value| rows.put(table, key, value)))?;

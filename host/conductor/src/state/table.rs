@@ -125,6 +125,8 @@ pub(crate) enum Table {
     Saved = 45,
     /// The notices that receivers have accepted; by alarm.
     Receipts = 46,
+    /// The signatures on the reports of each lineage, by the index of their ledger entry. Since data format 10.
+    SignOffs = 47,
 }
 
 impl Table {

@@ -12,4 +12,5 @@ pub(crate) mod encoding;
 pub(crate) mod format;
 pub(crate) mod key_file;
 pub(crate) mod pieces;
+pub(crate) mod vault;
 pub(crate) mod volume;

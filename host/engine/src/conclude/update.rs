@@ -57,12 +57,12 @@ pub(crate) struct Updated {
     /// The time of the finding.
     pub(crate) at: Timestamp,
     pub(crate) states: Vec<SubjectState>,
-    key: ChangeKey,
+    key: UpdateKey,
 }
 
 /// The parts of a finding that are compared to detect a change.
 #[derive(PartialEq, Eq)]
-struct ChangeKey {
+struct UpdateKey {
     verdict: Verdict,
     subjects: Vec<(Decision, Option<State>)>,
     silent: Vec<String>,
@@ -70,7 +70,7 @@ struct ChangeKey {
     stale: Vec<String>,
 }
 
-impl ChangeKey {
+impl UpdateKey {
     fn of(finding: &Finding) -> Self {
         let subjects = finding.requirements.iter().flat_map(|asked| &asked.subjects);
         let mut stale = Vec::new();
@@ -173,7 +173,7 @@ impl Concluder {
         let Some(finding) = finding else { return unchanged(Some(history)) };
         let at = self.clock.now();
         let present = json.map(|json| (Present { json: json.into(), at }, took));
-        let key = ChangeKey::of(&finding);
+        let key = UpdateKey::of(&finding);
         if recent.is_some_and(|last| last.key == key) {
             return Ok(Ok(UpdateOutcome { history: Some(history), updated: None, present }));
         }

@@ -66,6 +66,20 @@ pub(crate) struct Member {
 }
 
 impl<'a> Compiler<'a> {
+    /// Returns the `name` of each instrument that has one, by id. If an instrument stands for several files, their
+    /// ids follow its name.
+    pub(super) fn names(&self) -> std::collections::BTreeMap<String, String> {
+        let mut names = std::collections::BTreeMap::new();
+        for (instrument, members) in self.manifest.instruments.iter().zip(&self.members) {
+            let Some(name) = &instrument.name else { continue };
+            for member in members {
+                let shown = if members.len() == 1 { name.clone() } else { format!("{name}, {}", member.id) };
+                names.insert(member.id.clone(), shown);
+            }
+        }
+        names
+    }
+
     /// Returns the value at the path `keys` in the manifest's body.
     pub(super) fn field(&self, keys: &[Key]) -> Option<At<'a>> {
         self.parsed.body()?.at(keys)

@@ -57,7 +57,7 @@ impl<'a> Compiler<'a> {
             let Some(plugin) = plugin else { continue };
             // Destructure every field, so that a new field cannot be forgotten here. The resolved plugin
             // replaces `kind` and `provider`. The `Member`s that this instrument expands to supply `id` and
-            // `source`.
+            // `source`. `name` goes into the plan's `names`.
             let Instrument {
                 parameters,
                 probe_interval,
@@ -66,6 +66,7 @@ impl<'a> Compiler<'a> {
                 kind: _,
                 provider: _,
                 id: _,
+                name: _,
                 source: _,
             } = instrument;
             let script = plugin.parameters_schema.script();

@@ -125,6 +125,7 @@ impl Compiler<'_> {
             self.expand_ids(&mut test.groups);
         }
         Plan {
+            names: self.names(),
             manifest_id: id.clone(),
             name: name.clone(),
             manifest_digest: self.parsed.digest.clone(),

@@ -34,6 +34,10 @@ pub struct Instrument {
     /// `defaults.rs` fills in the default.
     #[field(value = TextRule::Name, default)]
     pub id: String,
+    /// The name that pages and messages show instead of the id. Changing it keeps the instrument's record.
+    #[field(value = TextRule::Name)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
     /// Where the plugin comes from. The default is `internal`.
     #[field(value = TextRule::Provider, default = "internal".to_owned(), after = source)]
     pub provider: String,

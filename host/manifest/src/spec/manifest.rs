@@ -16,7 +16,7 @@ use super::instruments::Instrument;
 use super::monitoring::{Monitoring, WrittenMonitoring};
 use super::protocol::Protocol;
 use super::reports::{Analysis, Reporting};
-use super::requirements::{Derived, MAX_REQUIREMENTS, Requirement};
+use super::requirements::{Derived, MAX_DERIVED, MAX_REQUIREMENTS, Requirement};
 use super::sources::{Notice, Substrate, WrittenSubstrate};
 use crate::declare::{Declared, TextRule, converted, declared, entries_of, list, list_of};
 
@@ -81,7 +81,7 @@ pub struct Manifest {
     #[field(value = list(0..=MAX_REQUIREMENTS), default)]
     pub requirements: Vec<Requirement>,
     /// Quantities that are calculated from others, with their uncertainty.
-    #[field(value = list(0..=MAX_REQUIREMENTS), default)]
+    #[field(value = list(0..=MAX_DERIVED), default)]
     pub derived: Vec<Derived>,
     /// A model that gives the probability of the system's state over time.
     #[field(value = converted(WrittenBelief::into_belief))]

@@ -11,9 +11,12 @@ use crate::declare::{
     number_above,
 };
 
-/// The maximum number of requirements, and also of derived quantities. For each requirement, a continuous
-/// inquiry keeps a summary that covers its entire run.
-pub(super) const MAX_REQUIREMENTS: usize = 64;
+/// The maximum number of requirements. The forms give each sensor a requirement of its own.
+pub(super) const MAX_REQUIREMENTS: usize = super::MAX_INSTRUMENTS;
+/// The maximum number of derived quantities.
+pub(super) const MAX_DERIVED: usize = 64;
+/// The maximum number of allowances of one requirement.
+const MAX_ALLOWANCES: usize = 64;
 
 /// The limits that a quantity must stay within over a period.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
@@ -76,7 +79,7 @@ pub struct Requirement {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_loss: Option<TimeSpan>,
     /// Excursions that are permitted.
-    #[field(value = list(0..=MAX_REQUIREMENTS), default)]
+    #[field(value = list(0..=MAX_ALLOWANCES), default)]
     pub allow: Vec<Allowance>,
     /// How measurement uncertainty enters the decision.
     #[field(value = converted(Decision::into_rule), default = DecisionRule::GuardBand { risk: DEFAULT_RISK })]

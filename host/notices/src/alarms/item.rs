@@ -75,9 +75,10 @@ impl Item {
 
     /// Returns the alarm's label in a message: `<watch>, <subject>`, such as `Lab 2, fridge-1`.
     pub(crate) fn name(&self) -> String {
-        let subject = &self.alarm().incident.topic.subject;
+        let subject = self.inquiry.plan.name_of(&self.alarm().incident.topic.subject);
         let watch = &self.inquiry.plan.name;
-        printable(&if subject == watch { subject.clone() } else { format!("{watch}, {subject}") }).to_string()
+        printable(&if subject == watch { subject.to_owned() } else { format!("{watch}, {subject}") })
+            .to_string()
     }
 
     /// Formats a time in the time zone that the plan uses for its periods. The date is omitted if it is

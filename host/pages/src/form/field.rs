@@ -3,7 +3,7 @@
 use askama::Template;
 use inquisitor_app::gate::Action;
 
-use super::values::{Form, GRANT};
+use super::values::{Form, GRANT, REASON};
 use crate::frame::Frame;
 
 pub(crate) struct Field {
@@ -22,6 +22,10 @@ pub(crate) enum Kind {
     Checkbox,
     /// A field that offers a fixed list of values. Each pair is a value and its label.
     Choice(Vec<(String, String)>),
+    /// A choice of usual limits, each with a name, a minimum and a maximum in °C.
+    Presets(Vec<(&'static str, f64, f64)>),
+    /// A file to upload.
+    File,
 }
 
 impl Field {
@@ -64,6 +68,11 @@ impl Field {
         if frame.may(Action::TenantManage) { Some(field.of(Kind::Checkbox)) } else { None }
     }
 
+    /// Returns the field for the reason of a change. See [`Form::with_reason`].
+    pub(crate) fn reason(is_required: bool) -> Self {
+        Self::new(REASON, "Reason for the change", "The audit trail shows it").required(is_required)
+    }
+
     pub(crate) fn certificates() -> Self {
         Self::new(
             "certificates",
@@ -77,6 +86,7 @@ impl Field {
         match self.kind {
             Kind::Password => "password",
             Kind::Date => "date",
+            Kind::File => "file",
             _ => "text",
         }
     }

@@ -6,4 +6,4 @@ mod values;
 
 pub(super) use self::field::{Field, Group, Kind};
 pub(super) use self::page::FormPage;
-pub(super) use self::values::Form;
+pub(super) use self::values::{Form, own_path};

@@ -3,10 +3,11 @@
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::StatusCode;
+use inquisitor_app::App;
 use inquisitor_app::error::AppError;
 use inquisitor_server::problem::{HttpError, Result};
 
-use super::field::Group;
+use super::field::{Field, Group, Kind};
 use super::values::Form;
 use crate::frame::{Frame, render};
 
@@ -20,6 +21,8 @@ pub(crate) struct FormPage {
     pub(crate) button: &'static str,
     /// The URL that "Cancel" links to.
     pub(crate) back: String,
+    /// The name and the value of each field that the form sends again without showing it.
+    pub(crate) hidden: Vec<(&'static str, String)>,
 }
 
 #[derive(Template)]
@@ -32,6 +35,17 @@ struct Shown<'a> {
 }
 
 impl FormPage {
+    /// Adds the field for the reason of a change to a tenant's watch or receiver.
+    pub(crate) fn ask_reason(&mut self, app: &App, tenant: &str) {
+        self.groups.push(Group::open("Why", [Field::reason(app.gate.wants_reasons(tenant))]));
+    }
+
+    /// Whether the form may be too large for the plain encoding.
+    fn is_large(&self) -> bool {
+        let mut fields = self.groups.iter().flat_map(|group| &group.fields);
+        !self.hidden.is_empty() || fields.any(|field| matches!(field.kind, Kind::File))
+    }
+
     /// Shows the form. If the form was submitted, awaits `change` and redirects to the path that it returns.
     /// If `change` fails, the form is shown again with its values.
     pub(crate) async fn answer(

@@ -14,14 +14,16 @@ use inquisitor_app::gate::Principal;
 use inquisitor_server::api::extract;
 use inquisitor_server::problem::{HttpError, Result};
 use inquisitor_values::TimeSpan;
+use jiff::civil::Date;
 use multer::Multipart;
 
 pub(super) const GRANT: &str = "grant";
+pub(super) const REASON: &str = "reason";
 const REVISION: &str = "revision";
 /// The maximum size in bytes of a form without files.
 const MAX_PLAIN: u64 = 32 << 10;
 /// The maximum number of fields and files in a form.
-const MAX_PARTS: usize = 1100;
+const MAX_PARTS: usize = 5000;
 
 /// The fields and files of a form, in the order in which they were submitted.
 #[derive(Clone, Default)]
@@ -82,6 +84,10 @@ impl Form {
         Some(self.get(name)).filter(|value| !value.is_empty())
     }
 
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        self.fields.iter().map(|(name, _)| name.as_str())
+    }
+
     pub(crate) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
         self.fields.iter().filter(move |(known, _)| known == name).map(|(_, value)| value.as_str())
     }
@@ -92,6 +98,17 @@ impl Form {
         if !self.is_sent {
             self.fields.insert(0, (name.to_owned(), value.into()));
         }
+    }
+
+    /// Gives a field another value, as if the user had typed it.
+    pub(crate) fn set(&mut self, name: &str, value: impl Into<String>) {
+        self.fields.retain(|(known, _)| known != name);
+        self.fields.push((name.to_owned(), value.into()));
+    }
+
+    /// Returns the principal with the reason that the user has typed.
+    pub(crate) fn with_reason(&self, principal: &Principal) -> Result<Principal> {
+        Ok(principal.because(self.get(REASON))?)
     }
 
     /// Notes which revision of a watch or a receiver a form shows, so that the form can later tell whether somebody
@@ -147,6 +164,19 @@ impl Form {
         self.filled(name).map(read).transpose()
     }
 
+    /// Returns a field's date as a manifest has it. A date with dots has its day first, and one with slashes is
+    /// refused, because its order is not known.
+    pub(crate) fn date(&self, name: &str) -> Result<Option<String>> {
+        let Some(text) = self.filled(name) else { return Ok(None) };
+        if text.contains(':') || text.parse::<Date>().is_ok() {
+            return Ok(Some(text.to_owned()));
+        }
+        match Date::strptime("%d.%m.%Y", text) {
+            Ok(date) if date.year() >= 1000 => Ok(Some(date.to_string())),
+            _ => Err(HttpError::bad_request(format!("`{name}` must be a date such as 2030-06-30"))),
+        }
+    }
+
     /// Whether the user ticked the checkbox that grants access to addresses.
     pub(crate) fn grants(&self) -> bool {
         self.filled(GRANT).is_some()
@@ -191,11 +221,14 @@ impl Form {
 
     /// Returns the path in the field `back` if it is a path on this host, and `otherwise` if it is not.
     pub(crate) fn back<'a>(&'a self, otherwise: &'a str) -> &'a str {
-        let is_plain = |path: &str| path.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
-        self.filled("back")
-            .filter(|path| is_plain(path) && path.starts_with('/') && !path.starts_with("//"))
-            .unwrap_or(otherwise)
+        own_path(self.get("back")).unwrap_or(otherwise)
     }
+}
+
+/// Returns a text if it is a path on this host.
+pub(crate) fn own_path(text: &str) -> Option<&str> {
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
+    if is_plain && text.starts_with('/') && !text.starts_with("//") { Some(text) } else { None }
 }
 
 /// Extracts the fields of the request body, followed by the fields of the query string.

@@ -16,9 +16,10 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_app::App;
 use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::range::is_range;
-use inquisitor_app::queries::{inquiries, pauses, periods};
+use inquisitor_app::queries::{inquiries, pauses, periods, sign_offs};
 use inquisitor_findings::finding::{Finding, State};
 use inquisitor_findings::format::counted;
+use inquisitor_journal::sign_off::{Covered, Meaning, SignOff};
 use inquisitor_report::{Audience, Overview, Plot, PointTable, Summary, Times, is_judged_by_point};
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::api::extract::Query;
@@ -33,6 +34,7 @@ use self::steps::Timeline;
 use crate::badge::Badge;
 use crate::frame::{Frame, period_folder, render};
 use crate::procedures::actions::Controls;
+use crate::ranges::{self, Offered};
 use crate::{alarms, audience, procedures};
 
 /// The maximum number of rows in a table. `MAX_SENTENCES` is the maximum number of sentences of one kind.
@@ -60,6 +62,11 @@ struct Inquiry {
     late: Option<(String, String)>,
     alarms: Vec<Alarm>,
     pauses: Vec<Pause>,
+    /// The signatures on the report that the page offers.
+    signed: Vec<SignOff>,
+    /// The value with which the button "Sign" names that report.
+    to_sign: String,
+    ranges: Vec<Offered>,
     periods: Page<Period>,
     instruments: Vec<Instrument>,
     timeline: Timeline,
@@ -142,7 +149,18 @@ pub(super) async fn page(
         ),
     };
     let older = inquisitor_api_types::periods::ListQuery { limit: Some(PERIODS), cursor: choices.before };
+    let shown = period.as_ref().map_or("", |period| period.name.as_str());
+    let mut signed = sign_offs::list(&app, &principal, &id).await?;
+    signed.retain(|one| match &one.report.of {
+        Covered::Period(name) => name == shown,
+        Covered::Inquiry(own) => shown.is_empty() && *own == id,
+        // The page of a range is computed anew, so its signed reports are listed on the page of the watch.
+        Covered::Range(_) => shown.is_empty() && one.meaning != Meaning::Checked,
+    });
     render(&Inquiry {
+        signed,
+        to_sign: format!("{id} {shown}"),
+        ranges: ranges::offered(frame.today()),
         period,
         answer,
         last_entry,

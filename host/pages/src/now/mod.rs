@@ -11,23 +11,24 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_app::App;
 use inquisitor_app::gate::{Action, Principal};
-use inquisitor_app::queries::board::{self, Board, GAUGES_ON_A_PAGE, Gauge, STUCK_AFTER};
-use inquisitor_app::queries::{alarms, procedures, receivers};
+use inquisitor_app::queries::board::{self, Board, GAUGES_ON_A_PAGE, Gauge, Order, STUCK_AFTER};
+use inquisitor_app::queries::search::Search;
+use inquisitor_app::queries::{alarms, procedures, receivers, watches};
 use inquisitor_findings::alarm::AlarmCause;
 use inquisitor_findings::finding::State;
 use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_notices::calibration_words;
 use inquisitor_server::api::auth::Caller;
-use inquisitor_server::api::extract::Query;
 use inquisitor_server::problem::Result;
 use inquisitor_values::InquiryId;
 use inquisitor_values::text::cut;
-use serde::Deserialize;
 
 use self::sparkline::Sparkline;
 use crate::badge::Badge;
 use crate::cleanups::Warnings;
+use crate::form::Form;
 use crate::frame::{Age, Frame, link, render};
+use crate::search::Narrowing;
 
 /// The maximum number of matters that are listed. A matter is an item that needs attention, such as an open
 /// alarm.
@@ -41,6 +42,7 @@ const MAX_TEXT: usize = 300;
 #[template(path = "now.html")]
 struct Now {
     frame: Frame,
+    narrowing: Narrowing,
     board: Arc<Board>,
     cleanups: Vec<Saved<FailedCleanup>>,
     matters: Vec<Matter>,
@@ -62,47 +64,46 @@ struct Matter {
     action: Option<&'static str>,
 }
 
-#[derive(Deserialize)]
-pub(crate) struct Paging {
-    #[serde(default)]
-    page: u16,
-}
+const ORDERS: [(&str, &str, Order); 2] = [("", "State", Order::State), ("name", "Name", Order::Name)];
 
-pub(super) async fn page(
-    Caller(app, principal): Caller,
-    frame: Frame,
-    Query(query): Query<Paging>,
-) -> Result<Response> {
+pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, form: Form) -> Result<Response> {
     if !principal.may(Action::InquiryRead) {
         return Ok(Redirect::to("/plugins").into_response());
     }
-    let page = query.page.max(1);
-    let board = board::board(&app, &principal, page - 1).await?;
-    let pages = board.states.values().sum::<usize>().div_ceil(GAUGES_ON_A_PAGE).max(1);
+    let page = form.get("page").parse::<u16>().unwrap_or(1).max(1);
+    let narrowing = Narrowing::of(&form, &watches::seen(&app, &principal).await?);
+    let board = board::board(&app, &principal, &narrowing.search, narrowing.order(&ORDERS), page - 1).await?;
+    let pages = board.found.div_ceil(GAUGES_ON_A_PAGE).max(1);
     if usize::from(page) > pages {
-        return Ok(Redirect::to("/").into_response());
+        return Ok(Redirect::to(&narrowing.link("/", &[])).into_response());
     }
-    let mut matters = matters(&app, &principal, &frame, &board).await?;
+    let mut matters = matters(&app, &principal, &frame, &board, &narrowing.search).await?;
     let has_more = matters.len() > MAX_MATTERS;
     matters.truncate(MAX_MATTERS);
     let cleanups = procedures::failed_cleanups(&app, &principal).await?;
-    render(&Now { frame, board, cleanups, matters, has_more, page: page.into(), pages })
+    render(&Now { frame, narrowing, board, cleanups, matters, has_more, page: page.into(), pages })
 }
 
 /// Returns the items that need attention. Failing receivers, open alarms, silent instruments and stuck
 /// inquiries come first. They are followed by closed alarms that nobody has acknowledged, and calibrations.
-async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board) -> Result<Vec<Matter>> {
-    let unsettled = alarms::unsettled(app, principal, None).await?;
+async fn matters(
+    app: &App,
+    principal: &Principal,
+    frame: &Frame,
+    board: &Board,
+    search: &Search,
+) -> Result<Vec<Matter>> {
+    let mut unsettled = alarms::unsettled(app, principal, None).await?;
+    unsettled.retain(|alarm| search.has_watch(&alarm.manifest_id));
     let (open, closed) = unsettled.split_at(unsettled.partition_point(|alarm| alarm.until.is_none()));
-    let mut matters =
-        Vec::from_iter(receivers::failing(app, principal.sees())?.into_iter().map(|one| Matter {
-            badge: Badge::new("bad", "Not told"),
-            title: one.receiver,
-            link: if frame.may(Action::ReceiverRead) { "/receivers" } else { "/alarms" }.to_owned(),
-            text: cut(&format!("gets no notices: {}", one.why), MAX_TEXT),
-            age: Some(frame.age(one.since.0)),
-            action: None,
-        }));
+    let mut matters = Vec::from_iter(receivers::failing(app, principal)?.into_iter().map(|one| Matter {
+        badge: Badge::new("bad", "Not told"),
+        title: one.receiver,
+        link: if frame.may(Action::ReceiverRead) { "/receivers" } else { "/alarms" }.to_owned(),
+        text: cut(&format!("gets no notices: {}", one.why), MAX_TEXT),
+        age: Some(frame.age(one.since.0)),
+        action: None,
+    }));
     add_alarms(app, frame, open, &mut matters).await?;
     for (inquiry, silence) in board.silent.iter().take(MAX_MATTERS + 1) {
         let is_told = |alarm: &Alarm| {
@@ -116,7 +117,10 @@ async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board)
             badge: Badge::new("unknown", "Silent"),
             title: inquiry.name.clone(),
             link: format!("/inquiries/{}#instruments", inquiry.id),
-            text: format!("{} gives no readings", silence.instrument),
+            text: format!(
+                "{} gives no readings",
+                board::name_of(app, &inquiry.id, &silence.instrument).await?
+            ),
             age: Some(frame.age(silence.since.unwrap_or(inquiry.submitted))),
             action: None,
         });
@@ -135,7 +139,7 @@ async fn matters(app: &App, principal: &Principal, frame: &Frame, board: &Board)
     for (inquiry, instrument, due) in board.calibrations.iter().take(MAX_MATTERS + 1) {
         matters.push(Matter {
             badge: Badge::new(if *due < frame.now { "warn" } else { "plain" }, "Calibration"),
-            title: format!("{}, {instrument}", inquiry.name),
+            title: format!("{}, {}", inquiry.name, board::name_of(app, &inquiry.id, instrument).await?),
             link: link(&format!("/sensors/{}", inquiry.id), &[("sensor", instrument)]),
             text: calibration_words(*due, frame.now).unwrap_or_default(),
             age: None,
@@ -155,10 +159,9 @@ async fn add_alarms(app: &App, frame: &Frame, alarms: &[Alarm], matters: &mut Ve
         }
         let mut matter = of_alarm(app, frame, alarm).await?;
         if let Some(until) = &alarm.outage {
-            let names = Vec::from_iter(
-                alarms.iter().filter(|one| one.outage == alarm.outage).map(|one| one.subject.as_str()),
-            )
-            .join(", ");
+            let names =
+                Vec::from_iter(alarms.iter().filter(|one| one.outage == alarm.outage).map(Alarm::name))
+                    .join(", ");
             let state = if alarm.until.is_some() { "a gap in the readings" } else { "still no reading" };
             matter.text = cut(&format!("until {}: {state} of {names}", frame.time(until)), MAX_TEXT);
             (matter.title, matter.link) = ("The host was down".to_owned(), "/alarms".to_owned());
@@ -175,9 +178,9 @@ async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
     let watch = name.unwrap_or_else(|| alarm.manifest_id.clone());
     // If the requirement is named after the sensor, the sensor is what people know.
     let (title, part) = match alarm.requirement == alarm.subject {
-        true if watch == alarm.subject => (watch, String::new()),
-        true => (format!("{watch}, {}", alarm.subject), String::new()),
-        false => (watch, format!("{}: ", alarm.subject)),
+        true if watch == alarm.name() => (watch, String::new()),
+        true => (format!("{watch}, {}", alarm.name()), String::new()),
+        false => (watch, format!("{}: ", alarm.name())),
     };
     Ok(Matter {
         badge: Badge::of_alarm(alarm),
@@ -194,6 +197,10 @@ async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
 }
 
 impl Now {
+    fn page_link(&self, page: usize) -> String {
+        self.narrowing.link("/", &[("page", &page.to_string())])
+    }
+
     fn problems(&self) -> usize {
         self.cleanups.len() + self.matters.len()
     }
@@ -223,9 +230,9 @@ impl Now {
     /// Returns a tile's two titles. The name that distinguishes the tile from the others comes first.
     fn titles<'g>(&self, gauge: &'g Gauge) -> (&'g str, &'g str) {
         if gauge.goes_by_subject {
-            (&gauge.subject, &gauge.inquiry.name)
+            (&gauge.name, &gauge.inquiry.name)
         } else {
-            (&gauge.inquiry.name, &gauge.subject)
+            (&gauge.inquiry.name, &gauge.name)
         }
     }
 

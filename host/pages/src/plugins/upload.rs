@@ -123,7 +123,7 @@ pub(crate) async fn pull(Caller(app, principal): Caller, frame: Frame, form: For
         groups: vec![Group::open("Plugin", fields.into_iter().flatten()), Group::folded("Login", login)],
         button: "Install",
         back: "/plugins".to_owned(),
-        warning: None,
+        ..FormPage::default()
     };
     let install = async {
         let tenant = form.filled("tenant");

@@ -92,7 +92,7 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
     );
     fields.extend(Field::grant(&frame, &mut form));
     let back = link("/receivers", &[("tenant", &tenant), ("back", form.back(""))]);
-    let page = FormPage {
+    let mut page = FormPage {
         title: form.filled("receiver").map_or_else(|| "Add a receiver".to_owned(), |name| format!("Change {name}")),
         intro: if before.is_some() { "Fields that may hold a secret are not shown. Leave them empty to keep them, but type them again if you change the address." } else { intro }.to_owned(),
         groups: vec![
@@ -103,9 +103,13 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
         ],
         button: "Save",
         back: back.clone(),
-        warning: None,
+        ..FormPage::default()
     };
+    if before.is_some() {
+        page.ask_reason(&app, &tenant);
+    }
     let save = async {
+        let principal = form.with_reason(&principal)?;
         let name = form.filled("receiver").unwrap_or(form.get("name"));
         if before.is_none() && receivers::find(&app, &tenant, name).is_ok() {
             return Err(HttpError::conflict("another receiver has this `name`"));

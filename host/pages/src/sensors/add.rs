@@ -1,5 +1,7 @@
 //! The three steps that add or replace a sensor: connect to it, pick its value, and set its limits.
 
+use std::borrow::Borrow;
+
 use askama::Template;
 use axum::response::Response;
 use inquisitor_api_types::keys::NewKey;
@@ -59,7 +61,26 @@ struct Pick {
 
 impl Pick {
     fn reader(&self, sample: &Sample, cell: &str) -> Option<String> {
-        self.sensors.iter().find(|one| one.reads(sample, cell)).map(|one| text(&one.instrument["id"]))
+        self.sensors.iter().find(|one| one.reads(sample, cell)).map(|one| one.name().to_owned())
+    }
+
+    /// Returns each value that the messages have, with a sample that has it, and the number of devices that send it and
+    /// are not watched yet.
+    fn values(&self) -> Vec<(&str, &str, usize)> {
+        let mut values: Vec<(&str, &str, usize)> = Vec::new();
+        if self.draft.value.instrument["type"] != "table" || self.draft.value.replaces.is_some() {
+            return values;
+        }
+        for Saved { name, value: sample, .. } in &self.samples {
+            for (cell, _) in sample.cells.iter().filter(|(cell, _)| sample.is_number(cell)) {
+                let new = usize::from(self.reader(sample, cell).is_none());
+                match values.iter_mut().find(|(known, ..)| known == cell) {
+                    Some((.., count)) => *count += new,
+                    None => values.push((cell, name, new)),
+                }
+            }
+        }
+        values
     }
 }
 
@@ -68,14 +89,14 @@ fn title(replaces: Option<&str>) -> String {
 }
 
 /// Formats one cell of a sample, with its unit if the plugin reported one.
-fn shown(sample: &Sample, cell: &str) -> String {
+pub(super) fn shown(sample: &Sample, cell: &str) -> String {
     with_unit(sample.text(cell).unwrap_or_default(), sample.measured.get(cell).map_or("1", |(unit, _)| unit))
 }
 
 /// Returns the manifest id of the running watch with this name. If there is no such watch, generates a new
 /// id.
-async fn manifest_id(app: &App, tenant: &str, name: &str) -> Result<String> {
-    let running = watches::running(app, Some(tenant)).await?;
+async fn manifest_id(app: &App, principal: &Principal, tenant: &str, name: &str) -> Result<String> {
+    let running = watches::seen(app, &principal.within(Some(tenant.to_owned()))).await?;
     if let Some(watch) = running.iter().find(|watch| watch.name.to_lowercase() == name.to_lowercase()) {
         return Ok(watch.manifest_id.clone());
     }
@@ -89,7 +110,7 @@ async fn manifest_id(app: &App, tenant: &str, name: &str) -> Result<String> {
 
 /// Returns the running watch with this id and its manifest. If no such watch is running, returns `None` and a
 /// new manifest with this id and name.
-async fn watch(
+pub(super) async fn watch(
     app: &App,
     principal: &Principal,
     frame: &Frame,
@@ -136,7 +157,10 @@ pub(crate) async fn connect(
         }
     };
     form.suggest("watch", &name);
-    let named = (manifest_id(&app, &tenant, &name).await?, name);
+    let named = (manifest_id(&app, &principal, &tenant, &name).await?, name);
+    if form.is_sent {
+        app.gate.require_watch(&principal, Action::InquirySubmit, &named.0).await?;
+    }
     let document = watch(&app, &principal, &frame, &tenant, &named).await.map(|(_, document)| document);
     let [mut usual, rare] = way.groups(&mut form, document.as_ref().ok());
     usual.fields.extend(Field::grant(&frame, &mut form).filter(|_| !matches!(way, Way::Webhook)));
@@ -166,17 +190,17 @@ pub(crate) async fn connect(
         groups,
         button: "Continue",
         back: address,
-        warning: None,
+        ..FormPage::default()
     }
     .answer(&frame, &form, begin)
     .await
 }
 
-fn expired() -> HttpError {
+pub(super) fn expired() -> HttpError {
     HttpError::not_found("this page has expired; begin again with “Add a sensor”")
 }
 
-async fn draft(
+pub(super) async fn draft(
     app: &App,
     principal: &Principal,
     name: &str,
@@ -186,7 +210,7 @@ async fn draft(
         .conductor
         .all_saved::<SensorDraft>(principal.sees())?
         .into_iter()
-        .find(|one| one.name == name)
+        .find(|one| one.name == name && principal.sees_manifest(&one.tenant, &one.value.watch.0))
         .ok_or_else(expired)?;
     let samples = samples::of(&app.conductor, &draft.tenant, &draft.value.channel)?;
     Ok((draft, samples))
@@ -206,10 +230,9 @@ pub(crate) async fn pick(
         let (id, name) = draft.value.watch.clone();
         let new = NewKey {
             name: format!("Gateway of {}", cut(&name, 80)),
-            role: None,
             push_to: Some(id),
             tenant: Some(draft.tenant.clone()),
-            expires: None,
+            ..NewKey::default()
         };
         key = Some(keys::create(&app, &principal, new).await?.secret);
     }
@@ -238,13 +261,10 @@ pub(crate) async fn finish(
     if let Some(watch) = &watch {
         rebase(&app, &principal, (watch, &told), draft.replaces.as_deref(), &mut form).await?;
     }
-    let old = draft
-        .replaces
-        .as_ref()
-        .map(|name| document.sensor(name).ok_or_else(expired))
-        .transpose()?
-        .map(|old| old.requirement);
+    let old = draft.replaces.as_ref().map(|name| document.sensor(name).ok_or_else(expired)).transpose()?;
     let mut sensor = Sensor { instrument: draft.instrument, ..Sensor::default() };
+    set(&mut sensor.instrument, "name", old.as_ref().and_then(|old| old.instrument.get("name").cloned()));
+    let old = old.map(|old| old.requirement);
     let mut fields = Vec::new();
     if old.is_none() {
         fields.push(
@@ -263,15 +283,7 @@ pub(crate) async fn finish(
         limits::suggest(&Sensor { requirement: old.clone(), ..Sensor::default() }, &mut form);
         intro = format!("{intro} The limits stay in {}.", unit(&text(&old["unit"])));
     } else {
-        form.suggest(
-            "door",
-            if picked.sample.value.unit(&picked.cell).starts_with('°') { "15 min" } else { "" },
-        );
-        // Suggest the last sensor's `max_gap`, because the sensors of a watch tend to be of the same make. Do
-        // not suggest that sensor's limits, because limits differ between sensors and a person must choose
-        // them.
-        let last = document.sensors().last().map(|last| text(&last.requirement["max_gap"]));
-        form.suggest("silence", last.unwrap_or_else(|| "30 min".to_owned()));
+        suggest_times(&picked, &document, &mut form);
     }
     let groups =
         [Group::open("Sensor", fields)].into_iter().chain(limits::groups(&sensor, old.is_none())).collect();
@@ -281,30 +293,24 @@ pub(crate) async fn finish(
         groups,
         button: "Start watching",
         back: format!("/sensors/new/{name}"),
-        warning: None,
+        ..FormPage::default()
     };
     told.add_to(&mut page, &frame, &document, &mut form);
+    if watch.is_some() {
+        page.ask_reason(&app, &tenant);
+    }
     let save = async {
+        let principal = form.with_reason(&principal)?;
+        told.apply(&mut document, &form)?;
         let id = draft.replaces.clone().map_or_else(|| keys::checked_name(form.get("name")), Ok)?;
         picked.apply(&mut sensor, &form)?;
         match old {
             Some(old) => take_over(&mut sensor, old)?,
-            None if document.sensor(&id).is_some() => {
-                return Err(HttpError::conflict("another sensor of this watch has this `name`"));
-            }
-            None => {}
+            None => check_name(&document, &id)?,
         }
-        if let Some(other) =
-            document.sensors().find(|other| other.instrument["id"] != id && other.overlaps(&sensor))
-        {
-            return Err(HttpError::conflict(format!(
-                "“{}” already reads this value; pick another one, or give both sensors a field that tells them apart",
-                text(&other.instrument["id"])
-            )));
-        }
+        check_value(document.sensors().filter(|other| other.instrument["id"] != id), &sensor)?;
         limits::apply(&mut sensor, &form)?;
         document.put(&id, sensor);
-        told.apply(&mut document, &form);
         let inquiry = setup::save(&app, &principal, &tenant, &document, watch.as_ref()).await?;
         Ok(link(
             &format!("/sensors/{inquiry}"),
@@ -312,6 +318,37 @@ pub(crate) async fn finish(
         ))
     };
     page.answer(&frame, &form, save).await
+}
+
+/// Pre-fills the times of a new sensor.
+pub(super) fn suggest_times(picked: &Picked, document: &Document, form: &mut Form) {
+    form.suggest("door", if picked.sample.value.unit(&picked.cell).starts_with('°') { "15 min" } else { "" });
+    // Suggest the last sensor's `max_gap`, because the sensors of a watch tend to be of the same make. Do
+    // not suggest that sensor's limits, because limits differ between sensors and a person must choose
+    // them.
+    let last = document.sensors().last().map(|last| text(&last.requirement["max_gap"]));
+    form.suggest("silence", last.unwrap_or_else(|| "30 min".to_owned()));
+}
+
+pub(super) fn check_name(document: &Document, name: &str) -> Result<()> {
+    if document.has_name(name, None) {
+        return Err(HttpError::conflict(
+            "another sensor of this watch has this `name`, or had it before it was renamed",
+        ));
+    }
+    Ok(())
+}
+
+/// Returns an error if one of the `others` reads the same value as the new sensor.
+pub(super) fn check_value<S: Borrow<Sensor>>(
+    mut others: impl Iterator<Item = S>,
+    new: &Sensor,
+) -> Result<()> {
+    let Some(other) = others.find(|other| other.borrow().overlaps(new)) else { return Ok(()) };
+    Err(HttpError::conflict(format!(
+        "“{}” already reads this value; pick another one, or give both sensors a field that tells them apart",
+        other.borrow().name()
+    )))
 }
 
 /// Gives a new sensor the requirement of the sensor that it replaces, so that the same requirement is

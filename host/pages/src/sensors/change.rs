@@ -6,14 +6,14 @@ use inquisitor_app::App;
 use inquisitor_app::admission::{self, alarms};
 use inquisitor_app::error::shortened;
 use inquisitor_app::gate::{Action, Principal};
-use inquisitor_app::queries::inquiries;
+use inquisitor_app::queries::{board, inquiries};
 use inquisitor_app::samples;
 use inquisitor_findings::format::unit;
 use inquisitor_ledger::rfc3339;
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::problem::{HttpError, Result};
 
-use super::json::text;
+use super::json::{set, text};
 use super::rebase::rebase;
 use super::told::Told;
 use super::{limits, unread};
@@ -47,8 +47,9 @@ pub(crate) async fn edit(
     let told = Told::of(&app, &principal, &watch.inquiry.tenant).await?;
     rebase(&app, &principal, (&watch, &told), Some(&name), &mut form).await?;
     limits::suggest(&sensor, &mut form);
+    form.suggest("name", sensor.name());
     let mut page = FormPage {
-        title: format!("Change {name}"),
+        title: format!("Change {}", sensor.name()),
         intro: format!(
             "The limits are in {}. A change applies from now on, and the day’s report lists it.",
             unit(&text(&sensor.requirement["unit"]))
@@ -56,18 +57,31 @@ pub(crate) async fn edit(
         groups: limits::groups(&sensor, false).into(),
         button: "Save",
         back: page_of(&id, &name),
-        warning: None,
+        ..FormPage::default()
     };
+    page.groups.insert(
+        0,
+        Group::open("Sensor", [Field::new("name", "Name", "The sensor keeps its record under a new name")]),
+    );
     let offer = samples::unread(&app, &watch.inquiry, &name).await?;
     if let Some(offer) = &offer {
         page.groups.push(Group::open("Messages", [unread::field(offer)]));
     }
     told.add_to(&mut page, &frame, &document, &mut form);
+    page.ask_reason(&app, tenant);
     let save = async {
+        let principal = form.with_reason(&principal)?;
+        if let Some(new) = form.filled("name").filter(|new| *new != sensor.name()) {
+            let new = admission::keys::checked_name(new)?;
+            if document.has_name(&new, Some(&name)) {
+                return Err(HttpError::conflict("another sensor of this watch has or had this `name`"));
+            }
+            set(&mut sensor.instrument, "name", if new == name { None } else { Some(new) });
+        }
         unread::apply(offer.as_ref(), &mut sensor, &form)?;
         limits::apply(&mut sensor, &form)?;
         document.put(&name, sensor);
-        told.apply(&mut document, &form);
+        told.apply(&mut document, &form)?;
         Ok(page_of(&setup::save(&app, &principal, tenant, &document, Some(&watch)).await?, &name))
     };
     page.answer(&frame, &form, save).await
@@ -80,18 +94,15 @@ pub(crate) async fn retire(
     form: Form,
 ) -> Result<Response> {
     let name = form.raw("sensor");
-    let (watch, mut document, _) = find(&app, &principal, &id, name).await?;
+    let (watch, mut document, sensor) = find(&app, &principal, &id, name).await?;
     document.remove(name);
     let is_last = document.sensors().next().is_none();
-    let more = if is_last {
-        " It is the last sensor, so its watch ends, and is then listed under Inquiries."
-    } else {
-        ""
-    };
+    let more = if is_last { " It is the last sensor, so its watch ends." } else { "" };
     let intro = format!(
         "The host stops reading this sensor, and raises no more alarms for it. Its record stays.{more}"
     );
     let retire = async {
+        let principal = form.with_reason(&principal)?;
         if is_last {
             let (_, permit) =
                 inquiries::look_up(&app, &principal, Action::InquiryCancel, &watch.inquiry.id).await?;
@@ -101,15 +112,15 @@ pub(crate) async fn retire(
         }
         Ok(page_of(&id, name))
     };
-    FormPage {
-        title: format!("Retire {name}?"),
+    let mut page = FormPage {
+        title: format!("Retire {}?", sensor.name()),
         intro,
         button: "Retire",
         back: page_of(&id, name),
         ..FormPage::default()
-    }
-    .answer(&frame, &form, retire)
-    .await
+    };
+    page.ask_reason(&app, &watch.inquiry.tenant);
+    page.answer(&frame, &form, retire).await
 }
 
 /// Starts a pause, or ends the pause that the form field `end` names.
@@ -128,12 +139,12 @@ pub(crate) async fn pause(
         Field::new("all", "All sensors of this watch", "").of(Kind::Checkbox),
     ];
     let page = FormPage {
-        title: format!("Pause the alarms of {name}"),
+        title: format!("Pause the alarms of {}", board::name_of(&app, &id, name).await?),
         intro: "The readings are still recorded and judged. Alarms begin again by themselves.".to_owned(),
         groups: vec![Group::open("Pause", fields)],
         button: "Pause",
         back: page_of(&id, name),
-        warning: None,
+        ..FormPage::default()
     };
     let pause = async {
         if let Ok(pause) = form.get("end").parse() {

@@ -52,11 +52,9 @@ pub(super) fn suggest(sensor: &Sensor, form: &mut Form) {
 }
 
 pub(super) fn groups(sensor: &Sensor, has_presets: bool) -> [Group; 3] {
-    let presets = presets().map(|(name, min, max)| (name, format!("{name}, {min} to {max} °C")));
     let limits = [
         has_presets.then(|| {
-            Field::new("preset", "Usual limits", "Or type your own")
-                .choice([("", String::new())].into_iter().chain(presets))
+            Field::new("preset", "Usual limits", "Or type your own").of(Kind::Presets(presets().into()))
         }),
         Some(Field::new("min", "Lowest value", "")),
         Some(Field::new("max", "Highest value", "")),
@@ -117,6 +115,18 @@ pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<()> {
     let is_changed = |name: &str| before.get(name) != form.get(name);
     let asked = &mut sensor.requirement;
     let range = range(asked, form)?;
+    // A fridge's door may reach 15 °C. That must not carry over when the limits become those of a freezer.
+    let is_another_range = are_apart([before.number("min")?, before.number("max")?], range);
+    if is_another_range
+        && form.filled("door").is_some()
+        && form.filled("reach").is_some()
+        && !is_changed("reach")
+    {
+        return Err(HttpError::bad_request(format!(
+            "`reach` is still {}, which was meant for the old limits; type another value",
+            form.get("reach")
+        )));
+    }
     ["min", "max"].into_iter().zip(range).for_each(|(name, limit)| set(asked, name, limit.map(number)));
     if is_changed("door") || is_changed("reach") {
         door(asked, range, form)?;
@@ -149,21 +159,24 @@ pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<()> {
     let mut calibration = sensor.instrument.get("calibration").cloned().unwrap_or(json!({}));
     let is_one = calibration.is_object();
     for name in CALIBRATION.into_iter().filter(|name| is_one && is_changed(name)) {
-        set(
-            &mut calibration,
-            name,
-            if name == "offset" {
-                form.number(name)?.map(number)
-            } else {
-                form.filled(name).map(Value::from)
-            },
-        );
+        let value = match name {
+            "offset" => form.number(name)?.map(number),
+            "date" | "due" => form.date(name)?.map(Value::from),
+            _ => form.filled(name).map(Value::from),
+        };
+        set(&mut calibration, name, value);
         if sensor.reading().is_none() && calibration.get("quantity").is_none() {
             calibration["quantity"] = sensor.requirement["quantity"].clone();
         }
     }
     set(&mut sensor.instrument, "calibration", Some(calibration).filter(|own| *own != json!({})));
     Ok(())
+}
+
+/// Whether two ranges have at most a limit in common.
+fn are_apart([min, max]: [Option<f64>; 2], [other_min, other_max]: [Option<f64>; 2]) -> bool {
+    let is_below = |max: Option<f64>, min: Option<f64>| max.zip(min).is_some_and(|(max, min)| max <= min);
+    is_below(max, other_min) || is_below(other_max, min)
 }
 
 /// Converts a temperature from °C to the unit of a requirement.
@@ -239,7 +252,7 @@ mod tests {
         let mut sensor = Sensor { requirement, instrument: json!({}) };
         let mut form = Form::default();
         suggest(&sensor, &mut form);
-        answers.iter().for_each(|(name, value)| form.suggest(name, *value));
+        answers.iter().for_each(|(name, value)| form.set(name, *value));
         apply(&mut sensor, &form).map(|()| sensor.requirement)
     }
 
@@ -254,6 +267,17 @@ mod tests {
             after(json!({ "unit": "Cel", "min": 36, "max": 38 }), &[("door", "5min"), ("reach", "30")])
                 .unwrap();
         assert_eq!(incubator["allow"], json!([{ "down_to": 30, "per_excursion": "5min" }]));
+    }
+
+    #[test]
+    fn the_door_of_a_fridge_does_not_carry_over_to_a_freezer() {
+        let fridge = json!({ "unit": "Cel", "min": 2, "max": 8, "allow": [{ "up_to": 15, "per_excursion": "15min" }] });
+        let freezer = |more| after(fridge.clone(), &[("min", "-25"), ("max", "-15"), more]);
+        assert!(freezer(("door", "15min")).is_err() && freezer(("door", "5min")).is_err());
+        for reach in ["-8", ""] {
+            assert_eq!(freezer(("reach", reach)).unwrap()["allow"][0]["up_to"], -8);
+        }
+        assert_eq!(after(fridge, &[("max", "7")]).unwrap()["allow"][0]["up_to"], 15);
     }
 
     #[test]

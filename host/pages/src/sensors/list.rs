@@ -1,10 +1,10 @@
-//! The page "Sensors": each watch with its sensors and the receivers that it notifies.
+//! The page "Sensors": a table of all sensors, and each watch with the receivers that it notifies.
 
 use askama::Template;
 use axum::response::Response;
 use inquisitor_app::gate::Action;
-use inquisitor_app::queries::board::natural_order;
 use inquisitor_app::queries::plan::from_plan;
+use inquisitor_app::queries::sensors::{self, Column, Sensor};
 use inquisitor_app::queries::{receivers, watches};
 use inquisitor_findings::format::elapsed;
 use inquisitor_manifest::plan::Plan;
@@ -12,25 +12,44 @@ use inquisitor_manifest::spec::Route;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::Result;
 
+use crate::badge::Badge;
 use crate::form::Form;
 use crate::frame::{Frame, render};
+use crate::search::Narrowing;
 use crate::setup::Watch;
 
-const WATCHES_ON_A_PAGE: usize = 20;
+const SENSORS_ON_A_PAGE: usize = 250;
+/// The maximum number of watches that are described below the table.
+const MAX_WATCHES: usize = 20;
+/// The columns of the table: the value of `sort`, the heading, and the order.
+const ORDERS: [(&str, &str, Column); 7] = [
+    ("name", "Sensor", Column::Name),
+    ("watch", "Watch", Column::Watch),
+    ("value", "Value", Column::Value),
+    ("state", "State", Column::State),
+    ("limits", "Limits", Column::Limits),
+    ("read", "Last reading", Column::Read),
+    ("due", "Calibration due", Column::Due),
+];
 const MAX_UNCOVERED: usize = 8;
 
 #[derive(Template)]
 #[template(path = "sensors/list.html")]
 struct List {
     frame: Frame,
-    rows: Vec<Row>,
-    /// The position of the first watch of the next page.
+    narrowing: Narrowing,
+    sensors: Vec<Sensor>,
+    /// The number of sensors that the search has found, over all pages.
+    found: usize,
+    ticks_all: bool,
+    /// The position of the first sensor of the next page.
     next: Option<usize>,
+    rows: Vec<Row>,
 }
 
+/// A watch that has sensors on the page.
 struct Row {
     watch: Watch,
-    sensors: Vec<String>,
     retired: Vec<String>,
     told: Vec<String>,
     /// The first times of the coming week in which nobody is on duty.
@@ -52,28 +71,37 @@ pub(super) fn told(plan: &Plan) -> Vec<String> {
 }
 
 pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, form: Form) -> Result<Response> {
-    app.gate.require(&principal, Action::InquiryRead).await?;
-    let mut all = watches::running(&app, principal.sees()).await?;
-    let first = form.get("first").parse().unwrap_or(0);
+    let running = watches::seen(&app, &principal).await?;
+    let mut narrowing = Narrowing::of(&form, &running);
+    if narrowing.sort.is_empty() {
+        "watch".clone_into(&mut narrowing.sort);
+    }
+    let all = sensors::list(&app, &principal, &narrowing.search, narrowing.order(&ORDERS)).await?;
+    let found = all.len();
+    let first: usize = form.get("first").parse().unwrap_or(0);
+    let sensors = Vec::from_iter(all.into_iter().skip(first).take(SENSORS_ON_A_PAGE));
     let mut rows = Vec::new();
-    all.sort_by_cached_key(|watch| natural_order(&watch.name));
-    for inquiry in all.iter().skip(first).take(WATCHES_ON_A_PAGE) {
-        let take = |plan: Plan| {
-            (told(&plan), plan.receivers().to_vec(), Vec::from_iter(plan.instruments.into_keys()))
-        };
-        let (told, routes, mut sensors) = from_plan(&app, &inquiry.id, take).await?.unwrap_or_default();
+    for inquiry in
+        running.iter().filter(|watch| sensors.iter().any(|one| one.watch.id == watch.id)).take(MAX_WATCHES)
+    {
+        let take = |plan: Plan| (told(&plan), plan.receivers().to_vec());
+        let (told, routes) = from_plan(&app, &inquiry.id, take).await?.unwrap_or_default();
         let uncovered = receivers::uncovered(&app, &inquiry.tenant, &routes)?.into_iter().take(MAX_UNCOVERED);
         let uncovered =
             uncovered.map(|times| format!("{} to {}", frame.at(times.start), frame.at(times.end))).collect();
-        sensors.sort_by_cached_key(|name| natural_order(name));
         let retired = watches::retired(&app, inquiry).await?.into_keys().collect();
-        rows.push(Row {
-            watch: Watch::find(&app, &principal, &inquiry.id).await?,
-            sensors,
-            retired,
-            told,
-            uncovered,
-        });
+        rows.push(Row { watch: Watch::find(&app, &principal, &inquiry.id).await?, retired, told, uncovered });
     }
-    render(&List { frame, next: Some(first + rows.len()).filter(|next| *next < all.len()), rows })
+    let next = Some(first.saturating_add(SENSORS_ON_A_PAGE)).filter(|next| *next < found);
+    render(&List { frame, narrowing, sensors, found, ticks_all: form.get("tick") == "all", next, rows })
+}
+
+impl List {
+    fn sorted_by(&self, column: &str) -> String {
+        self.narrowing.link("/sensors", &[("sort", column)])
+    }
+
+    fn more(&self, first: &usize) -> String {
+        self.narrowing.link("/sensors", &[("first", &first.to_string())])
+    }
 }

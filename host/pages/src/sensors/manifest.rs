@@ -52,7 +52,7 @@ pub(crate) async fn page(
                 "somebody has changed this watch in the meantime; copy your changes, and open the manifest again",
             ));
         }
-        setup::submit(&app, &principal, validation, Some(&watch), form.grants()).await?;
+        setup::submit(&app, &form.with_reason(&principal)?, validation, Some(&watch), form.grants()).await?;
         Ok(true)
     };
     let error = match Box::pin(save).await {

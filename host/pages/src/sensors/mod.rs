@@ -4,7 +4,9 @@
 //! their values are written to the manifest.
 
 pub(super) mod add;
+pub(super) mod add_several;
 pub(super) mod change;
+pub(super) mod change_several;
 mod connection;
 mod json;
 mod limits;
@@ -12,6 +14,7 @@ pub(super) mod list;
 pub(super) mod manifest;
 pub(super) mod one;
 mod rebase;
+mod sheet;
 mod told;
 mod unread;
 mod value;

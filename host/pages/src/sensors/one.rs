@@ -29,9 +29,11 @@ use crate::alarms;
 use crate::badge::Badge;
 use crate::form::Form;
 use crate::frame::{Frame, link, period_folder, render};
+use crate::ranges::{self, Offered};
 use crate::setup::Watch;
 
-const RANGES: [(&str, &str); 4] = [("1d", "Day"), ("7d", "Week"), ("30d", "Month"), ("365d", "Year")];
+/// The range that the page shows first.
+const DAY: &str = "1d";
 const MAX_PAUSES: usize = 10;
 /// The maximum length in bytes of the reason for a failed reading.
 const MAX_MESSAGE: usize = 300;
@@ -42,7 +44,11 @@ struct Sensor {
     frame: Frame,
     form: Form,
     watch: Watch,
+    /// The id of the instrument.
     name: String,
+    /// The name by which people know it.
+    title: String,
+    ranges: Vec<Offered>,
     quantity: String,
     is_retired: bool,
     gauge: Option<Gauge>,
@@ -99,7 +105,7 @@ pub(crate) async fn page(
     let gauge = gauges.into_iter().find(|one| {
         one.subject == name && form.filled("quantity").is_none_or(|quantity| quantity == one.quantity)
     });
-    let from = form.all("from").next().unwrap_or(if is_retired { "" } else { RANGES[0].0 }).to_owned();
+    let from = form.all("from").next().unwrap_or(if is_retired { "" } else { DAY }).to_owned();
     let range = range_name(&from, form.get("until"), &name);
     let quantity = match gauge.as_ref().map(|gauge| gauge.quantity.as_str()).or(form.filled("quantity")) {
         Some(known) => known.to_owned(),
@@ -127,6 +133,8 @@ pub(crate) async fn page(
     pauses.retain(|pause| pause.subjects.is_empty() || pause.subjects.contains(&name));
     let unread = if is_retired { None } else { samples::unread(&app, &watch.inquiry, &name).await? };
     render(&Sensor {
+        title: board::name_of(&app, id, &name).await?,
+        ranges: ranges::offered(time_zone.to_datetime(frame.now.to_jiff()).date()),
         unread: unread.as_ref().map(super::unread::notice),
         today: today.await.unwrap_or_default(),
         failure: if is_retired {
@@ -185,9 +193,5 @@ impl Sensor {
             &format!("/inquiries/{}/chart.{ending}", self.watch.inquiry.id),
             &[("period", range), ("quantity", &self.quantity)],
         )
-    }
-
-    fn date(&self, time: &Timestamp) -> String {
-        time.to_jiff().strftime("%Y-%m-%d").to_string()
     }
 }

@@ -36,6 +36,7 @@ pub(super) async fn rebase(
         told.suggest(document, &mut shown);
         if let Some(sensor) = sensor.and_then(|name| document.sensor(name)) {
             limits::suggest(&sensor, &mut shown);
+            shown.suggest("name", sensor.name());
         }
         shown
     };

@@ -17,6 +17,7 @@ use crate::form::{Field, Form};
 use crate::setup::Sensor;
 
 /// The cell of a sample that the user picked as the sensor's value.
+#[derive(Clone)]
 pub(super) struct Picked {
     pub(super) sample: Saved<Sample>,
     pub(super) cell: String,

@@ -1,6 +1,8 @@
 //! A manifest that the sensor forms can edit. Each sensor consists of an instrument and a requirement with
 //! the same name. This module does no I/O.
 
+use std::collections::HashMap;
+
 use inquisitor_app::saved::Sample;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
@@ -83,13 +85,24 @@ impl Document {
     }
 
     pub(crate) fn sensors(&self) -> impl Iterator<Item = Sensor> {
-        self.list("instruments").iter().filter_map(|one| self.sensor(one["id"].as_str()?))
+        let asked: HashMap<_, _> =
+            self.list("requirements").iter().map(|one| (one["id"].as_str(), one)).collect();
+        self.list("instruments").iter().filter_map(move |instrument| {
+            let requirement = *asked.get(&Some(instrument["id"].as_str()?))?;
+            Some(Sensor { instrument: instrument.clone(), requirement: requirement.clone() })
+        })
     }
 
     pub(crate) fn sensor(&self, name: &str) -> Option<Sensor> {
         let [instrument, requirement] =
             LISTS.map(|list| self.list(list).iter().find(|one| one["id"] == name).cloned());
         Some(Sensor { instrument: instrument?, requirement: requirement? })
+    }
+
+    /// Whether a sensor has this name or this id. The sensor with the id `except` does not count.
+    pub(crate) fn has_name(&self, name: &str, except: Option<&str>) -> bool {
+        let mut others = self.list("instruments").iter().filter(|one| one["id"].as_str() != except);
+        others.any(|one| one["id"] == name || one["name"] == name)
     }
 
     /// Adds a sensor, or replaces the existing sensor with this name.
@@ -124,6 +137,11 @@ impl Document {
 }
 
 impl Sensor {
+    /// The name by which people know the sensor. It is the sensor's id until somebody renames the sensor.
+    pub(crate) fn name(&self) -> &str {
+        self.instrument["name"].as_str().or(self.instrument["id"].as_str()).unwrap_or_default()
+    }
+
     /// Returns the JSON Pointer to the instrument's parameters that set the quantity, the unit and the
     /// accuracy. Returns `None` for plugins other than `table`, `json` and `modbus`, because other plugins
     /// determine these themselves.
@@ -159,11 +177,11 @@ impl Sensor {
 
     /// Whether this sensor and `other` could read the same value from the same message.
     pub(crate) fn overlaps(&self, other: &Self) -> bool {
+        let [own, theirs] = [self, other].map(|one| &one.instrument["parameters"]["where"]);
         let same = |pointer| self.instrument.pointer(pointer) == other.instrument.pointer(pointer);
-        let takes_all = [self, other].iter().any(|one| one.instrument["parameters"]["where"].is_null());
         self.instrument["type"] == "table"
-            && ["/source/url", "/source/parameters/topics", "/parameters/value"].into_iter().all(same)
-            && (takes_all || same("/parameters/where"))
+            && (own.is_null() || theirs.is_null() || own == theirs)
+            && ["/source/parameters/topics", "/source/url", "/parameters/value"].into_iter().all(same)
     }
 }
 

@@ -52,7 +52,7 @@ impl NewSecrets {
             )));
         }
         let name = format!("{SECRET_PREFIX}{:016X}", rand::random::<u64>());
-        self.0.push((name.clone(), SavedSecret { text: text.to_owned(), holder }));
+        self.0.push((name.clone(), SavedSecret { text: text.to_owned(), holder, servers: None }));
         Ok(format!("${{{name}}}"))
     }
 }
@@ -74,8 +74,9 @@ impl Contact<'_> {
     /// name of the draft.
     pub(crate) async fn begin(&self, mut draft: SensorDraft, secrets: NewSecrets) -> Result<String> {
         let name = uuid::Uuid::new_v4().simple().to_string();
-        for (name, secret) in &secrets.0 {
-            self.commit(&draft, Command::save(self.tenant, name, secret)).await?;
+        for (name, secret) in secrets.0 {
+            let secret = SavedSecret { servers: Some(servers(&draft.instrument)), ..secret };
+            self.commit(&draft, Command::save(self.tenant, &name, &secret)).await?;
         }
         draft.channel.clone_from(&name);
         if draft.instrument.get("source").is_some() {
@@ -197,7 +198,15 @@ impl Contact<'_> {
     async fn observe(&self, mut instrument: Value) -> Result<Sample> {
         let Self { app, principal, tenant, grants } = *self;
         instrument.as_object_mut().map(|fields| fields.remove("probeInterval"));
-        let manifest = json!({ "name": "First reading of a new sensor", "instruments": [instrument], "execution": { "timeout": PATIENCE.as_secs() } });
+        let mut manifest = json!({ "name": "First reading of a new sensor", "instruments": [instrument], "execution": { "timeout": PATIENCE.as_secs() } });
+        let mut principal = principal.clone();
+        if principal.is_limited() {
+            // The role holds for the draft's watch, and so for this one reading of its new sensor.
+            let id = format!("first-reading-{}", uuid::Uuid::new_v4().simple());
+            manifest["id"] = id.as_str().into();
+            principal.watches.insert(id);
+        }
+        let principal = &principal;
         let validation = watch::validate(app, principal, tenant, format!("{manifest:#}"), None).await?;
         let steps = validation.validated.plan.as_ref().map(|plan| plan.steps.clone()).unwrap_or_default();
         let id = watch::submit(app, principal, validation, None, grants).await?;
@@ -234,6 +243,13 @@ impl Contact<'_> {
             Ok(sample)
         }
     }
+}
+
+/// Returns the `host:port` of each server that a form has granted to its instrument.
+fn servers(instrument: &Value) -> Vec<String> {
+    let grants =
+        ["http", "tcp"].into_iter().filter_map(|kind| instrument["capabilities"][kind].as_array()).flatten();
+    grants.filter_map(|grant| grant.get("to").unwrap_or(grant).as_str()).map(str::to_owned).collect()
 }
 
 /// Appends the scalar values of a JSON document to `cells`, each with its JSON Pointer.

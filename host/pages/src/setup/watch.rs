@@ -38,7 +38,10 @@ impl Watch {
         tenant: &str,
         manifest_id: &str,
     ) -> Result<Option<Self>> {
-        let Some(id) = app.conductor.running_of(tenant, manifest_id)? else { return Ok(None) };
+        let running = app.conductor.running_of(tenant, manifest_id)?;
+        let Some(id) = running.filter(|_| principal.sees_manifest(tenant, manifest_id)) else {
+            return Ok(None);
+        };
         Ok(Some(Self::find(app, principal, &id).await?).filter(|watch| watches::is_watching(&watch.inquiry)))
     }
 
@@ -100,8 +103,7 @@ pub(crate) async fn validate(
         draft.inputs = Inputs::Inherited(before.given_inputs());
         draft.certificates = inquisitor_app::queries::plan::certificates(app, &before.inquiry.id).await?;
     }
-    let narrowed =
-        Principal { tenant: Some(app.gate.tenant_of(principal, Some(tenant))?), ..principal.clone() };
+    let narrowed = principal.within(Some(app.gate.tenant_of(principal, Some(tenant))?));
     admission::validate(app, &narrowed, draft).await
 }
 

@@ -7,13 +7,15 @@ use inquisitor_conductor::{Conductor, MAX_PAGE};
 use inquisitor_findings::CLOCK_TOLERANCE;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Period;
+use inquisitor_journal::sign_off::SignOff;
 use inquisitor_ledger::{Entry, SignedCheckpoint, TlogProof};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::error::{ExportError, Result};
 use super::members::Members;
-use crate::entries::{Said, time};
+use crate::entries::{Artifact, Said, time};
 use crate::layout::{self, Attempt};
+use crate::timestamp::{self, Authority};
 
 /// A ledger entry of one of the kinds that bundles contain.
 pub(super) struct Found {
@@ -26,6 +28,15 @@ impl Found {
     fn of((index, bytes): (u64, Vec<u8>)) -> Result<Option<Self>> {
         let entry = Entry::parse(&bytes, index)?;
         Ok(Said::of(&entry).map(|said| Self { bytes, entry, said }))
+    }
+
+    /// Returns the artifacts of the finding that the entry records.
+    pub(super) fn artifacts(&self) -> &[Artifact] {
+        match &self.said {
+            Said::InquiryConcluded(concluded) => &concluded.artifacts,
+            Said::PeriodClosed(closed) => &closed.concluded.artifacts,
+            _ => &[],
+        }
     }
 }
 
@@ -42,6 +53,31 @@ impl<'a> Ledger<'a> {
 
     fn size(&self) -> u64 {
         self.signed.checkpoint().size
+    }
+
+    /// Adds the members with which every bundle begins.
+    pub(super) async fn begin(&self, members: &mut Members, authority: Option<&Authority<'_>>) -> Result<()> {
+        let keys: String = self.conductor.signer().verifier_keys().map(|key| format!("{key}\n")).collect();
+        members.add(layout::README, include_str!("README.txt")).await?;
+        members.add(layout::SIGNERS, keys).await?;
+        members.add(layout::CHECKPOINT, self.signed.to_string()).await?;
+        if let Some(authority) = authority {
+            let stamp = timestamp::obtain(authority, self.signed.to_string().as_bytes()).await;
+            members.add(layout::STAMP, stamp.map_err(ExportError::NoStamp)?).await?;
+        }
+        Ok(())
+    }
+
+    /// Adds the ledger entry of each signature.
+    pub(super) async fn add_sign_offs(&self, members: &mut Members, sign_offs: &[SignOff]) -> Result<()> {
+        for sign_off in sign_offs {
+            let entry = self.conductor.ledger_entries(sign_off.id, 1).await?.pop();
+            let found = entry.map(Found::of).transpose()?.flatten();
+            let missing =
+                || ExportError::Damaged(format!("the signature {} has no ledger entry", sign_off.id));
+            self.add(members, found.ok_or_else(missing)?).await?;
+        }
+        Ok(())
     }
 
     /// The entry with the final finding of an inquiry.

@@ -4,6 +4,7 @@
 mod error;
 mod ledger;
 mod members;
+mod signed;
 
 use std::collections::BTreeSet;
 use std::io::{BufWriter, Seek as _, Write};
@@ -26,10 +27,11 @@ pub use self::error::ExportError;
 use self::error::Result;
 use self::ledger::{Found, Ledger};
 use self::members::Members;
+pub use self::signed::export_signed;
 use crate::archive::ArchiveError;
-use crate::entries::{Said, time};
+use crate::entries::time;
 use crate::layout::{self, Attempt};
-use crate::timestamp::{self, Authority};
+use crate::timestamp::Authority;
 
 /// The options of an export: which bundle to write, and what its reader may see.
 #[derive(Clone, Copy)]
@@ -38,8 +40,8 @@ pub struct Wanted<'a> {
     pub id: &'a InquiryId,
     /// If set, export this closed period of the inquiry.
     pub period: Option<&'a Period>,
-    /// Whether to output the inquiry's first PDF report with the bundle attached, instead of a plain tar
-    /// file.
+    /// Whether to output the inquiry's first PDF report with its signatures and with the bundle attached, instead of
+    /// a plain tar file.
     pub as_pdf: bool,
     /// Whether the bundle may include complete files from the host. Such a file may contain more data than
     /// the inquiry read.
@@ -61,13 +63,19 @@ pub fn export<'a>(
         if !wanted.as_pdf {
             return tar(conductor, wanted, output).await.map(drop);
         }
-        let mut file = tempfile::tempfile().map_err(ArchiveError::Io)?;
-        let report = tar(conductor, wanted, Box::new(BufWriter::new(file.try_clone()?)))
-            .await?
-            .ok_or(ExportError::NoPdf)?;
-        let attach = move || file.rewind().and_then(|()| appendix::attach(&report, file, output));
-        Ok(spawn_blocking(attach).await?.map_err(ArchiveError::Io)?)
+        in_pdf(output, |file| tar(conductor, wanted, file)).await
     })
+}
+
+/// Lets `write` write a tar file, and attaches that file to the PDF that `write` returns.
+async fn in_pdf<F: Future<Output = Result<Option<Vec<u8>>>>>(
+    output: Box<dyn Write + Send>,
+    write: impl FnOnce(Box<dyn Write + Send>) -> F,
+) -> Result<()> {
+    let mut file = tempfile::tempfile().map_err(ArchiveError::Io)?;
+    let report = write(Box::new(BufWriter::new(file.try_clone()?))).await?.ok_or(ExportError::NoPdf)?;
+    let attach = move || file.rewind().and_then(|()| appendix::attach(&report, file, output));
+    Ok(spawn_blocking(attach).await?.map_err(ArchiveError::Io)?)
 }
 
 /// Writes the bundle as a tar file. Returns the first PDF report, if there is one.
@@ -76,7 +84,9 @@ async fn tar(
     wanted: Wanted<'_>,
     output: Box<dyn Write + Send>,
 ) -> Result<Option<Vec<u8>>> {
-    let Wanted { id, period, with_host_files, authority, .. } = wanted;
+    let Wanted { id, period, with_host_files, authority, as_pdf } = wanted;
+    // The signatures are read first, so that the checkpoint covers their entries.
+    let mut sign_offs = conductor.sign_offs(id).await?;
     let ledger = Ledger::new(conductor)?;
     let closing = match period {
         None => ledger.conclusion(id).await?,
@@ -93,14 +103,7 @@ async fn tar(
         searched: BTreeSet::new(),
     };
 
-    let keys: String = conductor.signer().verifier_keys().map(|key| format!("{key}\n")).collect();
-    export.members.add(layout::README, include_str!("README.txt")).await?;
-    export.members.add(layout::SIGNERS, keys).await?;
-    export.members.add(layout::CHECKPOINT, ledger.signed.to_string()).await?;
-    if let Some(authority) = authority {
-        let stamp = timestamp::obtain(authority, ledger.signed.to_string().as_bytes()).await;
-        export.members.add(layout::STAMP, stamp.map_err(ExportError::NoStamp)?).await?;
-    }
+    ledger.begin(&mut export.members, authority).await?;
     let mut inquiries = BTreeSet::from([id.to_owned(), InquiryId::new(&closing.entry.inquiry)]);
     for Edit { predecessor, .. } in export.finding(&closing, period).await? {
         inquiries.insert(predecessor.clone());
@@ -117,6 +120,11 @@ async fn tar(
         for id in inquiries {
             ledger.add_commitments(&mut export.members, &id, period.from, closing.entry.index).await?;
         }
+    }
+    sign_offs.retain(|one| closing.artifacts().iter().any(|report| report.digest == one.report.digest));
+    ledger.add_sign_offs(&mut export.members, &sign_offs).await?;
+    if as_pdf && let Some(pdf) = export.pdf.take() {
+        export.pdf = Some(signed::copy(&mut export.members, pdf, &plan.name, sign_offs).await?);
     }
     ledger.add(&mut export.members, closing).await?;
     ledger.add_steps(&mut export.members, id, attempts).await?;
@@ -149,12 +157,7 @@ impl Export<'_> {
         };
         self.members.add(layout::FINDING, json.ok_or(ExportError::Removed)?).await?;
         let mut ends = Vec::from_iter(period.map(|period| period.until));
-        let artifacts = match &closing.said {
-            Said::InquiryConcluded(concluded) => concluded.artifacts.as_slice(),
-            Said::PeriodClosed(closed) => &closed.concluded.artifacts,
-            _ => &[],
-        };
-        for artifact in artifacts {
+        for artifact in closing.artifacts() {
             let bytes = match inline.get(&artifact.digest) {
                 Some(text) => text.clone().into_bytes(),
                 None => self.conductor.artifact(self.id, &artifact.digest).await?,

@@ -37,15 +37,23 @@ pub(super) struct Entries {
     pub(super) committed: BTreeMap<(String, u64), Stated<(Timestamp, Committed)>>,
 }
 
-pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entries> {
+/// A ledger entry whose inclusion proof was checked.
+pub(super) type Proved = Stated<(Entry, Said)>;
+
+/// Checks the inclusion proofs of all entries in the bundle.
+pub(super) fn read(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Vec<Proved>> {
     let indexes: Vec<u64> = audit.members().filter_map(|(path, _)| layout::entry_index(path)).collect();
     let mut entries = Vec::new();
     for index in indexes {
         entries.extend(proved(audit, signed, index)?);
     }
-    let is_finding = |entry: &Stated<(Entry, Said)>| {
-        matches!(entry.said.1, Said::InquiryConcluded(_) | Said::PeriodClosed(_))
-    };
+    Ok(entries)
+}
+
+/// Checks that the entries are about one finding.
+pub(super) fn check(audit: &mut Audit, mut entries: Vec<Proved>) -> Result<Entries> {
+    let is_finding =
+        |entry: &Proved| matches!(entry.said.1, Said::InquiryConcluded(_) | Said::PeriodClosed(_));
     let lacks = |what: &str| Difference::new("ledger/", format!("it has no entry of {what}"));
     let Stated { said: (entry, said), member } =
         entries.swap_remove(entries.iter().position(is_finding).ok_or_else(|| lacks("a finding"))?);
@@ -115,7 +123,7 @@ pub(super) fn check(audit: &mut Audit, signed: &SignedCheckpoint) -> Result<Entr
 
 /// Verifies the inclusion proof of the ledger entry at `index`. Returns the entry, together with any
 /// per-round entries that it summarizes.
-fn proved(audit: &mut Audit, signed: &SignedCheckpoint, index: u64) -> Result<Vec<Stated<(Entry, Said)>>> {
+fn proved(audit: &mut Audit, signed: &SignedCheckpoint, index: u64) -> Result<Vec<Proved>> {
     let path = layout::entry(index);
     let proof_path = layout::proof(index);
     let bytes = audit.member(&path)?;

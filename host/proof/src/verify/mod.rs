@@ -20,6 +20,7 @@ mod question;
 mod replay;
 mod reports;
 mod rounds;
+mod sign_offs;
 mod signatures;
 mod steps;
 mod verification;
@@ -62,7 +63,24 @@ async fn check(
             .to_owned(),
     ]);
     let Some(signed) = signatures::check(audit, auditor)? else { return Ok(()) };
-    let entries = ledger::check(audit, &signed)?;
+    let (sign_offs, entries) = sign_offs::split(ledger::read(audit, &signed)?);
+    if let Some(report) = sign_offs::only_report(audit, &sign_offs)? {
+        let reports = [report];
+        sign_offs::check(audit, &sign_offs, &reports, carrier);
+        for other in reports::check(audit, &reports, carrier, &auditor.reports) {
+            audit.differs(&other.name, "it is not the report that was signed");
+        }
+        for entry in entries {
+            audit.differs(&entry.member, "it is not the entry of a signature");
+        }
+        audit
+            .found
+            .not_proved
+            .push("What the report says, and that its verdict follows from the readings.".to_owned());
+        return Ok(());
+    }
+    let entries = ledger::check(audit, entries)?;
+    sign_offs::check(audit, &sign_offs, &entries.concluded.said.artifacts, carrier);
     audit.found.proved.push(format!(
         "Nothing was changed since the signer recorded it: {} agree with the signed ledger {}.",
         counted(audit.members().count() as u64, "file"),
@@ -70,6 +88,8 @@ async fn check(
     ));
     let recorded = Recorded::read(audit, &entries)?;
     let certificates = reports::check(audit, &entries.concluded.said.artifacts, carrier, &auditor.reports);
+    let unchecked = "What the reports, the logs, README.txt and the sentences of finding.json say. They are the signer's words, so compare them with the lines above.";
+    audit.found.not_proved.push(unchecked.to_owned());
     let Some(mut question) = question::check(audit, auditor, runtime, &entries.submitted).await? else {
         return Ok(());
     };

@@ -33,16 +33,13 @@ pub(super) fn check<'h>(
     let others = others.into_iter().map(|file| (file.name.as_str(), &file.digest));
     for (file, digest) in carrier.into_iter().map(|carrier| (CARRIER, &carrier.digest)).chain(others) {
         match reports().find(|report| report.digest == digest.as_str()) {
-            Some(report) => audit
-                .found
-                .proved
-                .push(format!("{file} is the {} that the signer recorded with this finding.", report.name)),
+            Some(report) => {
+                audit.found.proved.push(format!("{file} is the {} that the signer recorded.", report.name));
+            }
             None => {
                 audit.differs(file, "it is not a report of this finding, or it was changed or saved again");
             }
         }
     }
-    let unchecked = "What the reports, the logs, README.txt and the sentences of finding.json say. They are the signer's words, so compare them with the lines above.";
-    audit.found.not_proved.push(unchecked.to_owned());
     certificates
 }

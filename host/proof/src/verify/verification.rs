@@ -88,6 +88,9 @@ pub struct Verification {
     pub changes: Option<Vec<String>>,
     /// Each report with its digest.
     pub reports: Vec<String>,
+    /// The signatures that people have put on the reports.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub signatures: Vec<String>,
     /// The differences in the order in which they were found.
     pub differences: Vec<Difference>,
     /// The checks that could not be made, each with the reason.
@@ -115,6 +118,7 @@ impl Verification {
                     ),
                 }
             }
+            (Outcome::Agrees, None) => format!("{word}: this is the report that was signed."),
             (Outcome::Differs, _) => format!("{word}: do not rely on this bundle."),
             _ => format!("{word}: this program cannot check all of the bundle."),
         }
@@ -151,6 +155,7 @@ impl Verification {
             ("points", self.points.clone()),
             ("chain", self.chain.clone()),
             ("reports", self.reports.clone()),
+            ("signed", self.signatures.clone()),
             ("readings", self.readings.clone()),
             ("changes", changes.unwrap_or_default()),
         ])

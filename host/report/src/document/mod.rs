@@ -9,7 +9,7 @@ mod tests;
 
 use inquisitor_findings::finding::{Decision, Verdict};
 
-pub(crate) use self::pdf::{Attachment, Properties};
+pub(crate) use self::pdf::{Attachment, PAGE_TREE, Properties};
 use crate::drawing::Drawing;
 
 /// The fields that a signing person fills in.

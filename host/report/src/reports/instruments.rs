@@ -32,6 +32,7 @@ impl Report<'_, '_> {
             let otherwise = if is_in_file { "stated in the file" } else { "none stated" };
             rows.push(vec![
                 id.clone().into(),
+                self.input.plan.names.get(id).cloned().unwrap_or_default().into(),
                 statuses.max_by_key(|status| status.tone).unwrap_or_else(|| otherwise.to_owned().into()),
                 alone.map_or_else(|| String::new().into(), Cell::from),
                 summary.map_or(0, |summary| summary.readings).to_string().into(),
@@ -41,6 +42,7 @@ impl Report<'_, '_> {
         }
         let header = [
             ("Instrument", false),
+            ("Now called", false),
             ("Calibration", false),
             ("Judged alone", false),
             ("Readings", true),

@@ -6,10 +6,11 @@ use axum::extract::{FromRequestParts, Request, State};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use http::request::Parts;
-use http::{HeaderValue, StatusCode, header};
+use http::{HeaderMap, HeaderValue, StatusCode, header};
 use inquisitor_app::App;
 use inquisitor_app::error::AppError;
 use inquisitor_app::gate::{NO_GOOD_KEY, Principal, SESSION_COOKIE};
+use inquisitor_app::people::single_sign_on;
 use inquisitor_app::queries::inquiries;
 use inquisitor_values::InquiryId;
 
@@ -44,7 +45,9 @@ pub(crate) async fn enter(State(app): State<Arc<App>>, request: Request, next: N
 /// Runs the request's handler if the gate admits the request.
 pub async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next) -> Result<Response> {
     let credentials = sent_credentials(&request, cookies);
-    let (principal, _slot) = app.gate.enter(credentials, RequestId::of(request.extensions()))?;
+    let id = RequestId::of(request.extensions());
+    let (principal, _slot) = single_sign_on::enter(app, credentials, id).await?;
+    let principal = with_reason(principal, request.headers())?;
     if let Some(connection) = request.extensions().get::<Arc<OpenConnection>>() {
         connection.has_good_key();
     }
@@ -64,6 +67,12 @@ pub async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next)
     // Attach the principal to the response for the access log, which runs outside of this middleware.
     response.extensions_mut().insert(principal);
     Ok(response)
+}
+
+/// Adds the reason that a client gives for a change. The header is UTF-8, in which `%` may encode any byte.
+fn with_reason(principal: Principal, headers: &HeaderMap) -> Result<Principal> {
+    let Some(reason) = headers.get("inquisitor-reason") else { return Ok(principal) };
+    Ok(principal.because(&percent_encoding::percent_decode(reason.as_bytes()).decode_utf8_lossy())?)
 }
 
 /// Extracts the host's state ([`App`]) and the authenticated principal of a request.

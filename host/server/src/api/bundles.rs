@@ -101,11 +101,20 @@ async fn send(
     let (ending, media_type) = if as_pdf { ("pdf", "application/pdf") } else { ("tar", "application/x-tar") };
     let turn = app.budgets.large_response(principal.sees()).await?;
     let file = bundle::export(app, principal, id, period, as_pdf).await?;
-    let length = file.metadata().map_err(|error| HttpError::internal(&error))?.len();
     let name = period.map_or_else(|| format!("{id}.{ending}"), |period| format!("{period}_{id}.{ending}"));
-    // The body holds `turn`, the permit for a large response, until the body is dropped.
+    stream(turn, &name, media_type, file)
+}
+
+/// Sends an exported file. The body holds `turn`, the permit for a large response, until the body is dropped.
+pub(super) fn stream(
+    turn: impl Send + 'static,
+    name: &str,
+    media_type: &'static str,
+    file: std::fs::File,
+) -> Result<Response> {
+    let length = file.metadata().map_err(|error| HttpError::internal(&error))?.len();
     let chunks = ReaderStream::with_capacity(tokio::fs::File::from(file), CHUNK).inspect(move |_| {
         let _ = &turn;
     });
-    Ok(download::streamed(&name, media_type, length, Body::from_stream(chunks)))
+    Ok(download::streamed(name, media_type, length, Body::from_stream(chunks)))
 }

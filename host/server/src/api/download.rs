@@ -16,7 +16,8 @@ use super::large;
 const POLICY: &str =
     "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
 
-pub(super) fn response(turn: Share, name: &str, media_type: &'static str, bytes: Vec<u8>) -> Response {
+/// Sends a file. `turn` is held until the client has received it.
+pub fn response(turn: Share, name: &str, media_type: &'static str, bytes: Vec<u8>) -> Response {
     streamed(name, media_type, bytes.len() as u64, large::body(turn, bytes.into()))
 }
 
@@ -33,7 +34,8 @@ pub(super) fn streamed(name: &str, media_type: &'static str, length: u64, body: 
 
 const CSV: &str = "text/csv; charset=utf-8; header=present";
 
-pub(super) fn whole_csv(name: &str, text: String) -> Response {
+/// Sends a table that is in memory.
+pub fn whole_csv(name: &str, text: String) -> Response {
     streamed(name, CSV, text.len() as u64, Body::from(text))
 }
 

@@ -11,7 +11,7 @@ mod backup;
 mod binary;
 mod bundles;
 mod consistency;
-mod download;
+pub mod download;
 mod events;
 pub mod extract;
 mod imports;
@@ -34,6 +34,7 @@ mod receivers;
 mod revision;
 mod roles;
 mod rows;
+mod signatures;
 mod signed;
 mod tenants;
 
@@ -90,6 +91,7 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
         .merge(receivers::routes())
         .merge(imports::routes())
         .merge(periods::routes())
+        .merge(signatures::routes())
         .merge(events::routes())
         .merge(ledger::routes())
         .merge(signed::routes())

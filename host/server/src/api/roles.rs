@@ -44,10 +44,11 @@ async fn me(Caller(app, principal): Caller, _: NoQuery) -> Result<axum::Json<Me>
     let registry = app.conductor.registry();
     let policy = principal
         .sees()
+        .filter(|_| !principal.is_limited())
         .and_then(|tenant| registry.tenant(tenant))
         .map(|tenant| tenants::policy::view(&tenant.policy));
     let may = Action::ALL.iter().copied().filter(|action| principal.may(*action));
     let actions = may.map(|action| action.name().to_owned()).collect();
-    let Principal { key, role, tenant, .. } = principal;
-    Ok(axum::Json(Me { key, role, tenant, policy, actions }))
+    let Principal { key, role, tenant, watches, .. } = principal;
+    Ok(axum::Json(Me { key, role, tenant, watches, policy, actions }))
 }

@@ -15,8 +15,8 @@ pub(crate) const PUSH_ROUTES: [&str; 3] =
     ["/v1/inquiries/{id}/rows", "/v1/manifests/{id}/rows", "/api/v2/write"];
 
 /// The maximum length of a key that is accepted. The operator's `API_KEY` need not have the format of a
-/// generated key.
-const MAX_KEY: usize = 512;
+/// generated key, and the token of an OpenID provider lists a person's groups.
+const MAX_KEY: usize = 16 << 10;
 
 static KEY_HEADER: HeaderName = HeaderName::from_static("x-inquisitor-key");
 

@@ -40,6 +40,11 @@ impl RequestId {
         extensions.get::<Self>().map_or("", |id| &id.0)
     }
 
+    /// Returns the id.
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
     fn of_headers(headers: &HeaderMap) -> Self {
         let chosen = headers.get(&REQUEST_ID).and_then(|value| value.to_str().ok());
         let good = |id: &&str| {

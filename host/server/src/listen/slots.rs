@@ -277,9 +277,7 @@ mod tests {
         tokio::time::pause();
         let slots = Slots::new(4, Duration::from_secs(10), Router::new());
         let connect = |from: &str| slots.slot(from.parse().unwrap());
-        let key = "k".into();
-        let request = "r".into();
-        let client = Principal { key, role: Role::Submitter, tenant: None, push_to: None, request };
+        let client = Principal::new("k", Role::Submitter, "");
         connect("10.0.0.9").await.bounds.holder.turns.answered(Some(&client));
         for stranger in ["10.0.0.1", "10.0.0.1", "10.0.0.2", "10.0.0.2"] {
             let slot = connect(stranger).await;

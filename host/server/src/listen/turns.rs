@@ -203,9 +203,7 @@ mod tests {
     use super::*;
 
     fn of(tenant: &str) -> Principal {
-        let key = "k".into();
-        let request = "r".into();
-        Principal { key, role: Role::Submitter, tenant: Some(tenant.into()), push_to: None, request }
+        Principal::new("k", Role::Submitter, "").within(Some(tenant.into()))
     }
 
     #[tokio::test]

@@ -60,8 +60,7 @@ async fn take_over(
         certificates: certificates(app, id).await?,
         ..Draft::new(app.conductor.blob(&inquiry.manifest).await?.into())
     };
-    let validation =
-        validate(app, &Principal { tenant: Some(inquiry.tenant), ..principal.clone() }, draft).await?;
+    let validation = validate(app, &principal.within(Some(inquiry.tenant)), draft).await?;
     let has_another = |plan: &Plan| {
         plan.instruments.values().any(|one| one.plugin == plugin.name && one.digest != plugin.digest.as_str())
     };
@@ -72,7 +71,7 @@ async fn take_over(
     }
     Ok(submit(
         app,
-        principal,
+        &principal.because("A new version of a plugin was rolled out.")?,
         validation,
         Origin::Key { key: principal.key.clone() },
         None,

@@ -26,7 +26,7 @@ pub(super) const DECLARED: &str = "declared";
 /// Returns the principal that acts on behalf of the directory of declared manifests, with a new request id.
 pub(super) fn principal() -> Principal {
     let request = format!("{DECLARED}-{}", uuid::Uuid::now_v7());
-    Principal { key: DECLARED.to_owned(), role: Role::Operator, tenant: None, push_to: None, request }
+    Principal::new(DECLARED, Role::Operator, &request)
 }
 
 /// How far the validation of a file got.

@@ -37,6 +37,7 @@ fn plan() -> Plan {
         ..PlannedStep::default()
     };
     Plan {
+        names: Default::default(),
         manifest_id: "cold-chain".into(),
         name: "Cold chain".into(),
         manifest_digest: "cd".repeat(32),
@@ -139,6 +140,7 @@ fn fitting() -> Policy {
         retention: Retention::default(),
         quota: Quota::default(),
         recordings: Default::default(),
+        requires_reasons: false,
     }
 }
 

@@ -26,6 +26,8 @@ pub struct Gauge {
     pub inquiry: Arc<Summary>,
     /// The id of the instrument, `consensus`, or the name of a derived quantity.
     pub subject: String,
+    /// The name by which people know the subject.
+    pub name: String,
     /// The name of the quantity.
     pub quantity: String,
     /// Whether the gauge is labelled with its subject. This is true if the gauge's requirement is named after
@@ -41,6 +43,8 @@ pub struct Gauge {
     pub notes: Vec<String>,
     /// The last value and its unit, formatted for display.
     pub value: Option<(String, String)>,
+    /// The last value as a number, for sorting.
+    pub number: Option<f64>,
     /// The time of the last value.
     pub read: Option<Timestamp>,
     /// The limits as text, such as `2 to 8 °C`.
@@ -95,6 +99,7 @@ pub(super) fn of(
         gauges.extend(others.map(|latest| Gauge {
             inquiry: inquiry.clone(),
             subject: instrument.instrument.clone(),
+            name: instrument.instrument.clone(),
             quantity: latest.quantity.clone(),
             state: if is_silent { Some(State::NoData) } else { None },
             notes: if is_unwatched { vec!["No requirement covers it".to_owned()] } else { Vec::new() },
@@ -104,6 +109,7 @@ pub(super) fn of(
             value: latest.usable.map(|spot| {
                 (reading_in_words(finding, &latest.quantity, spot.value), format::unit(&latest.unit))
             }),
+            number: latest.usable.map(|spot| spot.value),
             read: latest.usable.map(|spot| spot.time),
             limits: None,
             unit: latest.unit.clone(),
@@ -177,6 +183,7 @@ fn watched(
     Gauge {
         inquiry: inquiry.clone(),
         subject: subject.subject.clone(),
+        name: subject.subject.clone(),
         quantity: asked.quantity.clone(),
         state: subject.present.map(|present| present.state),
         notes,
@@ -184,6 +191,7 @@ fn watched(
         goes_by_subject: asked.id == subject.subject,
         is_paused,
         value: subject.latest.map(|value| (scale.number(value), format::unit(scale.unit()))),
+        number: subject.latest,
         read: subject.latest_time.or(read.max()),
         limits: Some(limits.clone()),
         unit: asked.unit.clone(),

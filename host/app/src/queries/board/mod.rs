@@ -14,11 +14,12 @@ use inquisitor_engine::Depth;
 use inquisitor_findings::finding::{Finding, Silence, State};
 use inquisitor_journal::LineageStore as _;
 use inquisitor_notices::CALIBRATION_NOTICE;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
-use self::planned::Planned;
+pub(super) use self::planned::Planned;
 use super::inquiries;
 use super::recent;
+use super::search::{Search, natural_order};
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Principal};
 use crate::state::{App, off_thread};
@@ -39,8 +40,10 @@ const MAX_OTHERS: usize = 64;
 /// The running inquiries that a principal sees.
 #[derive(Default)]
 pub struct Board {
-    /// One page of gauges, the worst states first.
+    /// One page of the gauges that the search has found.
     pub gauges: Vec<Gauge>,
+    /// The number of gauges that the search has found, over all pages.
+    pub found: usize,
     /// The number of gauges in each state, over all pages. The key `None` counts the values that have no
     /// limits.
     pub states: BTreeMap<Option<State>, usize>,
@@ -59,16 +62,32 @@ pub struct Board {
     pub is_cut: bool,
 }
 
-/// Returns the board with the given page of gauges, counted from 0. The result is cached for a second or
-/// more, and all viewers from the same tenant share it.
-pub async fn board(app: &App, principal: &Principal, page: u16) -> Result<Arc<Board>> {
-    app.gate.require(principal, Action::InquiryRead).await?;
-    let key = format!("{page} {}", principal.sees().unwrap_or_default());
-    app.caches.recent.get_or_make(&key, FRESH_SHARE, read(app, principal, page.into())).await
+/// The order of the gauges on a board.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Order {
+    /// The worst states come first.
+    State,
+    /// The gauges follow the names of their watches and sensors, so they keep their places.
+    Name,
 }
 
-async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
-    let (running, is_cut) = inquiries::running_of(app, principal.sees()).await?;
+/// Returns the board with the given page of gauges, counted from 0. The words of `search` leave out only gauges, and no
+/// problem. The result is cached for a second or more, and all viewers who see the same watches share it.
+pub async fn board(
+    app: &App,
+    principal: &Principal,
+    search: &Search,
+    order: Order,
+    page: u16,
+) -> Result<Arc<Board>> {
+    app.gate.require(principal, Action::InquiryRead).await?;
+    let key = format!("{page} {order:?} {search:?} {}", principal.view());
+    app.caches.recent.get_or_make(&key, FRESH_SHARE, read(app, principal, search, order, page.into())).await
+}
+
+async fn read(app: &App, principal: &Principal, search: &Search, order: Order, page: usize) -> Result<Board> {
+    let (mut running, is_cut) = inquiries::running(app, principal.filter()).await?;
+    running.retain(|inquiry| search.has_watch(&inquiry.manifest_id));
     let mut board = Board { running: running.len(), is_cut, ..Board::default() };
     let (queued, begun): (Vec<Summary>, Vec<Summary>) = running.into_iter().partition(|one| one.queued);
     for inquiry in begun.into_iter().rev().map(Arc::new) {
@@ -101,7 +120,14 @@ async fn read(app: &App, principal: &Principal, page: usize) -> Result<Board> {
     board.waiting.extend(Waiting::of_queue(app, &queued).await?);
 
     board.gauges.iter().for_each(|gauge| *board.states.entry(gauge.state).or_default() += 1);
-    board.gauges.sort_by_cached_key(|gauge| (Reverse(gauge.state), natural_order(&gauge.inquiry.name)));
+    board
+        .gauges
+        .retain(|gauge| search.finds(&gauge.inquiry, &[&gauge.name, &gauge.subject, &gauge.quantity]));
+    board.found = board.gauges.len();
+    board.gauges.sort_by_cached_key(|gauge| {
+        let state = if order == Order::State { gauge.state } else { None };
+        (Reverse(state), natural_order(&gauge.inquiry.name), natural_order(&gauge.name))
+    });
     board.gauges = board.gauges.into_iter().skip(page * GAUGES_ON_A_PAGE).take(GAUGES_ON_A_PAGE).collect();
     add_courses(app, principal, &mut board.gauges).await;
     Ok(board)
@@ -119,14 +145,17 @@ pub async fn present(
         .filter(|(_, standing)| standing.is_open)
         .map(|(topic, _)| (topic.requirement, topic.subject))
         .collect();
+    let planned = if inquiry.continuous { Planned::of(app, &inquiry.id).await? } else { Arc::default() };
     let read = off_thread(move || {
         let mut finding: Finding = serde_json::from_slice(&stored.json)?;
         finding.silent = overdue(&finding, inquiry.submitted, Timestamp::now());
-        Ok(Some((
-            gauges::of(&inquiry, &finding, &open, stored.at, Timestamp::now()),
-            finding.silent,
-            stored.at,
-        )))
+        let mut gauges = gauges::of(&inquiry, &finding, &open, stored.at, Timestamp::now());
+        for gauge in &mut gauges {
+            if let Some(name) = planned.names.get(&gauge.subject) {
+                gauge.name.clone_from(name);
+            }
+        }
+        Ok(Some((gauges, finding.silent, stored.at)))
     });
     read.await?.map_err(|error: serde_json::Error| AppError::internal(&error))
 }
@@ -152,16 +181,6 @@ pub(super) fn shortest_gaps(finding: &Finding) -> BTreeMap<&str, TimeSpan> {
         }
     }
     shortest_gaps
-}
-
-/// Returns a sort key for natural, case-insensitive order, in which `fridge 2` comes before `Fridge 10`.
-pub fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
-    let parts = name.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit());
-    parts
-        .map(|part| {
-            (if part[0].is_ascii_digit() { part.len() } else { usize::MAX }, part.to_ascii_lowercase())
-        })
-        .collect()
 }
 
 /// Loads the latest readings for each instrument's gauge whose `course` is empty. The finding cannot supply
@@ -193,14 +212,8 @@ async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn numbers_in_names_are_sorted_by_their_value() {
-        let mut names = ["Ward 10", "ward 2 b", "Ward 2", "Attic", "4th floor"];
-        names.sort_by_key(|name| natural_order(name));
-        assert_eq!(names, ["4th floor", "Attic", "Ward 2", "ward 2 b", "Ward 10"]);
-    }
+/// Returns the name by which people know a subject of an inquiry now.
+pub async fn name_of(app: &App, inquiry: &InquiryId, subject: &str) -> Result<String> {
+    let newest = app.conductor.lineage(inquiry).await?.1.newest;
+    Ok(Planned::of(app, &newest).await?.names.get(subject).map_or(subject, String::as_str).to_owned())
 }

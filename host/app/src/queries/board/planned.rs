@@ -1,5 +1,6 @@
 //! What the board needs from the plan of a watch.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use inquisitor_manifest::plan::Plan;
@@ -13,14 +14,17 @@ use crate::state::App;
 const FRESH_SHARE: u32 = 10_000;
 
 #[derive(Default)]
-pub(super) struct Planned {
+pub(in crate::queries) struct Planned {
+    /// The name of each instrument, by id.
+    pub(in crate::queries) names: BTreeMap<String, String>,
     pub(super) has_receivers: bool,
-    pub(super) calibrations_due: Vec<(String, Timestamp)>,
+    pub(in crate::queries) calibrations_due: Vec<(String, Timestamp)>,
 }
 
 impl Planned {
-    pub(super) async fn of(app: &App, id: &InquiryId) -> Result<Arc<Self>> {
+    pub(in crate::queries) async fn of(app: &App, id: &InquiryId) -> Result<Arc<Self>> {
         let take = |plan: Plan| Self {
+            names: plan.instruments.keys().map(|id| (id.clone(), plan.name_of(id).to_owned())).collect(),
             has_receivers: !plan.receivers().is_empty() || !plan.notify.is_empty(),
             calibrations_due: plan.calibrations_due(),
         };

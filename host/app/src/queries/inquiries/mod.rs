@@ -81,7 +81,7 @@ pub async fn look_up(
     else {
         // The manifest of a removed inquiry is unknown, so a key that is limited to one manifest cannot see
         // removed inquiries.
-        if principal.push_to.is_some() {
+        if principal.push_to.is_some() || principal.is_limited() {
             return Err(missing(id));
         }
         let removed = app.conductor.removed(id).await?;
@@ -90,6 +90,15 @@ pub async fn look_up(
     };
     let permit = app.gate.permit(principal, action, id, Some(&summary.tenant)).await?;
     Ok((summary, permit))
+}
+
+/// Returns whether an inquiry of a tenant that the principal sees also belongs to one of the principal's watches.
+pub(crate) async fn is_seen(app: &App, principal: &Principal, id: &InquiryId) -> Result<bool> {
+    if !principal.is_limited() {
+        return Ok(true);
+    }
+    let summary = app.conductor.summary(id).await?;
+    Ok(summary.is_some_and(|one| principal.sees_manifest(&one.tenant, &one.manifest_id)))
 }
 
 /// Finds an inquiry, and checks that the principal may read it.
@@ -125,6 +134,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         verdict: query.verdict,
         inputs: query.inputs,
         any_input: query.any_input,
+        manifests: principal.watches.clone(),
     };
     let page = app.conductor.inquiries(&filter, before, limit).await?;
     let mut items: Vec<InquirySummary> = page.items.into_iter().map(view::summary).collect();
@@ -137,11 +147,12 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
 /// Returns the running inquiries of one tenant or of all tenants, newest first. The flag is true if the list
 /// is incomplete.
 pub(crate) async fn running_of(app: &App, tenant: Option<&str>) -> Result<(Vec<Summary>, bool)> {
-    let filter = InquiryFilter {
-        tenant: tenant.map(str::to_owned),
-        state: Some(InquiryState::Running),
-        ..Default::default()
-    };
+    running(app, InquiryFilter { tenant: tenant.map(str::to_owned), ..InquiryFilter::default() }).await
+}
+
+/// Like [`running_of`], for the inquiries that pass a filter.
+pub(crate) async fn running(app: &App, filter: InquiryFilter) -> Result<(Vec<Summary>, bool)> {
+    let filter = InquiryFilter { state: Some(InquiryState::Running), ..filter };
     let mut all = Vec::new();
     let mut before = None;
     loop {

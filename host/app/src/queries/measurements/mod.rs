@@ -32,12 +32,13 @@ pub async fn text(app: &App, principal: &Principal, tenant: Option<&str>) -> Res
     app.gate.permit(principal, Action::InquiryRead, "", Some(&tenant)).await.map(drop)?;
     let write = async {
         let _turn = app.budgets.large_response(Some(&tenant)).await?;
-        write(app, &tenant).await
+        write(app, principal, &tenant).await
     };
-    Ok(Bytes::clone(&*app.caches.recent.get_or_make(&tenant, FRESH_SHARE, write).await?))
+    let view = principal.within(Some(tenant.clone())).view();
+    Ok(Bytes::clone(&*app.caches.recent.get_or_make(&view, FRESH_SHARE, write).await?))
 }
 
-async fn write(app: &App, tenant: &str) -> Result<Bytes> {
+async fn write(app: &App, principal: &Principal, tenant: &str) -> Result<Bytes> {
     let mut exposition = Exposition::new(tenant);
     let mut alarms = Vec::new();
     let mut next = Some(u64::MAX);
@@ -47,7 +48,9 @@ async fn write(app: &App, tenant: &str) -> Result<Bytes> {
         alarms.extend(page.items);
         next = page.next;
     }
-    for shown in choose(app.conductor.recent(tenant, LOOKED_AT).await?) {
+    let mut recent = app.conductor.recent(tenant, LOOKED_AT).await?;
+    recent.retain(|inquiry| principal.has_watch(&inquiry.manifest_id));
+    for shown in choose(recent) {
         let finding = latest_finding(app, &shown.inquiry.id).await?;
         let of_plan = |plan: Plan| (plan.monitoring.is_some(), series::intervals(plan));
         let (has_alarms, intervals) = match shown.is_observed() {

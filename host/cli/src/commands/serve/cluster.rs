@@ -27,6 +27,14 @@ pub(super) async fn conductor(effective: &Settings) -> anyhow::Result<ConductorC
     let data_dir = effective.data_dir.clone().context("there is no data directory")?;
     let mut config = ConductorConfig::new(data_dir, effective.raft_node_id.clone().unwrap_or_default());
     config.signer = ledger_key::configured(effective)?;
+    if let Some(keys) =
+        Secret::given_or_read(effective.secrets_key.as_ref(), effective.secrets_key_file.as_deref())?
+    {
+        let vault = inquisitor_conductor::Vault::parse(keys.expose());
+        config.vault = vault
+            .context("SECRETS_KEY must be 32 bytes in Base64, as `openssl rand -base64 32` prints")?
+            .into();
+    }
     let Some(peers) = &effective.raft_peers else {
         if effective.worker_secret.is_some() || effective.max_steps == Some(0) {
             bail!(

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::bail;
 use inquisitor_app::config::{ServerConfig, TlsFiles};
+use inquisitor_app::provider::ProviderConfig;
 use inquisitor_policy::Retention;
 
 use crate::args::serve::Serve;
@@ -73,6 +74,11 @@ pub(super) fn effective(
         (&args.ledger_key, &args.ledger_key_file),
         (&settings.ledger_key, &settings.ledger_key_file),
     )?;
+    let (secrets_key, secrets_key_file) = secret_or_file(
+        "secrets-key",
+        (&args.secrets_key, &args.secrets_key_file),
+        (&settings.secrets_key, &settings.secrets_key_file),
+    )?;
     let role = either(&args.role, &settings.role);
     let is_worker = role == Some(HostRole::Worker);
     let raft_peers = either(&args.raft_peers, &settings.raft_peers);
@@ -133,6 +139,12 @@ pub(super) fn effective(
         worker_secret_file,
         ledger_key,
         ledger_key_file,
+        secrets_key,
+        secrets_key_file,
+        oidc_issuer: either(&args.oidc_issuer, &settings.oidc_issuer),
+        oidc_client_id: either(&args.oidc_client_id, &settings.oidc_client_id),
+        oidc_client_secret: either(&args.oidc_client_secret, &settings.oidc_client_secret),
+        oidc_roles: either(&args.oidc_roles, &settings.oidc_roles),
         raft_tls_ca: either(&args.raft_tls_ca, &settings.raft_tls_ca),
         raft_tls_cert: either(&args.raft_tls_cert, &settings.raft_tls_cert),
         raft_tls_key: either(&args.raft_tls_key, &settings.raft_tls_key),
@@ -202,6 +214,12 @@ pub(super) fn server(effective: &Settings) -> anyhow::Result<ServerConfig> {
     if api_key.is_none() && previous_api_key.is_some() {
         bail!("PREVIOUS_API_KEY is set without API_KEY; set the new key too");
     }
+    let provider = provider(effective)?;
+    if provider.is_some() && api_key.is_none() && effective.role != Some(HostRole::Worker) {
+        bail!(
+            "OIDC_ISSUER is set without API_KEY, and a host without API_KEY asks nobody to sign in; set it too"
+        );
+    }
     let usual = ServerConfig::new(effective.http_listen.unwrap_or((Ipv4Addr::LOCALHOST, PORT).into()));
     let tls = effective
         .http_tls_cert
@@ -212,6 +230,7 @@ pub(super) fn server(effective: &Settings) -> anyhow::Result<ServerConfig> {
         tls,
         api_key,
         previous_api_key,
+        provider,
         is_ready_without_peers: !effective.strict_readiness.unwrap_or(effective.pod_name.is_none()),
         manifest_dir: effective.manifest_dir.clone(),
         artifact_dir: effective.artifact_dir.clone(),
@@ -244,6 +263,28 @@ pub(super) fn server(effective: &Settings) -> anyhow::Result<ServerConfig> {
         },
         ..usual
     })
+}
+
+/// Returns the settings of the OpenID provider, or `None` if none of them is set.
+fn provider(effective: &Settings) -> anyhow::Result<Option<ProviderConfig>> {
+    let Settings { oidc_issuer, oidc_client_id, oidc_client_secret, oidc_roles, .. } = effective;
+    let (issuer, client_id, roles) = match (oidc_issuer, oidc_client_id, oidc_roles) {
+        (None, None, None) if oidc_client_secret.is_none() => return Ok(None),
+        (Some(issuer), Some(client_id), Some(roles)) => (issuer, client_id, roles),
+        _ => bail!("single sign-on needs all of OIDC_ISSUER, OIDC_CLIENT_ID and OIDC_ROLES"),
+    };
+    let url = web_address("--oidc-issuer", issuer)?;
+    if crate::client::is_exposed(&url) {
+        bail!(
+            "OIDC_ISSUER must begin with https://, because anybody on the way could otherwise sign in as anybody"
+        );
+    }
+    Ok(Some(ProviderConfig {
+        issuer: issuer.clone(),
+        client_id: client_id.clone(),
+        client_secret: oidc_client_secret.as_ref().map(|secret| secret.expose().trim().to_owned()),
+        roles: roles.parse().map_err(|why| anyhow::anyhow!("OIDC_ROLES: {why}"))?,
+    }))
 }
 
 /// Returns the key without surrounding whitespace, which files and deployments often add. Fails if the key

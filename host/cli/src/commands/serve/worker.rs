@@ -62,6 +62,8 @@ fn only_for_members(effective: &Settings, server: &ServerConfig) -> Vec<&'static
         ("CLUSTER_SECRET", effective.cluster_secret.is_some() || effective.cluster_secret_file.is_some()),
         ("PREVIOUS_CLUSTER_SECRET", effective.previous_cluster_secret.is_some()),
         ("LEDGER_KEY", effective.ledger_key.is_some() || effective.ledger_key_file.is_some()),
+        ("SECRETS_KEY", effective.secrets_key.is_some() || effective.secrets_key_file.is_some()),
+        ("OIDC_ISSUER", server.provider.is_some()),
         ("RAFT_TLS_KEY", effective.raft_tls_key.is_some()),
         ("RAFT_LISTEN", effective.raft_listen.is_some()),
         ("RAFT_ELECTION_TIMEOUT", effective.raft_election_timeout.is_some()),

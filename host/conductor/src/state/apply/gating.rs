@@ -1,15 +1,19 @@
 //! Tenants, and their keys, uploaded plugins and saved values.
 
-use inquisitor_journal::saved::{MAX_SAVED, SavedKind};
+use std::collections::BTreeSet;
+
+use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::{Applied, Refusal};
-use inquisitor_policy::{Access, DEFAULT_TENANT, MAX_KEYS, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Pulled};
+use inquisitor_policy::{
+    Access, DEFAULT_TENANT, MAX_KEYS, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Pulled, Role,
+};
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use super::effect::{Effect, already_done, done, done_without_entry, refused};
 use super::submission::tenant_use;
 use crate::command::entry::Note;
 use crate::command::facts::TenantFacts;
-use crate::command::key::{KeyFacts, KeyRow};
+use crate::command::key::{KeyFacts, KeyLimits, KeyRow};
 use crate::command::parts::digest;
 use crate::error::{ConductorError, Result};
 use crate::state::keys::{plugin_key, plugin_use_prefix, text_key};
@@ -107,13 +111,13 @@ pub(super) fn remove_tenant(rows: &mut RowWriter, tenant: &str) -> Result<Effect
     Ok(Effect { applied: Applied::Done, changed: true, note })
 }
 
-pub(super) fn create_key(rows: &mut RowWriter, key: &KeyFacts, push_to: Option<&String>) -> Result<Effect> {
+pub(super) fn create_key(rows: &mut RowWriter, key: &KeyFacts, limits: &KeyLimits) -> Result<Effect> {
     if let Some(tenant) = &key.tenant
         && tenant_use(rows, tenant)?.is_none()
     {
         return no_such_tenant(tenant);
     }
-    let encoded = encode(&KeyRow { key: key.clone(), push_to: push_to.cloned() })?;
+    let encoded = encode(&KeyRow { key: key.clone(), limits: limits.clone() })?;
     match rows.get(Table::Keys, key.id.as_bytes())? {
         Some(there) if there == encoded => return already_done(),
         Some(_) => return refused(Refusal::KeyTaken),
@@ -137,6 +141,29 @@ pub(super) fn revoked<'a>(rows: &impl ReadRows, access: &'a Access) -> Result<Op
     let Some(id) = access.key.as_deref() else { return Ok(None) };
     let row: Option<KeyRow> = rows.row(Table::Keys, id.as_bytes())?;
     Ok(row.is_some_and(|row| row.key.revoked.is_some()).then_some(id))
+}
+
+pub(super) fn change_key(
+    rows: &mut RowWriter,
+    id: &str,
+    name: &str,
+    role: Role,
+    watches: &BTreeSet<String>,
+) -> Result<Effect> {
+    let Some(before) = rows.row::<KeyRow>(Table::Keys, id.as_bytes())? else {
+        return refused(Refusal::NoSuchKey { id: id.to_owned() });
+    };
+    let mut after = before.clone();
+    name.clone_into(&mut after.key.name);
+    after.key.role = role;
+    after.limits.watches.clone_from(watches);
+    if after == before {
+        return already_done();
+    }
+    rows.put_row(Table::Keys, id.as_bytes(), &after)?;
+    let note =
+        Note::KeyWas { role: before.key.role, tenant: before.key.tenant, watches: before.limits.watches };
+    Ok(Effect { applied: Applied::Done, changed: true, note })
 }
 
 pub(super) fn revoke_key(rows: &mut RowWriter, id: &str, at: Timestamp) -> Result<Effect> {
@@ -241,8 +268,8 @@ pub(super) fn save(
     let key = text_key(&[kind.name(), tenant, name]);
     let is_full = || {
         Ok::<_, ConductorError>(
-            rows.starting_with(Table::Saved, &text_key(&[kind.name(), tenant]), MAX_SAVED)?.len()
-                == MAX_SAVED,
+            rows.starting_with(Table::Saved, &text_key(&[kind.name(), tenant]), kind.limit())?.len()
+                == kind.limit(),
         )
     };
     match (row, rows.has(Table::Saved, &key)?) {
@@ -250,7 +277,7 @@ pub(super) fn save(
         (None, true) => rows.delete(Table::Saved, &key)?,
         (Some(_), false) if tenant_use(rows, tenant)?.is_none() => return no_such_tenant(tenant),
         (Some(_), false) if is_full()? => {
-            return refused(Refusal::TooMany { what: kind.name().into(), limit: MAX_SAVED });
+            return refused(Refusal::TooMany { what: kind.name().into(), limit: kind.limit() });
         }
         (Some(row), _) => rows.put_row(Table::Saved, &key, &row)?,
     }

@@ -37,6 +37,7 @@ pub fn plan(name: &str, steps: usize) -> Plan {
         ..PlannedStep::default()
     };
     Plan {
+        names: Default::default(),
         manifest_id: "cold-chain".into(),
         name: name.into(),
         manifest_digest: "ab".repeat(32),
@@ -186,6 +187,7 @@ pub fn key(id: &str, tenant: Option<&str>) -> KeyRecord {
         expires: None,
         revoked: None,
         push_to: None,
+        watches: std::collections::BTreeSet::new(),
     }
 }
 

@@ -37,6 +37,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
         capabilities: Default::default(),
     };
     Plan {
+        names: Default::default(),
         manifest_id: "test".to_owned(),
         name: "Test".to_owned(),
         manifest_digest: "0".repeat(64),

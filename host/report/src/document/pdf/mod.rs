@@ -13,7 +13,7 @@ use std::io::Write as _;
 use flate2::Compression;
 use flate2::write::ZlibEncoder;
 use inquisitor_values::Timestamp;
-use pdf_writer::{Date, Filter, Name, Pdf, Rect, Ref, Str, TextStr};
+use pdf_writer::{Chunk, Date, Filter, Name, Pdf, Rect, Ref, Str, TextStr};
 
 use self::pages::Pages;
 use self::paint::{Painter, rounded};
@@ -47,22 +47,12 @@ impl Document {
         let laid_out = Pages::of(self);
         let mut pdf = Pdf::new();
         let mut next = Ref::new(1);
-        let mut painter = Painter::default();
         // The object numbers that are assigned here must not change, because the `appendix` module relies on
         // them when it attaches a bundle.
         let [catalog, tree, resources, outline, info] = [(); 5].map(|()| next.bump());
         let pages: Vec<Ref> = laid_out.pages.iter().map(|_| next.bump()).collect();
         pdf.pages(tree).kids(pages.iter().copied()).count(pages.len() as i32);
-        for (id, page) in pages.iter().zip(&laid_out.pages) {
-            let content = next.bump();
-            pdf.page(*id)
-                .parent(tree)
-                .media_box(Rect::new(0.0, 0.0, rounded(page.width), rounded(page.height)))
-                .contents(content)
-                .pair(Name(b"Resources"), resources);
-            pdf.stream(content, &deflated(&painter.page(page))?).filter(Filter::FlateDecode);
-        }
-        painter.finish(&mut pdf, resources, &mut next)?;
+        write_pages(&mut pdf, &laid_out, &pages, resources, &mut next)?;
         bookmarks(&mut pdf, outline, &mut next, &laid_out, &pages);
         let files: Vec<(&str, Ref)> =
             properties.attachments.iter().map(|one| (one.name, attach(&mut pdf, &mut next, one))).collect();
@@ -80,6 +70,17 @@ impl Document {
         Ok(pdf.finish())
     }
 
+    /// Writes only the pages, for adding them to a finished PDF. The objects are numbered from `next`. Returns the
+    /// objects, and the numbers of the pages among them.
+    pub(crate) fn pdf_pages(&self, next: &mut Ref) -> Result<(Chunk, Vec<Ref>), ReportError> {
+        let laid_out = Pages::of(self);
+        let mut objects = Chunk::new();
+        let resources = next.bump();
+        let pages: Vec<Ref> = laid_out.pages.iter().map(|_| next.bump()).collect();
+        write_pages(&mut objects, &laid_out, &pages, resources, next)?;
+        Ok((objects, pages))
+    }
+
     fn describe(&self, pdf: &mut Pdf, id: Ref, properties: &Properties<'_>) {
         let time = Times::utc().zoned(properties.created);
         let [month, day, hour, minute, second] =
@@ -94,6 +95,29 @@ impl Document {
             info.author(TextStr(&printable(author)));
         }
     }
+}
+
+/// The number of the object that lists the pages of every report.
+pub(crate) const PAGE_TREE: Ref = Ref::new(2);
+
+fn write_pages(
+    pdf: &mut Chunk,
+    laid_out: &Pages<'_>,
+    ids: &[Ref],
+    resources: Ref,
+    next: &mut Ref,
+) -> Result<(), ReportError> {
+    let mut painter = Painter::default();
+    for (id, page) in ids.iter().zip(&laid_out.pages) {
+        let content = next.bump();
+        pdf.page(*id)
+            .parent(PAGE_TREE)
+            .media_box(Rect::new(0.0, 0.0, rounded(page.width), rounded(page.height)))
+            .contents(content)
+            .pair(Name(b"Resources"), resources);
+        pdf.stream(content, &deflated(&painter.page(page))?).filter(Filter::FlateDecode);
+    }
+    painter.finish(pdf, resources, next)
 }
 
 fn bookmarks(pdf: &mut Pdf, outline: Ref, next: &mut Ref, laid_out: &Pages<'_>, pages: &[Ref]) {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pdf_writer::types::{CidFontType, FontFlags, LineCapStyle, LineJoinStyle, SystemInfo, UnicodeCmap};
 use pdf_writer::writers::Resources;
-use pdf_writer::{Content, Filter, Name, Pdf, Rect, Ref, Str};
+use pdf_writer::{Chunk, Content, Filter, Name, Rect, Ref, Str};
 use subsetter::GlyphRemapper;
 use ttf_parser::GlyphId;
 
@@ -102,7 +102,7 @@ impl Painter {
     }
 
     /// Writes the fonts, and writes the resources that all pages share as the object `id`.
-    pub(super) fn finish(self, pdf: &mut Pdf, id: Ref, next: &mut Ref) -> Result<(), ReportError> {
+    pub(super) fn finish(self, pdf: &mut Chunk, id: Ref, next: &mut Ref) -> Result<(), ReportError> {
         let mut fonts = Vec::new();
         for (name, subset) in &self.fonts {
             fonts.push((Name(name.as_bytes()), subset.embed(pdf, next)?));
@@ -119,7 +119,7 @@ impl Painter {
 }
 
 impl Subset {
-    fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Result<Ref, ReportError> {
+    fn embed(&self, pdf: &mut Chunk, next: &mut Ref) -> Result<Ref, ReportError> {
         let [font, glyphs, descriptor, to_unicode, file] = [(); 5].map(|()| next.bump());
         let name = format!("{}+{}", self.tag(), self.font.name);
         let name = Name(name.as_bytes());

@@ -135,6 +135,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         ..PlannedStep::default()
     };
     Plan {
+        names: Default::default(),
         manifest_id: "shipment".into(),
         name: name.into(),
         manifest_digest: "cd".repeat(32),

@@ -103,7 +103,7 @@ pub(super) async fn submit(
     let inputs = if query.dry_run == Some(true) { Inputs::for_check(given) } else { Inputs::Given(given) };
     let validation = receive(&app, &principal, &headers, body, inputs).await?;
     if query.dry_run == Some(true) && validation.validated.plan.is_some() {
-        return Ok(Json(admission::report(&app, validation).await?).into_response());
+        return Ok(Json(admission::report(&app, &principal, validation).await?).into_response());
     }
     let diagnostics = validation.validated.diagnostics.iter();
     let warnings = diagnostics.filter(|one| one.severity == Severity::Warning).cloned().collect();
@@ -182,7 +182,7 @@ async fn validate(
 ) -> Result<Json<ValidationReport>> {
     app.gate.require(&principal, Action::InquiryValidate).await?;
     let validation = receive(&app, &principal, &headers, body, Inputs::for_check(given)).await?;
-    Ok(Json(admission::report(&app, validation).await?))
+    Ok(Json(admission::report(&app, &principal, validation).await?))
 }
 
 /// Reads the manifest and its files from a request, and validates them.

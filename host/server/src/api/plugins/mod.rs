@@ -11,7 +11,6 @@ use http::{HeaderMap, HeaderValue, StatusCode, header};
 use inquisitor_api_types::plugins::{ListQuery, OneQuery, PluginDetails, PluginPage, Rollout};
 use inquisitor_app::App;
 use inquisitor_app::admission::plugins::rollout;
-use inquisitor_app::gate::Principal;
 use inquisitor_app::queries::plugins;
 use inquisitor_app::state::off_thread;
 use inquisitor_executor::catalogue::{Source, read_component};
@@ -90,8 +89,7 @@ async fn roll_out(
     Path(reference): Path<String>,
     Query(query): Query<OneQuery>,
 ) -> Result<Json<Rollout>> {
-    let principal =
-        Principal { tenant: plugins::scope(&app, &principal, query.tenant.as_deref())?, ..principal };
+    let principal = principal.within(plugins::scope(&app, &principal, query.tenant.as_deref())?);
     let plugin = plugins::details(&app, &principal, &reference, None).await?.plugin;
     Ok(Json(Rollout { items: rollout::run(&app, &principal, &plugin).await? }))
 }

@@ -327,6 +327,9 @@ fn read_rows(
     }
 }
 
+/// The memory after which a [`preview`] ends. It suffices for a gateway's batch of some thousand rows.
+const PREVIEW_BYTES: usize = 4 << 20;
+
 /// Returns the first rows of a message, so that a user can choose a column. Each row is a list of column
 /// names with the texts of their cells.
 pub fn preview(body: &[u8]) -> Vec<Vec<(String, String)>> {
@@ -356,14 +359,18 @@ pub fn preview(body: &[u8]) -> Vec<Vec<(String, String)>> {
     else {
         return Vec::new();
     };
-    while found.len() < MAX_FIELDS && rows.read(&mut record, &[]) == Ok(true) {
-        let cells = rows.members().map_or(&header, |members| &members.names).iter().enumerate();
-        found.push(
-            cells
-                .map(|(at, name)| (name.clone(), record.text(at).into_owned()))
-                .filter(|(_, text)| !text.is_empty())
-                .collect(),
-        );
+    let mut bytes = 0;
+    while bytes < PREVIEW_BYTES && rows.read(&mut record, &[]) == Ok(true) {
+        let mut cells = Vec::new();
+        for (at, name) in rows.members().map_or(&header, |members| &members.names).iter().enumerate() {
+            let text = record.text(at);
+            bytes += size_of::<(String, String)>() + name.len() + text.len();
+            if !text.is_empty() {
+                cells.push((name.clone(), text.into_owned()));
+            }
+        }
+        bytes += size_of_val(&cells);
+        found.push(cells);
     }
     found
 }

@@ -59,7 +59,10 @@ pub(in crate::state::apply) fn take_over(
 /// Removes the periods and closed alarms of an inquiry. The rest of the lineage is removed together with its
 /// last inquiry.
 pub(in crate::state::apply) fn remove(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
-    let Some(Link { lineage: id, .. }) = rows.row(Table::Links, inquiry.as_bytes())? else { return Ok(()) };
+    let Some(Link { lineage: id, .. }) = rows.row(Table::Links, inquiry.as_bytes())? else {
+        rows.delete_starting_with(Table::SignOffs, &text_key(&[inquiry]))?;
+        return Ok(());
+    };
     let mut lineage = lineages::lineage(rows, &id)?;
     lineage.inquiries = lineage.inquiries.saturating_sub(1);
     let is_last = lineage.inquiries == 0;
@@ -69,7 +72,7 @@ pub(in crate::state::apply) fn remove(rows: &mut RowWriter, inquiry: &InquiryId)
     if !is_last {
         return rows.put_row(Table::Lineages, id.as_bytes(), &lineage);
     }
-    for table in [Table::Topics, Table::Pauses, Table::Chunks, Table::Series] {
+    for table in [Table::Topics, Table::Pauses, Table::Chunks, Table::Series, Table::SignOffs] {
         rows.delete_starting_with(table, &text_key(&[&id]))?;
     }
     rows.delete(Table::Lineages, id.as_bytes())

@@ -13,6 +13,7 @@ mod series;
 
 use inquisitor_journal::Refusal;
 use inquisitor_journal::lineage::LineageChange;
+use inquisitor_journal::sign_off::SignOff;
 use inquisitor_values::{InquiryId, Timestamp};
 
 pub(super) use self::alarms::left_open;
@@ -22,8 +23,11 @@ use super::effect::{Effect, already_done, done, no_such_inquiry, refused};
 use super::gathered;
 use super::inquiries::inquiry_row;
 use crate::error::Result;
+use crate::state::keys::numbered_key;
+use crate::state::lineages;
 use crate::state::record::InquiryStage;
 use crate::state::rows::RowWriter;
+use crate::state::table::Table;
 
 /// Applies a change. `entry` is the index that its ledger entry will have.
 pub(super) fn change(
@@ -51,6 +55,11 @@ pub(super) fn change(
         _ => {}
     }
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
+    if let LineageChange::SignOff(sign_off) = change {
+        let key = numbered_key(&[&lineages::link(rows, inquiry)?.lineage], entry);
+        rows.put_row(Table::SignOffs, &key, &SignOff { id: entry, ..SignOff::clone(sign_off) })?;
+        return done();
+    }
     if row.stage != InquiryStage::Running {
         return refused(Refusal::Ended);
     }
@@ -90,6 +99,7 @@ pub(super) fn change(
         | LineageChange::Notified { .. }
         | LineageChange::Receipt { .. }
         | LineageChange::ExpireSeries { .. }
+        | LineageChange::SignOff(_)
         | LineageChange::Settled { .. } => already_done(),
     }
 }

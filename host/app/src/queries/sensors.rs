@@ -1,0 +1,106 @@
+//! Lists the sensors of all watches as the rows of a table.
+
+use std::cmp::{Ordering, Reverse};
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use inquisitor_conductor::Summary;
+use inquisitor_values::Timestamp;
+
+use super::board::{self, Gauge, Planned};
+use super::search::{Search, natural_order};
+use super::watches;
+use crate::error::Result;
+use crate::gate::{Action, Principal};
+use crate::state::App;
+
+/// One instrument of a watch.
+pub struct Sensor {
+    /// The newest inquiry of the watch.
+    pub watch: Arc<Summary>,
+    /// The instrument's id.
+    pub id: String,
+    /// The name by which people know it.
+    pub name: String,
+    /// Its value in the worst state, or `None` before its first reading.
+    pub gauge: Option<Gauge>,
+    /// When its next calibration is due.
+    pub due: Option<Timestamp>,
+}
+
+/// A column by which the table can be sorted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Column {
+    /// The sensor's name.
+    Name,
+    /// The name of its watch.
+    Watch,
+    /// Its latest value.
+    Value,
+    /// Its state, the worst first.
+    State,
+    /// Its lower limit, and then its upper limit.
+    Limits,
+    /// The time of its latest reading, the oldest first.
+    Read,
+    /// The date of its next calibration, the earliest first.
+    Due,
+}
+
+/// Returns the sensors that a search finds, in the order of a column. The list is never cached, so it shows an edit at
+/// once.
+pub async fn list(app: &App, principal: &Principal, search: &Search, column: Column) -> Result<Vec<Sensor>> {
+    app.gate.require(principal, Action::InquiryRead).await?;
+    let mut all = Vec::new();
+    for watch in watches::seen(app, principal).await? {
+        if search.has_watch(&watch.manifest_id) {
+            all.extend(of_watch(app, Arc::new(watch)).await?);
+        }
+    }
+    all.retain(|one| {
+        search
+            .finds(&one.watch, &[&one.name, &one.id, one.gauge.as_ref().map_or("", |gauge| &gauge.quantity)])
+    });
+    let number =
+        |one: &Sensor, pick: fn(&Gauge) -> Option<f64>| one.gauge.as_ref().and_then(pick).unwrap_or(f64::MAX);
+    let by = |pick, one: &Sensor, other: &Sensor| -> Ordering {
+        number(one, pick).total_cmp(&number(other, pick))
+    };
+    match column {
+        Column::Watch => {}
+        Column::Name => all.sort_by_cached_key(|one| natural_order(&one.name)),
+        Column::Value => all.sort_by(|one, other| by(|gauge| gauge.number, one, other)),
+        Column::State => all.sort_by_key(|one| Reverse(one.gauge.as_ref().map(|gauge| gauge.state))),
+        Column::Limits => {
+            all.sort_by(|one, other| {
+                by(|gauge| gauge.min, one, other).then(by(|gauge| gauge.max, one, other))
+            });
+        }
+        Column::Read => all.sort_by_key(|one| one.gauge.as_ref().and_then(|gauge| gauge.read)),
+        Column::Due => all.sort_by_key(|one| one.due.unwrap_or(Timestamp::MAX)),
+    }
+    Ok(all)
+}
+
+/// Returns the sensors of one watch, in the order of their names.
+async fn of_watch(app: &App, watch: Arc<Summary>) -> Result<Vec<Sensor>> {
+    let planned = Planned::of(app, &watch.id).await?;
+    let mut gauges = board::present(app, watch.clone()).await?.unwrap_or_default().0;
+    // The last gauge of a subject is the one that stays in the map.
+    gauges.sort_by_key(|gauge| gauge.state);
+    let mut gauges: HashMap<String, Gauge> =
+        gauges.into_iter().map(|one| (one.subject.clone(), one)).collect();
+    let mut sensors = Vec::new();
+    for (id, name) in &planned.names {
+        let due = planned.calibrations_due.iter().filter(|(own, _)| own == id).map(|(_, due)| *due).min();
+        sensors.push(Sensor {
+            watch: watch.clone(),
+            id: id.clone(),
+            name: name.clone(),
+            gauge: gauges.remove(id),
+            due,
+        });
+    }
+    sensors.sort_by_cached_key(|one| natural_order(&one.name));
+    Ok(sensors)
+}

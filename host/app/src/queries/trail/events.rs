@@ -1,0 +1,242 @@
+//! Words one ledger entry as events of the audit trail.
+
+use inquisitor_ledger::Entry;
+use inquisitor_values::{InquiryId, Timestamp};
+use serde_json::Value;
+
+use super::{Event, edits};
+use crate::error::Result;
+use crate::gate::BOOTSTRAP;
+use crate::people::{SET_PASSWORD, SIGN_IN, SIGN_OUT};
+use crate::queries::board::name_of;
+use crate::state::App;
+
+const ACCESS: &str = "access-decided";
+const REVOKED: &str = "key-revoked";
+
+/// Returns whether an entry is of a frequent kind that only the host writes. This is faster than parsing the entry.
+pub(super) fn is_routine(bytes: &[u8]) -> bool {
+    // In canonical JSON, the kind follows the body, so a text in the body cannot pass for it.
+    let kind = str::from_utf8(bytes).ok().and_then(|text| text.rsplit_once(r#""kind":""#));
+    kind.is_some_and(|(_, kind)| {
+        ["rounds-", "step-", "finding-", "rows-"].iter().any(|usual| kind.starts_with(usual))
+    })
+}
+
+fn text(entry: &Entry, field: &str) -> String {
+    match entry.body.get(field) {
+        Some(Value::String(text)) => text.clone(),
+        None | Some(Value::Null) => String::new(),
+        Some(other) => other.to_string(),
+    }
+}
+
+fn list(value: Option<&Value>) -> Vec<String> {
+    value
+        .and_then(Value::as_array)
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str)
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Returns the action whose access decision directly precedes an entry of this kind, if a request has caused it.
+fn action_of(kind: &str) -> &'static [&'static str] {
+    match kind {
+        "inquiry-submitted" => &["inquiry.submit"],
+        "inquiry-cancel-requested" => &["inquiry.cancel"],
+        "inquiry-removed" | "readings-removed" => &["inquiry.remove"],
+        "series-imported" => &["inquiry.import"],
+        "alarm-acknowledged" => &["alarm.acknowledge"],
+        "pause-planned" | "pause-ended" => &["alarm.pause"],
+        "report-signed" => &["report.sign", "check.record"],
+        "receiver-changed" => &["receiver.manage"],
+        "key-created" => &["key.manage", SIGN_IN],
+        "key-changed" | REVOKED => &["key.manage"],
+        "tenant-created" | "tenant-updated" | "tenant-removed" => &["tenant.manage"],
+        "plugin-installed" => &["plugin.upload"],
+        "plugin-removed" => &["plugin.remove"],
+        _ => &[],
+    }
+}
+
+/// Returns whether `access` is the decision that allowed the change in the next entry.
+fn allowed(access: &Entry, change: &Entry) -> bool {
+    let names_same_key = !change.kind.starts_with("key-") || text(access, "resource") == text(change, "key");
+    access.kind == ACCESS
+        && access.body.get("allowed") == Some(&Value::Bool(true))
+        && access.inquiry == change.inquiry
+        && names_same_key
+        && action_of(&change.kind).contains(&text(access, "action").as_str())
+}
+
+fn name(app: &App, key: &str) -> String {
+    match (key, app.conductor.registry().key(key)) {
+        (_, Some(record)) => record.name.clone(),
+        ("", None) => "The host".to_owned(),
+        (BOOTSTRAP, None) => "Administrator’s key".to_owned(),
+        (other, None) => other.to_owned(),
+    }
+}
+
+fn role(role: Option<&Value>, watches: Option<&Value>) -> String {
+    let role = role.and_then(Value::as_str).unwrap_or_default();
+    match &list(watches)[..] {
+        [] => role.to_owned(),
+        watches => format!("{role} of {}", watches.join(", ")),
+    }
+}
+
+/// Returns the events of an entry. `neighbours` has the entries before and after it.
+pub(super) async fn of(app: &App, entry: &Entry, neighbours: &[Option<Entry>; 2]) -> Result<Vec<Event>> {
+    let [previous, next] = neighbours;
+    let access =
+        if entry.kind == ACCESS { Some(entry) } else { previous.as_ref().filter(|one| allowed(one, entry)) };
+    let at = entry.time.parse().ok().and_then(Timestamp::from_jiff).unwrap_or_default();
+    let key = access.map(|access| text(access, "key")).unwrap_or_default();
+    let why = access.map(|access| text(access, "reason")).unwrap_or_default();
+    let mut event = Event { entry: entry.index, at, who: name(app, &key), key, why, ..Event::default() };
+    let inquiry = InquiryId::new(&entry.inquiry);
+    if let Some(summary) = if inquiry.is_empty() { None } else { app.conductor.summary(&inquiry).await? } {
+        event.manifest_id = summary.manifest_id;
+        event.watch = summary.name;
+    }
+    let mut events = match entry.kind.as_str() {
+        ACCESS if let Some(change) = next.as_ref().filter(|next| allowed(entry, next)) => {
+            // The entry of a revocation names no tenant, so its access decision tells it.
+            let revocation = if change.kind == REVOKED { of_change(app, change, event)? } else { None };
+            Vec::from_iter(revocation)
+        }
+        REVOKED => Vec::new(),
+        ACCESS => Vec::from_iter(of_access(app, entry, event)),
+        "inquiry-submitted" if entry.body.contains_key("predecessor") => {
+            let predecessor = InquiryId::new(text(entry, "predecessor"));
+            match edits::of(app, &event, Some(&predecessor), &inquiry).await? {
+                Some(events) if !events.is_empty() => events,
+                _ => {
+                    let after = list(entry.body.get("changes")).join("; ");
+                    vec![Event { what: "Edited the watch".to_owned(), after, ..event }]
+                }
+            }
+        }
+        "inquiry-submitted" if text(entry, "continuous") == "true" => {
+            let mut events = edits::of(app, &event, None, &inquiry).await?.unwrap_or_default();
+            events.push(Event { what: "Began the watch".to_owned(), ..event });
+            events
+        }
+        _ => Vec::from_iter(of_change(app, entry, event)?),
+    };
+    for (id, shown) in events.iter_mut().flat_map(|event| &mut event.sensors) {
+        *shown = name_of(app, &inquiry, id).await?;
+    }
+    Ok(events)
+}
+
+/// Words an access decision that no entry of a change follows.
+fn of_access(app: &App, entry: &Entry, mut event: Event) -> Option<Event> {
+    let action = text(entry, "action");
+    let resource = text(entry, "resource");
+    if entry.body.get("allowed") != Some(&Value::Bool(true)) {
+        if event.key.is_empty() {
+            "Somebody unknown".clone_into(&mut event.who);
+        }
+        let what = match action.as_str() {
+            SIGN_IN => "Failed to sign in, or to sign a report".to_owned(),
+            "authenticate" => "Failed to sign in".to_owned(),
+            _ => format!("Was refused {action}"),
+        };
+        let count = text(entry, "count");
+        return Some(Event {
+            what: if count == "1" { what } else { format!("{what}, {count} times") },
+            ..event
+        });
+    }
+    event.what = match action.as_str() {
+        SIGN_IN => "Signed in".to_owned(),
+        SIGN_OUT => format!("Ended a session of {}", name(app, &resource)),
+        SET_PASSWORD => "Chose a password".to_owned(),
+        "key.manage" if app.conductor.registry().key(&resource).is_some() => {
+            format!("Made a link with which {} chooses a password", name(app, &resource))
+        }
+        "key.manage" => "Made or withdrew an invitation".to_owned(),
+        "receiver.manage" => format!("Saved or removed the receiver {resource}"),
+        "receiver.test" => "Sent a test message".to_owned(),
+        "cleanup.acknowledge" => "Stated that a device is safe".to_owned(),
+        "inquiry.answer" => "Answered a question".to_owned(),
+        "host.backup" => "Made a backup".to_owned(),
+        "host.manage" => "Managed the cluster".to_owned(),
+        _ => return None,
+    };
+    Some(event)
+}
+
+fn of_change(app: &App, entry: &Entry, mut event: Event) -> Result<Option<Event>> {
+    let field = |name: &str| text(entry, name);
+    let body = &entry.body;
+    if event.why.is_empty() {
+        event.why = [field("reason"), field("rule")].concat();
+    }
+    let mut sensors = Vec::new();
+    event.what = match entry.kind.as_str() {
+        "inquiry-submitted" => format!("Ran {}", field("name")),
+        // An edit ends the revision before it, which is no event of its own.
+        "inquiry-cancel-requested" if !body.contains_key("successor") => "Ended it".to_owned(),
+        "inquiry-removed"
+        | "readings-removed"
+        | "periods-removed"
+        | "period-readings-removed"
+        | "series-removed" => "Removed records".to_owned(),
+        "series-imported" => {
+            sensors.push(field("instrument"));
+            format!("Imported {} readings from {}", field("count"), field("file"))
+        }
+        "alarm-acknowledged" => {
+            let alarm = field("alarm").parse().ok().map(|id| app.conductor.alarm(id)).transpose()?.flatten();
+            sensors.extend(alarm.map(|stored| stored.alarm.incident.topic.subject));
+            format!("Acknowledged alarm {}", field("alarm"))
+        }
+        "pause-planned" => {
+            sensors = list(body.get("subjects"));
+            let minute = |name| field(name).get(..16).unwrap_or_default().replace('T', " ");
+            format!("Paused the alarms from {} to {} UTC", minute("from"), minute("until"))
+        }
+        "pause-ended" => "Ended a pause".to_owned(),
+        "report-signed" if field("meaning") == "checked" => {
+            format!("Checked minimum and maximum, {}", field("range"))
+        }
+        "report-signed" => {
+            let covered = [field("period"), field("range")].concat();
+            format!("Signed the report {covered} as {}", field("meaning")).replace("  ", " ")
+        }
+        "receiver-changed" => {
+            event.before = field("before");
+            event.after = field("after");
+            let verb = match (event.before.is_empty(), event.after.is_empty()) {
+                (true, _) => "Added",
+                (_, true) => "Removed",
+                _ => "Changed",
+            };
+            format!("{verb} the receiver {}", field("receiver"))
+        }
+        "key-created" => {
+            event.after = role(body.get("role"), body.get("watches"));
+            format!("Gave access to {}", field("name"))
+        }
+        "key-changed" => {
+            let before = body.get("before").unwrap_or(&Value::Null);
+            event.before = role(before.get("role"), before.get("watches"));
+            event.after = role(body.get("role"), body.get("watches"));
+            format!("Changed the access of {}", field("name"))
+        }
+        REVOKED => format!("Revoked the access of {}", name(app, &field("key"))),
+        "tenant-created" => format!("Added the organisation {}", field("tenant")),
+        "tenant-updated" => format!("Changed the policy of {}", field("tenant")),
+        "tenant-removed" => format!("Removed the organisation {}", field("tenant")),
+        "plugin-installed" => format!("Installed the plugin {} {}", field("name"), field("version")),
+        "plugin-removed" => "Removed a plugin".to_owned(),
+        _ => return Ok(None),
+    };
+    event.sensors = sensors.into_iter().map(|id| (id, String::new())).collect();
+    Ok(Some(event))
+}

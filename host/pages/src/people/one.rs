@@ -1,0 +1,113 @@
+//! The page of one person: the password, the role and the sessions. People see their own page with any role.
+
+use askama::Template;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use http::StatusCode;
+use inquisitor_app::App;
+use inquisitor_app::admission::keys as admission;
+use inquisitor_app::gate::{Action, Credential, MIN_PASSWORD, Principal};
+use inquisitor_app::people::{self, invitations, password, sessions};
+use inquisitor_app::queries::{keys, watches};
+use inquisitor_app::saved::{Account, Session};
+use inquisitor_journal::saved::Saved;
+use inquisitor_policy::KeyRecord;
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::api::extract::Path;
+use inquisitor_server::problem::{HttpError, Result};
+
+use super::{access, join_link, way};
+use crate::form::{Form, Group};
+use crate::frame::{Frame, render};
+
+#[derive(Template)]
+#[template(path = "people/one.html")]
+struct Person {
+    frame: Frame,
+    /// The present role and watches.
+    form: Form,
+    groups: Vec<Group>,
+    person: KeyRecord,
+    account: Option<Account>,
+    is_own: bool,
+    sessions: Vec<Saved<Session>>,
+    credential: Credential,
+    outcome: Outcome,
+}
+
+/// What the submitted form has done.
+enum Outcome {
+    Nothing,
+    Link(String),
+    PasswordChanged,
+    Refused(HttpError),
+}
+
+impl Person {
+    fn is_of_provider(&self) -> bool {
+        matches!(self.account, Some(Account::Provider))
+    }
+
+    fn has_password(&self) -> bool {
+        matches!(self.account, Some(Account::Password(_)))
+    }
+
+    fn is_this_browser(&self, session: &Saved<Session>) -> bool {
+        matches!(&self.credential, Credential::Session(name) if *name == session.name)
+    }
+}
+
+async fn change(app: &App, principal: &Principal, frame: &Frame, key: &str, form: &Form) -> Result<Outcome> {
+    if let Some(session) = form.filled("end") {
+        sessions::end(app, principal, key, session).await?;
+    } else if form.filled("link").is_some() {
+        return Ok(Outcome::Link(join_link(frame, &invitations::renew(app, principal, key).await?)));
+    } else if form.filled("role").is_some() {
+        admission::change(app, principal, key, access::role(form)?, access::ticked(form)).await?;
+    } else if key == principal.key {
+        password::change(app, principal, form.raw("present"), form.raw("password")).await?;
+        return Ok(Outcome::PasswordChanged);
+    }
+    Ok(Outcome::Nothing)
+}
+
+pub(crate) async fn page(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Path(key): Path<String>,
+    sent: Form,
+) -> Result<Response> {
+    let is_own = key == principal.key;
+    if !is_own {
+        app.gate.require(&principal, Action::KeyRead).await?;
+    }
+    let mut outcome = Outcome::Nothing;
+    if sent.is_sent {
+        outcome = change(&app, &principal, &frame, &key, &sent).await.unwrap_or_else(Outcome::Refused);
+        if matches!(outcome, Outcome::Nothing) {
+            return Ok(Redirect::to(&frame.path).into_response());
+        }
+    }
+    let person = keys::find(&app.conductor.registry(), &principal, &key)?;
+    let mut form = Form::default();
+    form.set("role", person.role.as_str());
+    for id in &person.watches {
+        form.set(&access::field_name(id), "on");
+    }
+    let mut running = watches::seen(&app, &principal).await?;
+    running.retain(|watch| person.tenant.as_ref() == Some(&watch.tenant));
+    let mut groups = vec![Group::open("Access", [access::role_field()])];
+    groups.extend(access::Offered::of(&running, &person.watches).group());
+    let status = if let Outcome::Refused(error) = &outcome { error.status() } else { StatusCode::OK };
+    let page = Person {
+        account: people::account(&app, &key)?,
+        sessions: sessions::list(&app, &principal, &key).await?,
+        credential: principal.credential,
+        frame,
+        form,
+        groups,
+        person,
+        is_own,
+        outcome,
+    };
+    Ok((status, render(&page)?).into_response())
+}
