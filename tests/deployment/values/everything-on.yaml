@@ -38,6 +38,8 @@ service:
   annotations: {example.org/a: b}
   loadBalancerSourceRanges: [192.0.2.0/24]
 externalUrl: https://inquisitor.example.org
+oidc: {issuer: "https://login.example.org", clientId: inquisitor, existingSecret: iq-oidc, roles: [it=admin, quality=operator@lab-a]}
+savedSecrets: {existingSecret: iq-saved}
 ingress:
   enabled: true
   className: nginx

@@ -247,10 +247,27 @@ ledger:
   # If empty, the chart generates a key and keeps it across upgrades.
   key: ""
 
+savedSecrets:
+  # -- Your own Secret with the entry `secrets-key`, from `openssl rand -base64 32`. That key encrypts the passwords and tokens that
+  # people type into forms. If empty, they are not encrypted.
+  existingSecret: ""
+
 http:
   tls:
     # -- Secret with `ca.crt`, `tls.crt` and `tls.key` whose certificate names the Service and `localhost`. If empty, the API uses plain HTTP.
     existingSecret: ""
+
+## Single sign-on
+
+oidc:
+  # -- URL of the OpenID provider. It needs `externalUrl`, and a rule in `networkPolicy.egress`. If empty, people sign in with passwords.
+  issuer: ""
+  # -- Id of the cluster at the provider.
+  clientId: ""
+  # -- Your own Secret with the entry `client-secret`. A public client has none.
+  existingSecret: ""
+  # -- The role of each group, such as `[it=admin, quality=operator@lab-a]`. The first entry that fits a person decides.
+  roles: []
 
 ## Network
 

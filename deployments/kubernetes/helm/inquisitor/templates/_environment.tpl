@@ -57,6 +57,13 @@ STRICT_READINESS: "true"
 {{- with .Values.externalUrl }}
 EXTERNAL_URL: {{ . | quote }}
 {{- end }}
+{{- with (default dict .Values.oidc) }}
+{{- if .issuer }}
+OIDC_ISSUER: {{ .issuer | quote }}
+OIDC_CLIENT_ID: {{ .clientId | quote }}
+OIDC_ROLES: {{ join "," .roles | quote }}
+{{- end }}
+{{- end }}
 {{- if .Values.api.enabled }}
 MAX_STEPS: {{ int .Values.api.maxStepsOnMembers | quote }}
 {{- end }}
@@ -77,7 +84,7 @@ RAFT_TLS_KEY: "/app/raft-tls/tls.key"
 
 {{/* Variables that a worker must not have, or has no use for. */}}
 {{- define "inquisitor.memberOnly" -}}
-^((PREVIOUS_)?(API_KEY|CLUSTER_SECRET)(_FILE)?|LEDGER_KEY(_FILE)?|RAFT_(TLS_.*|LISTEN|NODE_ID|REJOIN|ELECTION_TIMEOUT)|DATA_DIR|ARTIFACT_DIR|INQUISITOR_PLUGIN_DIR|STRICT_READINESS|HOST_ROLE)$
+^((PREVIOUS_)?(API_KEY|CLUSTER_SECRET)(_FILE)?|(LEDGER|SECRETS)_KEY(_FILE)?|OIDC_.*|RAFT_(TLS_.*|LISTEN|NODE_ID|REJOIN|ELECTION_TIMEOUT)|DATA_DIR|ARTIFACT_DIR|INQUISITOR_PLUGIN_DIR|STRICT_READINESS|HOST_ROLE)$
 {{- end -}}
 
 {{/* A list of variables without those that a second list names, and then the second list. Call with both lists. */}}
@@ -140,6 +147,20 @@ RAFT_TLS_KEY: "/app/raft-tls/tls.key"
       {{- if not (default dict .Values.ledger).existingSecret }}
       optional: true
       {{- end }}
+{{- with (default dict .Values.savedSecrets).existingSecret }}
+- name: SECRETS_KEY
+  valueFrom:
+    secretKeyRef:
+      name: {{ . }}
+      key: secrets-key
+{{- end }}
+{{- with (default dict .Values.oidc).existingSecret }}
+- name: OIDC_CLIENT_SECRET
+  valueFrom:
+    secretKeyRef:
+      name: {{ . }}
+      key: client-secret
+{{- end }}
 {{- if .Values.api.enabled }}
 {{ include "inquisitor.workerCredential" . }}
 {{- end }}

@@ -73,6 +73,14 @@
 {{- if and (eq (include "inquisitor.ledgerSecretName" .) (include "inquisitor.secretName" .)) (has "ledger-key" (values .Values.secrets.allow)) -}}
 {{- $problems = append $problems "secrets.allow names ledger-key, which neither a worker's files nor a manifest may reveal" -}}
 {{- end -}}
+{{- $oidc := default dict .Values.oidc -}}
+{{- if and (or $oidc.issuer $oidc.clientId $oidc.roles $oidc.existingSecret) (not (and $oidc.issuer $oidc.clientId $oidc.roles .Values.externalUrl)) -}}
+{{- $problems = append $problems "single sign-on needs all of oidc.issuer, oidc.clientId, oidc.roles and externalUrl" -}}
+{{- end -}}
+{{- $savedSecrets := default dict .Values.savedSecrets -}}
+{{- if and (eq (toString $savedSecrets.existingSecret) (include "inquisitor.secretName" .)) (has "secrets-key" (values .Values.secrets.allow)) -}}
+{{- $problems = append $problems "secrets.allow names secrets-key, which neither a worker's files nor a manifest may reveal" -}}
+{{- end -}}
 {{- if and .Values.ingress.enabled (not .Values.ingress.hosts) -}}
 {{- $problems = append $problems "ingress.enabled without ingress.hosts" -}}
 {{- end -}}
@@ -127,7 +135,7 @@ api.workerSecret must differ from the cluster secret and the administrator's key
 secrets.allow names {{ $entry }}, which neither a worker's files nor a manifest may reveal
 {{- end }}
 {{- end }}
-{{- $private := list (include "inquisitor.secretName" .) (include "inquisitor.clusterSecretName" .) (include "inquisitor.ledgerSecretName" .) .Values.raft.tls.existingSecret | compact }}
+{{- $private := list (include "inquisitor.secretName" .) (include "inquisitor.clusterSecretName" .) (include "inquisitor.ledgerSecretName" .) .Values.raft.tls.existingSecret (default dict .Values.oidc).existingSecret (default dict .Values.savedSecrets).existingSecret | compact }}
 {{- range $volume := .Values.extraVolumes }}
 {{- if and (has (dig "secret" "secretName" "" $volume) $private) (not (dig "secret" "items" list $volume)) }}
 extraVolumes: workers mount {{ $volume.name }} too, and it holds the members' keys; choose its entries with `items`
