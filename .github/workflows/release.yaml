@@ -1,4 +1,4 @@
-# A tag v* publishes the image, the chart and a GitHub release with the archive. A push to main publishes only the image.
+# A tag v* publishes the image, the chart and a GitHub release with the archives and packages. A push to main publishes only the image.
 # Each job waits for the one before it, so the chart never names a missing image, and the release appears last.
 name: Release
 
@@ -40,7 +40,12 @@ jobs:
   archive:
     needs: check
     if: github.ref_type == 'tag'
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        include:
+          - { runner: ubuntu-24.04, target: x86_64-unknown-linux-gnu }
+          - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-gnu }
+    runs-on: ${{ matrix.runner }}
     # The Dockerfile builds in the same image. A binary built on the runner itself would need a newer glibc.
     container: rust:1.95-bookworm
     timeout-minutes: 90
@@ -52,12 +57,12 @@ jobs:
           persist-credentials: false
       - name: Install venv for the plugin python
         run: apt-get update && apt-get install --yes --no-install-recommends python3-venv
-      - name: Build the archive
+      - name: Build the archive and the package
         # RUST_VERSION is set by the container's image, and names its toolchain.
-        run: RUSTUP_TOOLCHAIN="$RUST_VERSION" RUSTUP_AUTO_INSTALL=0 cargo xtask dist
+        run: RUSTUP_TOOLCHAIN="$RUST_VERSION" RUSTUP_AUTO_INSTALL=0 cargo xtask dist --target ${{ matrix.target }}
       - uses: actions/upload-artifact@v7
         with:
-          name: archive
+          name: ${{ matrix.target }}
           path: target/dist/
           if-no-files-found: error
 
@@ -65,7 +70,12 @@ jobs:
     needs: [check, archive]
     # On main, the job `archive` is skipped, which would skip this job too.
     if: ${{ !cancelled() && needs.check.result == 'success' && (github.ref_type == 'branch' || needs.archive.result == 'success') }}
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        include:
+          - { runner: ubuntu-24.04, architecture: amd64 }
+          - { runner: ubuntu-24.04-arm, architecture: arm64 }
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     permissions:
       contents: read
@@ -81,20 +91,38 @@ jobs:
       - name: Push the image
         env:
           TOKEN: ${{ github.token }}
+          ARCHITECTURE: ${{ matrix.architecture }}
         run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+          docker tag inquisitor "$IMAGE:sha-${GITHUB_SHA:0:7}-$ARCHITECTURE"
+          docker push "$IMAGE:sha-${GITHUB_SHA:0:7}-$ARCHITECTURE"
+
+  # The tags that users pull name both architectures.
+  tags:
+    needs: image
+    if: ${{ !cancelled() && needs.image.result == 'success' }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      packages: write
+    steps:
+      - name: Tag the images
+        env:
+          TOKEN: ${{ github.token }}
+        run: |
+          commit=sha-${GITHUB_SHA:0:7}
           if [[ $GITHUB_REF_TYPE == tag ]]; then
             tags=("$GITHUB_REF_NAME")
           else
-            tags=("sha-${GITHUB_SHA:0:7}" latest)
+            tags=("$commit" latest)
           fi
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
           for tag in "${tags[@]}"; do
-            docker tag inquisitor "$IMAGE:$tag"
-            docker push "$IMAGE:$tag"
+            docker buildx imagetools create --tag "$IMAGE:$tag" "$IMAGE:$commit-amd64" "$IMAGE:$commit-arm64"
           done
 
   chart:
-    needs: image
+    needs: tags
     if: github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 10

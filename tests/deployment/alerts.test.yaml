@@ -428,7 +428,10 @@ tests:
       - {series: 'inquisitor_instrument_agrees{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", instance="m1", instrument="a", quantity="t"}', values: '1x50 0x3 1x70'}
       - {series: 'inquisitor_requirement_margin{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", instance="m1", requirement="storage", subject="consensus", quantity="t", unit="Cel"}', values: '2+0.01x60 2.6-0.01x60'}
       - {series: 'inquisitor_requirement_decision{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", instance="m1", requirement="storage", decision="does_not_conform"}', values: '0x120'}
+      - {series: 'inquisitor_series_omitted{job="inquisitor-measurements", namespace="n", tenant="t", instance="m0"}', values: '0x30 40x90'}
     alert_rule_test:
+      - {eval_time: 40m, alertname: InquisitorSeriesOmitted, exp_alerts: []}
+      - {eval_time: 50m, alertname: InquisitorSeriesOmitted, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor-measurements, namespace: n, tenant: t}}]}
       - {eval_time: 30m, alertname: InquisitorTenantNearQuota, exp_alerts: []}
       - {eval_time: 50m, alertname: InquisitorTenantNearQuota, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor-measurements, namespace: n, tenant: t}}]}
       - {eval_time: 60m, alertname: InquisitorNoMeasurements, exp_alerts: []}

@@ -86,12 +86,16 @@ def test_everything_is_there_when_it_is_asked_for() -> None:
     kinds = {item["kind"] for item in rendered("everything-on")}
     assert kinds == {
         "ConfigMap",
+        "CustomResourceDefinition",
+        "Deployment",
         "Ingress",
         "Job",
         "NetworkPolicy",
         "Pod",
         "PodDisruptionBudget",
         "PrometheusRule",
+        "Role",
+        "RoleBinding",
         "Service",
         "ServiceAccount",
         "ServiceMonitor",

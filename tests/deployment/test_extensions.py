@@ -15,7 +15,7 @@ from test_objects import members, workloads
 NEWER = ["envFrom", "probes", "sidecars", "initContainers", "shrinkHook", "api", "backup", "restore", "jobs", "httpRoute"]
 NEWER += ["commonLabels", "extraObjects", "enabled", "global", "manifests.data", "manifests.binaryData"]
 NEWER += ["secrets.previousApiKey", "raft.previousClusterSecret", "ledger", "plugins.references", "plugins.pullSecret"]
-NEWER += ["oidc", "savedSecrets"]
+NEWER += ["oidc", "savedSecrets", "controller"]
 
 
 def test_the_readme_has_every_value():

@@ -66,7 +66,7 @@ def test_objects_are_in_their_namespace_named_once_and_labelled(objects: list[di
         if item["kind"] == "Namespace":
             continue
         metadata = item["metadata"]
-        assert metadata["namespace"] == chart.NAMESPACE
+        assert metadata.get("namespace") == (None if item["kind"] == "CustomResourceDefinition" else chart.NAMESPACE)
         assert metadata["labels"]["app"] == "inquisitor", "the selectors of the reference guide"
         for label in ("name", "instance", "version", "part-of"):
             assert f"app.kubernetes.io/{label}" in metadata["labels"], metadata["name"]
@@ -89,8 +89,11 @@ def test_the_restricted_pod_security_standard_holds(objects: list[dict]) -> None
             assert not any("hostPort" in port for port in container.get("ports", []))
 
 
-def test_pods_have_no_access_to_the_kubernetes_api(objects: list[dict]) -> None:
-    assert not {"Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"} & {item["kind"] for item in objects}
+def test_only_the_controller_has_access_to_the_kubernetes_api(objects: list[dict]) -> None:
+    assert not {"ClusterRole", "ClusterRoleBinding"} & {item["kind"] for item in objects}
+    bound = {subject["name"] for binding in chart.of_kind(objects, "RoleBinding") for subject in binding["subjects"]}
+    for metadata, spec in workloads(objects):
+        assert (spec.get("serviceAccountName") in bound) == (metadata["labels"]["app.kubernetes.io/component"] == "controller")
     for account in chart.of_kind(objects, "ServiceAccount"):
         assert account["automountServiceAccountToken"] is False
     for _, spec in workloads(objects):
@@ -153,10 +156,12 @@ def test_selectors_choose_members_or_workers_and_nothing_else(objects: list[dict
     stateful = next(item for item in objects if item["kind"] == "StatefulSet")["spec"]
     spread = stateful["template"]["spec"]["topologySpreadConstraints"]
     selectors = [(selector, "member") for selector in (stateful["selector"], *[it["labelSelector"] for it in spread])]
-    with_workers = bool(chart.of_kind(objects, "Deployment"))
+    with_workers = any(item["metadata"]["name"].endswith("-api") for item in chart.of_kind(objects, "Deployment"))
     for item in objects:
         name, spec = item["metadata"]["name"], item.get("spec", {})
         component = "api" if name.endswith(("-api", "-api-metrics")) else "member"
+        if name.endswith("-controller"):
+            component = "controller"
         if item["kind"] == "Service":
             is_main = f"{name}-headless" == stateful["serviceName"]
             selectors.append(({"matchLabels": spec["selector"]}, "api" if is_main and with_workers else component))

@@ -19,7 +19,7 @@ def run(*command: str | Path, cwd: Path, env: dict[str, str] | None = None) -> s
     return subprocess.run(command, cwd=cwd, env=env, capture_output=True, text=True, timeout=60, check=False)
 
 
-def calls(job: str, name: str, ref: str, folder: Path) -> list[str]:
+def calls(job: str, name: str, ref: str, folder: Path, **variables: str) -> list[str]:
     """Run the script of a step for a branch or a tag, and return its calls of docker and gh."""
     (script,) = [step["run"] for step in JOBS[job]["steps"] if step.get("name") == name]
     env = RELEASE["env"] | {
@@ -29,6 +29,7 @@ def calls(job: str, name: str, ref: str, folder: Path) -> list[str]:
         "GITHUB_SHA": "0123456789" * 4,
         "GITHUB_ACTOR": "someone",
         "TOKEN": "token",
+        **variables,
     }
     stand_ins = 'docker() { echo docker "$@"; }; gh() { echo gh "$@"; }\n'
     done = run("bash", "-euo", "pipefail", "-c", stand_ins + script, cwd=folder, env=env)
@@ -54,7 +55,7 @@ def test_actionlint_finds_nothing() -> None:
 def test_only_the_jobs_that_publish_can_write() -> None:
     assert RELEASE["permissions"] == {}
     writes = {(name, scope) for name, job in JOBS.items() for scope, level in job["permissions"].items() if level == "write"}
-    assert writes == {("image", "packages"), ("chart", "packages"), ("release", "contents")}
+    assert writes == {("image", "packages"), ("tags", "packages"), ("chart", "packages"), ("release", "contents")}
 
 
 def test_the_repository_can_be_released_under_its_version() -> None:
@@ -86,8 +87,13 @@ def test_a_tag_must_be_a_version_that_an_image_can_have(version: str, accepted: 
 @pytest.mark.parametrize(("ref", "tags"), [("main", ["sha-0123456", "latest"]), ("v1.2.3", ["v1.2.3"])])
 def test_the_image_gets_the_name_and_the_tags_that_users_pull(ref: str, tags: list[str], tmp_path: Path) -> None:
     image = yaml.safe_load((chart.CHART / "values.yaml").read_text())["image"]["repository"]
-    pushes = [call for call in calls("image", "Push the image", ref, tmp_path) if call.startswith("docker push")]
-    assert pushes == [f"docker push {image}:{tag}" for tag in tags]
+    pushed = []
+    for runner in JOBS["image"]["strategy"]["matrix"]["include"]:
+        *_, push = calls("image", "Push the image", ref, tmp_path, ARCHITECTURE=runner["architecture"])
+        pushed.append(push.removeprefix("docker push "))
+    assert pushed == [f"{image}:sha-0123456-amd64", f"{image}:sha-0123456-arm64"]
+    _login, *tagged = calls("tags", "Tag the images", ref, tmp_path)
+    assert tagged == [f"docker buildx imagetools create --tag {image}:{tag} {' '.join(pushed)}" for tag in tags]
 
 
 @pytest.mark.parametrize(("tag", "prerelease"), [("v1.2.3", False), ("v1.2.3-rc.1", True)])

@@ -36,8 +36,8 @@ enum Command {
     Demo(demo::Arguments),
     /// Run every check that this machine can run, and name the others.
     Test(test::Arguments),
-    /// Build the release archive.
-    Dist(profile::Arguments),
+    /// Build the release archive and the Debian package.
+    Dist(dist::Arguments),
     /// Run the benchmarks.
     Bench(bench::Arguments),
     /// Feed a target with inputs that nobody would write.

@@ -74,6 +74,16 @@ pub(crate) const BUILDAH: Program = Program { name: "buildah", package: "buildah
 /// Creates the Debian system that images are based on.
 pub(crate) const DEBOOTSTRAP: Program = Program { name: "debootstrap", package: "debootstrap" };
 
+/// Boots such a system in a container.
+pub(crate) const NSPAWN: Program = Program { name: "systemd-nspawn", package: "systemd-container" };
+
+/// Compiles C and links for arm64.
+pub(crate) const ARM64_GCC: Program =
+    Program { name: "aarch64-linux-gnu-gcc", package: "crossbuild-essential-arm64" };
+
+/// Runs programs for arm64.
+pub(crate) const ARM64_QEMU: Program = Program { name: "qemu-aarch64", package: "qemu-user" };
+
 impl Program {
     /// Says that the program is missing; `None` if it is installed. Also looks into `sbin`, as the tests do.
     pub(crate) fn obstacle(&self) -> Option<String> {

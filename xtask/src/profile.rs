@@ -33,13 +33,23 @@ impl Profile {
 
     /// The path of the binary.
     pub(crate) fn binary(self, repository: &Path) -> PathBuf {
+        self.binary_in(&target_dir(repository))
+    }
+
+    /// The path of the binary in cargo's folder for one platform.
+    pub(crate) fn binary_in(self, platform: &Path) -> PathBuf {
         let folder = if matches!(self, Self::Dev) { "debug" } else { self.name() };
-        target_dir(repository).join(folder).join("inquisitor")
+        platform.join(folder).join("inquisitor")
+    }
+
+    /// The arguments with which cargo builds the binary.
+    pub(crate) fn build_arguments(self) -> [&'static str; 5] {
+        ["build", "--locked", "--package=inquisitor", "--profile", self.name()]
     }
 
     /// Build the binary as `cargo install` does, and return its path.
     pub(crate) fn build(self, repository: &Path) -> anyhow::Result<PathBuf> {
-        run(cargo(repository).args(["build", "--locked", "--package=inquisitor", "--profile", self.name()]))?;
+        run(cargo(repository).args(self.build_arguments()))?;
         Ok(self.binary(repository))
     }
 }

@@ -125,6 +125,11 @@ impl ServerConfig {
         if self.is_data_ephemeral { vec![ephemeral.to_owned()] } else { Vec::new() }
     }
 
+    /// Returns the path under which people reach the host, without a slash at its end. It is empty for the root.
+    pub fn path_prefix(&self) -> &str {
+        self.external_url.as_ref().map_or("", |url| url.path().trim_end_matches('/'))
+    }
+
     /// Returns the URL of `path` on this host, for use in a link. Without `external_url`, the link works only
     /// on the host's own machine.
     pub fn link(&self, path: &str) -> String {

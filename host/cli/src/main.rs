@@ -6,6 +6,7 @@
 mod args;
 mod client;
 mod commands;
+mod controller;
 mod environment;
 mod exit;
 mod host;

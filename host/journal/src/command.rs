@@ -328,7 +328,7 @@ impl Command {
             Self::Save { kind, .. } => kind.format(),
             Self::CreateKey { key, .. } if !key.watches.is_empty() => DataFormat::V10,
             Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
-                if tenant.policy.requires_reasons =>
+                if tenant.policy.requires_reasons || tenant.policy.rates.series.is_some() =>
             {
                 DataFormat::V10
             }

@@ -29,6 +29,9 @@
     if (status >= 400) result.scrollIntoView({ block: "nearest" });
   }
 
+  // A field of the form is called `action` too, and hides the property.
+  const target = form.getAttribute("action");
+
   /** `working` says what the host does once it has the files. A `change` must not be sent twice. */
   function send({ method, address, body, type, working, isChange }) {
     const bytes = [...input.files].reduce((sum, file) => sum + file.size, 0);
@@ -57,21 +60,21 @@
     if (!input.files.length || button.disabled) return;
     const body = new FormData(form);
     body.set("action", action);
-    send({ method: "POST", address: "/check", body, working: action === "read" ? "Reading…" : "Checking…", isChange: action !== "read" });
+    send({ method: "POST", address: target, body, working: action === "read" ? "Reading…" : "Checking…", isChange: action !== "read" });
   }
 
   function upload() {
     if (!input.files.length || button.disabled) return;
     const fields = new URLSearchParams([...new FormData(form)].filter(([name]) => name !== "file"));
     const working = "Checking and compiling. A large plugin takes a minute…";
-    send({ method: "PUT", address: `/plugins?${fields}`, body: input.files[0], type: "application/wasm", working, isChange: true });
+    send({ method: "PUT", address: `${target}?${fields}`, body: input.files[0], type: "application/wasm", working, isChange: true });
   }
 
   function verify() {
     if (!input.files.length || button.disabled) return;
     // The result of an earlier file must not pass for that of this one.
     result.replaceChildren();
-    send({ method: "POST", address: "/verify", body: new FormData(form), working: "Verifying…", isChange: true });
+    send({ method: "POST", address: target, body: new FormData(form), working: "Verifying…", isChange: true });
   }
 
   const act = { check, verify }[form.id] ?? upload;

@@ -250,7 +250,11 @@ pub(super) fn tenants(app: &App, principal: &Principal) -> Vec<String> {
 }
 
 pub(super) fn render(page: &impl Template) -> Result<Response> {
-    Ok(Html(page.render().map_err(|error| HttpError::internal(&error))?).into_response())
+    Ok((
+        axum::Extension(crate::prefix::IsPage),
+        Html(page.render().map_err(|error| HttpError::internal(&error))?),
+    )
+        .into_response())
 }
 
 #[cfg(test)]

@@ -106,6 +106,7 @@ pub(super) async fn protect(State(app): State<Arc<App>>, request: Request, next:
         let (page, body) = render(&ErrorPage { frame, error, request: id })?.into_parts();
         response.headers_mut().remove(header::CONTENT_LENGTH);
         response.headers_mut().extend(page.headers);
+        response.extensions_mut().extend(page.extensions);
         *response.body_mut() = body;
     }
     for (name, value) in HEADERS {

@@ -23,6 +23,7 @@ mod pace;
 mod parameters;
 mod people;
 mod plugins;
+mod prefix;
 mod procedures;
 mod ranges;
 mod receivers;
@@ -101,5 +102,6 @@ pub fn routes(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/join", on(FORM, sign_in::join))
         .route("/sign-out", post(sign_in::sign_out))
         .route_layer(from_fn_with_state(app.clone(), guard::protect))
+        .route_layer(from_fn_with_state(app.clone(), prefix::add))
         .route("/assets/{name}", get(assets::serve))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use http::header::{
-    ACCEPT, AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, LOCATION, USER_AGENT, WWW_AUTHENTICATE,
+    ACCEPT, AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, LINK, LOCATION, USER_AGENT, WWW_AUTHENTICATE,
 };
 use http::{HeaderName, Method, Request, Response, StatusCode};
 use inquisitor_net::http::{Destination, Transport, authority};
@@ -22,6 +22,8 @@ const ACCEPTED: &str = "application/vnd.oci.image.manifest.v1+json, application/
 /// The maximum size in bytes of any response that is not a component.
 pub(crate) const MAX_DOCUMENT: usize = 1 << 20;
 const MAX_REDIRECTS: usize = 5;
+/// The maximum number of pages of a list.
+const MAX_PAGES: usize = 64;
 
 /// A client for the repository of a reference.
 pub struct Client<'t> {
@@ -90,12 +92,30 @@ impl<'t> Client<'t> {
         }
         let request =
             request.body(body.unwrap_or_default().1).map_err(|error| Error::Registry(error.to_string()))?;
-        let to = Destination { authority: server.clone(), certificates: certificates(&server).await };
-        match self.transport.send(to, request, limit).await {
-            Ok(response) if response.body().len() > limit => {
-                Err(Error::Content(format!("{server} sent more than {limit} bytes")))
+        let mut failures = Vec::new();
+        for certificates in self.authorities_for(&server).await {
+            let to = Destination { authority: server.clone(), certificates };
+            match self.transport.send(to, request.clone(), limit).await {
+                Ok(response) if response.body().len() > limit => {
+                    return Err(Error::Content(format!("{server} sent more than {limit} bytes")));
+                }
+                Ok(response) => return Ok(response),
+                Err(why) => failures.push(why.to_string()),
             }
-            sent => sent.map_err(|why| Error::Registry(format!("cannot reach {server}: {why}"))),
+        }
+        failures.dedup();
+        Err(Error::Registry(format!("cannot reach {server}: {}", failures.join("; "))))
+    }
+
+    /// Returns the certificate authorities with which to try a server, where `None` means the public ones. The server
+    /// for a registry's tokens or blobs may have a certificate of the registry's private authority, or a public one.
+    async fn authorities_for(&self, server: &str) -> Vec<Option<String>> {
+        if let Some(own) = certificates(server).await {
+            return vec![Some(own)];
+        }
+        match certificates(&self.reference.authority()).await {
+            Some(of_registry) => vec![Some(of_registry), None],
+            None => vec![None],
         }
     }
 
@@ -201,6 +221,25 @@ impl<'t> Client<'t> {
             Err(Error::Missing(_)) => Ok(Value::Null),
             answer => Ok(json(answer?.body())),
         }
+    }
+
+    /// Fetches the list `manifests` of an index from all its pages. A missing index has an empty list.
+    pub(crate) async fn index(&mut self, address: &str) -> Result<Vec<Value>> {
+        let mut all = Vec::new();
+        let mut address = address.to_owned();
+        for _ in 0..MAX_PAGES {
+            let page = match self.send(Method::GET, &address, None, MAX_DOCUMENT).await {
+                Err(Error::Missing(_)) => return Ok(all),
+                page => page?,
+            };
+            all.extend(json(page.body())["manifests"].as_array().into_iter().flatten().cloned());
+            // The header is `Link: <ADDRESS>; rel="next"`.
+            let Some((next, _)) = header(&page, LINK).trim_start_matches('<').split_once('>') else {
+                return Ok(all);
+            };
+            address = join(&join(&self.reference.base, &address)?, next)?.into();
+        }
+        Err(Error::Content(format!("the list of attachments has more than {MAX_PAGES} pages")))
     }
 
     /// Downloads a manifest or a blob, and verifies its digest. `kind` is `manifests` or `blobs`.

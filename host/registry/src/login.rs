@@ -31,7 +31,11 @@ impl Login {
         let config: Value = serde_json::from_slice(&text)
             .map_err(|error| Error::Invalid(format!("{}: {error}", file.display())))?;
         let entry = |section: &str| {
-            config[section].as_object()?.iter().find(|(key, _)| is_of(key, &reference.registry))
+            let own = config[section]
+                .as_object()?
+                .iter()
+                .filter_map(|entry| Some((fit(entry.0, reference)?, entry)));
+            own.max_by_key(|(length, _)| *length).map(|(_, entry)| entry)
         };
         let helper = entry("credHelpers").or(entry("auths").map(|(key, _)| (key, &config["credsStore"])));
         if let Some((server, Value::String(helper))) = helper
@@ -85,11 +89,20 @@ impl Login {
     }
 }
 
-/// Returns whether an entry's name in Docker's `config.json` refers to this registry. The name may be a whole
-/// URL. The name for Docker Hub has the prefix `index.`.
-fn is_of(key: &str, registry: &str) -> bool {
-    let host = key.rsplit("://").next().and_then(|rest| rest.split('/').next()).unwrap_or(key);
-    host == registry || (registry == "docker.io" && host.strip_prefix("index.") == Some(registry))
+/// Returns the length of the path in an entry's name in Docker's `config.json`, or `None` if the entry is for another
+/// registry or another path. The name may be a whole URL. The name for Docker Hub has the prefix `index.`.
+fn fit(key: &str, Reference { registry, repository, .. }: &Reference) -> Option<usize> {
+    let address = key.split_once("://").map_or(key, |(_, address)| address).trim_end_matches('/');
+    let (host, path) = address.split_once('/').unwrap_or((address, ""));
+    if host != registry && !(registry == "docker.io" && host == "index.docker.io") {
+        return None;
+    }
+    // Older programs end the name with the version of the API.
+    if matches!(path, "" | "v1" | "v2") {
+        return Some(0);
+    }
+    let rest = repository.strip_prefix(path)?;
+    if rest.is_empty() || rest.starts_with('/') { Some(path.len()) } else { None }
 }
 
 fn in_docker_folder(path: &str) -> Option<PathBuf> {
@@ -109,4 +122,25 @@ pub(crate) async fn certificates(authority: &str) -> Option<String> {
     ))?)
     .await
     .ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_login_with_a_path_is_only_for_the_repositories_below_it() {
+        let reference = "oci://r.example/lab/meter:1".parse().unwrap();
+        for (key, expected) in [
+            ("r.example", Some(0)),
+            ("https://r.example/v1/", Some(0)),
+            ("r.example/lab", Some(3)),
+            ("r.example/lab/meter", Some(9)),
+            ("r.example/la", None),
+            ("r.example/office", None),
+            ("other.example/lab", None),
+        ] {
+            assert_eq!(fit(key, &reference), expected, "{key}");
+        }
+    }
 }

@@ -20,6 +20,7 @@ use crate::error::{Error, Result};
 /// signature with its message.
 const MAX_SIGNATURES: usize = 16;
 const MAX_BYTES: usize = 4 << 10;
+const BUNDLE: &str = "application/vnd.dev.sigstore.bundle";
 const STATEMENT: &str = "application/vnd.in-toto+json";
 /// The predicate type of a signature that approves an artifact. Other predicates are attestations, such as
 /// the report of a failed scan, and approve nothing.
@@ -64,6 +65,15 @@ fn newest(list: &Value) -> Vec<Value> {
     list.as_array().into_iter().flatten().rev().take(MAX_SIGNATURES).cloned().collect()
 }
 
+/// Whether an attachment is worth fetching. A list may lack its type, or have the type of its empty configuration.
+fn may_be_signature(referrer: &Value) -> bool {
+    let is_bundle = |kind: &str| kind.starts_with(BUNDLE) || kind == "application/vnd.oci.empty.v1+json";
+    referrer["artifactType"].as_str().is_none_or(is_bundle)
+        && referrer["annotations"]["dev.sigstore.bundle.predicateType"]
+            .as_str()
+            .is_none_or(|kind| kind == APPROVAL)
+}
+
 fn decoded(text: &Value) -> Option<Vec<u8>> {
     BASE64_STANDARD.decode(text.as_str()?).ok()
 }
@@ -73,32 +83,37 @@ impl Client<'_> {
     ///
     /// # Errors
     /// If the registry fails.
-    pub async fn signatures(&mut self, Artifact { digest, .. }: &Artifact) -> Result<Vec<PluginSignature>> {
+    pub async fn signatures(&mut self, artifact: &Artifact) -> Result<Vec<PluginSignature>> {
+        self.signatures_of(&artifact.digest).await
+    }
+
+    async fn signatures_of(&mut self, digest: &str) -> Result<Vec<PluginSignature>> {
         let tag = format!("manifests/{}", digest.replace(':', "-"));
         let mut found = Vec::new();
         for layer in newest(&self.document(&format!("{tag}.sig")).await?["layers"]) {
             let message = self.fetch("blobs", &layer["digest"], MAX_DOCUMENT).await?;
             let signature = decoded(&layer["annotations"]["dev.cosignproject.cosign/signature"]);
-            let is_of_it = json(&message)["critical"]["image"]["docker-manifest-digest"] == **digest;
+            let is_of_it = json(&message)["critical"]["image"]["docker-manifest-digest"] == *digest;
             found.extend(
                 signature.filter(|_| is_of_it).map(|signature| PluginSignature { message, signature }),
             );
         }
         // Ignore errors here, because registries without the referrers API reject this request in various
         // ways. Such registries store the list of referrers under a tag instead.
-        let mut referrers =
-            newest(&self.document(&format!("referrers/{digest}")).await.unwrap_or_default()["manifests"]);
+        let mut referrers = self.index(&format!("referrers/{digest}")).await.unwrap_or_default();
         if referrers.is_empty() {
-            referrers = newest(&self.document(&tag).await?["manifests"]);
+            referrers = self.index(&tag).await?;
         }
-        for referrer in referrers {
+        let enough = found.len() + MAX_SIGNATURES;
+        for referrer in referrers.iter().rev().filter(|one| may_be_signature(one)) {
+            if found.len() == enough {
+                break;
+            }
             let layer = match self.fetch("manifests", &referrer["digest"], MAX_DOCUMENT).await {
                 Err(Error::Missing(_)) => continue,
                 manifest => json(&manifest?)["layers"][0].clone(),
             };
-            let is_bundle = layer["mediaType"]
-                .as_str()
-                .is_some_and(|own| own.starts_with("application/vnd.dev.sigstore.bundle"));
+            let is_bundle = layer["mediaType"].as_str().is_some_and(|own| own.starts_with(BUNDLE));
             if is_bundle && layer["size"].as_u64() <= Some(MAX_DOCUMENT as u64) {
                 found.extend(of_envelope(
                     &json(&self.fetch("blobs", &layer["digest"], MAX_DOCUMENT).await?)["dsseEnvelope"],
@@ -122,4 +137,52 @@ fn of_envelope(envelope: &Value, digest: &str) -> Option<PluginSignature> {
     let message =
         [format!("DSSEv1 {} {STATEMENT} {} ", STATEMENT.len(), payload.len()).into_bytes(), payload].concat();
     is_of_it.then_some(PluginSignature { message, signature })
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+    use http::{Request, Response};
+    use inquisitor_net::http::{Destination, Exchange, Transport};
+    use serde_json::json;
+
+    use super::*;
+
+    /// A registry with one signature between 200 other attachments, half of which state no type.
+    struct Crowded(Vec<Vec<u8>>);
+
+    impl Transport for Crowded {
+        fn send(&self, _: Destination, request: Request<Bytes>, _: usize) -> Exchange<'_> {
+            let [signature, other] = [0, 1].map(|at| json!({ "digest": digest(&self.0[at]) }));
+            let scan = json!({ "digest": "is never fetched", "artifactType": "application/spdx+json" });
+            let path = request.uri().path();
+            let (head, body) = match self.0.iter().find(|file| path.ends_with(&digest(file))) {
+                Some(file) => (Response::builder(), file.clone()),
+                None if !path.contains("/referrers/") => (Response::builder().status(404), Vec::new()),
+                None if request.uri().query().is_none() => {
+                    let head = Response::builder().header("link", format!("<{path}?last=1>; rel=\"next\""));
+                    (head, json!({ "manifests": vec![scan; 100] }).to_string().into())
+                }
+                None => {
+                    let list = [vec![signature], vec![other; 100]].concat();
+                    (Response::builder(), json!({ "manifests": list }).to_string().into())
+                }
+            };
+            Box::pin(async move { Ok(head.body(body).unwrap()) })
+        }
+    }
+
+    #[tokio::test]
+    async fn a_signature_is_found_among_many_other_attachments() {
+        let signed = digest(b"the artifact");
+        let statement = json!({ "predicateType": APPROVAL, "subject": [{ "digest": { "sha256": signed["sha256:".len()..] } }] });
+        let envelope = json!({ "payload": BASE64_STANDARD.encode(statement.to_string()), "signatures": [{ "sig": "AQI=" }] });
+        let bundle = json!({ "dsseEnvelope": envelope }).to_string().into_bytes();
+        let manifest =
+            json!({ "layers": [{ "mediaType": BUNDLE, "size": bundle.len(), "digest": digest(&bundle) }] });
+        let registry = Crowded(vec![manifest.to_string().into(), b"{}".into(), bundle]);
+        let mut client = Client::open(&registry, "oci://r.example/x:1".parse().unwrap(), None).await;
+        let found = client.signatures_of(&signed).await.unwrap();
+        assert_eq!(Vec::from_iter(found.iter().map(|one| &one.signature[..])), [[1, 2]]);
+    }
 }

@@ -14,7 +14,7 @@
 //! | `compatibility`, `version` | whether this host can load it |
 //! | `compile`, `child` | compiling in a child process with limits: the host's end and the child's |
 //! | `shipped` | compiled code that came with the host |
-//! | `aot`, `deserialize` | compiled code on disk, and the `unsafe` call that maps it |
+//! | `aot`, `deserialize` | compiled code on disk, and the `unsafe` calls that map it |
 //! | `engine`, `ticker`, `budget` | wasmtime's settings, the thread that interrupts guests, the machine's memory |
 //! | `guest`, `limiter`, `call` | what a session owns, its memory limits, one call from start to outcome |
 //! | `kept` | what is kept of an instrument between two steps |

@@ -102,8 +102,7 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
     let app = build(config, AppParts { conductor, runtime, executor, data_dir, tunnels: new_tunnels })?;
 
     let (stop, stopping) = watch::channel(false);
-    let server =
-        tokio::spawn(listen::run(listening, tunnels, api::service(app.clone(), pages(&app)), stopping));
+    let server = tokio::spawn(listen::run(listening, tunnels, api::service(&app, pages(&app)), stopping));
     tracing::info!("the pages are at {}", app.config.link("/"));
     if let Some(tell) = on_listening {
         tell(address);

@@ -71,3 +71,4 @@ affinity: {nodeAffinity: {}}
 priorityClassName: high
 extraVolumes: [{name: more, emptyDir: {}}]
 extraVolumeMounts: [{name: more, mountPath: /more}]
+controller: {enabled: true}

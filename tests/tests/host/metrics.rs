@@ -6,7 +6,10 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use inquisitor_tests::server::{PATIENCE, Server};
-use serde_json::Value;
+use jiff::{SignedDuration, Timestamp};
+use serde_json::{Value, json};
+
+use crate::desk::Desk;
 
 /// A running program. It ends with the test.
 struct Running(Child);
@@ -30,10 +33,7 @@ fn is_here(program: &str) -> bool {
     here
 }
 
-fn prometheus(folder: &Path, target: &str) -> (Running, String) {
-    let config = format!(
-        "global:\n  scrape_interval: 1s\nscrape_configs:\n  - job_name: inquisitor\n    static_configs:\n      - targets: [\"{target}\"]\n"
-    );
+fn prometheus(folder: &Path, config: &str) -> (Running, String) {
     let file = folder.join("prometheus.yml");
     std::fs::write(&file, config).unwrap();
     // A port that was free a moment ago, because Prometheus does not report which port it has chosen.
@@ -82,7 +82,10 @@ fn prometheus_reads_a_host() {
     }
     let host = Server::start();
     let address = host.url().trim_start_matches("http://");
-    let (_prometheus, prometheus) = prometheus(host.folder(), address);
+    let config = format!(
+        "global:\n  scrape_interval: 1s\nscrape_configs:\n  - job_name: inquisitor\n    static_configs:\n      - targets: [\"{address}\"]\n"
+    );
+    let (_prometheus, prometheus) = prometheus(host.folder(), &config);
     let build = format!("inquisitor_build_info{{version=\"{}\"}}", env!("CARGO_PKG_VERSION"));
     for (series, value) in [
         ("up{job=\"inquisitor\"}", "1"),
@@ -103,4 +106,130 @@ fn prometheus_reads_a_host() {
             .any(|value| value.parse::<f64>().is_ok_and(f64::is_finite))
             .then_some(())
     });
+}
+
+/// A watch of these sensors, each of which may be silent for 20 minutes.
+fn watch(tenant: &str, sensors: &[String]) -> String {
+    let instrument = |id: &String| {
+        let parameters =
+            json!({ "value": "t", "quantity": "temperature", "accuracy": 0.1, "where": { "device": id } });
+        json!({ "id": id, "type": "table", "probeInterval": "200ms", "parameters": parameters, "calibration": { "offset": 0.5 } })
+    };
+    let requirement = |id: &String| json!({ "id": id, "instruments": [id], "quantity": "temperature", "unit": "Cel", "max": 8, "max_gap": "20min" });
+    let source = json!({ "types": { "device": "text", "t": "number" }, "units": { "t": "Cel" } });
+    let manifest = json!({
+        "id": tenant,
+        "tenant": tenant,
+        "alarms": {},
+        "substrate": { "source": { "type": "push", "parameters": source } },
+        "instruments": Vec::from_iter(sensors.iter().map(instrument)),
+        "requirements": Vec::from_iter(sensors.iter().map(requirement)),
+    });
+    manifest.to_string()
+}
+
+fn begin(desk: &Desk, tenant: &str, sensors: &[String]) {
+    desk.write("watch.json", watch(tenant, sensors));
+    desk.ok(&format!("inquisitor tenant create {tenant}; inquisitor submit watch.json"));
+}
+
+fn measurements(host: &Server, tenant: &str) -> Option<String> {
+    String::from_utf8(host.ask("GET", &format!("/v1/metrics?tenant={tenant}"), b"")?).ok()
+}
+
+fn post(host: &Server, path: &str, body: &Value) {
+    let headers =
+        [("x-inquisitor-key", inquisitor_tests::server::API_KEY), ("content-type", "application/json")];
+    let body = body.to_string();
+    let request =
+        inquisitor_tests::http::Request { method: "POST", path, headers: &headers, body: body.as_bytes() };
+    let answer =
+        inquisitor_tests::http::ask(host.url().trim_start_matches("http://"), &request, PATIENCE).unwrap();
+    assert!(answer.is_good(), "{}", answer.json());
+}
+
+#[test]
+fn prometheus_queries_old_readings_of_its_own_tenant_only() {
+    if !is_here("prometheus") {
+        return;
+    }
+    let host = Server::start();
+    let mut desk = Desk::new();
+    desk.use_host(&host);
+    let old =
+        Timestamp::from_second(Timestamp::now().as_second()).unwrap() - SignedDuration::from_hours(300 * 24);
+    for (tenant, values) in [("ours", [4.0, 6.0]), ("theirs", [70.0, 80.0])] {
+        begin(&desk, tenant, &["shelf".to_owned()]);
+        let readings = [
+            json!({ "time": old, "value": values[0] }),
+            json!({ "time": old + SignedDuration::from_mins(15), "value": values[1] }),
+        ];
+        let import = json!({ "instrument": "shelf", "file": "old.csv", "quantity": "temperature", "unit": "Cel", "readings": readings });
+        post(&host, &format!("/v1/inquiries/{tenant}/imports"), &import);
+        post(
+            &host,
+            &format!("/v1/inquiries/{tenant}/rows"),
+            &json!({ "device": "shelf", "t": values[0] + 1.0 }),
+        );
+    }
+    let live = r#"inquisitor_reading{inquiry="ours",instrument="shelf",quantity="temperature",tenant="ours",unit="Cel"}"#;
+    host.until("the metric", || measurements(&host, "ours")?.contains(&format!("{live} 5.5")).then_some(()));
+
+    let key = desk.ok("inquisitor key create prometheus --role auditor --tenant ours");
+    let read = json!({ "url": format!("{}/v1/prometheus/read", host.url()), "read_recent": true, "authorization": { "credentials": key } });
+    let (_prometheus, prometheus) = prometheus(host.folder(), &json!({ "remote_read": [read] }).to_string());
+    host.until("the same series as in the metrics", || (query(&prometheus, live) == ["5.5"]).then_some(()));
+    let at = |series: &str, minutes: i64| {
+        query(&prometheus, &format!("{series} @ {}", old.as_second() + 60 * minutes))
+    };
+    assert_eq!(at("inquisitor_reading", 0), ["4"]);
+    assert_eq!(
+        at(r#"inquisitor_reading{instrument=~"sh.*"}"#, 14),
+        ["4"],
+        "a reading lasts until the next one"
+    );
+    assert_eq!(at("inquisitor_reading", 16), ["6"]);
+    assert_eq!(query(&prometheus, "max_over_time(inquisitor_reading[365d])"), ["6"]);
+    for (series, minutes) in [
+        ("inquisitor_reading", 45),
+        (r#"inquisitor_reading{tenant="theirs"}"#, 0),
+        (r#"inquisitor_reading{inquiry="theirs"}"#, 0),
+        (r#"inquisitor_reading{instrument=~"sh"}"#, 0),
+        (r#"inquisitor_reading{job="other"}"#, 0),
+        ("up", 0),
+    ] {
+        assert_eq!(at(series, minutes), [""; 0], "{series}");
+    }
+
+    // The host's own reader of Parquet files stands in for other programs.
+    desk.ok("inquisitor report ours --from 365d -o all.parquet");
+    desk.write("read.yaml", "instruments: [{ type: table, source: all.parquet, parameters: { value: corrected_value, unit: Cel } }]");
+    let finding: Value = serde_json::from_str(&desk.ok("inquisitor run read.yaml --output json")).unwrap();
+    let summary = &finding.get("finding").unwrap_or(&finding)["instruments"][0];
+    assert_eq!((&summary["readings"], &summary["latest"][0]["last"]["value"]), (&json!(3), &json!(5.5)));
+}
+
+#[test]
+fn states_and_alarms_are_the_last_series_to_be_left_out() {
+    let host = Server::start();
+    let mut desk = Desk::new();
+    desk.use_host(&host);
+    let sensors = Vec::from_iter((0..10).map(|number| format!("shelf-{number}")));
+    begin(&desk, "lab", &sensors);
+    post(
+        &host,
+        "/v1/inquiries/lab/rows",
+        &sensors.iter().map(|id| json!({ "device": id, "t": 4 })).collect(),
+    );
+    let count = |text: &str, name: &str| text.lines().filter(|line| line.starts_with(name)).count();
+    let scrape = |is_wanted: &dyn Fn(&str) -> bool| {
+        host.until("the series", || measurements(&host, "lab").filter(|text| is_wanted(text)))
+    };
+    let whole = scrape(&|text| count(text, "inquisitor_reading{") == 10);
+    let all = whole.lines().filter(|line| line.contains("inquiry=")).count();
+
+    desk.ok("inquisitor tenant set lab --series 12");
+    let cut =
+        scrape(&|text| text.contains(&format!("inquisitor_series_omitted{{tenant=\"lab\"}} {}", all - 12)));
+    assert_eq!([count(&cut, "inquisitor_requirement_state{"), count(&cut, "inquisitor_alarms{")], [10, 2]);
 }

@@ -1,4 +1,4 @@
-//! Tests of the chart and the image: rendered by Helm, and installed in a Kubernetes of one node.
+//! Runs the tests of `tests/deployment`: the chart, its controller, the image and the Debian package.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -34,9 +34,26 @@ pub(super) fn no_kubernetes(repository: &Path) -> Option<String> {
         .or_else(|| needed.into_iter().find_map(peers::Program::obstacle))
 }
 
+/// Why no Debian can be booted here.
+pub(super) fn no_debian() -> Option<String> {
+    no_root().or_else(|| peers::DEBOOTSTRAP.obstacle()).or_else(|| peers::NSPAWN.obstacle())
+}
+
 /// Check the objects that Helm makes of the chart.
 pub(super) fn rendered(repository: &Path) -> anyhow::Result<()> {
-    run(command(repository, "python")?.args(["-m", "pytest", "--ignore=cluster"]))
+    run(command(repository, "python")?.args(["-m", "pytest", "--ignore=cluster", "-m", "not long"]))
+}
+
+/// Run the controller between an API server and a host, without a node.
+pub(super) fn controller(repository: &Path) -> anyhow::Result<()> {
+    run(command(repository, "python")?.args(["-m", "pytest", "test_controller.py"]))
+}
+
+/// Install the Debian package in a container.
+pub(super) fn package(repository: &Path, file: &Path) -> anyhow::Result<()> {
+    run(command(repository, "python")?
+        .args(["-m", "pytest", "test_package.py"])
+        .env("INQUISITOR_TEST_PACKAGE", file))
 }
 
 /// Build the image and install the chart. `short` leaves out the tests that take a minute or more.

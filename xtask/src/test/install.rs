@@ -1,11 +1,13 @@
-//! `cargo xtask test install`: installs the host in both ways that users do, and uses it outside the checkout.
+//! `cargo xtask test install`: installs the host in each way that users do, and uses it outside the checkout.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, ensure};
 
-use crate::dist;
+use super::deployment;
+use super::left_out::LeftOut;
+use crate::dist::{self, Platform};
 use crate::files::read;
 use crate::process::{cargo, output, part, run};
 use crate::profile::Profile;
@@ -32,9 +34,15 @@ instruments:
             yield "voltage", 2 * 2.625, "V", 0.01
 "#;
 
-pub(super) fn run_install(repository: &Path, profile: Profile) -> anyhow::Result<()> {
+pub(super) fn run_install(repository: &Path, profile: Profile, left_out: &LeftOut) -> anyhow::Result<()> {
     part("install from the checkout", || from_checkout(repository, profile))?;
-    part("install from the archive", || from_archive(repository, profile))
+    let release = dist::build(repository, profile, &Platform::new(repository, None)?)?;
+    part("install from the archive", || from_archive(&release.archive))?;
+    if left_out.can_run("install the Debian package", deployment::no_debian())? {
+        let package = release.package.context("no Debian package was built")?;
+        part("install the Debian package", || deployment::package(repository, &package))?;
+    }
+    Ok(())
 }
 
 fn from_checkout(repository: &Path, profile: Profile) -> anyhow::Result<()> {
@@ -51,8 +59,7 @@ fn from_checkout(repository: &Path, profile: Profile) -> anyhow::Result<()> {
     user.checks_a_file()
 }
 
-fn from_archive(repository: &Path, profile: Profile) -> anyhow::Result<()> {
-    let archive = dist::build(repository, profile)?;
+fn from_archive(archive: &Path) -> anyhow::Result<()> {
     let user = User::new()?;
     let prefix = user.path("prefix");
     std::fs::create_dir(&prefix)?;

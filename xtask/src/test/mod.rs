@@ -2,6 +2,7 @@
 //!
 //! It installs nothing outside the target folder. A part that needs more than Rust and Python is left out and named.
 
+mod arm64;
 mod deployment;
 mod install;
 mod left_out;
@@ -20,6 +21,7 @@ use inquisitor_component_build::Toolchain;
 use self::left_out::LeftOut;
 use self::rust::{SELECTION, build, no_clippy};
 use crate::committed::{COMPILER, compiler};
+use crate::dist::Platform;
 use crate::process::{cargo, part, run, succeeds};
 use crate::profile::{self, Profile};
 use crate::{cluster, peers, plugins};
@@ -45,8 +47,10 @@ enum Part {
     Only(only::Arguments),
     /// Check the format and the lints, and build everything that the tests need.
     Build,
-    /// Install from the checkout, and from the release archive; use both outside the checkout.
+    /// Install from the checkout, from the release archive and from the Debian package; use each outside the checkout.
     Install(profile::Arguments),
+    /// The binary for arm64 under qemu: it runs the examples, and each architecture verifies the other's bundles.
+    Arm64(profile::Arguments),
     /// The pages in Chromium: roles, live updates, forms, the chart and accessibility.
     Pages,
     /// Three hosts under load and faults: nothing acknowledged is lost, nothing is done twice.
@@ -75,7 +79,17 @@ pub(crate) fn run_tests(repository: &Path, arguments: &Arguments) -> anyhow::Res
     match &arguments.part {
         Some(Part::Only(arguments)) => only::run_only(repository, arguments),
         Some(Part::Build) => prepare(repository, &LeftOut::new(true)),
-        Some(Part::Install(arguments)) => install::run_install(repository, arguments.profile),
+        Some(Part::Install(arguments)) => {
+            let left_out = LeftOut::new(false);
+            install::run_install(repository, arguments.profile, &left_out)?;
+            println!("\n{}", left_out.summary());
+            Ok(())
+        }
+        Some(Part::Arm64(arguments)) => {
+            LeftOut::new(true).can_run("arm64", Platform::no_cross_arm64(repository)?)?;
+            prepare(repository, &LeftOut::new(false))?;
+            arm64::run_arm64(repository, arguments.profile)
+        }
         Some(Part::Pages) => {
             LeftOut::new(true).can_run("pages in a browser", pages::no_browser())?;
             plugins::check_and_copy(repository)?;
@@ -89,6 +103,7 @@ pub(crate) fn run_tests(repository: &Path, arguments: &Arguments) -> anyhow::Res
             LeftOut::new(true).can_run("chart in Kubernetes", deployment::no_kubernetes(repository))?;
             plugins::check_and_copy(repository)?;
             part("build and lints", || build(repository))?;
+            part("controller", || deployment::controller(repository))?;
             part("chart in Kubernetes", || deployment::in_kubernetes(repository, *short))
         }
         Some(Part::Hostile { seconds }) => all_attacks_at_once(repository, *seconds),
@@ -195,6 +210,9 @@ fn slow_tier(repository: &Path, left_out: &LeftOut, is_complete: bool) -> anyhow
     part("cluster under faults", || {
         cluster::run_faults(repository, &cluster::Arguments::short(), is_complete)
     })?;
+    if left_out.can_run("controller", deployment::no_helm(repository))? {
+        part("controller", || deployment::controller(repository))?;
+    }
     if left_out.can_run("chart in Kubernetes", deployment::no_kubernetes(repository))? {
         part("chart in Kubernetes", || deployment::in_kubernetes(repository, false))?;
     }
@@ -213,5 +231,8 @@ fn slow_tier(repository: &Path, left_out: &LeftOut, is_complete: bool) -> anyhow
     if left_out.can_run("reproducible components", other_compiler.or(no_target))? {
         part("reproducible components", || plugins::check_reproducible(repository))?;
     }
-    install::run_install(repository, Profile::Release)
+    if left_out.can_run("arm64", Platform::no_cross_arm64(repository)?)? {
+        arm64::run_arm64(repository, Profile::Release)?;
+    }
+    install::run_install(repository, Profile::Release, left_out)
 }

@@ -214,6 +214,17 @@ substrate:
   # -- ConfigMap with the data files that manifests read.
   existingConfigMap: ""
 
+controller:
+  # -- Install the resources `InquiryManifest` and `InstrumentPlugin`, and their controller. It has the resources of `jobs.resources`.
+  enabled: false
+  # -- The tenant of each namespace that the controller follows, such as `{north: lab-a}`. Both must exist. If empty, the release's
+  # namespace belongs to the tenant `default`.
+  namespaces: {}
+  # -- Your own Secret whose entry `key` has a key with the role `operator`. If empty, the controller uses the administrator's key.
+  existingSecret: ""
+  # -- Leave the definitions of the two resources to another release.
+  existingDefinitions: false
+
 ## Secrets and TLS
 
 secrets:

@@ -2,7 +2,7 @@
 //! them.
 
 pub mod addresses;
-mod declared;
+pub mod declared;
 mod expiry;
 mod leadership;
 pub mod metrics;

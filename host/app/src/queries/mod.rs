@@ -9,6 +9,7 @@ pub mod bundle;
 pub mod chart;
 pub mod daily_check;
 pub mod entry;
+pub mod history;
 pub mod inquiries;
 pub mod keys;
 pub mod ledger;

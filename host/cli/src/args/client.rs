@@ -420,6 +420,9 @@ pub(crate) struct PolicyOptions {
     /// Maximum number of steps in one inquiry.
     #[arg(long, value_name = "COUNT")]
     pub(crate) steps: Option<u32>,
+    /// Maximum number of series in `/v1/metrics`. [default: 7000]
+    #[arg(long, value_name = "COUNT")]
+    pub(crate) series: Option<u32>,
     /// Remove inquiries this long after they end.
     #[arg(long, value_name = "DURATION")]
     pub(crate) keep_inquiries: Option<Period>,

@@ -5,6 +5,7 @@ pub(crate) mod backup;
 pub(crate) mod check;
 pub(crate) mod client;
 pub(crate) mod context;
+pub(crate) mod controller;
 pub(crate) mod example;
 pub(crate) mod import;
 pub(crate) mod inputs;
@@ -208,6 +209,7 @@ pub(crate) enum Command {
     /// Exits 1 if the host is not ready.
     Status,
     Raft(RaftArgs),
+    Controller(controller::Controller),
     /// Back up a cluster, verify backups, and restore them.
     #[command(subcommand)]
     Backup(BackupCommand),

@@ -197,7 +197,7 @@ pub(crate) struct Report {
     /// The end, which is not included. A date means the start of that day. [default: now]
     #[arg(long, value_name = "TIME")]
     pub(crate) until: Option<String>,
-    /// Write the report to a .pdf or .html file, or the readings to a .csv file.
+    /// Write the report to a .pdf or .html file, or the readings to a .csv or .parquet file.
     #[arg(short = 'o', long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) file: Option<PathBuf>,
 }

@@ -6,6 +6,7 @@ mod backup;
 mod check;
 mod completions;
 mod context;
+mod controller;
 mod download;
 mod example;
 mod export;
@@ -71,6 +72,7 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
         Command::Key(args) => block_on(key::run(global, settings, remote, args))?,
         Command::Status => block_on(status::run(global, settings, remote))?,
         Command::Raft(args) => block_on(raft::run(global, settings, remote, args))?,
+        Command::Controller(args) => block_on(controller::run(settings, remote, args))?,
         Command::Backup(command) => backup::run(global, settings, remote, command),
         Command::Context(command) => context::run(global, settings, command),
         Command::Completions { shell } => completions::run(*shell),

@@ -28,8 +28,9 @@ pub(crate) async fn run(
         let range = ["v1", "inquiries", &which.id, "periods", &which.period];
         let report = format!("compliance_report.{ending}");
         match ending.as_str() {
-            "csv" => {
-                return download::to_file(&client, &[&range[..], &["readings"]].concat(), file)
+            "csv" | "parquet" => {
+                let readings = if ending == "csv" { "readings" } else { "readings.parquet" };
+                return download::to_file(&client, &[&range[..], &[readings]].concat(), file)
                     .await
                     .map(|()| ExitCode::SUCCESS);
             }
@@ -42,7 +43,7 @@ pub(crate) async fn run(
             "pdf" | "html" => {
                 download::to_file(&client, &[&range[..], &["artifacts", &report]].concat(), file).await?;
             }
-            _ => bail!("-o {}: the name must end in .pdf, .html or .csv", file.display()),
+            _ => bail!("-o {}: the name must end in .pdf, .html, .csv or .parquet", file.display()),
         }
     }
     period::show(global, &client, &which).await

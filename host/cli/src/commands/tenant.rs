@@ -141,6 +141,7 @@ fn changed(mut policy: Policy, options: &PolicyOptions) -> Policy {
     rates.unfinished_inquiries = options.unfinished_inquiries.or(rates.unfinished_inquiries);
     rates.uploads_per_hour = options.uploads_per_hour.or(rates.uploads_per_hour);
     rates.steps = options.steps.or(rates.steps);
+    rates.series = options.series.or(rates.series);
     let retention = &mut policy.retention;
     let inquiries = options.keep_inquiries.map(|period| period.to_string());
     retention.inquiries = inquiries.or_else(|| retention.inquiries.take());

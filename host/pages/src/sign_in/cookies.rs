@@ -23,7 +23,8 @@ pub(super) fn set(
     let max_age = max_age.map(|age| format!("; Max-Age={}", age.as_secs())).unwrap_or_default();
     // Use `SameSite=Lax`. With `Strict`, following the link in an alarm's notice would lead to the sign-in
     // form.
-    format!("{name}={value}; Path=/; HttpOnly; SameSite=Lax{secure}{max_age}")
+    let path = Some(app.config.path_prefix()).filter(|path| !path.is_empty()).unwrap_or("/");
+    format!("{name}={value}; Path={path}; HttpOnly; SameSite=Lax{secure}{max_age}")
 }
 
 /// Sets the session cookie, and redirects to `location`.

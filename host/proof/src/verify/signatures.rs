@@ -8,7 +8,7 @@ use super::audit::{Audit, Result};
 use super::auditor::Auditor;
 use super::verification::Difference;
 use crate::layout::{CHECKPOINT, CONTENTS, HEADER, README, SIGNERS, STAMP};
-use crate::timestamp::Stamp;
+use crate::timestamp::{Fault, Stamp};
 
 /// Verifies the signed notes, and returns the checkpoint. Returns `None` if the bundle's format is newer than
 /// this release supports.
@@ -49,7 +49,7 @@ pub(super) fn check(audit: &mut Audit, auditor: &Auditor<'_>) -> Result<Option<S
         let why = "Who the signer is. Anybody can make a key: get the right one from the host's operator, and give it with --signer.";
         audit.found.not_proved.push(why.to_owned());
     }
-    check_stamp(audit, auditor, &signed)?;
+    check_stamp(audit, auditor, &signed);
     Ok(Some(signed))
 }
 
@@ -78,31 +78,37 @@ pub(super) fn without_witnesses(note: &str) -> String {
         .collect()
 }
 
-fn check_stamp(audit: &mut Audit, auditor: &Auditor<'_>, signed: &SignedCheckpoint) -> Result<()> {
-    let read = |answer: bytes::Bytes| {
-        Stamp::about(signed.to_string().as_bytes(), &answer)
-            .ok_or_else(|| Difference::new(STAMP, format!("it is no time stamp of {CHECKPOINT}")))
+fn check_stamp(audit: &mut Audit, auditor: &Auditor<'_>, signed: &SignedCheckpoint) {
+    let Ok(answer) = audit.member(STAMP) else {
+        let found = &mut audit.found;
+        if auditor.certificates.is_some() {
+            found.gaps.push(
+                "The time. You gave an authority's certificate, but the bundle has no time stamp.".to_owned(),
+            );
+        } else {
+            found.not_proved.push(
+                "When this was recorded. All times are the signer's, and there is no time stamp.".to_owned(),
+            );
+        }
+        return;
     };
-    let (stamp, found) = (audit.member(STAMP).ok().map(read).transpose()?, &mut audit.found);
-    match (stamp, &auditor.certificates) {
-        (None, None) => found.not_proved.push(
-            "When this was recorded. All times are the signer's, and there is no time stamp.".to_owned(),
-        ),
-        (None, Some(_)) => found.gaps.push(
-            "The time. You gave an authority's certificate, but the bundle has no time stamp.".to_owned(),
-        ),
-        (Some(Stamp { time, .. }), None) => found.not_proved.push(format!(
+    let checked = Stamp::of(signed.to_string().as_bytes(), CHECKPOINT, &answer).and_then(|stamp| {
+        auditor.certificates.as_ref().map_or(Ok(()), |trusted| stamp.check(trusted)).map(|()| stamp.time)
+    });
+    match checked {
+        Ok(time) if auditor.certificates.is_some() => audit.found.proved.push(format!(
+            "The finding existed by {time}: the authority that you trust stamped the ledger then."
+        )),
+        Ok(time) => audit.found.not_proved.push(format!(
             "The time stamp of {time}. To check it, give the authority's certificate (--timestamp-cert)."
         )),
-        (Some(stamp), Some(trusted)) => match stamp.check(trusted) {
-            Ok(()) => found.proved.push(format!(
-                "The finding existed by {}: the authority that you trust stamped the ledger then.",
-                stamp.time
-            )),
-            Err(why) => audit.differs(STAMP, why),
-        },
+        Err(Fault::Wrong(why)) => audit.differs(STAMP, why),
+        Err(Fault::CannotCheck(why)) => {
+            audit.found.gaps.push(format!(
+                "The time stamp, because {why}. `openssl ts -verify` may be able to check it."
+            ));
+        }
     }
-    Ok(())
 }
 
 fn compare_members(audit: &mut Audit, contents: &str) -> Result<()> {

@@ -40,7 +40,11 @@ pub fn whole_csv(name: &str, text: String) -> Response {
 }
 
 pub(super) fn csv(name: &str, lines: Lines) -> Response {
-    let mut response = streamed(name, CSV, 0, Body::from_stream(lines));
+    of_unknown_length(name, CSV, lines)
+}
+
+pub(super) fn of_unknown_length(name: &str, media_type: &'static str, parts: Lines) -> Response {
+    let mut response = streamed(name, media_type, 0, Body::from_stream(parts));
     response.headers_mut().remove(header::CONTENT_LENGTH);
     response
 }

@@ -110,7 +110,7 @@ fn open() -> OpenApiRouter<Arc<App>> {
 }
 
 /// Builds the router that serves the API and `pages`, wrapped in their middleware.
-pub(crate) fn service(app: Arc<App>, pages: Router<Arc<App>>) -> Router {
+pub(crate) fn service(app: &Arc<App>, pages: Router<Arc<App>>) -> Router {
     // The layers are listed from outermost to innermost. `enter` comes before `bounded`, so that
     // unauthenticated clients cannot take request slots from clients with a key. They share one
     // `ServiceBuilder`, because separately added layers would each clone everything inside them for every
@@ -135,7 +135,10 @@ pub(crate) fn service(app: Arc<App>, pages: Router<Arc<App>>) -> Router {
         .layer(from_fn_with_state(app.metrics.http.clone(), listen::count))
         .layer(from_fn_with_state(app.metrics.clone(), listen::panics))
         .layer(from_fn_with_state(app.clone(), listen::weighed));
-    router.merge(pages).layer(around_all).with_state(app)
+    listen::prefix::under(
+        app.config.path_prefix(),
+        router.merge(pages).layer(around_all).with_state(app.clone()),
+    )
 }
 
 /// The OpenAPI document, serialized and ready to serve.

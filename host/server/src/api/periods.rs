@@ -24,6 +24,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(details))
         .routes(routes!(report))
         .routes(routes!(readings))
+        .routes(routes!(parquet))
 }
 
 /// List the closed periods, newest first.
@@ -108,4 +109,31 @@ async fn readings(
     let turn = app.budgets.large_response(principal.sees()).await?;
     let (period, stored) = periods::readings(&app, &principal, &id, &period).await?;
     Ok(download::csv(&format!("{period}_readings.csv"), stored.csv(app, principal, turn)?))
+}
+
+/// Download all readings of a period as Parquet.
+///
+/// The columns are those of the CSV file, without `local_time`. A value that is no number stands in the column `text`.
+#[utoipa::path(
+    get, path = "/v1/inquiries/{id}/periods/{period}/readings.parquet", tag = "monitoring",
+    params(
+        ("id" = String, Path, description = "Id of the inquiry, or of its manifest."),
+        ("period" = String, Path, description = "Name of a closed period, `current` for the one that runs, or a range: `FROM..UNTIL` or `FROM..UNTIL@INSTRUMENT`.", example = "2026-03-29"),
+    ),
+    responses((status = 200, description = "The readings.", content((inline(Binary) = "application/vnd.apache.parquet"))), OfSomething)
+)]
+async fn parquet(
+    Caller(app, principal): Caller,
+    Named(id): Named,
+    Path((_id, period)): Path<(String, String)>,
+    _: NoQuery,
+) -> Result<Response> {
+    let turn = app.budgets.large_response(principal.sees()).await?;
+    let (period, stored) = periods::readings(&app, &principal, &id, &period).await?;
+    let parts = stored.parquet(app, principal, turn);
+    Ok(download::of_unknown_length(
+        &format!("{period}_readings.parquet"),
+        "application/vnd.apache.parquet",
+        parts,
+    ))
 }

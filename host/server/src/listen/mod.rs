@@ -18,6 +18,7 @@ mod connection;
 mod counting;
 mod layers;
 mod linger;
+pub(crate) mod prefix;
 mod sender;
 mod slots;
 mod tls;

@@ -47,18 +47,20 @@ fn a_pdf_is_tied_to_its_bundle() {
     }
 }
 
-/// The URL of `openssl ts`, whose certificate `tsa.pem` has a key of this kind and is issued by `root.pem`.
-fn authority(desk: &Desk, key: &str) -> String {
-    desk.write("tsa.cnf", "[req]\ndistinguished_name = req\n[tsa]\ndefault_tsa = own\n[own]\nserial = serial\nsigner_cert = tsa.pem\nsigner_key = tsa.key\nsigner_digest = sha256\ndefault_policy = 1.2.3\ndigests = sha256\n");
+/// The URL of `openssl ts`, whose certificate `tsa.pem` has a key of this kind and is issued below `root.pem`.
+/// As at many public authorities, the certificate between the two states no usage.
+fn authority(desk: &Desk, key: &str, digest: &str) -> String {
+    desk.write("tsa.cnf", format!("[req]\ndistinguished_name = req\n[tsa]\ndefault_tsa = own\n[own]\nserial = serial\nsigner_cert = tsa.pem\nsigner_key = tsa.key\ncerts = between.pem\nsigner_digest = {digest}\nclock_precision_digits = 3\ndefault_policy = 1.2.3\ndigests = sha256\n"));
     let new = |name| {
         format!(
-            "openssl req -x509 -config tsa.cnf -nodes -newkey {key} -subj /CN={name} -keyout {name}.key -out {name}.pem"
+            "openssl req -x509 -config tsa.cnf -nodes -newkey {key} -{digest} -subj /CN={name} -keyout {name}.key -out {name}.pem"
         )
     };
-    let issued = "-CA root.pem -CAkey root.key -addext basicConstraints=CA:FALSE -addext extendedKeyUsage=critical,timeStamping";
+    let issued = "-CA between.pem -CAkey between.key -addext basicConstraints=CA:FALSE -addext extendedKeyUsage=critical,timeStamping";
     desk.ok(&format!(
-        "{} -addext basicConstraints=CA:TRUE; {}; {} {issued}",
+        "{} -addext basicConstraints=CA:TRUE; {} -CA root.pem -CAkey root.key -addext basicConstraints=CA:TRUE; {}; {} {issued}",
         new("root"),
+        new("between"),
         new("stranger") + " -addext basicConstraints=CA:TRUE",
         new("tsa")
     ));
@@ -87,9 +89,13 @@ fn authority(desk: &Desk, key: &str) -> String {
 #[test]
 fn a_time_stamp_counts_only_with_the_auditors_certificate() {
     let Some(_) = installed(&[Path::new("/usr/bin/openssl")]) else { return };
-    for (key, is_on_host) in [("rsa:2048", false), ("ec -pkeyopt ec_paramgen_curve:P-256", true)] {
+    for (key, digest, is_on_host) in [
+        ("rsa:2048", "sha256", false),
+        ("ec -pkeyopt ec_paramgen_curve:P-256", "sha256", true),
+        ("ec -pkeyopt ec_paramgen_curve:P-384", "sha512", false),
+    ] {
         let mut desk = desk();
-        let url = authority(&desk, key);
+        let url = authority(&desk, key, digest);
         desk.fails(
             &format!("{CHECK} --bundle bare.tar; inquisitor verify bare.tar --timestamp-cert root.pem"),
             "Not checked",
@@ -138,4 +144,18 @@ fn a_mistyped_authority_is_refused_before_the_run() {
         "--timestamp-url is not an HTTP",
     );
     desk.ok("test ! -s answer");
+}
+
+#[test]
+fn a_time_stamp_with_an_unknown_algorithm_cannot_be_checked() {
+    let Some(_) = installed(&[Path::new("/usr/bin/openssl")]) else { return };
+    for (key, digest) in [("ec -pkeyopt ec_paramgen_curve:P-521", "sha512"), ("rsa:2048", "sha224")] {
+        let desk = desk();
+        desk.ok(&format!("{CHECK} --bundle a.tar --timestamp-url {}", authority(&desk, key, digest)));
+        let said = desk.ok("inquisitor verify a.tar --timestamp-cert root.pem || echo exit $?");
+        assert!(
+            said.contains("The time stamp, because it uses an algorithm") && said.ends_with("exit 3"),
+            "{said}"
+        );
+    }
 }

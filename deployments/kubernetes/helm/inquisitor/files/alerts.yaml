@@ -420,6 +420,16 @@ groups:
           summary: "Prometheus cannot read what is measured"
           description: No member answers GET /v1/metrics; the other alerts on measurements are blind.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitornomeasurements
+      - alert: InquisitorSeriesOmitted
+        expr: |
+          max by (job, namespace, tenant) (inquisitor_series_omitted{job="inquisitor-measurements"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} series of {{ $labels.tenant }} are left out of its measurements"
+          description: States and alarms are left out last, but the alerts on readings are blind for the other series. Raise the tenant's limit.
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorseriesomitted
       - alert: InquisitorNoReading
         expr: |
           time() - max by (job, namespace, tenant, inquiry, instrument) (inquisitor_instrument_last_reading_timestamp_seconds{job="inquisitor-measurements"})

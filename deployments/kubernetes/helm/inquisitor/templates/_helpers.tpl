@@ -105,3 +105,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- join "," $peers -}}
 {{- end -}}
+
+{{/* The tenant of each namespace that the controller follows. */}}
+{{- define "inquisitor.followed" -}}
+{{- toYaml (default (dict .Release.Namespace "default") .Values.controller.namespaces) -}}
+{{- end -}}

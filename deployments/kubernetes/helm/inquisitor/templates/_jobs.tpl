@@ -54,6 +54,8 @@ spec:
 {{/* A container's command. Kubernetes reads $(NAME) and $$ in a command, so every $ is doubled. Call with root, script. */}}
 {{- define "inquisitor.script" -}}
 {{- $text := .root.Files.Get (printf "files/scripts/%s.sh" .script) -}}
+{{- /* The Debian package runs backup.sh too, so the script does not choose its host. */ -}}
+{{- if eq .script "backup" }}{{ $text = printf "connect \"$MEMBERS_SERVICE\" \"$PORT\" \"${TLS:-}\"\n%s" $text }}{{ end -}}
 {{- if has .script (list "shrink" "backup") }}{{ $text = printf "%s\n%s" (.root.Files.Get "files/scripts/connect.sh") $text }}{{ end -}}
 command:
   - /bin/bash

@@ -4,7 +4,9 @@
 {{- $from := list -}}
 {{- if $policy.from -}}
 {{- $from = $policy.from -}}
-{{- range $component := ternary (list "test" "backup") (list "test") .Values.backup.enabled -}}
+{{- $own := ternary (list "test" "backup") (list "test") .Values.backup.enabled -}}
+{{- if (default dict .Values.controller).enabled }}{{ $own = append $own "controller" }}{{ end -}}
+{{- range $component := $own -}}
 {{- $labels := include "inquisitor.selector" $ | fromYaml | merge (dict "app.kubernetes.io/component" $component) -}}
 {{- $from = append $from (dict "podSelector" (dict "matchLabels" $labels)) -}}
 {{- end -}}

@@ -11,7 +11,7 @@ mod apply;
 mod check;
 mod files;
 mod history;
-mod plan;
+pub mod plan;
 pub(super) mod plugins;
 mod reconcile;
 mod scan;

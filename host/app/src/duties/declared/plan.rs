@@ -1,5 +1,5 @@
 //! Decides which inquiries to submit and cancel, so that the running inquiries match the declared files. This
-//! module is pure: it uses no files, clock or journal.
+//! module is pure: it uses no files, clock or journal. So the Kubernetes controller uses it too, for its resources.
 //!
 //! # Rules
 //! - An inquiry that is not continuous is submitted once for each version of the file's text, even if it was
@@ -22,42 +22,55 @@ use inquisitor_values::InquiryId;
 
 /// The inquiry that a usable file declares.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Wanted {
-    pub(super) tenant: String,
-    pub(super) manifest_id: String,
+pub struct Wanted {
+    /// The tenant that owns the inquiry.
+    pub tenant: String,
+    /// The id of the manifest.
+    pub manifest_id: String,
     /// SHA-256 of the text.
-    pub(super) digest: String,
-    pub(super) continuous: bool,
+    pub digest: String,
+    /// Whether the inquiry runs until it is ended.
+    pub continuous: bool,
     /// Whether the file's inquiry takes over from the inquiry of the file's previous version, instead of
     /// waiting for that inquiry to end.
-    pub(super) takes_over: bool,
+    pub takes_over: bool,
     /// Whether the file is a procedure with an input that has no default.
-    pub(super) needs_operator: bool,
+    pub needs_operator: bool,
 }
 
 /// An unfinished inquiry that was submitted for a declared file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Live {
-    pub(super) inquiry: InquiryId,
-    pub(super) file: String,
-    pub(super) tenant: String,
-    pub(super) manifest_id: String,
-    pub(super) digest: String,
-    pub(super) continuous: bool,
+pub struct Live {
+    /// The id of the inquiry.
+    pub inquiry: InquiryId,
+    /// The name of the file.
+    pub file: String,
+    /// The tenant that owns the inquiry.
+    pub tenant: String,
+    /// The id of the manifest.
+    pub manifest_id: String,
+    /// SHA-256 of the text.
+    pub digest: String,
+    /// Whether the inquiry runs until it is ended.
+    pub continuous: bool,
     /// Whether a cancellation has been requested.
-    pub(super) stopping: bool,
+    pub stopping: bool,
 }
 
 /// The last inquiry of a file, which has ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Last {
-    pub(super) digest: String,
-    pub(super) inquiry: InquiryId,
-    pub(super) end: End,
+pub struct Last {
+    /// SHA-256 of the text.
+    pub digest: String,
+    /// The id of the inquiry.
+    pub inquiry: InquiryId,
+    /// How the inquiry has ended.
+    pub end: End,
 }
 
+/// How an inquiry has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum End {
+pub enum End {
     /// The inquiry ended by itself, with a finding.
     Concluded,
     /// The inquiry ended because it was cancelled.
@@ -68,14 +81,16 @@ pub(super) enum End {
 
 /// The state of a file in the plan.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum FileState {
+pub enum FileState {
     /// The file's inquiry is running.
     Running(InquiryId),
     /// The file's inquiry has ended and will not run again.
     Ended(InquiryId),
-    /// The file should be submitted now. If this submission restarts an inquiry of the same text that was
-    /// cancelled or failed, `after` is that inquiry.
-    Due { after: Option<InquiryId> },
+    /// The file should be submitted now.
+    Due {
+        /// The cancelled or failed inquiry of the same text that this submission restarts.
+        after: Option<InquiryId>,
+    },
     /// The file must be submitted now, as the successor of this inquiry.
     Replacing(InquiryId),
     /// The file should be submitted later, because the last attempt was too recent.
@@ -85,26 +100,30 @@ pub(super) enum FileState {
     /// The file is not submitted, because an operator must give values to its inputs.
     Ready,
     /// Another file already uses the same manifest id.
-    Duplicate { of: String },
+    Duplicate {
+        /// The name of that file.
+        of: String,
+    },
     /// The file cannot be used. An inquiry that already runs for it continues.
     Broken(Option<InquiryId>),
 }
 
+/// What must be done now.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Plan {
+pub struct Plan {
     /// The state of each file. Files in the state [`FileState::Due`] or [`FileState::Replacing`] must be
     /// submitted.
-    pub(super) files: BTreeMap<String, FileState>,
+    pub files: BTreeMap<String, FileState>,
     /// Inquiries to cancel, with their tenants.
-    pub(super) cancel: Vec<(InquiryId, String)>,
+    pub cancel: Vec<(InquiryId, String)>,
     /// The number of differences between the declared and the actual state: inquiries that run but should
     /// not, and files that should run but do not.
-    pub(super) drift: usize,
+    pub drift: usize,
 }
 
 /// Computes the plan. In `files`, `None` marks a file that cannot be used. `live` is sorted by submission
 /// time. `held` lists the files that must not be submitted yet.
-pub(super) fn plan(
+pub fn plan(
     files: &BTreeMap<String, Option<Wanted>>,
     live: &[Live],
     last: &BTreeMap<String, Last>,

@@ -17,6 +17,7 @@ use super::plan::from_plan;
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Principal};
 use crate::state::{App, off_thread};
+pub(super) use series::READING_NAME;
 use series::{Exposition, Shown};
 
 /// A scrape considers at most this many unfinished inquiries, and at most this many of the latest inquiries.
@@ -39,7 +40,9 @@ pub async fn text(app: &App, principal: &Principal, tenant: Option<&str>) -> Res
 }
 
 async fn write(app: &App, principal: &Principal, tenant: &str) -> Result<Bytes> {
-    let mut exposition = Exposition::new(tenant);
+    let policy =
+        app.conductor.registry().tenant(tenant).map(|known| known.policy.clone()).unwrap_or_default();
+    let mut exposition = Exposition::new(tenant, policy.rates.series);
     let mut alarms = Vec::new();
     let mut next = Some(u64::MAX);
     while let Some(before) = next {
@@ -58,9 +61,7 @@ async fn write(app: &App, principal: &Principal, tenant: &str) -> Result<Bytes> 
             false => Default::default(),
         };
         if has_alarms {
-            exposition
-                .add_alarms(&shown.inquiry.manifest_id, &alarms)
-                .map_err(|error| AppError::internal(&error))?;
+            exposition.add_alarms(&shown.inquiry.manifest_id, &alarms);
         }
         // Findings may be large, so process them off the async threads.
         exposition =
@@ -69,8 +70,7 @@ async fn write(app: &App, principal: &Principal, tenant: &str) -> Result<Bytes> 
                 .map_err(|error| AppError::internal(&error))?;
     }
     let stored = app.quotas.of(tenant);
-    let quota = app.conductor.registry().tenant(tenant).map(|known| known.policy.quota).unwrap_or_default();
-    let text = off_thread(move || exposition.text(stored, quota)).await?;
+    let text = off_thread(move || exposition.text(stored, policy.quota)).await?;
     text.map(Bytes::from).map_err(|error| AppError::internal(&error))
 }
 

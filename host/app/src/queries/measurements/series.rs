@@ -16,9 +16,12 @@ use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 use crate::error::Result;
 use crate::queries::board::shortest_gaps;
 
-/// The maximum number of series in a response. Each takes about 200 bytes. A limit is needed because plugins
-/// choose their own quantities, and Prometheus keeps every series that it has ever seen.
-const MAX_SERIES: usize = 7_000;
+/// The maximum number of series in a response, unless the tenant's policy has another. Each takes about 200 bytes. A
+/// limit is needed because plugins choose their own quantities, and Prometheus keeps every series that it has ever seen.
+const DEFAULT_LIMIT: u32 = 7_000;
+
+/// The name of the series that [`history`](crate::queries::history) serves too.
+pub(in crate::queries) const READING_NAME: &str = READING.name;
 
 /// A family of series, which all have the labels `tenant` and `inquiry`.
 struct Family {
@@ -93,9 +96,18 @@ impl Shown {
 /// The response to one Prometheus scrape.
 pub(super) struct Exposition {
     tenant: String,
-    registry: Registry,
-    families: BTreeMap<&'static str, GaugeVec>,
-    series: usize,
+    limit: usize,
+    /// The states and the alarms. Alerts rest on them, so they are the last to be left out.
+    essential: Vec<Series>,
+    others: Vec<Series>,
+    /// The number of series, including those that are left out.
+    count: usize,
+}
+
+struct Series {
+    family: &'static Family,
+    labels: Vec<String>,
+    value: f64,
 }
 
 /// Why the series cannot be written. Either a finding cannot be read, or this module has a bug.
@@ -113,8 +125,9 @@ pub(super) fn intervals(plan: Plan) -> Vec<(String, TimeSpan)> {
 }
 
 impl Exposition {
-    pub(super) fn new(tenant: &str) -> Self {
-        Self { tenant: tenant.to_owned(), registry: Registry::new(), families: BTreeMap::new(), series: 0 }
+    pub(super) fn new(tenant: &str, limit: Option<u32>) -> Self {
+        let limit = limit.unwrap_or(DEFAULT_LIMIT) as usize;
+        Self { tenant: tenant.to_owned(), limit, essential: Vec::new(), others: Vec::new(), count: 0 }
     }
 
     pub(super) fn add(
@@ -125,47 +138,42 @@ impl Exposition {
     ) -> Result<(), ExpositionError> {
         let inquiry = &shown.inquiry;
         let mut of = ManifestSeries { exposition: self, inquiry: &inquiry.manifest_id };
-        of.set(&INFO, &[&inquiry.name, inquiry.kind.as_deref().unwrap_or_default(), &inquiry.id], 1.0)?;
-        of.set(&RUNNING, &[], flag(shown.is_running))?;
-        for &(ref id, interval) in intervals {
-            of.set(&INTERVAL, &[id], interval.as_secs_f64())?;
-            // Until the instrument has a reading, report the time of submission. The time of the last reading
-            // in the finding overwrites this value.
-            of.set(&READING_TIME, &[id], seconds(inquiry.submitted))?;
-        }
+        of.set(&INFO, &[&inquiry.name, inquiry.kind.as_deref().unwrap_or_default(), &inquiry.id], 1.0);
+        of.set(&RUNNING, &[], flag(shown.is_running));
         if matches!(inquiry.stage, SummaryStage::Aborted { .. }) {
-            return of.states(&VERDICT, &[], &VERDICTS, "aborted");
+            of.states(&VERDICT, &[], &VERDICTS, "aborted");
+            return Ok(());
         }
-        let Some(stored) = stored else { return Ok(()) };
-        let finding: Finding = serde_json::from_slice(&stored.json)?;
-        of.set(&FINDING_TIME, &[], seconds(stored.at))?;
-        of.max_gaps(&finding, intervals)?;
-        of.finding(&finding)
+        let finding: Option<Finding> =
+            stored.map(|stored| serde_json::from_slice(&stored.json)).transpose()?;
+        of.reading_times(finding.as_ref(), intervals, inquiry.submitted);
+        if let (Some(stored), Some(finding)) = (stored, &finding) {
+            of.set(&FINDING_TIME, &[], seconds(stored.at));
+            of.finding(finding);
+        }
+        Ok(())
     }
 
     /// Adds the counts of a manifest's alarms that need attention.
-    pub(super) fn add_alarms(
-        &mut self,
-        manifest: &str,
-        alarms: &[StoredAlarm],
-    ) -> Result<(), ExpositionError> {
+    pub(super) fn add_alarms(&mut self, manifest: &str, alarms: &[StoredAlarm]) {
         let own = || alarms.iter().filter(|one| one.manifest_id == manifest).map(|one| &one.alarm);
         let mut of = ManifestSeries { exposition: self, inquiry: manifest };
-        of.set(&ALARMS, &["open"], own().filter(|alarm| alarm.closing.is_none()).count() as f64)?;
+        of.set(&ALARMS, &["open"], own().filter(|alarm| alarm.closing.is_none()).count() as f64);
         of.set(
             &ALARMS,
             &["unacknowledged"],
             own().filter(|alarm| alarm.acknowledgement.is_none()).count() as f64,
-        )
+        );
     }
 
     /// Returns the text for Prometheus, including the tenant's `stored` usage and its `quota`.
     pub(super) fn text(&self, stored: Usage, quota: Quota) -> Result<String, ExpositionError> {
-        let omitted = self.series.saturating_sub(MAX_SERIES) as u64;
+        let registry = self.register()?;
+        let omitted = self.count.saturating_sub(self.limit) as u64;
         for (name, help, value) in [
             (
                 "inquisitor_series_omitted",
-                "Series that are left out here, because there are more than 7000.",
+                "Series that are left out here, because there are more than the tenant's policy allows.",
                 Some(omitted),
             ),
             (
@@ -181,20 +189,24 @@ impl Exposition {
             let gauge =
                 prometheus::IntGauge::with_opts(Opts::new(name, help).const_label("tenant", &self.tenant))?;
             gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
-            self.registry.register(Box::new(gauge))?;
+            registry.register(Box::new(gauge))?;
         }
-        Ok(TextEncoder::new().encode_to_string(&self.registry.gather())?)
+        Ok(TextEncoder::new().encode_to_string(&registry.gather())?)
     }
 
-    fn family(&mut self, family: &Family) -> Result<&GaugeVec, ExpositionError> {
-        if !self.families.contains_key(family.name) {
-            let opts = Opts::new(family.name, family.help).const_label("tenant", &self.tenant);
-            let labels: Vec<&str> = ["inquiry"].iter().chain(family.labels).copied().collect();
-            let gauges = GaugeVec::new(opts, &labels)?;
-            self.registry.register(Box::new(gauges.clone()))?;
-            self.families.insert(family.name, gauges);
+    fn register(&self) -> Result<Registry, ExpositionError> {
+        let registry = Registry::new();
+        let mut families: BTreeMap<&str, GaugeVec> = BTreeMap::new();
+        for Series { family, labels, value } in self.essential.iter().chain(&self.others).take(self.limit) {
+            if !families.contains_key(family.name) {
+                let opts = Opts::new(family.name, family.help).const_label("tenant", &self.tenant);
+                let gauges = GaugeVec::new(opts, &[&["inquiry"], family.labels].concat())?;
+                registry.register(Box::new(gauges.clone()))?;
+                families.insert(family.name, gauges);
+            }
+            families[family.name].get_metric_with_label_values(labels)?.set(*value);
         }
-        Ok(&self.families[family.name])
+        Ok(registry)
     }
 }
 
@@ -207,80 +219,73 @@ struct ManifestSeries<'a> {
 }
 
 impl ManifestSeries<'_> {
-    fn set(&mut self, family: &Family, labels: &[&str], value: f64) -> Result<(), ExpositionError> {
-        let inquiry = self.inquiry;
-        self.exposition.series += 1;
-        if self.exposition.series <= MAX_SERIES {
-            let labels: Vec<&str> = [inquiry].iter().chain(labels).copied().collect();
-            self.exposition.family(family)?.get_metric_with_label_values(&labels)?.set(value);
+    fn set(&mut self, family: &'static Family, labels: &[&str], value: f64) {
+        let Exposition { limit, essential, others, count, .. } = self.exposition;
+        let kept = if [STATE.name, ALARMS.name].contains(&family.name) { essential } else { others };
+        *count += 1;
+        if kept.len() < *limit {
+            let labels = [self.inquiry].iter().chain(labels).map(|label| (*label).to_owned()).collect();
+            kept.push(Series { family, labels, value });
         }
-        Ok(())
     }
 
     /// Sets one series for each state. The value is 1 for the current state `now`, and 0 for the other
     /// states.
-    fn states(
-        &mut self,
-        family: &Family,
-        labels: &[&str],
-        states: &[&str],
-        now: &str,
-    ) -> Result<(), ExpositionError> {
+    fn states(&mut self, family: &'static Family, labels: &[&str], states: &[&str], now: &str) {
         for state in states {
-            self.set(family, &[labels, &[*state]].concat(), flag(*state == now))?;
+            self.set(family, &[labels, &[*state]].concat(), flag(*state == now));
         }
-        Ok(())
     }
 
-    /// Adds the `max_gap` of each instrument whose sender is slower than its probe interval.
-    fn max_gaps(
+    /// Adds the series that tell whether an instrument is silent. Its `max_gap` comes first, because without that series
+    /// a slow sender would seem silent.
+    fn reading_times(
         &mut self,
-        finding: &Finding,
+        finding: Option<&Finding>,
         intervals: &[(String, TimeSpan)],
-    ) -> Result<(), ExpositionError> {
-        let gaps = shortest_gaps(finding);
+        submitted: Timestamp,
+    ) {
+        let gaps = finding.map(shortest_gaps).unwrap_or_default();
+        let mut times = finding.map(last_readings).unwrap_or_default();
         for (id, interval) in intervals {
             if let Some(gap) = gaps.get(id.as_str()).filter(|gap| **gap > *interval * 3) {
-                self.set(&MAX_GAP, &[id], gap.as_secs_f64())?;
+                self.set(&MAX_GAP, &[id], gap.as_secs_f64());
             }
+            self.set(&INTERVAL, &[id], interval.as_secs_f64());
+            self.set(&READING_TIME, &[id], seconds(times.remove(id.as_str()).unwrap_or(submitted)));
         }
-        Ok(())
+        for (id, time) in times {
+            self.set(&READING_TIME, &[id], seconds(time));
+        }
     }
 
-    fn finding(&mut self, finding: &Finding) -> Result<(), ExpositionError> {
+    fn finding(&mut self, finding: &Finding) {
         let verdict = match finding.verdict {
             Verdict::Verified => "verified",
             Verdict::Measured => "measured",
             Verdict::Inconclusive => "inconclusive",
             Verdict::Falsified => "falsified",
         };
-        self.states(&VERDICT, &[], &VERDICTS, verdict)?;
+        self.states(&VERDICT, &[], &VERDICTS, verdict);
         for estimate in &finding.estimates {
             let standard = estimate.standard_uncertainty;
             let expanded = estimate.expanded_uncertainty;
-            self.estimate(&estimate.quantity, &estimate.unit, estimate.value, standard, expanded)?;
-            self.set(&LATEST, &[&estimate.quantity, &estimate.unit], estimate.latest.value)?;
+            self.estimate(&estimate.quantity, &estimate.unit, estimate.value, standard, expanded);
+            self.set(&LATEST, &[&estimate.quantity, &estimate.unit], estimate.latest.value);
         }
         for derived in &finding.derived {
             if let Some(result) = &derived.result {
                 let standard = result.standard_uncertainty;
                 let expanded = result.expanded_uncertainty;
-                self.estimate(
-                    &derived.quantity,
-                    &derived.unit,
-                    result.value,
-                    Some(standard),
-                    Some(expanded),
-                )?;
+                self.estimate(&derived.quantity, &derived.unit, result.value, Some(standard), Some(expanded));
             }
         }
         for instrument in &finding.instruments {
-            self.instrument(finding, instrument)?;
+            self.instrument(finding, instrument);
         }
         for requirement in &finding.requirements {
-            self.requirement(requirement)?;
+            self.requirement(requirement);
         }
-        Ok(())
     }
 
     fn estimate(
@@ -290,58 +295,60 @@ impl ManifestSeries<'_> {
         value: f64,
         standard: Option<f64>,
         expanded: Option<f64>,
-    ) -> Result<(), ExpositionError> {
+    ) {
         let figures = [(&ESTIMATE, Some(value)), (&STANDARD, standard), (&EXPANDED, expanded)];
         for (family, figure) in figures {
             if let Some(figure) = figure {
-                self.set(family, &[quantity, unit], figure)?;
+                self.set(family, &[quantity, unit], figure);
             }
         }
-        Ok(())
     }
 
-    fn instrument(&mut self, finding: &Finding, summary: &InstrumentSummary) -> Result<(), ExpositionError> {
+    fn instrument(&mut self, finding: &Finding, summary: &InstrumentSummary) {
         let id = summary.instrument.as_str();
         for latest in &summary.latest {
-            self.set(&READING, &[id, &latest.quantity, &latest.unit], latest.last.value)?;
+            self.set(&READING, &[id, &latest.quantity, &latest.unit], latest.last.value);
             if let Some(agrees) = agrees(finding, id, latest) {
-                self.set(&AGREES, &[id, &latest.quantity], flag(agrees))?;
+                self.set(&AGREES, &[id, &latest.quantity], flag(agrees));
             }
         }
-        let usable = summary.latest.iter().filter_map(|latest| latest.usable).map(|usable| usable.time).max();
-        // The last reading may be older than the retained history. In that case, use the time at which the
-        // instrument fell silent, according to the finding.
-        let silent = finding.silent.iter().find(|silent| silent.instrument == id);
-        if let Some(time) = usable.or(silent.and_then(|silent| silent.since)) {
-            self.set(&READING_TIME, &[id], seconds(time))?;
-        }
-        Ok(())
     }
 
-    fn requirement(&mut self, requirement: &RequirementFinding) -> Result<(), ExpositionError> {
+    fn requirement(&mut self, requirement: &RequirementFinding) {
         let RequirementFinding { id, quantity, unit, .. } = requirement;
         let decision = match requirement.decision {
             Decision::Conforms => "conforms",
             Decision::Undecided => "undecided",
             Decision::DoesNotConform => "does_not_conform",
         };
-        self.states(&DECISION, &[id], &DECISIONS, decision)?;
+        self.states(&DECISION, &[id], &DECISIONS, decision);
         for (name, limit) in [("min", requirement.min), ("max", requirement.max)] {
             if let Some(limit) = limit {
-                self.set(&LIMIT, &[id, name, quantity, unit], limit)?;
+                self.set(&LIMIT, &[id, name, quantity, unit], limit);
             }
         }
         for subject in &requirement.subjects {
             if let Some(present) = subject.present {
-                self.set(&STATE, &[id, &subject.subject, present.state.name()], 1.0)?;
-                self.set(&STATE_TIME, &[id, &subject.subject], seconds(present.since))?;
+                self.set(&STATE, &[id, &subject.subject, present.state.name()], 1.0);
+                self.set(&STATE_TIME, &[id, &subject.subject], seconds(present.since));
             }
             if let Some(margin) = margin(requirement, subject) {
-                self.set(&MARGIN, &[id, &subject.subject, quantity, unit], margin)?;
+                self.set(&MARGIN, &[id, &subject.subject, quantity, unit], margin);
             }
         }
-        Ok(())
     }
+}
+
+/// Returns the time of each instrument's last usable reading. That reading may be older than the retained history. In
+/// that case, the finding says since when the instrument is silent.
+fn last_readings(finding: &Finding) -> BTreeMap<&str, Timestamp> {
+    let silent = finding.silent.iter().filter_map(|one| Some((one.instrument.as_str(), one.since?)));
+    let mut times = BTreeMap::from_iter(silent);
+    for summary in &finding.instruments {
+        let usable = summary.latest.iter().filter_map(|latest| latest.usable).map(|usable| usable.time).max();
+        times.extend(usable.map(|time| (summary.instrument.as_str(), time)));
+    }
+    times
 }
 
 /// Whether an instrument agrees with the others. `None` if there is nothing to compare it with.

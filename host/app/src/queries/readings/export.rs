@@ -1,6 +1,5 @@
 //! Exports the readings of an inquiry, a period or a range as CSV.
 
-use std::ops::Range;
 use std::sync::Arc;
 
 use futures::FutureExt as _;
@@ -8,7 +7,6 @@ use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_codec::archive::{Entry, Provenance};
 use inquisitor_engine::{Revisions, SeriesReader};
-use inquisitor_findings::revisions::imported;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_resources::shares::Share;
@@ -16,9 +14,9 @@ use inquisitor_values::Timestamp;
 
 use super::reader::{Exclusions, Parts, Reader, Selection, json};
 use super::sheet::{Lines, Sheet};
+use super::stored::{Stored, instrument_of};
 use crate::error::Result;
 use crate::gate::Principal;
-use crate::queries::recent::room;
 use crate::state::App;
 
 const OF_SERIES: [&str; 6] = ["time", "instrument", "quantity", "value", "unit", "uncertainty"];
@@ -40,13 +38,6 @@ const COLUMNS: [&str; 16] = [
     "margin",
     "attributes",
 ];
-
-/// Archived readings, and the inquiries whose calibrations apply to them.
-pub struct Stored {
-    pub(crate) reader: SeriesReader,
-    pub(crate) revisions: Revisions,
-    pub(crate) times: Range<Timestamp>,
-}
 
 impl Stored {
     /// Streams the readings as CSV. The response slot `turn` is held until everything is sent.
@@ -73,16 +64,9 @@ impl Stored {
         sheet: &mut Sheet,
         line: impl Fn(Provenance, &ReadingItem) -> Option<[String; N]>,
     ) -> Result<()> {
-        for window in self.reader.windows(&self.times) {
-            let _room = room(
-                &sheet.app,
-                &sheet.principal,
-                usize::try_from(self.reader.at_most(&window)).unwrap_or(usize::MAX),
-            )
-            .await;
-            let readings = self.reader.read(sheet.app.conductor.as_ref(), window, u64::MAX).await?;
-            readings.numeric().for_each(|shape| sheet.note(&shape.instrument, &shape.quantity));
-            let entries: Box<dyn Iterator<Item = Entry<'_>> + Send> = Box::new(readings.entries());
+        for times in self.windows() {
+            let window = self.read(&sheet.app, &sheet.principal, times, &mut sheet.corrections).await?;
+            let entries: Box<dyn Iterator<Item = Entry<'_>> + Send> = Box::new(window.readings().entries());
             for entry in entries {
                 let item = item_of(&entry);
                 if let Some(cells) = line(entry.provenance, &item) {
@@ -136,9 +120,9 @@ impl Export {
             }
             for part in parts {
                 let mut reader = Reader::open(&sheet.app, part, sheet.principal.sees()).await?;
-                reader
-                    .quantities()
-                    .for_each(|quantity| sheet.note(step.action.instrument().unwrap_or_default(), quantity));
+                reader.quantities().for_each(|quantity| {
+                    sheet.corrections.note(step.action.instrument().unwrap_or_default(), quantity);
+                });
                 while let Some(item) = reader.next_in_turn(&self.exclusions).await {
                     if self.selection.takes(&item) {
                         sheet.add(cells(&item), &item, &inquiry.plan).await?;
@@ -154,7 +138,7 @@ fn item_of(Entry { shape, time, provenance, value, uncertainty }: &Entry<'_>) ->
     let (value, value_type) = json(value);
     ReadingItem {
         step: shape.step.clone(),
-        instrument: if shape.is_imported() { imported(&shape.instrument) } else { shape.instrument.clone() },
+        instrument: instrument_of(shape).into_owned(),
         round: provenance.round,
         index: provenance.index as usize,
         quantity: shape.quantity.clone(),

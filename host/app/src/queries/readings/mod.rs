@@ -1,8 +1,11 @@
 //! Reads the readings of an inquiry, and determines for each reading whether the finding uses it.
 
+mod corrections;
 mod export;
+mod parquet;
 mod reader;
 mod sheet;
+mod stored;
 
 use std::sync::Arc;
 
@@ -19,9 +22,11 @@ use crate::state::App;
 use export::Export;
 use reader::{Content, Exclusions, Parts, Reader, Selection};
 
-pub(crate) use export::Stored;
+pub(super) use corrections::Corrections;
 pub use reader::json;
 pub use sheet::Lines;
+pub(crate) use stored::Stored;
+pub(super) use stored::corrected;
 
 /// A page of the readings of an inquiry.
 pub async fn list(

@@ -1,7 +1,6 @@
 //! Streams readings as CSV (RFC 4180), in batches of lines. Each line ends with the corrected value and the
 //! local time.
 
-use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -9,12 +8,12 @@ use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use futures::{FutureExt as _, StreamExt as _};
 use inquisitor_api_types::readings::ReadingItem;
-use inquisitor_findings::Correction;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::csv::no_formula;
 use jiff::tz::TimeZone;
 use tokio::sync::mpsc;
 
+use super::corrections::Corrections;
 use crate::error::{AppError, Result};
 use crate::gate::Principal;
 use crate::state::App;
@@ -26,19 +25,25 @@ const PART: usize = 64 << 10;
 /// body.
 pub type Lines = BoxStream<'static, Result<Bytes>>;
 
+/// Returns a stream of the parts that `write` sends. `write` makes progress only while the client reads.
+pub(super) fn streamed(write: impl FnOnce(mpsc::Sender<Bytes>) -> BoxFuture<'static, Result<()>>) -> Lines {
+    let (parts, mut sent) = mpsc::channel(1);
+    let failure = write(parts).map(|done| stream::iter(done.err().map(Err))).flatten_stream();
+    // Fuse the stream, because the compression layer polls a body again after it has ended.
+    stream::select(stream::poll_fn(move |context| sent.poll_recv(context)).map(Ok), failure).fuse().boxed()
+}
+
 pub(super) struct Sheet {
     pub(super) app: Arc<App>,
     pub(super) principal: Principal,
     zone: TimeZone,
-    /// The quantities for which each instrument has reported numeric readings.
-    quantities: HashMap<String, HashSet<String>>,
+    pub(super) corrections: Corrections,
     out: csv::Writer<Vec<u8>>,
     parts: mpsc::Sender<Bytes>,
 }
 
 impl Sheet {
-    /// Returns a stream of the header `columns`, followed by the lines that `write` adds. `write` makes
-    /// progress only while the client reads.
+    /// Returns a stream of the header `columns`, followed by the lines that `write` adds.
     pub(super) fn stream(
         app: Arc<App>,
         principal: Principal,
@@ -46,22 +51,12 @@ impl Sheet {
         columns: &[&str],
         write: impl FnOnce(Self) -> BoxFuture<'static, Result<()>>,
     ) -> Result<Lines> {
-        let (parts, mut sent) = mpsc::channel(1);
         let mut out = csv_writer();
         out.write_record(columns.iter().chain(&["corrected_value", "local_time"]))
             .map_err(|error| AppError::internal(&error))?;
-        let writing = write(Self { app, principal, zone, quantities: HashMap::new(), out, parts });
-        let failure = writing.map(|done| stream::iter(done.err().map(Err))).flatten_stream();
-        // Fuse the stream, because the compression layer polls a body again after it has ended.
-        Ok(stream::select(stream::poll_fn(move |context| sent.poll_recv(context)).map(Ok), failure)
-            .fuse()
-            .boxed())
-    }
-
-    /// Records that an instrument reports numeric readings of a quantity. The sheet needs to know this,
-    /// because some calibrations apply only if the instrument reports a single quantity.
-    pub(super) fn note(&mut self, instrument: &str, quantity: &str) {
-        self.quantities.entry(instrument.to_owned()).or_default().insert(quantity.to_owned());
+        Ok(streamed(|parts| {
+            write(Self { app, principal, zone, corrections: Corrections::default(), out, parts })
+        }))
     }
 
     /// Adds the CSV line of a reading. `plan` is the plan under which the reading was taken, and supplies the
@@ -72,11 +67,8 @@ impl Sheet {
         item: &ReadingItem,
         plan: &Plan,
     ) -> Result<()> {
-        let calibrations = plan.instruments.get(&item.instrument).map_or(&[][..], |one| &one.calibrations);
-        let gives_several = self.quantities.get(&item.instrument).is_some_and(|all| all.len() > 1);
-        let corrected = item.value.as_f64().map(|value| {
-            Correction::new(calibrations, &item.quantity, &item.unit, gives_several).apply(value).to_string()
-        });
+        let correction = self.corrections.of(plan, &item.instrument, &item.quantity, &item.unit);
+        let corrected = item.value.as_f64().map(|value| correction.apply(value).to_string());
         let local = self.zone.to_datetime(item.time.0.to_jiff()).strftime("%Y-%m-%d %H:%M:%S").to_string();
         let line = cells
             .into_iter()

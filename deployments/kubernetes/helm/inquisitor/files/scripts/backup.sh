@@ -1,5 +1,4 @@
 # Writes a verified backup to BACKUP_DIR, and then deletes all but the newest KEEP backups of this release.
-connect "$MEMBERS_SERVICE" "$PORT" "${TLS:-}"
 cd "$BACKUP_DIR"
 # A Job that was killed leaves its download behind.
 find . -maxdepth 1 -name ".$SERVICE-partial.*" -mtime +0 -exec rm -rf {} +

@@ -1,0 +1,83 @@
+//! Serves the stored readings of a tenant's watches by Prometheus' remote read, as the series `inquisitor_reading`.
+//!
+//! An answer is whole or refused. A chart from a part of the readings would look like a complete one.
+
+mod found;
+mod held;
+mod protocol;
+mod selection;
+
+use std::sync::Arc;
+
+use inquisitor_conductor::{InquiryFilter, MAX_PAGE, Summary};
+use inquisitor_journal::LineageStore as _;
+
+use self::found::{Found, MAX_SAMPLES};
+pub use self::protocol::MAX_REQUEST;
+use self::protocol::{QueryResult, ReadRequest, ReadResponse};
+use self::selection::Selection;
+use crate::error::{AppError, Result};
+use crate::gate::{Action, Principal};
+use crate::state::{App, off_thread};
+
+/// The maximum numbers of queries in a request, and of matchers in a query. Prometheus sends one query.
+const MAX_QUERIES: usize = 16;
+const MAX_MATCHERS: usize = 64;
+/// The maximum number of pages of a tenant's inquiries that are searched for watches.
+const MAX_PAGES: usize = 100;
+
+/// Answers a packed request with a packed response. The default tenant is the principal's own.
+pub async fn read(app: &App, principal: &Principal, tenant: Option<&str>, body: &[u8]) -> Result<Vec<u8>> {
+    let tenant = app.gate.tenant_of(principal, tenant)?;
+    app.gate.permit(principal, Action::InquiryRead, "", Some(&tenant)).await.map(drop)?;
+    let queries = ReadRequest::unpack(body)?.queries;
+    if queries.len() > MAX_QUERIES || queries.iter().any(|query| query.matchers.len() > MAX_MATCHERS) {
+        return Err(AppError::invalid(format!(
+            "a request has at most {MAX_QUERIES} queries of {MAX_MATCHERS} matchers"
+        )));
+    }
+    let principal = principal.within(Some(tenant.clone()));
+    let mut results = Vec::new();
+    let mut room = MAX_SAMPLES;
+    for query in queries {
+        let selection = Arc::new(off_thread(move || Selection::of(query)).await??);
+        let mut found = Found::new(selection.clone(), room);
+        for watch in watches(app, &principal, &selection).await? {
+            found = found.add_watch(app, &principal, &watch).await?;
+        }
+        let tenant = tenant.clone();
+        let series = off_thread(move || found.into_series(&tenant, room)).await??;
+        room -= series.iter().map(|one| one.samples.len()).sum::<usize>();
+        results.push(QueryResult { series });
+    }
+    off_thread(move || ReadResponse { results }.pack()).await?
+}
+
+/// Returns the newest inquiry of each selected watch, including those that have ended.
+async fn watches(app: &App, principal: &Principal, selection: &Selection) -> Result<Vec<Summary>> {
+    let mut found = Vec::new();
+    if selection.end < selection.start || !selection.passes_tenant(principal.sees().unwrap_or_default()) {
+        return Ok(found);
+    }
+    let filter =
+        InquiryFilter { manifest: selection.only("inquiry").map(str::to_owned), ..principal.filter() };
+    let mut before = None;
+    for _ in 0..MAX_PAGES {
+        let page = app.conductor.inquiries(&filter, before, MAX_PAGE).await?;
+        for inquiry in page.items {
+            if inquiry.continuous
+                && selection.passes("inquiry", &inquiry.manifest_id)
+                && app.conductor.lineage(&inquiry.id).await?.1.newest == inquiry.id
+            {
+                found.push(inquiry);
+            }
+        }
+        before = page.next;
+        if before.is_none() {
+            return Ok(found);
+        }
+    }
+    Err(AppError::invalid(
+        "the tenant has too many inquiries to search; select an `inquiry`, or remove old ones",
+    ))
+}

@@ -1,0 +1,40 @@
+//! The times and the labels that a query selects.
+
+use inquisitor_values::Timestamp;
+
+use super::protocol::{Matcher, Query};
+use crate::error::Result;
+use crate::queries::measurements::READING_NAME;
+
+/// What one query asks for.
+pub(super) struct Selection {
+    matchers: Vec<Matcher>,
+    pub(super) start: Timestamp,
+    /// The last moment, which is included. It is not in the future.
+    pub(super) end: Timestamp,
+}
+
+impl Selection {
+    pub(super) fn of(Query { start, end, matchers }: Query) -> Result<Self> {
+        let time = |milliseconds: i64| Timestamp::from_nanos(milliseconds.saturating_mul(1_000_000));
+        let matchers = matchers.into_iter().map(Matcher::of).collect::<Result<_>>()?;
+        Ok(Self { matchers, start: time(start), end: time(end).min(Timestamp::now()) })
+    }
+
+    pub(super) fn passes(&self, label: &str, value: &str) -> bool {
+        self.matchers.iter().filter(|one| one.name == label).all(|one| one.passes(value))
+    }
+
+    pub(super) fn only(&self, label: &str) -> Option<&str> {
+        self.matchers.iter().filter(|one| one.name == label).find_map(Matcher::only)
+    }
+
+    /// Whether the conditions on the labels that all series of a tenant share are met.
+    pub(super) fn passes_tenant(&self, tenant: &str) -> bool {
+        self.matchers.iter().all(|one| match one.name.as_str() {
+            "__name__" => one.passes(READING_NAME),
+            "tenant" => one.passes(tenant),
+            name => ["inquiry", "instrument", "quantity", "unit"].contains(&name) || one.passes(""),
+        })
+    }
+}

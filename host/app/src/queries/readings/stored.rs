@@ -1,0 +1,76 @@
+//! Reads archived readings in windows of time that fit into memory.
+
+use std::borrow::Cow;
+use std::ops::Range;
+
+use inquisitor_codec::archive::{Archive, Entry, Shape};
+use inquisitor_engine::{Revisions, SeriesReader};
+use inquisitor_findings::revisions::imported;
+use inquisitor_resources::shares::Share;
+use inquisitor_values::Timestamp;
+
+use super::corrections::Corrections;
+use crate::error::Result;
+use crate::gate::Principal;
+use crate::queries::recent::room;
+use crate::state::App;
+
+/// Archived readings, and the inquiries whose calibrations apply to them.
+pub struct Stored {
+    pub(crate) reader: SeriesReader,
+    pub(crate) revisions: Revisions,
+    pub(crate) times: Range<Timestamp>,
+}
+
+/// The readings of one window of time.
+pub(in crate::queries) struct Window {
+    // The field is private so that no closure can take the readings and leave their memory's reservation behind.
+    readings: Archive,
+    _room: Option<Share>,
+}
+
+impl Window {
+    pub(in crate::queries) fn readings(&self) -> &Archive {
+        &self.readings
+    }
+}
+
+impl Stored {
+    pub(in crate::queries) fn windows(&self) -> Vec<Range<Timestamp>> {
+        self.reader.windows(&self.times)
+    }
+
+    /// Waits for memory, and reads one of the [`Self::windows`].
+    pub(in crate::queries) async fn read(
+        &self,
+        app: &App,
+        principal: &Principal,
+        window: Range<Timestamp>,
+        corrections: &mut Corrections,
+    ) -> Result<Window> {
+        let room =
+            room(app, principal, usize::try_from(self.reader.at_most(&window)).unwrap_or(usize::MAX)).await;
+        let readings = self.reader.read(app.conductor.as_ref(), window, u64::MAX).await?;
+        for shape in readings.numeric() {
+            corrections.note(&shape.instrument, &shape.quantity);
+        }
+        Ok(Window { readings, _room: room })
+    }
+}
+
+/// Returns the name of an instrument in an export, which tells imported readings from the host's own.
+pub(super) fn instrument_of(shape: &Shape) -> Cow<'_, str> {
+    if shape.is_imported() { imported(&shape.instrument).into() } else { shape.instrument.as_str().into() }
+}
+
+/// Returns a reading's value after calibration, or `None` if it is no number.
+pub(in crate::queries) fn corrected(
+    entry: &Entry<'_>,
+    revisions: &Revisions,
+    corrections: &Corrections,
+) -> Option<f64> {
+    let Shape { quantity, unit, .. } = entry.shape;
+    let correction =
+        corrections.of(&revisions.at(entry.time).plan, &instrument_of(entry.shape), quantity, unit);
+    Some(correction.apply(entry.value.as_f64()?))
+}
