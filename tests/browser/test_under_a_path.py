@@ -30,6 +30,7 @@ def test_no_link_form_or_script_leaves_the_path(visitor, host):
     expect(page).to_have_url("/lab/alarms")
     assert [one["path"] for one in page.context.cookies() if one["name"] == "inquisitor-session"] == ["/lab"]
 
+    assert page.request.get("/lab/openapi.json").json()["servers"][0]["url"] == "/lab"
     menu = page.get_by_role("navigation", name="Pages").get_by_role("link", include_hidden=True)
     paths = [link.get_attribute("href") for link in menu.all()]
     for path in [*paths, "/lab/inquiries/none", f"/lab/alarms/{alarm}", f"/lab/sensors/{fridge.id}?sensor=shelf"]:

@@ -80,9 +80,9 @@ class World:
         self.key = self.run(BINARY, "key", "create", "controller", "--role", "operator").strip()
 
     @contextmanager
-    def controller(self):
+    def controller(self, key=None):
         """Runs the controller, and kills it afterwards."""
-        options = ["--kubernetes-url", self.api, "--service-account", ".", "--interval", "100ms", "--key", self.key]
+        options = ["--kubernetes-url", self.api, "--service-account", ".", "--interval", "100ms", "--key", key or self.key]
         process = self.start("controller", BINARY, "controller", *self.arguments, *options)
         yield
         process.kill()
@@ -102,6 +102,9 @@ class World:
             return [one["message"] for one in found["status"].get("conditions", []) if wanted.items() <= one.items()]
 
         return until(f"{name} to be {reason}", look)[0]
+
+    def status(self, name):
+        return json.loads(self.kubectl("get", "inquiry", name, "-n", "north", "-o", "json"))["status"]
 
     def get(self, path):
         with DIRECT.open(urllib.request.Request(self.host + path, headers={"authorization": f"Bearer {KEY}"})) as answer:
@@ -194,6 +197,34 @@ def test_a_resource_takes_neither_another_tenant_nor_a_name_that_is_in_use(world
         world.apply("twin", watch(30))
         assert "south/twin" in world.reaches("twin", "Duplicate")
     assert (world.inquiries("stray"), world.inquiries("twin")) == ([], ["running"])
+
+
+def test_a_status_shows_nothing_that_no_longer_holds(world):
+    def claims(name):
+        status = world.status(name)
+        true = [one["type"] for one in status["conditions"] if one["status"] == "True"]
+        return true, status.get("verdict"), status["inquiry"].get("state"), status.get("openAlarms")
+
+    with world.controller():
+        world.apply("once", room(25))
+        world.apply("always", watch(25))
+        until("the verdict", lambda: claims("once") == (["Ready", "Verified"], "VERIFIED", None, 0))
+        until("the state", lambda: claims("always") == (["Ready"], None, "ok", 0))
+    with world.controller(key="0" * 64):
+        world.reaches("always", "HostUnavailable")
+        assert claims("always") == ([], None, None, None)
+        world.apply("once", room(15) | {"inputs": {"serial": {"type": "string"}}})
+        world.reaches("once", "HostUnavailable")
+        assert claims("once") == ([], None, None, None)
+    with world.controller():
+        assert "spec.inputs.serial: " in world.reaches("once", "Invalid")
+        assert claims("once") == ([], None, None, 0)
+
+        world.reaches("always", "Running")
+        by_hand = json.dumps(watch(30) | {"id": "always", "tenant": "lab"})
+        world.run(BINARY, "submit", "-", "--replace", "--reason", "By hand", given=by_hand)
+        assert "inquisitor inquiry cancel" in world.reaches("always", "Duplicate")
+        assert claims("always") == ([], None, None, 0), "the verdict of a displaced watch passes no pipeline"
 
 
 @pytest.mark.skipif(not shutil.which("docker-registry"), reason="docker-registry is not installed")

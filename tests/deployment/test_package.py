@@ -51,14 +51,28 @@ def fresh_debian(root):
 
 
 @pytest.fixture
-def machine(tmp_path):
+def control_groups():
+    """Control groups for the container. They would outlive it, so they are removed afterwards."""
+    mounts = [line.split() for line in Path("/proc/mounts").read_text().splitlines()]
+    hierarchies = [path for _, path, kind, options, *_ in mounts if kind == "cgroup2" or "name=systemd" in options]
+    groups = [Path(hierarchy) / f"inquisitor-test-{os.getpid()}" for hierarchy in hierarchies]
+    for group in groups:
+        group.mkdir()
+    yield groups
+    subprocess.run(["find", *groups, "-depth", "-type", "d", "-exec", "rmdir", "{}", "+"], check=True)
+
+
+@pytest.fixture
+def machine(tmp_path, control_groups):
     root = tmp_path / "root"
     fresh_debian(root)
     shutil.copy(PACKAGE, root / "inquisitor.deb")
     (root / "script.yaml").write_text(SCRIPT)
     options = ["--boot", "--private-network", "--register=no", "--keep-unit", "--link-journal=no", "--console=pipe"]
+    join = "".join(f"echo $$ >{group}/cgroup.procs; " for group in control_groups)
+    command = ["sh", "-ec", join + 'exec "$@"', "sh", "systemd-nspawn", "--directory", root, *options]
     with (tmp_path / "console.log").open("w") as log:
-        container = subprocess.Popen(["systemd-nspawn", "-D", root, *options], stdin=subprocess.PIPE, stdout=log, stderr=log)
+        container = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
     try:
         children = Path(f"/proc/{container.pid}/task/{container.pid}/children")
 
@@ -94,7 +108,8 @@ def test_the_package_runs_a_host_backs_it_up_and_leaves_its_data(machine):
     backups = machine.run("ls /var/backups/inquisitor/*").split()
     assert len(backups) == 7
     machine.run(f"inquisitor backup verify {backups[-1]}")
-    assert machine.run("journalctl --unit inquisitor --grep 'WARN|ERROR' --quiet", check=False) == ""
+    log = machine.run("journalctl --unit inquisitor")
+    assert "INFO" in log and "WARN" not in log and "ERROR" not in log, log
 
     keys = machine.keys()
     process = machine.run("systemctl show --property MainPID inquisitor")

@@ -1,5 +1,5 @@
-//! Detects the available memory. This is the container's limit if there is one, and otherwise the machine's
-//! memory.
+//! Detects the available memory and address space. The memory is the container's limit if there is one, and
+//! otherwise the machine's memory.
 
 use std::fs;
 use std::path::Path;
@@ -80,6 +80,14 @@ fn meminfo_total(text: &str) -> Option<u64> {
     let line = text.lines().find(|line| line.starts_with("MemTotal:"))?;
     let kibibytes: u64 = line.split_whitespace().nth(1)?.parse().ok()?;
     kibibytes.checked_mul(1024)
+}
+
+/// Returns the size of this process's address space in bytes. That is 128 TiB on x86-64, but only 512 GiB with the
+/// usual kernel of a Raspberry Pi.
+pub(crate) fn address_space() -> u64 {
+    // No system call tells the size, but the kernel puts stacks near the top.
+    let on_stack = 0_u8;
+    ((&raw const on_stack).addr() as u64).next_power_of_two()
 }
 
 #[cfg(test)]

@@ -35,9 +35,10 @@ const MAX_COMPONENT_INSTANCE_BYTES: usize = 4 << 20;
 /// The estimated memory use of an open session, from which the number of slots is derived. Rust components
 /// use 1 to 2 MiB, and Python components about 40 MiB.
 const BYTES_PER_SESSION: u64 = 32 << 20;
-/// The maximum number of slots in the instance pool. Each slot holds one session, and reserves about 10 GiB
-/// of the 128 TiB of address space.
+/// The maximum number of slots in the instance pool. Each slot holds one session.
 const MOST_SESSIONS: u64 = 1_000;
+/// The address space for each slot. A slot reserves about 10 GiB, and the rest is left to the host.
+const ADDRESSES_PER_SESSION: u64 = 12 << 30;
 /// The minimum number of slots, so that a small container still runs steps concurrently.
 const FEWEST_SESSIONS: u64 = 16;
 
@@ -60,11 +61,12 @@ pub(crate) struct PoolSize {
 }
 
 impl PoolSize {
-    /// Derives the pool size from the bytes of memory that the host may use, its cores, and the number of
-    /// sessions that the operator `asked` for.
-    pub(crate) fn derive(budget: u64, cores: u32, asked: Option<u32>) -> Self {
+    /// Derives the pool size from the bytes of memory that the host may use, the bytes of its address space, its
+    /// cores, and the number of sessions that the operator `asked` for.
+    pub(crate) fn derive(budget: u64, address_space: u64, cores: u32, asked: Option<u32>) -> Self {
         let derived = (budget / BYTES_PER_SESSION).clamp(FEWEST_SESSIONS, MOST_SESSIONS);
-        let sessions = asked.map_or(derived, u64::from).clamp(1, MOST_SESSIONS);
+        let most = (address_space / ADDRESSES_PER_SESSION).clamp(FEWEST_SESSIONS, MOST_SESSIONS);
+        let sessions = asked.map_or(derived, u64::from).clamp(1, most);
         // Warm slots are unused slots that keep their memory resident. There is no benefit in having more of
         // them than calls that can run at once.
         let warm = (u64::from(cores) * 4).clamp(1, sessions);
@@ -181,24 +183,31 @@ fn pool(settings: &RuntimeConfig, size: PoolSize) -> PoolingAllocationConfig {
 mod tests {
     use super::*;
 
+    const X86_64: u64 = 1 << 47;
+
+    #[test]
+    fn slots_fit_the_address_space_of_a_raspberry_pi() {
+        assert_eq!(PoolSize::derive(8 << 30, 1 << 39, 4, None).sessions, 42);
+    }
+
     #[test]
     fn slots_follow_the_memory() {
         assert_eq!(
-            PoolSize::derive(512 << 20, 2, None),
+            PoolSize::derive(512 << 20, X86_64, 2, None),
             PoolSize { sessions: 16, warm: 8, resident: 2 << 20 }
         );
         assert_eq!(
-            PoolSize::derive(24 << 30, 2, None),
+            PoolSize::derive(24 << 30, X86_64, 2, None),
             PoolSize { sessions: 768, warm: 8, resident: 2 << 20 }
         );
-        assert_eq!(PoolSize::derive(1 << 40, 64, None).sessions, 1_000);
+        assert_eq!(PoolSize::derive(1 << 40, X86_64, 64, None).sessions, 1_000);
         // 64 MiB on 16 cores: 4 MiB may stay resident, shared by 16 slots.
         assert_eq!(
-            PoolSize::derive(64 << 20, 16, None),
+            PoolSize::derive(64 << 20, X86_64, 16, None),
             PoolSize { sessions: 16, warm: 16, resident: 256 << 10 }
         );
-        assert_eq!(PoolSize::derive(24 << 30, 2, Some(3)).sessions, 3);
-        assert_eq!(PoolSize::derive(0, 1, Some(0)), PoolSize { sessions: 1, warm: 1, resident: 0 });
+        assert_eq!(PoolSize::derive(24 << 30, X86_64, 2, Some(3)).sessions, 3);
+        assert_eq!(PoolSize::derive(0, X86_64, 1, Some(0)), PoolSize { sessions: 1, warm: 1, resident: 0 });
     }
 
     #[test]
@@ -207,7 +216,7 @@ mod tests {
             crate::aot::settings_digest(engine)
         }
         let settings = RuntimeConfig::new("unused");
-        let (host, pooled) = for_running(&settings, PoolSize::derive(1 << 30, 2, None)).unwrap();
+        let (host, pooled) = for_running(&settings, PoolSize::derive(1 << 30, X86_64, 2, None)).unwrap();
         assert!(pooled);
         assert_eq!(digest(&host), digest(&for_compiling().unwrap()));
     }

@@ -110,7 +110,8 @@ impl Runtime {
         let engine_error = |error: wasmtime::Error| RuntimeError::Engine(format!("{error:#}"));
         let budget = config.memory_budget.unwrap_or_else(budget::detect);
         let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-        let size = PoolSize::derive(budget, u32::try_from(cores).unwrap_or(u32::MAX), config.max_sessions);
+        let cores = u32::try_from(cores).unwrap_or(u32::MAX);
+        let size = PoolSize::derive(budget, budget::address_space(), cores, config.max_sessions);
         let memory = budget.saturating_sub(budget::reserve(budget));
         // Cap the memory of one session at the total memory available to all sessions.
         config.max_memory = config.max_memory.min(memory) & !0xffff;

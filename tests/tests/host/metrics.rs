@@ -176,27 +176,31 @@ fn prometheus_queries_old_readings_of_its_own_tenant_only() {
     host.until("the metric", || measurements(&host, "ours")?.contains(&format!("{live} 5.5")).then_some(()));
 
     let key = desk.ok("inquisitor key create prometheus --role auditor --tenant ours");
-    let read = json!({ "url": format!("{}/v1/prometheus/read", host.url()), "read_recent": true, "authorization": { "credentials": key } });
+    let read = json!({ "url": format!("{}/v1/prometheus/read", host.url()), "required_matchers": { "job": "" }, "authorization": { "credentials": key } });
     let (_prometheus, prometheus) = prometheus(host.folder(), &json!({ "remote_read": [read] }).to_string());
-    host.until("the same series as in the metrics", || (query(&prometheus, live) == ["5.5"]).then_some(()));
+    host.until("the same series as in the metrics", || {
+        (query(&prometheus, &live.replace('{', r#"{job="","#)) == ["5.5"]).then_some(())
+    });
+    let stored = r#"inquisitor_reading{job=""}"#;
     let at = |series: &str, minutes: i64| {
         query(&prometheus, &format!("{series} @ {}", old.as_second() + 60 * minutes))
     };
-    assert_eq!(at("inquisitor_reading", 0), ["4"]);
+    assert_eq!(at(stored, 0), ["4"]);
     assert_eq!(
-        at(r#"inquisitor_reading{instrument=~"sh.*"}"#, 14),
+        at(r#"inquisitor_reading{job="",instrument=~"sh.*"}"#, 14),
         ["4"],
         "a reading lasts until the next one"
     );
-    assert_eq!(at("inquisitor_reading", 16), ["6"]);
-    assert_eq!(query(&prometheus, "max_over_time(inquisitor_reading[365d])"), ["6"]);
+    assert_eq!(at(stored, 16), ["6"]);
+    assert_eq!(query(&prometheus, &format!("max_over_time({stored}[365d])")), ["6"]);
     for (series, minutes) in [
-        ("inquisitor_reading", 45),
-        (r#"inquisitor_reading{tenant="theirs"}"#, 0),
-        (r#"inquisitor_reading{inquiry="theirs"}"#, 0),
-        (r#"inquisitor_reading{instrument=~"sh"}"#, 0),
-        (r#"inquisitor_reading{job="other"}"#, 0),
-        ("up", 0),
+        (stored, 45),
+        (r#"inquisitor_reading{job="",tenant="theirs"}"#, 0),
+        (r#"inquisitor_reading{job="",inquiry="theirs"}"#, 0),
+        (r#"inquisitor_reading{job="",instrument=~"sh"}"#, 0),
+        (r#"inquisitor_reading{job="",instance="other"}"#, 0),
+        (r#"up{job=""}"#, 0),
+        ("inquisitor_reading", 0),
     ] {
         assert_eq!(at(series, minutes), [""; 0], "{series}");
     }

@@ -7,12 +7,12 @@ use std::time::{Duration, Instant};
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary};
 use inquisitor_app::duties::declared::plan::{self, End, FileState, Last, Live, Wanted};
-use inquisitor_findings::finding::Verdict;
 use inquisitor_values::InquiryId;
 
 use super::backoff::Backoff;
+use super::conditions::{self, Progress};
 use super::kubernetes::{Kind, Kubernetes, Resource};
-use super::status::{Condition, Inquiry, READY, Status};
+use super::status::{Inquiry, Status};
 use super::submission::{self, Follows, tag_of};
 use crate::client::{Client, ClientError};
 
@@ -45,6 +45,8 @@ struct Declared {
     /// Its running inquiries, oldest first.
     running: Vec<InquirySummary>,
     latest: Option<Inquiry>,
+    /// A running inquiry that has the resource's name, but was not submitted for it.
+    namesake: Option<String>,
 }
 
 impl<'k> Manifests<'k> {
@@ -55,26 +57,44 @@ impl<'k> Manifests<'k> {
     /// Makes one pass, and returns its problems.
     pub(crate) async fn reconcile(&mut self) -> Vec<anyhow::Error> {
         let mut problems = Vec::new();
-        let failure = self.pass(&mut problems).await.err();
-        problems.extend(failure);
-        problems
-    }
-
-    /// Fails if the host cannot be read. A problem with one resource is added to `problems` instead.
-    async fn pass(&mut self, problems: &mut Vec<anyhow::Error>) -> anyhow::Result<()> {
-        let resources = self.kubernetes.list(KIND, problems).await;
+        let resources = self.kubernetes.list(KIND, &mut problems).await;
         let versions = BTreeSet::from_iter(resources.iter().map(Resource::version));
         self.generations.retain(|version, _| versions.contains(version));
         if resources.is_empty() {
-            return Ok(());
+            return problems;
         }
+        match self.read_host().await {
+            Ok((running, alarms)) => self.pass(resources, &running, &alarms, &mut problems).await,
+            Err(error) => {
+                // The old status would show a watch as healthy, although nobody knows whether it runs.
+                for resource in &resources {
+                    let status = conditions::unknown(resource, &submission::explain(&error));
+                    problems.extend(self.kubernetes.set_status(KIND, resource, status).await.err());
+                }
+                problems.push(error);
+            }
+        }
+        problems
+    }
+
+    /// Returns the running inquiries, newest first, and the alarms.
+    async fn read_host(&self) -> anyhow::Result<(Vec<InquirySummary>, Vec<Alarm>)> {
         let query = [("state", "running".to_owned())];
-        let running: Vec<InquirySummary> =
-            self.host.items(&["v1", "inquiries"], &query, None).await?.typed()?;
-        let alarms: Vec<Alarm> = self.host.items(&["v1", "alarms"], &[], None).await?.typed()?;
+        let running = self.host.items(&["v1", "inquiries"], &query, None).await?.typed()?;
+        let alarms = self.host.items(&["v1", "alarms"], &[], None).await?.typed()?;
+        Ok((running, alarms))
+    }
+
+    async fn pass(
+        &mut self,
+        resources: Vec<Resource>,
+        running: &[InquirySummary],
+        alarms: &[Alarm],
+        problems: &mut Vec<anyhow::Error>,
+    ) {
         let mut all = BTreeMap::new();
         for resource in resources {
-            match self.look_at(resource, &running).await {
+            match self.look_at(resource, running).await {
                 Ok(declared) => drop(all.insert(declared.resource.full_name(), declared)),
                 Err(error) => problems.push(error),
             }
@@ -89,12 +109,11 @@ impl<'k> Manifests<'k> {
         }
         for (name, declared) in all {
             let done = match plan.files.get(&name) {
-                Some(state) => self.advance(declared, state, &alarms).await,
+                Some(state) => self.advance(declared, state, alarms).await,
                 None => self.release(declared).await,
             };
             problems.extend(done.err());
         }
-        Ok(())
     }
 
     async fn look_at(
@@ -111,13 +130,20 @@ impl<'k> Manifests<'k> {
             self.validate(&resource).await?;
         }
         let tag = tag_of(&resource);
+        let tenant = self.kubernetes.tenant_of(&resource);
+        let namesake = running
+            .iter()
+            .find(|one| {
+                one.tenant == tenant && one.manifest_id == resource.metadata.name && !one.tags.contains(&tag)
+            })
+            .map(|one| one.id.clone());
         let running = Vec::from_iter(running.iter().rev().filter(|one| one.tags.contains(&tag)).cloned());
         let latest = match (running.last(), resource.status.inquiry.clone()) {
             (Some(newest), _) => Some(newest.into()),
             (None, Some(known)) if known.status == InquiryStatus::Running => Some(self.ended(known).await?),
             (None, known) => known,
         };
-        Ok(Declared { resource, running, latest })
+        Ok(Declared { resource, running, latest, namesake })
     }
 
     /// Asks how an inquiry has ended.
@@ -153,7 +179,7 @@ impl<'k> Manifests<'k> {
         let mut live = Vec::new();
         let mut last = BTreeMap::new();
         let mut held = BTreeSet::new();
-        for (name, Declared { resource, running, latest }) in all {
+        for (name, Declared { resource, running, latest, .. }) in all {
             live.extend(running.iter().map(|one| live_of(name, one)));
             last.extend(latest.as_ref().and_then(last_of).map(|ended| (name.clone(), ended)));
             if resource.metadata.deletion_timestamp.is_none()
@@ -188,22 +214,29 @@ impl<'k> Manifests<'k> {
             generation.refusal = None;
             match submission::submit(&self.host, resource, manifest, follows).await {
                 Ok(inquiry) => declared.latest = Some(Inquiry::from(&inquiry)),
-                Err(error) => {
-                    generation.refusal =
-                        Some(error.downcast_ref().map_or(error.to_string(), submission::explain));
-                }
+                Err(error) => match submission::mistakes_behind(&error) {
+                    Some(mistakes) => generation.wanted = Err(mistakes),
+                    None => generation.refusal = Some(submission::explain(&error)),
+                },
             }
         }
-        // An inquiry of an earlier generation says nothing about this one.
-        let is_current = |inquiry: &&Inquiry| {
-            generation.wanted.as_ref().is_ok_and(|(_, wanted)| wanted.digest == inquiry.manifest_digest)
+        let progress = Progress {
+            digest: generation
+                .wanted
+                .as_ref()
+                .map(|(_, wanted)| wanted.digest.as_str())
+                .map_err(String::as_str),
+            refusal: generation.refusal.as_deref(),
+            namesake: declared.namesake.as_deref(),
+            state,
+            latest: declared.latest.as_ref(),
         };
-        let current = declared.latest.as_ref().filter(is_current);
         let tenant = self.kubernetes.tenant_of(resource);
         let own =
             alarms.iter().filter(|one| one.tenant == tenant && one.manifest_id == resource.metadata.name);
         let status = Status {
-            conditions: vec![ready(generation, state, current), verified(current)],
+            conditions: vec![progress.ready(), progress.verified()],
+            verdict: progress.verdict(),
             open_alarms: Some(own.filter(|one| one.until.is_none()).count()),
             inquiry: declared.latest,
             ..Status::default()
@@ -242,50 +275,4 @@ fn last_of(inquiry: &Inquiry) -> Option<Last> {
         InquiryStatus::Aborted => End::Failed,
     };
     Some(Last { digest: inquiry.manifest_digest.clone(), inquiry: InquiryId::new(&inquiry.id), end })
-}
-
-/// Whether the present generation runs, or has run to its end.
-fn ready(generation: &Generation, state: &FileState, current: Option<&Inquiry>) -> Condition {
-    let failed = |reason, message: &str| Condition::new(READY, Some(false), reason, message);
-    if let Err(mistakes) = &generation.wanted {
-        return failed("Invalid", mistakes);
-    }
-    if let FileState::Duplicate { of } = state {
-        return failed("Duplicate", &format!("metadata.name: {of} has the same name in the same tenant"));
-    }
-    if let Some(refusal) = &generation.refusal
-        && current.is_none_or(|inquiry| inquiry.status != InquiryStatus::Running)
-    {
-        return failed("Refused", refusal);
-    }
-    let has_ended = matches!(state, FileState::Ended(_));
-    match current {
-        Some(Inquiry { id, status: InquiryStatus::Running, .. }) => {
-            Condition::new(READY, Some(true), "Running", &format!("inquiry {id} is running"))
-        }
-        Some(Inquiry { id, status: InquiryStatus::Concluded, .. }) if has_ended => {
-            Condition::new(READY, Some(true), "Concluded", &format!("inquiry {id} has ended with a finding"))
-        }
-        Some(Inquiry { id, status: InquiryStatus::Aborted, .. }) => failed(
-            "Aborted",
-            &format!("inquiry {id} has ended without a finding; `inquisitor inquiry show {id}` says why"),
-        ),
-        _ => Condition::new(READY, None, "Pending", "the manifest will be submitted"),
-    }
-}
-
-fn verified(current: Option<&Inquiry>) -> Condition {
-    const VERIFIED: &str = "Verified";
-    match current {
-        Some(Inquiry { verdict: Some(verdict), .. }) => Condition::new(
-            VERIFIED,
-            Some(*verdict == Verdict::Verified),
-            "Judged",
-            &format!("the verdict is {verdict}"),
-        ),
-        Some(Inquiry { status: InquiryStatus::Aborted, .. }) => {
-            Condition::new(VERIFIED, Some(false), "Aborted", "the inquiry has ended without a verdict")
-        }
-        _ => Condition::new(VERIFIED, None, "NoVerdict", "this generation has no verdict yet"),
-    }
 }

@@ -5,6 +5,7 @@
 //! inquiries, and in the host's idempotency keys.
 
 mod backoff;
+mod conditions;
 mod kubernetes;
 mod manifests;
 mod plugins;

@@ -52,7 +52,7 @@ impl<'k> Plugins<'k> {
                         READY,
                         Some(false),
                         "NotInstalled",
-                        &super::submission::explain(&error),
+                        &super::submission::explain(&error.into()),
                     )],
                     ..resource.status.clone()
                 },

@@ -10,18 +10,18 @@ pub(super) const READY: &str = "Ready";
 /// The maximum length of a condition's message, in bytes.
 const MAX_MESSAGE: usize = 1000;
 
+/// A field without a value is written as `null`, which removes it from the resource.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Status {
     pub(super) observed_generation: Option<u64>,
     pub(super) conditions: Vec<Condition>,
     /// The latest inquiry of a manifest, which may belong to an earlier generation.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) inquiry: Option<Inquiry>,
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// The verdict of the present generation.
+    pub(super) verdict: Option<Verdict>,
     pub(super) open_alarms: Option<usize>,
     /// The installed plugin, as `NAME@VERSION`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) plugin: Option<String>,
 }
 

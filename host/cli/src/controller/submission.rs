@@ -2,7 +2,7 @@
 
 use inquisitor_api_types::inquiries::{InquirySummary, ValidationReport};
 use inquisitor_app::duties::declared::plan::Wanted;
-use inquisitor_manifest::Severity;
+use inquisitor_manifest::{Diagnostic, Severity};
 use reqwest::Method;
 use reqwest::header::{HeaderName, IF_MATCH};
 use serde_json::{Value, json};
@@ -43,10 +43,10 @@ pub(super) fn manifest_of(resource: &Resource, tenant: &str) -> Result<Vec<u8>, 
 }
 
 /// Words an error without the id of its request, so that the same error gives the same status.
-pub(super) fn explain(error: &ClientError) -> String {
-    match error {
-        ClientError::Problem(problem) => problem.detail.clone(),
-        other => other.to_string(),
+pub(super) fn explain(error: &anyhow::Error) -> String {
+    match error.downcast_ref() {
+        Some(ClientError::Problem(problem)) => problem.detail.clone(),
+        _ => error.to_string(),
     }
 }
 
@@ -70,13 +70,27 @@ pub(super) async fn validate(host: &Client, manifest: &[u8]) -> Result<Result<Wa
             needs_operator: false,
         }));
     }
+    let mut mistakes = mistakes_in(&report.diagnostics);
+    mistakes.extend(report.violations.iter().map(ToString::to_string));
+    Ok(Err(mistakes.join("; ")))
+}
+
+/// Returns the mistakes of the manifest, if they are why a submission has failed. Some are found only then, such as an input
+/// without a value.
+pub(super) fn mistakes_behind(error: &anyhow::Error) -> Option<String> {
+    let Some(ClientError::Problem(problem)) = error.downcast_ref() else { return None };
+    let diagnostics: Vec<Diagnostic> = serde_json::from_value(problem.errors.to_vec().into()).ok()?;
+    let mistakes = mistakes_in(&diagnostics);
+    if mistakes.is_empty() { None } else { Some(mistakes.join("; ")) }
+}
+
+fn mistakes_in(diagnostics: &[Diagnostic]) -> Vec<String> {
     let mut mistakes = Vec::new();
-    for one in report.diagnostics.iter().filter(|one| one.severity == Severity::Error) {
+    for one in diagnostics.iter().filter(|one| one.severity == Severity::Error) {
         let help = one.help.as_ref().map(|help| format!(" ({help})")).unwrap_or_default();
         mistakes.push(format!("{}: {}{help}", one.path, one.message));
     }
-    mistakes.extend(report.violations.iter().map(ToString::to_string));
-    Ok(Err(mistakes.join("; ")))
+    mistakes
 }
 
 /// How a submission relates to the resource's earlier inquiry.

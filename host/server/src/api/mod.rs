@@ -39,11 +39,12 @@ mod signed;
 mod tenants;
 
 use std::io::Write as _;
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, OnceLock};
 
-use axum::Router;
+use axum::extract::State;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
+use axum::{Extension, Router};
 use bytes::Bytes;
 use flate2::write::GzEncoder;
 use http::{HeaderMap, StatusCode, header};
@@ -106,7 +107,8 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
 
 /// Returns the routes that require no API key.
 fn open() -> OpenApiRouter<Arc<App>> {
-    ops::open_routes().merge(raft::open_routes()).routes(routes!(openapi)).routes(routes!(openapi_v1))
+    let documents = OpenApiRouter::new().routes(routes!(openapi)).routes(routes!(openapi_v1));
+    ops::open_routes().merge(raft::open_routes()).merge(documents.route_layer(Described::default()))
 }
 
 /// Builds the router that serves the API and `pages`, wrapped in their middleware.
@@ -151,17 +153,25 @@ pub(crate) struct Document {
     pub(crate) tag: String,
 }
 
-/// Returns the OpenAPI document, which is built on first use.
-pub(crate) fn document() -> &'static Document {
-    static DOCUMENT: LazyLock<Document> = LazyLock::new(|| {
+impl Document {
+    /// Describes the API of a host that people reach under the path `prefix`.
+    pub(crate) fn new(prefix: &str) -> Self {
+        let mut description = describe();
+        if !prefix.is_empty() {
+            for server in description.servers.iter_mut().flatten() {
+                prefix.clone_into(&mut server.url);
+            }
+        }
         // utoipa's document can always be written as JSON; a test checks that.
-        let text = describe().to_json().unwrap_or_default();
+        let text = description.to_json().unwrap_or_default();
         let mut encoder = GzEncoder::new(Vec::new(), flate2::Compression::default());
         let gzip = encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish()).ok().map(Bytes::from);
-        Document { gzip, tag: hex::encode(Sha256::digest(&text)), bytes: Bytes::from(text) }
-    });
-    &DOCUMENT
+        Self { gzip, tag: hex::encode(Sha256::digest(&text)), bytes: Bytes::from(text) }
+    }
 }
+
+/// A host's document, which is built on first use.
+type Described = Extension<Arc<OnceLock<Document>>>;
 
 /// Get the OpenAPI description of the API.
 ///
@@ -173,8 +183,12 @@ pub(crate) fn document() -> &'static Document {
         (status = 304, description = "It is the one of `If-None-Match`."),
     )
 )]
-async fn openapi(headers: HeaderMap) -> Response {
-    let document = document();
+async fn openapi(
+    State(app): State<Arc<App>>,
+    Extension(described): Described,
+    headers: HeaderMap,
+) -> Response {
+    let document = described.get_or_init(|| Document::new(app.config.path_prefix()));
     let tag = format!("\"{}\"", document.tag);
     if has_already(&headers, &document.tag) {
         return (StatusCode::NOT_MODIFIED, [(header::ETAG, tag)]).into_response();
@@ -199,8 +213,8 @@ async fn openapi(headers: HeaderMap) -> Response {
         (status = 304, description = "It is the one of `If-None-Match`."),
     )
 )]
-async fn openapi_v1(headers: HeaderMap) -> Response {
-    openapi(headers).await
+async fn openapi_v1(app: State<Arc<App>>, described: Described, headers: HeaderMap) -> Response {
+    openapi(app, described, headers).await
 }
 
 fn describe() -> OpenApi {

@@ -10,7 +10,7 @@ use strum::VariantArray as _;
 use super::*;
 
 fn description() -> Value {
-    serde_json::from_slice(&document().bytes).unwrap()
+    serde_json::from_slice(&Document::new("").bytes).unwrap()
 }
 
 /// Returns the method, path and description of each operation.
@@ -107,7 +107,7 @@ fn every_reference_leads_somewhere() {
 #[test]
 fn the_document_is_the_same_each_time() {
     assert_eq!(describe().to_json().unwrap(), describe().to_json().unwrap());
-    assert_eq!(document().tag.len(), 64);
+    assert_eq!(Document::new("").tag.len(), 64);
 }
 
 /// Reads a page of the manual's reference. The tests compare the page with what the host serves.

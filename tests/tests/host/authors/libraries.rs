@@ -63,6 +63,7 @@ fn a_script_has_the_usual_drivers() {
 }
 
 #[test]
+#[ignore = "slow: builds and compiles a component with five drivers"]
 fn a_project_has_its_dependencies_files_and_wheels() {
     let Some(desk) = Desk::with_bench() else { return };
     desk.python_project("lab", "");

@@ -23,9 +23,10 @@ use crate::error::{AppError, Result};
 use crate::gate::Principal;
 use crate::state::{App, off_thread};
 
-/// The columns of the CSV file. A value that is no number stands in `text`.
+/// A value that is no number stands in `text`. Spark and Python's `datetime` cannot hold nanoseconds, so the exact time has
+/// a column of its own.
 const SCHEMA: &str = "message readings {
-    optional int64 time (TIMESTAMP(NANOS, true));
+    optional int64 time (TIMESTAMP(MICROS, true));
     optional binary instrument (STRING);
     optional binary quantity (STRING);
     optional double value;
@@ -33,6 +34,7 @@ const SCHEMA: &str = "message readings {
     optional binary unit (STRING);
     optional double uncertainty;
     optional double corrected_value;
+    optional int64 unix_nanoseconds;
 }";
 
 type File = SerializedFileWriter<Vec<u8>>;
@@ -98,7 +100,7 @@ fn add_group(
         other => text(&other.to_string()),
     });
     let mut group = file.next_row_group()?;
-    add_column::<Int64Type>(&mut group, all().map(|one| Some(one.time.as_nanos())))?;
+    add_column::<Int64Type>(&mut group, all().map(|one| Some(one.time.as_nanos().div_euclid(1000))))?;
     add_column::<ByteArrayType>(&mut group, all().map(|one| text(&instrument_of(one.shape))))?;
     add_column::<ByteArrayType>(&mut group, all().map(|one| text(&one.shape.quantity)))?;
     add_column::<DoubleType>(&mut group, all().map(|one| one.value.as_f64()))?;
@@ -106,6 +108,7 @@ fn add_group(
     add_column::<ByteArrayType>(&mut group, all().map(|one| text(&one.shape.unit)))?;
     add_column::<DoubleType>(&mut group, all().map(|one| one.uncertainty))?;
     add_column::<DoubleType>(&mut group, all().map(|one| corrected(&one, revisions, corrections)))?;
+    add_column::<Int64Type>(&mut group, all().map(|one| Some(one.time.as_nanos())))?;
     group.close().map(drop)
 }
 

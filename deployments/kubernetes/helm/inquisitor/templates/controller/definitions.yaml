@@ -37,7 +37,7 @@ spec:
       additionalPrinterColumns:
         - {name: State, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
         - {name: Now, type: string, jsonPath: .status.inquiry.state}
-        - {name: Verdict, type: string, jsonPath: .status.inquiry.verdict}
+        - {name: Verdict, type: string, jsonPath: .status.verdict}
         - {name: Alarms, type: integer, jsonPath: .status.openAlarms}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
         - {name: Inquiry, type: string, jsonPath: .status.inquiry.id, priority: 1}
@@ -58,6 +58,7 @@ spec:
               default: {observedGeneration: 0}
               properties:
                 {{- $conditions | nindent 16 }}
+                verdict: {type: string}
                 openAlarms: {type: integer}
                 inquiry:
                   description: The latest inquiry, which may belong to an earlier generation.
