@@ -4,7 +4,6 @@
 
 use std::path::Path;
 
-use rustix::mm::{Advice, madvise};
 use wasmtime::Engine;
 use wasmtime::component::Component;
 
@@ -38,19 +37,4 @@ pub(crate) fn map(engine: &Engine, file: &Verified<'_>) -> wasmtime::Result<Comp
     //   place, so that a mapping keeps the old bytes.
     // - Only root can write the file. It came with the host's own binary and is replaced with it.
     unsafe { Component::deserialize_file(engine, file.0) }
-}
-
-/// Gives back the memory pages of code from [`map`]. The kernel maps them again when the component runs.
-///
-/// The kernel maps large runs of a file around each page that is read, so one short call makes nearly all of a
-/// component's code resident. Most hosts never use most of their plugins.
-pub(crate) fn release_pages(code: &Component) {
-    let image = code.image_range();
-    let length = image.end.addr() - image.start.addr();
-    // SAFETY: the range is a mapping of a file that does not change (see `map`), and `code` keeps that mapping alive.
-    // wasmtime never writes to it, because its code has no relocations. So each page comes back with the same bytes.
-    let released = unsafe { madvise(image.start.cast_mut().cast(), length, Advice::LinuxDontNeed) };
-    if let Err(error) = released {
-        tracing::debug!(%error, "the pages of compiled code stay resident");
-    }
 }

@@ -14,7 +14,8 @@
 //! | `compatibility`, `version` | whether this host can load it |
 //! | `compile`, `child` | compiling in a child process with limits: the host's end and the child's |
 //! | `shipped` | compiled code that came with the host |
-//! | `aot`, `deserialize` | compiled code on disk, and the `unsafe` calls that map it |
+//! | `aot`, `deserialize` | compiled code on disk, and the `unsafe` call that maps it |
+//! | `resident` | the `unsafe` call that gives back the pages of unused code |
 //! | `engine`, `ticker`, `budget` | wasmtime's settings, the thread that interrupts guests, the machine's memory |
 //! | `guest`, `limiter`, `call` | what a session owns, its memory limits, one call from start to outcome |
 //! | `kept` | what is kept of an instrument between two steps |
@@ -48,6 +49,7 @@ mod loaded;
 mod logs;
 mod plugin;
 pub mod request;
+mod resident;
 mod rows_digest;
 mod runtime;
 mod session;
@@ -66,6 +68,7 @@ pub use config::{CompileLimits, CompilerCommand, RuntimeConfig};
 pub use description::{Calibration, Capability, Description, Lifecycle, Quantity};
 pub use error::{LoadError, RuntimeError, UnknownImport};
 pub use plugin::Plugin;
+pub use resident::release_program;
 pub use runtime::{CacheStatus, Runtime};
 pub use session::{Session, SessionEnd};
 pub use shipped::{CompileError, compile_ahead};

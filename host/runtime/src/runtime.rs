@@ -31,7 +31,7 @@ use crate::plugin::Plugin;
 use crate::request::{Facts, Limits, SessionRequest};
 use crate::tape::Tape;
 use crate::ticker::Ticker;
-use crate::{budget, compile, deserialize, shipped, wasi, world_v1};
+use crate::{budget, compile, resident, shipped, wasi, world_v1};
 
 /// The wall time limit for `describe`. A Python component has to start its interpreter within this time.
 const DESCRIBE_WALL: Duration = Duration::from_secs(10);
@@ -165,7 +165,7 @@ impl Runtime {
         }
         let code = self.0.compiled(tenant, component, &digest).await?;
         let plugin = self.0.link(&digest, &found, &code).await?;
-        deserialize::release_pages(&code);
+        resident::release_component(&code);
         self.0.loaded().put(digest, plugin.clone(), self.0.config.loaded_plugins);
         Ok(plugin)
     }

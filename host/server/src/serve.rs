@@ -116,6 +116,7 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
     duties.spawn(systemd::feed_watchdog());
     let served = async {
         duties.begin_serving(&plugins).await?;
+        inquisitor_runtime::release_program();
         notify(&[NotifyState::Ready]);
         Err(ServerError::Stopped(app.conductor.failed().await))
     };
