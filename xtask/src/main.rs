@@ -63,3 +63,11 @@ fn main() -> anyhow::Result<()> {
 fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new(".")).to_path_buf()
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_options_of_all_commands_fit_together() {
+        <super::Arguments as clap::CommandFactory>::command().debug_assert();
+    }
+}

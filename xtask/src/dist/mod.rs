@@ -24,6 +24,7 @@ pub(crate) const COMPLETIONS: [(&str, &str); 3] = [
 ];
 
 #[derive(clap::Args)]
+#[group(skip)]
 pub(crate) struct Arguments {
     #[command(flatten)]
     build: profile::Arguments,
