@@ -3,12 +3,14 @@
 import os
 import subprocess
 
+import pytest
 from browsing import follow, markup, send
 from hosts import BINARY, TARGET
 from peers import registry
 from playwright.sync_api import expect
 
 
+@pytest.mark.slow
 def test_a_new_version_is_pulled_and_takes_over(visitor, host, tenant, tmp_path):
     page, file = visitor(host, host.key), tmp_path / "plugin.wasm"
     component = (TARGET / "plugins/rfid-reader.wasm").read_bytes().replace(b"rfid-reader", b"door-reader")

@@ -94,6 +94,9 @@ pub struct Capabilities {
     pub http: Vec<String>,
     /// The allowed destinations of outgoing TCP, as `host:port`. Use `*` for any host or any port.
     pub tcp: Vec<String>,
+    /// The allowed peers of UDP, as `host:port`. Use `*` for any host or any port.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub udp: Vec<String>,
     /// The allowed serial ports, by the names that the host's operator gave them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub serial: Vec<String>,

@@ -101,26 +101,31 @@ pub(crate) async fn load(catalogue: &Catalogue, runtime: &Runtime, wanted: impl 
     }
     let large = catalogue.unloaded();
     if large.iter().any(|name| wanted(name)) {
-        compiling(&large.join(", "), catalogue.load_large(runtime)).await;
+        compiling(runtime, &large.join(", "), catalogue.load_large(runtime)).await;
     }
 }
 
-/// Waits for `work`, which may have to compile `plugins`. If the wait is long, prints a note that names the
-/// plugins.
-pub(crate) async fn compiling<T>(plugins: &str, work: impl Future<Output = T>) -> T {
-    noting_if_slow(
-        &format!("note: compiling {plugins}; this happens once, and a large plugin takes a minute"),
-        work,
-    )
-    .await
+/// Waits for `work`, which may have to compile `plugins`. If a compilation takes long, prints a note that names the
+/// plugins. Loading compiled code may take long too on a busy machine, but that does not happen only once.
+pub(crate) async fn compiling<T>(runtime: &Runtime, plugins: &str, work: impl Future<Output = T>) -> T {
+    let note = format!("note: compiling {plugins}; this happens once, and a large plugin takes a minute");
+    noting_when(&note, || runtime.is_compiling(), work).await
 }
 
 /// Waits for work, and prints a note if it takes long.
 pub(crate) async fn noting_if_slow<T>(text: &str, work: impl Future<Output = T>) -> T {
+    noting_when(text, || true, work).await
+}
+
+async fn noting_when<T>(text: &str, applies: impl Fn() -> bool, work: impl Future<Output = T>) -> T {
     let note = async {
-        tokio::time::sleep(SILENCE).await;
-        print::note(text);
-        std::future::pending().await
+        loop {
+            tokio::time::sleep(SILENCE).await;
+            if applies() {
+                print::progress(text);
+                return std::future::pending().await;
+            }
+        }
     };
     tokio::select! {
         done = work => done,

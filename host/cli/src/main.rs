@@ -59,6 +59,9 @@ fn main() -> ExitCode {
 }
 
 fn start(cli: &mut Cli) -> anyhow::Result<ExitCode> {
+    if cli.command.is_quiet() {
+        print::be_quiet();
+    }
     let settings = settings::load(cli.global.config.as_deref())?;
     if let Command::Serve(args) = &mut cli.command {
         environment::hide_secrets(args, &settings)?;

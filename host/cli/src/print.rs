@@ -182,6 +182,20 @@ pub(crate) fn note(line: &str) {
     let _ = writeln!(std::io::stderr().lock(), "{line}");
 }
 
+static IS_QUIET: AtomicBool = AtomicBool::new(false);
+
+/// Turns [`progress`] off, for `--quiet`.
+pub(crate) fn be_quiet() {
+    IS_QUIET.store(true, Ordering::Relaxed);
+}
+
+/// Prints a [`note`] that only explains a wait.
+pub(crate) fn progress(line: &str) {
+    if !IS_QUIET.load(Ordering::Relaxed) {
+        note(line);
+    }
+}
+
 pub(crate) fn color_stdout(global: &Global) -> bool {
     color(global, std::io::stdout().is_terminal())
 }

@@ -65,7 +65,9 @@ pub struct Devices(BTreeMap<Device, bool>);
 impl Devices {
     /// Returns the devices that these capabilities grant.
     pub fn of(granted: &Capabilities) -> Self {
-        let mut devices: BTreeMap<_, _> = granted.tcp.iter().map(|to| (Device::tcp(to), false)).collect();
+        // A device that takes commands by UDP must be held during a procedure too.
+        let addresses = granted.tcp.iter().chain(&granted.udp);
+        let mut devices: BTreeMap<_, _> = addresses.map(|to| (Device::tcp(to), false)).collect();
         devices.extend(granted.exclusive.iter().map(|to| (Device::tcp(to), true)));
         devices.extend(granted.serial.iter().map(|name| (Device::Serial(name.clone()), true)));
         Self(devices)

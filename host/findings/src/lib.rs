@@ -33,6 +33,7 @@
 //! | `completeness` | keeps a unit from passing if a step has failed or a certificate was not applied |
 //! | `reasons`, `remarks`, `draft` | collect the reasons and remarks of a finding; a finding without its sentences |
 //! | [`coverage`], [`series`], [`units`], [`mod@format`], [`arithmetic`] | helpers for the other modules |
+//! | `currency` | the codes of ISO 4217 as units |
 //! | `distributions`, `curves` | tails and quantiles; the scales of logarithmic and trigonometric units |
 //! | `table`, `trace`, `groups` | all readings in columns; those of one instrument over time; those of one moment |
 //! | `column`, `course` | a compact list of numbers; the moments of an estimate in such lists |
@@ -57,6 +58,7 @@ mod completeness;
 mod conclude;
 mod course;
 pub mod coverage;
+mod currency;
 mod curves;
 mod derived;
 mod display;

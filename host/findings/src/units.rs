@@ -10,6 +10,7 @@ use inquisitor_units::{Place, code_of};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
+use crate::currency;
 use crate::curves::{Scale, is_curved};
 
 /// The maximum length of a UCUM code in bytes. The longest codes in use have about forty bytes. The limit
@@ -65,7 +66,7 @@ pub fn check_conversion(from: &str, to: &str) -> Result<(), UnitError> {
     Ok(())
 }
 
-/// Checks that `code` is a valid UCUM code.
+/// Checks that `code` is a valid UCUM code, a currency, or a price in a currency.
 ///
 /// # Errors
 /// When the code is empty, longer than [`MAX_UNIT_BYTES`] or unknown to UCUM.
@@ -76,7 +77,7 @@ pub fn check_unit(code: &str) -> Result<(), UnitError> {
     if code.len() > MAX_UNIT_BYTES {
         return Err(UnitError::TooLong { bytes: code.len() });
     }
-    let Err(error) = ucum::validate(code) else { return Ok(()) };
+    let Err(error) = ucum::validate(&currency::split(code).ucum) else { return Ok(()) };
     let unit = code.to_owned();
     match as_ucum(code) {
         Some(spelling) => Err(UnitError::Misspelled { unit, spelling }),
@@ -160,6 +161,11 @@ impl Converter {
         }
         check_unit(to)?;
         let not_comparable = || UnitError::NotComparable { from: from.to_owned(), to: to.to_owned() };
+        let (of_from, of_to) = (currency::split(from), currency::split(to));
+        if of_from.currency != of_to.currency {
+            return Err(not_comparable());
+        }
+        let (from, to) = (of_from.ucum.as_str(), of_to.ucum.as_str());
         // Convert a test value to find out whether the `ucum` crate supports this pair of units.
         ucum::convert(1.0, from, to).map_err(|_| not_comparable())?;
         let a = ucum::analyze(from).map_err(|_| not_comparable())?;

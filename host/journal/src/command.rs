@@ -328,7 +328,9 @@ impl Command {
             Self::Save { kind, .. } => kind.format(),
             Self::CreateKey { key, .. } if !key.watches.is_empty() => DataFormat::V10,
             Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
-                if tenant.policy.requires_reasons || tenant.policy.rates.series.is_some() =>
+                if tenant.policy.requires_reasons
+                    || tenant.policy.rates.series.is_some()
+                    || !tenant.policy.capabilities.udp.is_empty() =>
             {
                 DataFormat::V10
             }

@@ -352,10 +352,7 @@ impl Plan {
         let receivers =
             self.receivers().iter().filter_map(Route::inline).flat_map(crate::spec::Receiver::servers);
         for (authority, is_of_http) in source.chain(notices).chain(receivers).chain(stores) {
-            let asked = if is_of_http { &mut all.http } else { &mut all.tcp };
-            if !asked.contains(&authority) {
-                asked.push(authority);
-            }
+            all.add_address(crate::spec::NetworkProtocol::of_server(is_of_http), authority);
         }
         all
     }

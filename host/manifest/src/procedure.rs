@@ -86,6 +86,8 @@ impl Plan {
             || self.execution.hold_devices.is_some()
             || self.uses_certificates()
             || !self.names.is_empty()
+            || !self.capabilities.udp.is_empty()
+            || self.instruments.values().any(|instrument| !instrument.capabilities.udp.is_empty())
             || self.receivers().iter().filter_map(Route::inline).any(Receiver::needs_format_10)
             || self.requirements.iter().any(|asked| asked.agree_within().is_some())
     }

@@ -86,8 +86,8 @@ impl TextRule {
             ),
             Self::Broker if is_server(text, BROKERS) => Ok(()),
             Self::Broker => fault(
-                "is no address of a broker of MQTT or NATS",
-                "write it as `mqtts://broker.example.com` or `nats://broker.example.com`, and `topics` among the parameters",
+                "is no address of a broker or a WebSocket",
+                "write it as `mqtts://broker.example.com`, `nats://broker.example.com` or `wss://feed.example.com/prices`",
             ),
             Self::Store
                 if (is_address(text, HTTP) || is_address(text, AMAZON)) && !text.contains(['?', '#']) =>

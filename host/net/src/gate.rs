@@ -29,6 +29,7 @@ const FIRST_SERIAL: u32 = Ipv4Addr::new(240, 0, 0, 1).to_bits();
 pub struct Gate {
     grants: Grants,
     tcp: Vec<Authority>,
+    udp: Vec<Authority>,
     http: Vec<Authority>,
     state: Mutex<State>,
 }
@@ -40,6 +41,20 @@ struct State {
     /// Pairs of a granted host name and an address that it resolved to.
     resolved: Vec<(String, SocketAddr)>,
     connection_failure: Option<String>,
+}
+
+impl State {
+    /// Whether a grant names the address itself, or a host name that resolved to it.
+    fn is_named_by(&self, Authority { host, port }: &Authority, address: SocketAddr) -> bool {
+        let address = canonical(address);
+        if *port != Some(address.port()) {
+            return false;
+        }
+        match host.parse::<IpAddr>() {
+            Ok(ip) => ip.to_canonical() == address.ip(),
+            Err(_) => self.resolved.iter().any(|(name, known)| name == host && *known == address),
+        }
+    }
 }
 
 /// An address at which the host handles TLS for the guest.
@@ -90,7 +105,8 @@ impl Gate {
     pub fn new(grants: Grants) -> Self {
         let tcp = grants.tcp.iter().map(|text| Authority::parse(text)).collect();
         let http = grants.http.iter().map(|text| Authority::parse(text)).collect();
-        Self { grants, tcp, http, state: Mutex::default() }
+        let udp = grants.udp.iter().map(|text| Authority::parse(text)).collect();
+        Self { grants, tcp, udp, http, state: Mutex::default() }
     }
 
     /// The grants that the gate enforces.
@@ -98,17 +114,14 @@ impl Gate {
         &self.grants
     }
 
-    /// Whether a TCP connection to this address is granted. The grant can name the address itself, or a host
-    /// name that resolved to it.
+    /// Whether a TCP connection to this address is granted.
     pub fn allows_tcp(&self, address: SocketAddr) -> bool {
-        let granted = self.tcp.iter().any(|authority| {
-            authority.port == Some(address.port())
-                && authority
-                    .host
-                    .parse::<IpAddr>()
-                    .is_ok_and(|ip| ip.to_canonical() == address.ip().to_canonical())
-        });
-        granted || self.state().resolved.iter().any(|(_, known)| *known == canonical(address))
+        self.tcp.iter().any(|authority| self.state().is_named_by(authority, address))
+    }
+
+    /// Whether datagrams to and from this address are granted.
+    pub fn allows_udp(&self, address: SocketAddr) -> bool {
+        self.udp.iter().any(|authority| self.state().is_named_by(authority, address))
     }
 
     /// Returns the TLS settings for an address that a guest is connected to, or `None` if the host does not
@@ -118,16 +131,7 @@ impl Gate {
     /// Fails if TLS is required but the granted name is not valid for any certificate. Nothing may be sent to
     /// the address in that case.
     pub fn secured(&self, address: SocketAddr) -> Result<Option<Secured>, TrustError> {
-        let address = canonical(address);
-        let state = self.state();
-        let is_it = |trust: &&Trust| {
-            let Authority { host, port } = Authority::parse(&trust.to);
-            let is_host = match host.parse::<IpAddr>() {
-                Ok(ip) => ip.to_canonical() == address.ip(),
-                Err(_) => state.resolved.iter().any(|(name, known)| *name == host && *known == address),
-            };
-            port == Some(address.port()) && is_host
-        };
+        let is_it = |trust: &&Trust| self.state().is_named_by(&Authority::parse(&trust.to), address);
         let Some(trust) = self.grants.tls.iter().find(is_it) else { return Ok(None) };
         let to = trust.to.clone();
         match ServerName::try_from(Authority::parse(&to).host) {
@@ -183,18 +187,18 @@ impl Gate {
         }
     }
 
-    /// Whether a DNS lookup of this name is allowed. Only the host names of granted TCP addresses may be
+    /// Whether a DNS lookup of this name is allowed. Only the host names of granted TCP and UDP addresses may be
     /// looked up.
     pub fn allows_lookup(&self, name: &str) -> bool {
         let name = normal(name);
-        self.tcp.iter().any(|authority| authority.host == name)
+        self.tcp.iter().chain(&self.udp).any(|authority| authority.host == name)
     }
 
     /// Remember that a granted name resolved to an address.
     pub fn resolved(&self, name: &str, ip: IpAddr) {
         let name = normal(name);
         let mut state = self.state();
-        for authority in self.tcp.iter().filter(|authority| authority.host == name) {
+        for authority in self.tcp.iter().chain(&self.udp).filter(|authority| authority.host == name) {
             let Some(port) = authority.port else { continue };
             let known = (name.clone(), canonical(SocketAddr::new(ip, port)));
             if state.resolved.len() < MAX_RESOLVED && !state.resolved.contains(&known) {
@@ -305,6 +309,19 @@ mod tests {
         assert!(!gate.allows_tcp(address("192.0.2.7:80")), "only the granted port");
         gate.resolved("other.example", "192.0.2.8".parse().unwrap());
         assert!(!gate.allows_tcp(address("192.0.2.8:502")));
+    }
+
+    #[test]
+    fn a_grant_is_for_one_protocol() {
+        let gate = Gate::new(Grants {
+            tcp: vec!["plc.example:502".to_owned()],
+            udp: vec!["plc.example:161".to_owned()],
+            ..Grants::default()
+        });
+        gate.resolved("plc.example", "192.0.2.7".parse().unwrap());
+        let allows = |text| (gate.allows_tcp(address(text)), gate.allows_udp(address(text)));
+        assert_eq!(allows("192.0.2.7:502"), (true, false));
+        assert_eq!(allows("192.0.2.7:161"), (false, true));
     }
 
     #[test]

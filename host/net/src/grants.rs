@@ -31,7 +31,9 @@ pub struct Grants {
     /// The addresses of `tcp` at which the host handles TLS for the guest, with the certificates to trust
     /// there.
     pub tls: Vec<Trust>,
-    /// The HTTP and TCP grants whose host is an IP address or `localhost`. The port `*` matches any port.
+    /// Addresses (`host:port`) with which the guest may exchange datagrams.
+    pub udp: Vec<String>,
+    /// The grants whose host is an IP address or `localhost`. The port `*` matches any port.
     /// Only these grants let a session reach the host's own addresses, its cluster, or link-local addresses.
     /// See [`crate::networks`].
     pub named: Vec<String>,
@@ -52,9 +54,9 @@ impl Grants {
         self.http.is_empty() && !self.may_connect() && self.files.is_empty()
     }
 
-    /// Whether a session may open connections of its own, by TCP or to a serial port.
+    /// Whether a session may open sockets of its own, for TCP, UDP or a serial port.
     pub fn may_connect(&self) -> bool {
-        !self.tcp.is_empty() || !self.serial.is_empty() || self.tap.is_some()
+        !self.tcp.is_empty() || !self.udp.is_empty() || !self.serial.is_empty() || self.tap.is_some()
     }
 }
 

@@ -1,5 +1,6 @@
 //! Interprets the address and secret entries of a tenant's policy.
 
+use inquisitor_manifest::spec::NetworkProtocol;
 use inquisitor_policy::{Bounds, Policy};
 
 use crate::networks::{is_reserved, named};
@@ -18,7 +19,7 @@ pub fn bounds(tenant: &str, policy: &Policy) -> Bounds {
                 .collect(),
         ),
         saved_secrets: Default::default(),
-        addresses: Some(named(policy.capabilities.http.iter().chain(&policy.capabilities.tcp))),
+        addresses: Some(named(policy.capabilities.all_addresses())),
         substrate_files: Some(policy.substrate_files.clone()),
         limits: policy.limits.clone(),
         recordings: policy.recordings,
@@ -43,11 +44,9 @@ pub fn authority_matches(pattern: &str, authority: &str) -> bool {
         && (port == "*" || port == asked_port)
 }
 
-/// Whether a policy allows connections to `host:port`. Checks the HTTP patterns if `is_of_http` is set, and
-/// the TCP patterns otherwise.
-pub fn allows_address(policy: &Policy, authority: &str, is_of_http: bool) -> bool {
-    let patterns = if is_of_http { &policy.capabilities.http } else { &policy.capabilities.tcp };
-    patterns.iter().any(|pattern| authority_matches(pattern, authority))
+/// Whether a policy allows a protocol to reach `host:port`.
+pub fn allows_address(policy: &Policy, authority: &str, protocol: NetworkProtocol) -> bool {
+    policy.capabilities.addresses(protocol).iter().any(|pattern| authority_matches(pattern, authority))
 }
 
 /// Whether a policy allows HTTP to `host:port` by the host's name, and not only by `*`.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::{Inquiry, JournalError};
 use inquisitor_manifest::digest;
-use inquisitor_manifest::spec::{Receiver, Target};
+use inquisitor_manifest::spec::{NetworkProtocol, Receiver, Target};
 use inquisitor_net::http::ProxyUse;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::MIN_SECRET_BYTES;
@@ -141,7 +141,11 @@ impl Recipient {
                 }
                 let tenant = registry.tenant(&self.tenant).ok_or("the tenant was removed")?;
                 for (server, is_of_http) in receiver.servers() {
-                    if !policy::allows_address(&tenant.policy, &server, is_of_http) {
+                    if !policy::allows_address(
+                        &tenant.policy,
+                        &server,
+                        NetworkProtocol::of_server(is_of_http),
+                    ) {
                         return Err(format!("the tenant's policy no longer allows {server}").into());
                     }
                 }

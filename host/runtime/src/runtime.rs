@@ -230,6 +230,11 @@ impl Runtime {
         self.0.size.sessions as usize
     }
 
+    /// Whether a component is being compiled now.
+    pub fn is_compiling(&self) -> bool {
+        self.0.compilations.available_permits() < self.0.config.concurrent_compilations.max(1)
+    }
+
     /// Returns the current usage of the caches and session slots.
     pub fn status(&self) -> CacheStatus {
         let fill = self.0.cache.fill();

@@ -11,7 +11,6 @@ use inquisitor_values::{Failure, TimeSpan};
 use tokio::sync::OwnedSemaphorePermit;
 use wasmtime::Store;
 use wasmtime::component::ResourceAny;
-use wasmtime_wasi::p2::TcpSocket;
 
 use crate::call::{self, Call, CallEnd};
 use crate::contract::{check_limit, check_observation};
@@ -212,9 +211,9 @@ impl Session {
         self.end(call, restored)
     }
 
-    /// Returns the number of TCP sockets that the instrument holds.
+    /// Returns the number of sockets that the instrument holds.
     pub fn connections(&mut self) -> usize {
-        self.store.data_mut().table.iter_mut().filter(|entry| entry.is::<TcpSocket>()).count()
+        self.store.data_mut().open_sockets()
     }
 
     /// Like [`Self::connections`], but a replay takes the number from the tape, because it has no real

@@ -7,6 +7,7 @@
 // One module for each source. Each source adds itself to the registry.
 #[cfg(test)]
 mod example;
+mod feed;
 mod file;
 mod http;
 mod mqtt;

@@ -295,6 +295,9 @@ impl<'a> Reader<'a> {
 
 /// Checks that `unit` is a valid UCUM code.
 pub(crate) fn check_unit(unit: &str) -> Result<(), String> {
+    if inquisitor_findings::units::check_unit(unit).is_ok() {
+        return Ok(());
+    }
     ucum::validate(unit).map_err(|error| format!("{} is not a UCUM code: {error}", shown(unit)))
 }
 

@@ -1,5 +1,6 @@
 //! Recognizes units in the notations that people and loggers use, and converts between units.
 
+use inquisitor_findings::units::check_unit;
 use inquisitor_units::{OVERLOAD, Place, code_of, is_temperature};
 
 /// Texts that count as a degree sign: similar characters, words such as `deg`, and the garbled forms that
@@ -7,7 +8,7 @@ use inquisitor_units::{OVERLOAD, Place, code_of, is_temperature};
 const DEGREES: &[&str] =
     &["â°", "ï¿½", "°", "º", "˚", "\u{fffd}", "¡", "ø", "*", "?", "degrees", "degree", "deg", "grad"];
 
-/// The UCUM code of a unit as a person writes it: `°C`, `C`, `°F`, `F`, `%RH`, or any valid UCUM code.
+/// The UCUM code of a unit as a person writes it: `°C`, `C`, `°F`, `F`, `%RH`, a currency, or any valid UCUM code.
 ///
 /// ```
 /// assert_eq!(inquisitor_substrate::ucum_of("°F").as_deref(), Some("[degF]"));
@@ -15,7 +16,7 @@ const DEGREES: &[&str] =
 /// ```
 pub fn ucum_of(text: &str) -> Option<String> {
     let text = text.trim();
-    let valid = || (!text.is_empty() && ucum::validate(text).is_ok()).then_some(text);
+    let valid = || check_unit(text).is_ok().then_some(text);
     temperature(text).or_else(valid).or_else(|| spelled(text)).map(str::to_owned)
 }
 

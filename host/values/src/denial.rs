@@ -13,6 +13,8 @@ use crate::text::escape;
 pub enum Denial {
     /// A connection to this `host:port`, which the manifest does not grant.
     Tcp(String),
+    /// A datagram to this `host:port`, which the manifest does not grant.
+    Udp(String),
     /// An HTTP request to this `host:port`, which the manifest does not grant.
     Http(String),
     /// A lookup of this host name, which the manifest does not grant.
@@ -24,7 +26,8 @@ pub enum Denial {
 impl Denial {
     /// Returns the address, host name or description. The text may come from untrusted code.
     pub fn text_mut(&mut self) -> &mut String {
-        let (Self::Tcp(text) | Self::Http(text) | Self::Lookup(text) | Self::Other(text)) = self;
+        let (Self::Tcp(text) | Self::Udp(text) | Self::Http(text) | Self::Lookup(text) | Self::Other(text)) =
+            self;
         text
     }
 
@@ -40,6 +43,7 @@ impl Denial {
     fn prefix(&self) -> &'static str {
         match self {
             Self::Tcp(_) => "tcp ",
+            Self::Udp(_) => "udp ",
             Self::Http(_) => "http ",
             Self::Lookup(_) => "lookup ",
             Self::Other(_) => "",
@@ -51,6 +55,7 @@ impl Denial {
     pub(crate) fn advice(&self) -> String {
         let (field, address) = match self {
             Self::Tcp(address) => ("tcp", address.clone()),
+            Self::Udp(address) => ("udp", address.clone()),
             Self::Http(address) => ("http", address.clone()),
             // A name that contains a space is not a host name, so a grant would not help.
             Self::Lookup(name) if !name.contains(' ') => ("tcp", format!("{name}:PORT")),
@@ -64,13 +69,17 @@ impl Denial {
         {
             advice.push_str(&format!(", or `capabilities: {{ serial: [{name}] }}` if it is a serial port"));
         }
+        if matches!(self, Self::Lookup(_)) {
+            advice.push_str("; for datagrams, write `udp` in place of `tcp`");
+        }
         advice
     }
 }
 
 impl fmt::Display for Denial {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (Self::Tcp(text) | Self::Http(text) | Self::Lookup(text) | Self::Other(text)) = self;
+        let (Self::Tcp(text) | Self::Udp(text) | Self::Http(text) | Self::Lookup(text) | Self::Other(text)) =
+            self;
         write!(formatter, "{}{text}", self.prefix())
     }
 }
@@ -89,6 +98,7 @@ impl From<String> for Denial {
             // the host still refused. It becomes `Other`, because advice to grant it would be wrong.
             Some((_, rest)) if rest.contains(' ') => Self::Other(stored),
             Some(("tcp", address)) => Self::Tcp(address.to_owned()),
+            Some(("udp", address)) => Self::Udp(address.to_owned()),
             Some(("http", address)) => Self::Http(address.to_owned()),
             Some(("lookup", name)) => Self::Lookup(name.to_owned()),
             _ => Self::Other(stored),
@@ -109,7 +119,7 @@ mod tests {
             ("tcp 10.0.0.5:502", Denial::Tcp("10.0.0.5:502".to_owned())),
             ("http a:80", Denial::Http("a:80".to_owned())),
             ("lookup bus", Denial::Lookup("bus".to_owned())),
-            ("udp 10.0.0.5:9", Denial::Other("udp 10.0.0.5:9".to_owned())),
+            ("udp 10.0.0.5:9", Denial::Udp("10.0.0.5:9".to_owned())),
             (refused, Denial::Other(refused.to_owned())),
         ] {
             assert_eq!(json!(denial), stored);

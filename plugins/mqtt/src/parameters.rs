@@ -15,6 +15,12 @@ pub(crate) struct Parameters {
     /// Where the broker is, as `address: "10.0.0.9:1883"`. 1883 is the usual port.
     #[schemars(regex(pattern = r"^[^/]+:[0-9]+$"))]
     pub(crate) address: String,
+    /// The path of the broker's WebSocket, as `websocket: /mqtt`, if the broker must be reached through one.
+    #[schemars(regex(pattern = r"^/"))]
+    pub(crate) websocket: Option<String>,
+    /// The client id, if the broker demands a certain one. The broker then keeps no messages while the host is away.
+    #[schemars(length(min = 1))]
+    pub(crate) client_id: Option<String>,
     /// What to listen to, as `topics: [{ topic: plant/tank/level, quantity: level, unit: m }]`.
     #[schemars(length(min = 1, max = 1000))]
     pub(crate) topics: Vec<Topic>,

@@ -17,6 +17,7 @@ const OWN: &[(&str, &str)] = files!("../../typescript/":
     "inquisitor/sandbox/imports.d.ts"
     "inquisitor/sandbox/network.ts"
     "inquisitor/testing.ts"
+    "inquisitor/udp.ts"
     "inquisitor/values.ts"
     "inquisitor/wit/deps/clocks.wit"
     "inquisitor/wit/deps/random.wit"

@@ -45,6 +45,8 @@ pub(crate) trait Host {
     #[cfg(not(target_arch = "wasm32"))]
     fn connect(&self, address: &str, wait: Duration) -> io::Result<Box<dyn Stream>>;
     #[cfg(not(target_arch = "wasm32"))]
+    fn open_udp(&self, address: &str) -> io::Result<Box<dyn Datagrams>>;
+    #[cfg(not(target_arch = "wasm32"))]
     fn request(&self, request: &Request) -> Result<Response, Error>;
 }
 
@@ -54,6 +56,12 @@ pub(crate) trait Stream {
     fn read(&mut self, most: usize, wait: Duration) -> io::Result<Vec<u8>>;
     /// Send all bytes.
     fn write(&mut self, bytes: &[u8], wait: Duration) -> io::Result<()>;
+}
+
+/// A UDP socket with one peer. Errors have only a kind, as those of a [`Stream`].
+pub(crate) trait Datagrams {
+    fn receive(&mut self, wait: Duration) -> io::Result<Vec<u8>>;
+    fn send(&mut self, bytes: &[u8], wait: Duration) -> io::Result<()>;
 }
 
 /// A reader of the substrate, with its current position.

@@ -4,7 +4,7 @@
 //! checks readings before they leave, reads the substrate batch by batch, and sends log lines and panics to the host.
 //! It is not a host, knows no runtime, and does no input or output of its own.
 //!
-//! An instrument reaches the outside only through [`Context`], including devices ([`tcp`]) and services ([`http`]). So
+//! An instrument reaches the outside only through [`Context`], including devices ([`tcp`], [`udp`]) and services ([`http`]). So
 //! the same code runs in a component and, natively, on the test bench of the `testing` module under a plain `cargo test`.
 //!
 //! Where to start reading: the trait [`Instrument`], then [`Context`], then [`Observation`]; the README has a tutorial.
@@ -33,6 +33,7 @@ mod substrate;
 pub mod tcp;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod testing;
+pub mod udp;
 
 pub use about::{About, Capability};
 pub use accuracy::{Accuracy, Specification};

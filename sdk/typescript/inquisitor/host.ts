@@ -28,6 +28,8 @@ export interface Response {
 
 export interface Host {
   connect(address: string, timeout: number): Wire;
+  /** Each write sends one datagram, and each read returns one. */
+  openUdp(address: string, timeout: number): Wire;
   request(request: Request): Response;
   rows(): Iterable<Row>;
   /** A clock that never goes back. */

@@ -4,4 +4,5 @@ export type { Connection } from "./connection.ts";
 export { InvalidParameter, Unavailable } from "./errors.ts";
 export type { Row } from "./host.ts";
 export { instrument, type Reading, type Step } from "./instrument.ts";
+export type { UdpSocket } from "./udp.ts";
 export { changed, decimal, uncertainty } from "./values.ts";

@@ -3,6 +3,7 @@
 import { Connection, type ConnectOptions } from "./connection.ts";
 import type { Host, Row, Value } from "./host.ts";
 import { type Answer, type HttpOptions, request } from "./http.ts";
+import { type UdpOptions, UdpSocket } from "./udp.ts";
 
 interface Types {
   string: string;
@@ -44,6 +45,8 @@ export interface Step<S extends Schemas = Schemas> {
   readonly state: Record<string, unknown>;
   /** The address is `host:port`, or the name of a serial port. */
   connect(address: string, options?: ConnectOptions): Connection;
+  /** Opens a socket that exchanges datagrams with `host:port`. */
+  udp(address: string, options?: UdpOptions): UdpSocket;
   /** Sends a request. No redirect is followed. */
   http(url: string, options?: HttpOptions): Answer;
   /** The rows of the inquiry's data. */
@@ -59,18 +62,34 @@ export interface Instrument<S extends Schemas = Schemas, Quantity extends string
   observe(step: Step<S>): Iterable<Reading<NoInfer<Quantity>>>;
 }
 
+/**
+ * An instrument whose `quantities` must have each quantity that `observe` gives. The compiler explains a missing property
+ * in one line, but a generator of the wrong type in nine.
+ */
+type Definition<S extends Schemas, Quantity extends string, Given extends string> = Omit<Instrument<S, Quantity>, "observe"> & {
+  quantities: Record<NoInfer<Given>, unknown>;
+  observe(step: Step<S>): Iterable<Reading<Given>>;
+};
+
 /** Defines an instrument. Its name, version and summary are those in package.json. */
-export function instrument<S extends Schemas, Quantity extends string>(definition: Instrument<S, Quantity>): Instrument<S, Quantity> {
-  return definition;
+export function instrument<S extends Schemas, Quantity extends string, Given extends string = Quantity>(
+  definition: Definition<S, Quantity, Given>,
+): Instrument<S, Quantity> {
+  return definition as Instrument<S, Quantity>;
 }
 
 export function observe<S extends Schemas>(own: Instrument<S>, given: object, state: Step["state"], host: Host): Reading[] {
   const defaults = Object.fromEntries(Object.entries(own.parameters ?? {}).map(([name, schema]) => [name, schema.default]));
-  const connections: Connection[] = [];
+  const opened: { close(): void }[] = [];
+  function closedLater<T extends { close(): void }>(socket: T): T {
+    opened.push(socket);
+    return socket;
+  }
   const step: Step<S> = {
     parameters: { ...defaults, ...given } as Parameters<S>,
     state,
-    connect: (address, options) => connections[connections.push(new Connection(host, address, options)) - 1],
+    connect: (address, options) => closedLater(new Connection(host, address, options)),
+    udp: (address, options) => closedLater(new UdpSocket(host, address, options)),
     http: (url, options) => request(host, url, options),
     rows: () => host.rows(),
     sleep: (milliseconds) => host.sleep(milliseconds),
@@ -80,6 +99,6 @@ export function observe<S extends Schemas>(own: Instrument<S>, given: object, st
     if (!readings?.[Symbol.iterator]) throw new Error("observe must return an array of readings, and must not be async");
     return Array.from(readings, (reading) => ({ ...reading, unit: reading.unit ?? own.quantities[reading.quantity]?.unit }));
   } finally {
-    for (const connection of connections) connection.close();
+    for (const socket of opened) socket.close();
   }
 }

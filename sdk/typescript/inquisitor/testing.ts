@@ -10,7 +10,7 @@ export type Device = (sent: string, bytes: Uint8Array) => string | Uint8Array | 
 
 export interface Bench<S extends Schemas> {
   parameters?: Partial<Parameters<S>>;
-  /** By address. */
+  /** By address, for TCP and for UDP. */
   devices?: Record<string, Device>;
   http?: (request: Request) => { status?: number; headers?: Record<string, string>; body: string | Uint8Array };
   rows?: Row[];
@@ -22,24 +22,27 @@ function missing(what: string): never {
   throw new Unavailable(`the bench has no ${what}`);
 }
 
-function wire(device: Device): Wire {
+/** `most` is the number of answers that one read may join. */
+function wire(device: Device, most: number): Wire {
   const unread: Uint8Array[] = [];
   let end: "silent" | "closed" = "silent";
   return {
     write(bytes) {
       const answer = device(decode(bytes), bytes);
       if (answer === null) end = "closed";
-      else unread.push(encode(answer));
+      else if (answer.length > 0) unread.push(encode(answer));
     },
-    read: () => (unread.length > 0 ? concat(unread.splice(0)) : end),
+    read: () => (unread.length > 0 ? concat(unread.splice(0, most)) : end),
     close() {},
   };
 }
 
 /** Takes the readings of one observation. Errors come as the instrument throws them. */
 export function observe<S extends Schemas>(instrument: Instrument<S>, bench: Bench<S> = {}): Reading[] {
+  const deviceAt = (address: string) => bench.devices?.[address] ?? missing(`device at ${address}`);
   const host: Host = {
-    connect: (address) => wire(bench.devices?.[address] ?? missing(`device at ${address}`)),
+    connect: (address) => wire(deviceAt(address), Infinity),
+    openUdp: (address) => wire(deviceAt(address), 1),
     request(request) {
       const { status = 200, headers = {}, body } = bench.http?.(request) ?? missing("`http`");
       return { status, headers, body: encode(body) };

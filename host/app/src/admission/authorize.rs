@@ -175,9 +175,8 @@ pub async fn admit_addresses(
     }
     if !missing.is_empty() {
         let permit = app.gate.permit(principal, Action::TenantManage, tenant, Some(tenant)).await?;
-        for Address { authority, is_of_http } in missing {
-            let allowed = &mut found.policy.capabilities;
-            if is_of_http { &mut allowed.http } else { &mut allowed.tcp }.push(authority);
+        for Address { authority, protocol } in missing {
+            found.policy.capabilities.add_address(protocol, authority);
         }
         app.gate
             .commit(permit, Command::UpdateTenant { tenant: Box::new(found.clone()), at: Timestamp::now() })

@@ -5,7 +5,9 @@ use std::path::{Component, Path};
 
 use inquisitor_folder::confine::AllowedBy;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
-use inquisitor_manifest::spec::{Destination, FileGrant, Limits, Parameters, Receiver, Route, Substrate};
+use inquisitor_manifest::spec::{
+    Destination, FileGrant, Limits, NetworkProtocol, Parameters, Receiver, Route, Substrate,
+};
 use inquisitor_manifest::{secret, show_duration as duration, show_size as size};
 use inquisitor_net::networks::is_reserved;
 use inquisitor_net::policy::{allows_address, authority_matches, secret_entry};
@@ -79,12 +81,13 @@ pub(crate) fn beyond_the_host(
         found.push("secrets", message, AllowedBy::Operator("--allow-secret", name));
     }
     let asked = plan.asked();
-    for (rule, asked) in [("capabilities.http", &asked.http), ("capabilities.tcp", &asked.tcp)] {
-        let hosts = asked.iter().filter_map(|authority| Some(authority.rsplit_once(':')?.0));
+    for protocol in NetworkProtocol::ALL {
+        let hosts =
+            asked.addresses(protocol).iter().filter_map(|authority| Some(authority.rsplit_once(':')?.0));
         for host in hosts.filter(|host| !allows_host(host)) {
             let message = format!("this host lets no instrument reach the network of `{host}`");
             let address = host.trim_matches(['[', ']']).to_owned();
-            found.push(rule, message, AllowedBy::Operator("--allow-network", address));
+            found.push(protocol.field(), message, AllowedBy::Operator("--allow-network", address));
         }
     }
     for port in &asked.serial_devices {
@@ -159,7 +162,7 @@ fn plugin(instrument: &PlannedInstrument, policy: &Policy, found: &mut Found) {
 /// server.
 fn secret_of_the_host(name: &str, to: Option<&str>, policy: &Policy, found: &mut Found) {
     let is_unnamed = to.is_some_and(|to| {
-        let allowed = policy.capabilities.http.iter().chain(&policy.capabilities.tcp);
+        let allowed = policy.capabilities.all_addresses();
         let matching: Vec<&String> = allowed.filter(|pattern| authority_matches(pattern, to)).collect();
         !matching.is_empty() && matching.iter().all(|pattern| pattern.starts_with("*:"))
     });
@@ -228,27 +231,34 @@ pub(crate) fn borrowed_names(
 pub struct Address {
     /// `host:port`.
     pub authority: String,
-    /// Whether connecting needs the `http` capability instead of the `tcp` capability.
-    pub is_of_http: bool,
+    /// The capability that connecting needs.
+    pub protocol: NetworkProtocol,
 }
 
 impl Address {
     pub(crate) fn of_receiver(receiver: &Receiver) -> Vec<Self> {
-        receiver.servers().map(|(authority, is_of_http)| Self { authority, is_of_http }).collect()
+        receiver
+            .servers()
+            .map(|(authority, is_of_http)| Self {
+                authority,
+                protocol: NetworkProtocol::of_server(is_of_http),
+            })
+            .collect()
     }
 
     /// Returns the servers that a plan wants to connect to, without duplicates.
     pub fn all(plan: &Plan) -> Vec<Self> {
         let asked = plan.asked();
         let mut seen = BTreeSet::new();
-        let all = asked
-            .http
-            .into_iter()
-            .map(|one| (one, true))
-            .chain(asked.tcp.into_iter().map(|one| (one, false)));
-        all.filter(|one| seen.insert(one.clone()))
-            .map(|(authority, is_of_http)| Self { authority, is_of_http })
-            .collect()
+        let mut all = Vec::new();
+        for protocol in NetworkProtocol::ALL {
+            for authority in asked.addresses(protocol) {
+                if seen.insert((protocol, authority)) {
+                    all.push(Self { authority: authority.clone(), protocol });
+                }
+            }
+        }
+        all
     }
 
     /// Returns the policy rules that connecting to this address would violate. The list is empty if the
@@ -256,15 +266,17 @@ impl Address {
     pub(crate) fn violations(&self, policy: &Policy) -> Vec<Obstacle> {
         let authority = &self.authority;
         let mut found = Found::default();
-        let (rule, option, allowed) = match self.is_of_http {
-            true => ("capabilities.http", "--allow-http", &policy.capabilities.http),
-            false => ("capabilities.tcp", "--allow-tcp", &policy.capabilities.tcp),
+        let allowed = policy.capabilities.addresses(self.protocol);
+        let option = match self.protocol {
+            NetworkProtocol::Http => "--allow-http",
+            NetworkProtocol::Tcp => "--allow-tcp",
+            NetworkProtocol::Udp => "--allow-udp",
         };
-        if !allows_address(policy, authority, self.is_of_http) {
+        if !allows_address(policy, authority, self.protocol) {
             let of_host = authority.rsplit_once(':').is_some_and(|(host, _)| is_reserved(host));
             let note = if of_host { "; `*` does not stand for the host's own addresses" } else { "" };
             found.add(
-                rule,
+                self.protocol.field(),
                 &format!("`{authority}`"),
                 &format!("{}{note}", listed(allowed)),
                 by(option, authority),
@@ -285,7 +297,7 @@ pub(crate) fn saved_secrets_of(plan: &Plan) -> BTreeSet<String> {
 pub(crate) fn servers_of_secret(plan: &Plan, secret: &str) -> BTreeSet<String> {
     let mut servers = BTreeSet::new();
     for (instrument, _) in secrets_of_plugins(plan).into_iter().filter(|(_, name)| name == secret) {
-        servers.extend(instrument.capabilities.http.iter().chain(&instrument.capabilities.tcp).cloned());
+        servers.extend(instrument.capabilities.all_addresses().cloned());
         servers.extend(plan.source_of(instrument).and_then(Substrate::authority));
     }
     servers

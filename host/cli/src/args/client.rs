@@ -373,6 +373,9 @@ pub(crate) struct PolicyOptions {
     /// Addresses that instruments may reach over TCP: `host:port`, with `*` for any. Repeatable.
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub(crate) allow_tcp: Option<Vec<String>>,
+    /// Addresses that instruments may reach over UDP: `host:port`, with `*` for any. Repeatable.
+    #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
+    pub(crate) allow_udp: Option<Vec<String>>,
     /// Serial ports that instruments may use, by name. Repeatable.
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub(crate) allow_serial: Option<Vec<String>>,

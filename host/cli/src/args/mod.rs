@@ -76,6 +76,17 @@ impl Cli {
     }
 }
 
+impl Command {
+    /// Whether a command that may compile plugins has `--quiet`.
+    pub(crate) fn is_quiet(&self) -> bool {
+        match self {
+            Self::Check(args) => args.quiet,
+            Self::Run(args) => args.quiet,
+            _ => false,
+        }
+    }
+}
+
 /// Frees `-o` to name the output file in `export` and `report`. In these two commands, the global `--output`
 /// option is replaced by a copy that has no short form.
 fn with_short_option_for_file(command: clap::Command) -> clap::Command {

@@ -310,6 +310,9 @@ pub(crate) struct CallOptions {
     /// Allow the plugin to open TCP connections to this `host:port`. Repeatable.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) allow_tcp: Vec<String>,
+    /// Allow the plugin to exchange UDP datagrams with this `host:port`. Repeatable.
+    #[arg(long, value_name = "HOST:PORT")]
+    pub(crate) allow_udp: Vec<String>,
     /// Allow the plugin to use this serial port, such as `balance=/dev/ttyUSB0,9600,8N1`. Repeatable.
     #[arg(long, value_name = "NAME=DEVICE")]
     pub(crate) serial_port: Vec<SerialPort>,

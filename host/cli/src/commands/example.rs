@@ -83,6 +83,7 @@ const EXAMPLES: &[Example] = &[
         ["tank.py"]
     ),
     example!("cold-room", "A room that a host watches continuously", RUN, []),
+    example!("price-feeds", "Three feeds of a price, one stale and one wrong", "cat README.md", ["feeds.py"]),
     example!(
         "telegraf",
         "Measurements that Telegraf pushes to a host",

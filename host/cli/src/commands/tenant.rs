@@ -100,6 +100,7 @@ fn changed(mut policy: Policy, options: &PolicyOptions) -> Policy {
     for (kept, given) in [
         (&mut capabilities.http, &options.allow_http),
         (&mut capabilities.tcp, &options.allow_tcp),
+        (&mut capabilities.udp, &options.allow_udp),
         (&mut capabilities.serial, &options.allow_serial),
     ] {
         if let Some(given) = given {

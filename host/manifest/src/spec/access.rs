@@ -47,6 +47,9 @@ pub struct Capabilities {
     /// The addresses of `tcp` that serve one client at a time.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub exclusive: Vec<String>,
+    /// Addresses (`host:port`) with which datagrams may be exchanged.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub udp: Vec<String>,
     /// Names of serial ports.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub serial: Vec<String>,
@@ -56,6 +59,36 @@ pub struct Capabilities {
     pub serial_devices: Vec<SerialPort>,
     /// Directories of the host.
     pub files: Vec<FileGrant>,
+}
+
+/// A protocol for which [`Capabilities`] have a list of addresses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum NetworkProtocol {
+    /// HTTP and HTTPS.
+    Http,
+    /// TCP, with or without TLS.
+    Tcp,
+    /// UDP.
+    Udp,
+}
+
+impl NetworkProtocol {
+    /// All protocols.
+    pub const ALL: [Self; 3] = [Self::Http, Self::Tcp, Self::Udp];
+
+    /// Returns the protocol of a server to which the host itself connects.
+    pub fn of_server(is_of_http: bool) -> Self {
+        if is_of_http { Self::Http } else { Self::Tcp }
+    }
+
+    /// Returns the path of the protocol's list in a manifest or a policy.
+    pub fn field(self) -> &'static str {
+        match self {
+            Self::Http => "capabilities.http",
+            Self::Tcp => "capabilities.tcp",
+            Self::Udp => "capabilities.udp",
+        }
+    }
 }
 
 /// Headers that control how a request is sent and framed. A manifest cannot add them to a request.
@@ -83,6 +116,32 @@ pub fn header_fault(name: &str) -> Option<&'static str> {
 }
 
 impl Capabilities {
+    /// Returns the addresses of one protocol.
+    pub fn addresses(&self, protocol: NetworkProtocol) -> &[String] {
+        match protocol {
+            NetworkProtocol::Http => &self.http,
+            NetworkProtocol::Tcp => &self.tcp,
+            NetworkProtocol::Udp => &self.udp,
+        }
+    }
+
+    /// Adds an address, unless it is there already.
+    pub fn add_address(&mut self, protocol: NetworkProtocol, authority: String) {
+        let addresses = match protocol {
+            NetworkProtocol::Http => &mut self.http,
+            NetworkProtocol::Tcp => &mut self.tcp,
+            NetworkProtocol::Udp => &mut self.udp,
+        };
+        if !addresses.contains(&authority) {
+            addresses.push(authority);
+        }
+    }
+
+    /// Returns the addresses of all protocols.
+    pub fn all_addresses(&self) -> impl Iterator<Item = &String> {
+        NetworkProtocol::ALL.into_iter().flat_map(|protocol| self.addresses(protocol))
+    }
+
     /// Whether these capabilities are the same as `earlier`, except for any added addresses and serial ports.
     pub fn only_add_to(&self, earlier: &Self) -> bool {
         let common = |own: &[String], earlier: &[String]| {
@@ -92,6 +151,7 @@ impl Capabilities {
             == Self {
                 http: common(&self.http, &earlier.http),
                 tcp: common(&self.tcp, &earlier.tcp),
+                udp: common(&self.udp, &earlier.udp),
                 exclusive: common(&self.exclusive, &earlier.exclusive),
                 serial: common(&self.serial, &earlier.serial),
                 ..self.clone()
@@ -103,9 +163,9 @@ impl Capabilities {
         *self == Self::default()
     }
 
-    /// Whether an instrument may open connections of its own, by TCP or to a serial port.
+    /// Whether an instrument may open sockets of its own, for TCP, UDP or a serial port.
     pub fn may_connect(&self) -> bool {
-        !self.tcp.is_empty() || !self.serial.is_empty()
+        !self.tcp.is_empty() || !self.udp.is_empty() || !self.serial.is_empty()
     }
 
     /// Whether these capabilities use a field that data format 4 lacks.
@@ -123,6 +183,7 @@ impl Capabilities {
             tcp: [&self.tcp[..], &others.tcp].concat(),
             tls: [&self.tls[..], &others.tls].concat(),
             exclusive: [&self.exclusive[..], &others.exclusive].concat(),
+            udp: [&self.udp[..], &others.udp].concat(),
             serial: [&self.serial[..], &others.serial].concat(),
             serial_devices: [&self.serial_devices[..], &others.serial_devices].concat(),
             files: [&self.files[..], &others.files].concat(),

@@ -37,6 +37,9 @@ pub(crate) struct Network {
     /// Addresses (`host:port`) for outgoing TCP, each with optional TLS that the host handles.
     #[field(value = list_of(tcp_grant(), 0..=MAX_DECLARATIONS), default)]
     tcp: Vec<TcpGrant>,
+    /// Addresses (`host:port`) with which instruments may exchange UDP datagrams.
+    #[field(value = list_of(TextRule::Authority, 0..=MAX_DECLARATIONS), default)]
+    udp: Vec<String>,
     /// Names of serial ports. An instrument connects to a port by using its name as a host name.
     #[field(value = list(0..=MAX_DECLARATIONS), default)]
     serial: Vec<SerialGrant>,
@@ -44,8 +47,8 @@ pub(crate) struct Network {
 
 impl Network {
     pub(super) fn into_capabilities(self) -> Capabilities {
-        let Self { http, tcp, serial } = self;
-        let mut capabilities = Capabilities::default();
+        let Self { http, tcp, udp, serial } = self;
+        let mut capabilities = Capabilities { udp, ..Capabilities::default() };
         for HttpGrant { to, headers, certificates } in http {
             if !headers.is_empty() {
                 capabilities.headers.push(AddedHeaders { to: to.clone(), headers });

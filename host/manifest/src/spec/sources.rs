@@ -52,11 +52,11 @@ pub enum Substrate {
         #[field(placeholder)]
         parameters: Parameters,
     },
-    /// Messages from an MQTT or NATS broker. The host listens again for each step.
+    /// Messages from an MQTT or NATS broker, or from a WebSocket. The host listens again for each step.
     #[object(name = "stream-source")]
     Stream {
-        /// The broker's address, such as `mqtts://broker.example.com`, or a `tls://` address for NATS.
-        /// `mqtt://` and `nats://` are unencrypted.
+        /// The broker's address, such as `mqtts://broker.example.com`, a `tls://` address for NATS, or a
+        /// `wss://` address for a WebSocket. `mqtt://`, `nats://` and `ws://` are unencrypted.
         #[field(value = TextRule::Broker)]
         url: String,
         /// The `topics`, how long to listen (`window` and `rows`), `user`, `password` and the column types.
@@ -313,8 +313,17 @@ pub(crate) const HTTP: Schemes = &[("https", 443), ("http", 80)];
 pub(crate) const AMAZON: Schemes = &[("s3", 443)];
 pub(crate) const DATABASES: Schemes =
     &[("postgres", 5432), ("postgresql", 5432), ("mysql", 3306), ("mariadb", 3306)];
-/// The schemes of MQTT and NATS. NATS uses `tls` for encrypted addresses.
-pub(crate) const BROKERS: Schemes = &[("mqtts", 8883), ("mqtt", 1883), ("nats", 4222), ("tls", 4222)];
+/// The schemes of MQTT, NATS and WebSockets. NATS uses `tls` for encrypted addresses.
+pub(crate) const BROKERS: Schemes = &[
+    ("mqtts", 8883),
+    ("mqtt", 1883),
+    ("nats", 4222),
+    ("tls", 4222),
+    ("wss", 443),
+    ("ws", 80),
+    ("mqtt+wss", 443),
+    ("mqtt+ws", 80),
+];
 
 /// Returns the `host:port` of a URL, or `None` if the URL's scheme is not in `schemes`.
 pub(crate) fn authority(url: &str, schemes: Schemes) -> Option<String> {

@@ -13,6 +13,9 @@ pub struct Conversation {
     /// device without turns refuses connections.
     #[serde(skip_serializing_if = "is_default")]
     pub devices: BTreeMap<String, Vec<Turn>>,
+    /// The turns of each UDP peer, keyed by `host:port`. A turn has at most one datagram in each direction.
+    #[serde(skip_serializing_if = "is_default")]
+    pub datagrams: BTreeMap<String, Vec<Turn>>,
     /// The HTTP exchanges, in the order in which their responses arrived.
     #[serde(skip_serializing_if = "is_default")]
     pub requests: Vec<Exchange>,

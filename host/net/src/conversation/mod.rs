@@ -3,6 +3,7 @@
 //! The recording in a proof bundle can be replayed only with the component that made it. A conversation
 //! consists of bytes and requests, so it works for a plugin in any language.
 
+mod datagrams;
 mod format;
 mod player;
 mod recorder;

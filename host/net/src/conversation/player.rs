@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use serde_json::Value;
 
+use super::datagrams::Peer;
 use super::format::{Conversation, Data, Exchange, Turn};
 use super::secrets::Secrets;
 
@@ -22,6 +23,7 @@ const FIRST_NAME: u32 = Ipv4Addr::new(240, 1, 0, 1).to_bits();
 #[derive(Debug, Default)]
 pub struct Player {
     devices: BTreeMap<String, Mutex<Device>>,
+    peers: BTreeMap<String, Mutex<Peer>>,
     /// The recorded requests that the plugin has not made yet.
     requests: Mutex<Vec<Exchange>>,
     names: Mutex<Vec<String>>,
@@ -90,7 +92,7 @@ impl Device {
 
 impl Player {
     /// Creates a player that starts at the beginning of the conversation.
-    pub fn new(Conversation { devices, requests }: Conversation) -> Self {
+    pub fn new(Conversation { devices, datagrams, requests }: Conversation) -> Self {
         let device = |turns| Device {
             turns,
             position: 0,
@@ -101,7 +103,8 @@ impl Player {
             is_closed: false,
         };
         let devices = devices.into_iter().map(|(name, turns)| (name, Mutex::new(device(turns)))).collect();
-        Self { devices, requests: requests.into(), ..Self::default() }
+        let peers = datagrams.into_iter().map(|(name, turns)| (name, Mutex::new(Peer::new(turns)))).collect();
+        Self { devices, peers, requests: requests.into(), ..Self::default() }
     }
 
     /// Returns a fake address for a name, without asking a name server.
@@ -113,16 +116,43 @@ impl Player {
         })
     }
 
-    /// Connects the plugin to the recorded device at `address`, and returns the device's name. Returns `None`
-    /// if the connection is refused.
-    pub fn connect(&self, address: SocketAddr) -> Option<String> {
+    /// Returns the name under which the recording has an address.
+    fn name_of(&self, address: SocketAddr) -> String {
         let position =
             if let IpAddr::V4(ip) = address.ip() { ip.to_bits().checked_sub(FIRST_NAME) } else { None };
-        let name = match position.and_then(|position| self.names.lock().get(position as usize).cloned()) {
+        match position.and_then(|position| self.names.lock().get(position as usize).cloned()) {
             Some(port) if self.devices.contains_key(&port) => port,
             Some(host) => format!("{host}:{}", address.port()),
             None => address.to_string(),
+        }
+    }
+
+    /// Passes a datagram from the plugin to a recorded peer. Returns false if the recording has another one.
+    pub fn send_datagram(&self, address: SocketAddr, bytes: &[u8]) -> bool {
+        let name = self.name_of(address);
+        let sent = match self.peers.get(&name) {
+            Some(peer) => peer.lock().send(&name, bytes),
+            None => Err(format!("the plugin sends a datagram to {name}, which is not in the recording")),
         };
+        let Err(difference) = sent else { return true };
+        self.difference.get_or_init(|| difference);
+        false
+    }
+
+    /// Returns the time at which a recorded peer's next datagram arrives, if it has one to send.
+    pub fn datagram_due(&self, address: SocketAddr) -> Option<Instant> {
+        self.peers.get(&self.name_of(address))?.lock().next_due()
+    }
+
+    /// Returns a recorded peer's next datagram, if it has arrived.
+    pub fn receive_datagram(&self, address: SocketAddr) -> Option<Vec<u8>> {
+        self.peers.get(&self.name_of(address))?.lock().receive()
+    }
+
+    /// Connects the plugin to the recorded device at `address`, and returns the device's name. Returns `None`
+    /// if the connection is refused.
+    pub fn connect(&self, address: SocketAddr) -> Option<String> {
+        let name = self.name_of(address);
         let Some(mut device) = self.devices.get(&name).map(Mutex::lock) else {
             self.difference
                 .get_or_init(|| format!("the plugin connects to {name}, which is not in the recording"));
@@ -185,6 +215,8 @@ impl Player {
     /// send. Use this after the call has ended.
     pub fn difference(&self) -> Option<String> {
         let unsent = self.devices.iter().find_map(|(name, device)| device.lock().difference(name));
+        let unsent =
+            unsent.or_else(|| self.peers.iter().find_map(|(name, peer)| peer.lock().difference(name, &[])));
         self.difference.get().cloned().or(unsent).or(self
             .requests
             .lock()

@@ -7,7 +7,7 @@ use std::time::Instant;
 use flate2::read::MultiGzDecoder;
 use parking_lot::Mutex;
 
-use super::format::{Conversation, Exchange, Turn};
+use super::format::{Conversation, Data, Exchange, Turn};
 
 /// The resolution of recorded silences, in milliseconds. A device's silence is rounded down to a multiple of
 /// it. Shorter silences are not worth recording, because they occur even within a single answer on a serial
@@ -22,6 +22,7 @@ const MAX_UNPACKED: u64 = 64 << 20;
 #[derive(Debug, Default)]
 pub struct Recorder {
     devices: Mutex<BTreeMap<String, Device>>,
+    datagrams: Mutex<BTreeMap<String, Device>>,
     requests: Mutex<Vec<Exchange>>,
 }
 
@@ -37,14 +38,19 @@ struct Device {
     waits: u32,
 }
 
+impl Device {
+    fn silence_ms(&self) -> u32 {
+        self.last_event.map_or(0, |at| at.elapsed().as_millis() as u32) / RESOLUTION_MS * RESOLUTION_MS
+    }
+}
+
 impl Recorder {
     /// Notes that the device has been silent until now. Call this when the plugin starts to connect, or finds
     /// that nothing has arrived.
     pub fn silence(&self, name: &str) {
         let mut devices = self.devices.lock();
         let device = devices.entry(name.to_owned()).or_default();
-        device.silent_ms =
-            device.last_event.map_or(0, |at| at.elapsed().as_millis() as u32) / RESOLUTION_MS * RESOLUTION_MS;
+        device.silent_ms = device.silence_ms();
     }
 
     /// Records that the plugin has started to wait for bytes from a device.
@@ -73,6 +79,25 @@ impl Recorder {
         }
     }
 
+    /// Records a datagram that the plugin has sent.
+    pub fn datagram_sent(&self, peer: &str, bytes: &[u8]) {
+        let mut peers = self.datagrams.lock();
+        let peer = peers.entry(peer.to_owned()).or_default();
+        peer.turns.push(Turn { send: Data(bytes.to_vec()), ..Turn::default() });
+        peer.last_event = Some(Instant::now());
+    }
+
+    /// Records a datagram that the plugin has received.
+    pub fn datagram_received(&self, peer: &str, bytes: &[u8]) {
+        let mut peers = self.datagrams.lock();
+        let peer = peers.entry(peer.to_owned()).or_default();
+        let mut turn = peer.turns.pop_if(|last| last.receive.0.is_empty()).unwrap_or_default();
+        turn.receive = Data(bytes.to_vec());
+        turn.wait_ms = peer.silence_ms();
+        peer.turns.push(turn);
+        peer.last_event = Some(Instant::now());
+    }
+
     /// Records a finished HTTP exchange.
     pub fn exchange(&self, mut exchange: Exchange) {
         // Decompress the body. Some servers compress without being asked, and secrets cannot be found in
@@ -88,8 +113,13 @@ impl Recorder {
 
     /// Returns the conversation recorded so far. Its secrets have not been removed.
     pub fn conversation(&self) -> Conversation {
-        let devices =
-            self.devices.lock().iter().map(|(name, device)| (name.clone(), device.turns.clone())).collect();
-        Conversation { devices, requests: self.requests.lock().clone() }
+        let turns = |devices: &Mutex<BTreeMap<String, Device>>| {
+            devices.lock().iter().map(|(name, device)| (name.clone(), device.turns.clone())).collect()
+        };
+        Conversation {
+            devices: turns(&self.devices),
+            datagrams: turns(&self.datagrams),
+            requests: self.requests.lock().clone(),
+        }
     }
 }

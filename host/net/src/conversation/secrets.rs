@@ -91,9 +91,13 @@ impl Secrets {
 
     /// Hides the secrets in a conversation. This first collects further secrets from the HTTP exchanges, such
     /// as the token that a login returns.
-    pub fn hide_in_conversation(&mut self, Conversation { devices, requests }: &mut Conversation) {
+    pub fn hide_in_conversation(&mut self, Conversation { devices, datagrams, requests }: &mut Conversation) {
         requests.iter().for_each(|exchange| self.find_in_exchange(exchange));
         requests.iter_mut().for_each(|exchange| self.hide_in_exchange(exchange));
+        for turn in datagrams.values_mut().flatten() {
+            self.hide_in_bytes(&mut turn.send);
+            self.hide_in_bytes(&mut turn.receive);
+        }
         for turns in devices.values_mut() {
             // Join consecutive answers, because a slow device may pause in the middle of a secret that it
             // echoes.

@@ -15,7 +15,7 @@ use inquisitor_findings::format::plain;
 use inquisitor_journal::saved::{SavedSecret, SecretHolder};
 use inquisitor_journal::{Command, Journal as _};
 use inquisitor_manifest::secret;
-use inquisitor_manifest::spec::Substrate;
+use inquisitor_manifest::spec::{NetworkProtocol, Substrate};
 use inquisitor_net::Trust;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::MIN_SECRET_BYTES;
@@ -104,9 +104,9 @@ impl Contact<'_> {
         self.app.gate.commit(permit, change).await.map(drop)
     }
 
-    async fn admit(&self, authority: &str, is_of_http: bool) -> Result<Bounds> {
+    async fn admit(&self, authority: &str, protocol: NetworkProtocol) -> Result<Bounds> {
         self.app.gate.count_submission(self.tenant)?;
-        let address = Address { authority: authority.to_owned(), is_of_http };
+        let address = Address { authority: authority.to_owned(), protocol };
         admit_addresses(self.app, self.principal, Action::InquirySubmit, self.tenant, &[address], self.grants)
             .await
     }
@@ -126,7 +126,8 @@ impl Contact<'_> {
             .map_err(unreachable)?;
         let host = self.app.execution.executor.host();
         let authority = source.authority().unwrap_or_default();
-        let grants = host.egress.grants_within(&self.admit(&authority, false).await?, authority);
+        let grants =
+            host.egress.grants_within(&self.admit(&authority, NetworkProtocol::Tcp).await?, authority);
         let (viewer, mut messages) = tokio::sync::mpsc::channel(samples::MAX_SAMPLES);
         let listening =
             timeout(PATIENCE, inquisitor_sources::preview_mqtt(host, &source, grants, viewer)).await;
@@ -161,8 +162,10 @@ impl Contact<'_> {
         let egress = &self.app.execution.executor.host().egress;
         let grant = &instrument["capabilities"]["http"][0];
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-        let mut grants =
-            egress.grants_within(&self.admit(&text(&grant["to"]), true).await?, text(&grant["to"]));
+        let mut grants = egress.grants_within(
+            &self.admit(&text(&grant["to"]), NetworkProtocol::Http).await?,
+            text(&grant["to"]),
+        );
         grants.trust.extend(
             grant["trust"]
                 .as_str()
@@ -247,8 +250,10 @@ impl Contact<'_> {
 
 /// Returns the `host:port` of each server that a form has granted to its instrument.
 fn servers(instrument: &Value) -> Vec<String> {
-    let grants =
-        ["http", "tcp"].into_iter().filter_map(|kind| instrument["capabilities"][kind].as_array()).flatten();
+    let grants = ["http", "tcp", "udp"]
+        .into_iter()
+        .filter_map(|kind| instrument["capabilities"][kind].as_array())
+        .flatten();
     grants.filter_map(|grant| grant.get("to").unwrap_or(grant).as_str()).map(str::to_owned).collect()
 }
 

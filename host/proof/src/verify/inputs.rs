@@ -47,9 +47,7 @@ pub(super) fn tell(found: &mut Verification, plan: &Plan, Files { mut parsed, un
     }
     for granted in plan.instruments.values().map(|one| &one.capabilities).chain([&plan.capabilities]) {
         let devices = granted
-            .http
-            .iter()
-            .chain(&granted.tcp)
+            .all_addresses()
             .chain(&granted.serial)
             .chain(granted.files.iter().map(|folder| &folder.path));
         lines.extend(devices.map(|device| format!("{device}, as the host recorded it")));

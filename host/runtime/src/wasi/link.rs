@@ -13,7 +13,7 @@ use wasmtime_wasi::sockets::WasiSocketsView as _;
 use wasmtime_wasi_http::WasiHttpView as _;
 use wasmtime_wasi_http::p2::bindings::http;
 
-use super::{readable, serial};
+use super::{datagrams, readable, serial};
 use crate::guest::Guest;
 use crate::linking::{Interface, async_functions, functions};
 
@@ -208,23 +208,25 @@ fn udp(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     let mut udp = interface(linker, "sockets/udp")?;
     udp.resource("udp-socket", |guest, this| HostUdpSocket::drop(&mut guest.sockets(), this))?;
     async_functions! { udp, "[method]udp-socket.", HostUdpSocket, |guest| &mut guest.sockets(),
-        start_bind(this, network, address), stream(this, address),
+        start_bind(this, network, address),
     }
+    async_functions!(udp, "[method]udp-socket.", datagrams, |guest| guest, stream(this, address));
     functions! { udp, "[method]udp-socket.", HostUdpSocket, |guest| &mut guest.sockets(),
         finish_bind(this), local_address(this), remote_address(this), address_family(this), unicast_hop_limit(this),
         set_unicast_hop_limit(this, value), receive_buffer_size(this), set_receive_buffer_size(this, value),
         send_buffer_size(this), set_send_buffer_size(this, value), subscribe(this),
     }
     udp.resource("incoming-datagram-stream", |guest, this| Incoming::drop(&mut guest.sockets(), this))?;
-    functions! { udp, "[method]incoming-datagram-stream.", Incoming, |guest| &mut guest.sockets(),
+    functions! { udp, "[method]incoming-datagram-stream.", datagrams, |guest| guest,
         receive(this, most), subscribe(this),
     }
     udp.async_resource("outgoing-datagram-stream", |guest, this| {
         Box::pin(async move { Outgoing::drop(&mut guest.sockets(), this).await })
     })?;
     functions! { udp, "[method]outgoing-datagram-stream.", Outgoing, |guest| &mut guest.sockets(),
-        check_send(this), send(this, datagrams), subscribe(this),
+        check_send(this), subscribe(this),
     }
+    functions!(udp, "[method]outgoing-datagram-stream.", datagrams, |guest| guest, send(this, offered));
     Ok(())
 }
 

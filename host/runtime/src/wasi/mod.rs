@@ -5,6 +5,7 @@
 mod answers;
 mod cli;
 mod clocks;
+mod datagrams;
 pub(crate) mod http;
 mod link;
 mod random;

@@ -1,4 +1,4 @@
-//! `wasi:sockets`: TCP to granted addresses, lookups of granted names, and no UDP. A guest can always create
+//! `wasi:sockets`: TCP and UDP with granted addresses, and lookups of granted names. A guest can always create
 //! a socket. It is refused only when it connects, so that the denial can name the address.
 
 use inquisitor_net::conversation::Tap;
@@ -14,13 +14,15 @@ use crate::guest::Guest;
 use crate::handles::{FEW_SOCKETS, MAX_SOCKETS};
 
 impl Guest {
+    pub(crate) fn open_sockets(&mut self) -> usize {
+        self.table.iter_mut().filter(|entry| entry.is::<TcpSocket>() || entry.is::<UdpSocket>()).count()
+    }
+
     /// Checks that the session is below its limit on sockets. Only open sockets count, so closing one allows
     /// another.
     fn room_for_socket(&mut self) -> SocketResult<()> {
-        let sockets =
-            self.table.iter_mut().filter(|entry| entry.is::<TcpSocket>() || entry.is::<UdpSocket>()).count();
         let most = if self.wasi.gate.grants().may_connect() { MAX_SOCKETS } else { FEW_SOCKETS };
-        if sockets < most { Ok(()) } else { Err(ErrorCode::NewSocketLimit.into()) }
+        if self.open_sockets() < most { Ok(()) } else { Err(ErrorCode::NewSocketLimit.into()) }
     }
 }
 

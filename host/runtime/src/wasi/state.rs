@@ -1,6 +1,6 @@
 //! The WASI state of one session. The other modules in this folder use it to implement the interfaces.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -9,6 +9,7 @@ use inquisitor_net::conversation::Player;
 use inquisitor_net::serial::Port;
 use inquisitor_net::{Gate, Grants};
 use inquisitor_values::Denial;
+use parking_lot::Mutex;
 use wasmtime_wasi::WasiCtx;
 use wasmtime_wasi_http::WasiHttpCtx;
 
@@ -31,6 +32,15 @@ pub(super) enum Peer {
     Player(Arc<Player>),
 }
 
+/// The addresses with which a UDP socket exchanges datagrams.
+#[derive(Default)]
+pub(super) struct UdpPeers {
+    /// The only peer, if the socket is connected.
+    pub(super) connected: Option<SocketAddr>,
+    /// The recorded peers to which the socket has sent something, while a conversation is replayed.
+    pub(super) replayed: Mutex<BTreeSet<SocketAddr>>,
+}
+
 /// The WASI state of one session.
 pub(crate) struct Wasi {
     pub(super) gate: Arc<Gate>,
@@ -44,6 +54,11 @@ pub(crate) struct Wasi {
     /// The sockets that are connected to serial ports, keyed by resource id. An entry is removed when its id
     /// is reused.
     pub(super) serial_sockets: HashMap<u32, SerialSocket>,
+    /// The peers of each stream of datagrams, keyed by resource id. An entry is replaced when its id is reused.
+    pub(super) udp_peers: HashMap<u32, Arc<UdpPeers>>,
+    /// The number of datagrams that the running call has sent, and their bytes.
+    pub(super) sent_datagrams: usize,
+    pub(super) sent_datagram_bytes: usize,
 }
 
 impl Wasi {
@@ -52,11 +67,23 @@ impl Wasi {
         let http_gate = HttpGate::new(Arc::clone(&gate));
         let mut http = WasiHttpCtx::new();
         http.set_field_size_limit(MAX_HEADER_BYTES);
-        Self { gate, context: None, http, http_gate, lookups: HashMap::new(), serial_sockets: HashMap::new() }
+        Self {
+            gate,
+            context: None,
+            http,
+            http_gate,
+            lookups: HashMap::new(),
+            serial_sockets: HashMap::new(),
+            udp_peers: HashMap::new(),
+            sent_datagrams: 0,
+            sent_datagram_bytes: 0,
+        }
     }
 
     pub(crate) fn begin(&mut self) {
         self.gate.begin();
+        self.sent_datagrams = 0;
+        self.sent_datagram_bytes = 0;
     }
 
     /// Returns the latest denial in this step. It is kept across calls, because an instrument may not fail

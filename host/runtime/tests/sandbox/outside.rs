@@ -89,11 +89,11 @@ async fn tcp_elsewhere_is_denied_by_name() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn udp_is_denied_by_name() {
+async fn a_grant_for_tcp_allows_no_udp() {
     let report = misbehave(tcp("127.0.0.1:9"), json!({"behaviour": "udp", "target": "127.0.0.1:9"})).await;
     assert_eq!(
         report.result,
-        Err(Failure::CapabilityDenied { asked: Denial::Other("udp 127.0.0.1:9".to_owned()) })
+        Err(Failure::CapabilityDenied { asked: Denial::Udp("127.0.0.1:9".to_owned()) })
     );
 }
 

@@ -79,6 +79,7 @@ fn an_unknown_scheme_is_refused_with_the_known_ones() {
     assert_eq!(problems[0].pointer, "/url");
     assert_eq!(
         problems[0].message,
-        "this host cannot read `amqp://` with this `type`; it reads `mqtt://`, `mqtts://`, `nats://`, `tls://`"
+        "this host cannot read `amqp://` with this `type`; it reads `mqtt+ws://`, `mqtt+wss://`, `mqtt://`, `mqtts://`, \
+         `nats://`, `tls://`, `ws://`, `wss://`"
     );
 }

@@ -16,6 +16,7 @@ use super::packet::{self, Codec, DISCONNECT, Error, PINGREQ, Packet, RECEIVE_MAX
 use crate::context::Context;
 use crate::failure::{failed, invalid, permanent, unavailable};
 use crate::shared::broker::{Endpoint, Incoming, MAX_EARLY, Message, Protocol, Topics};
+use crate::shared::websocket::{self, Purpose};
 
 /// The maximum number of filters in one SUBSCRIBE. AWS IoT Core accepts no more than this.
 const FILTERS_AT_ONCE: usize = 8;
@@ -59,11 +60,19 @@ enum Login {
 }
 
 impl Protocol for Client {
-    const SCHEMES: &'static [&'static str] = &["mqtt", "mqtts"];
-    const HAS_SESSIONS: bool = true;
+    const SCHEMES: &'static [&'static str] = &["mqtt", "mqtts", "mqtt+ws", "mqtt+wss"];
+    const PARAMETERS: &'static [&'static str] = &["topics", "client_id", "max_queued_messages"];
+
+    fn has_sessions(asked: &Topics) -> bool {
+        asked.fixed_id.is_none()
+    }
 
     fn encryption(scheme: &str) -> Encryption {
-        if scheme == "mqtts" { Encryption::AtOnce } else { Encryption::None }
+        if matches!(scheme, "mqtts" | "mqtt+wss") { Encryption::AtOnce } else { Encryption::None }
+    }
+
+    fn websocket(url: &str) -> Option<&str> {
+        url.strip_prefix("mqtt+")
     }
 
     fn of_instrument(context: &mut Context<'_>) -> Result<(Endpoint, Topics), Failure> {
@@ -187,12 +196,14 @@ impl Client {
     ) -> Result<Login, Failure> {
         let url = &endpoint.url;
         let connect = packet::connect(version, id, is_clean, keep_alive, asked.user.as_ref());
-        let connect = connect.ok_or_else(|| invalid("`user` or `password` has more than 65535 bytes"))?;
+        let connect =
+            connect.ok_or_else(|| invalid("`client_id`, `user` or `password` has more than 65535 bytes"))?;
+        let connection = match &endpoint.websocket {
+            Some(url) => websocket::bytes(websocket::open(endpoint, asked, url, Purpose::Mqtt).await?),
+            None => endpoint.connect(asked.timeout).await?,
+        };
         let mut client = Self {
-            broker: Framed::new(
-                endpoint.connect(asked.timeout).await?,
-                Codec::new(version, asked.max_message),
-            ),
+            broker: Framed::new(connection, Codec::new(version, asked.max_message)),
             version,
             keep_alive,
             topics: asked.topics.clone(),

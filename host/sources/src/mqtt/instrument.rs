@@ -30,6 +30,8 @@ const MAX_ENTRIES: usize = 1000;
 #[derive(Deserialize)]
 struct Instrument {
     address: String,
+    websocket: Option<String>,
+    client_id: Option<String>,
     topics: Vec<Entry>,
     window: Option<f64>,
     stop_after: Option<u32>,
@@ -38,6 +40,14 @@ struct Instrument {
     keep_alive: Option<u16>,
     timeout: Option<f64>,
     max_queued_messages: Option<u32>,
+}
+
+/// Where an instrument's broker is.
+struct Location {
+    /// `host:port`.
+    address: String,
+    /// The path of the broker's WebSocket, if the host must use one.
+    websocket: Option<String>,
 }
 
 /// Returns the broker and the topics of the instrument whose source is being read.
@@ -49,22 +59,18 @@ pub(super) fn of_step(context: &mut Context<'_>) -> Result<(Endpoint, Topics), F
     let instrument = instruments.find(|one| one.source.as_ref().is_some_and(|own| std::ptr::eq(own, source)));
     let instrument = instrument.ok_or_else(|| invalid("this source belongs to no instrument"))?;
     let parameters = context.secrets.parameters(&instrument.parameters);
-    let (address, asked) = read(parameters.map_err(|error| wrong("/parameters", error))?)?;
+    let (location, asked) = read(parameters.map_err(|error| wrong("/parameters", error))?)?;
 
     let granted = inquiry.plan.capabilities.and(&instrument.capabilities);
     let tls = granted.tls.iter().map(|trust| context.secrets.trust(trust)).collect::<Result<_, _>>();
     let grants = Grants {
-        named: inquiry
-            .bounds
-            .addresses
-            .clone()
-            .unwrap_or_else(|| named(granted.http.iter().chain(&granted.tcp))),
+        named: inquiry.bounds.addresses.clone().unwrap_or_else(|| named(granted.all_addresses())),
         tls: tls.map_err(|error| wrong("/capabilities/tcp", error))?,
         tcp: granted.tcp,
         networks: context.host.egress.networks().clone(),
         ..Grants::default()
     };
-    Ok((endpoint(context.url().to_owned(), &address, grants, &context.host.threads)?, asked))
+    Ok((endpoint(context.url().to_owned(), location, grants, &context.host.threads)?, asked))
 }
 
 /// Returns the broker and the topics for a call outside an inquiry. `grants` are the instrument's grants.
@@ -73,12 +79,18 @@ pub(super) fn of_call(
     parameters: &Parameters,
     grants: Grants,
 ) -> Result<(Endpoint, Topics), Failure> {
-    let (address, asked) = read(parameters.clone())?;
-    Ok((endpoint(url.to_owned(), &address, grants, &Threads::new(None))?, asked))
+    let (location, asked) = read(parameters.clone())?;
+    Ok((endpoint(url.to_owned(), location, grants, &Threads::new(None))?, asked))
 }
 
-/// Returns the endpoint for `address`, provided that the TCP grants include it.
-fn endpoint(url: String, address: &str, mut grants: Grants, threads: &Threads) -> Result<Endpoint, Failure> {
+/// Returns the endpoint for a location, provided that the TCP grants include it.
+fn endpoint(
+    url: String,
+    location: Location,
+    mut grants: Grants,
+    threads: &Threads,
+) -> Result<Endpoint, Failure> {
+    let address = location.address.as_str();
     let is_it = |granted: &str| normal(granted) == normal(address);
     // The instrument's TLS settings are in `tls`, but a connection that the host opens reads them from
     // `trust`. The lookup uses the address exactly as it is written in the grant.
@@ -90,6 +102,7 @@ fn endpoint(url: String, address: &str, mut grants: Grants, threads: &Threads) -
         authority: granted
             .ok_or_else(|| Failure::CapabilityDenied { asked: Denial::Tcp(address.to_string()) })?
             .to_owned(),
+        websocket: location.websocket.map(|path| format!("ws://{address}{path}")),
         encryption: if tls.is_some() { Encryption::AtOnce } else { Encryption::None },
         grants,
         threads: threads.clone(),
@@ -106,7 +119,7 @@ fn normal(address: &str) -> (String, Option<u16>) {
 }
 
 /// Parses the parameters into the broker's address and the subscription settings.
-fn read(parameters: Parameters) -> Result<(String, Topics), Failure> {
+fn read(parameters: Parameters) -> Result<(Location, Topics), Failure> {
     let own: Instrument = serde_json::from_value(parameters.into()).map_err(|error| wrong("", error))?;
     own.check()?;
     let seconds = |seconds: f64| Duration::from_secs_f64(seconds.clamp(0.0, MAX_SECONDS));
@@ -121,6 +134,8 @@ fn read(parameters: Parameters) -> Result<(String, Topics), Failure> {
         decoder: Arc::new(Values(own.topics)),
         user: own.user.map(|user| (user, own.password.unwrap_or_default())),
         token: None,
+        subscribe: Vec::new(),
+        fixed_id: own.client_id,
         has_short_id: true,
         keep_alive: own.keep_alive.filter(|seconds| *seconds > 0),
         timeout,
@@ -128,7 +143,7 @@ fn read(parameters: Parameters) -> Result<(String, Topics), Failure> {
         max_queued: own.max_queued_messages.map_or(MAX_QUEUED, u64::from),
         max_message: MAX_MESSAGE,
     };
-    Ok((own.address, asked))
+    Ok((Location { address: own.address, websocket: own.websocket }, asked))
 }
 
 impl Instrument {

@@ -45,7 +45,7 @@ enum Frame {
 
 impl Protocol for Client {
     const SCHEMES: &'static [&'static str] = &["nats", "tls"];
-    const TAKES_TOKEN: bool = true;
+    const PARAMETERS: &'static [&'static str] = &["topics", "token", "max_queued_messages"];
 
     fn encryption(scheme: &str) -> Encryption {
         if scheme == "tls" { Encryption::AfterGreeting } else { Encryption::None }

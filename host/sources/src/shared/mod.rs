@@ -6,3 +6,4 @@ pub(crate) mod parse;
 pub(crate) mod spool;
 pub(crate) mod subprocess;
 pub(crate) mod tables;
+pub(crate) mod websocket;

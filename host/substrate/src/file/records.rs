@@ -235,8 +235,12 @@ impl FileRecords {
         let column_states = self.column_states.borrow();
         description.columns_read.clear();
         for (column, mut read) in self.read.drain(..) {
-            let of_rows =
-                || column_states[column].first_unit.clone().filter(|unit| ucum::validate(unit).is_ok());
+            let of_rows = || {
+                column_states[column]
+                    .first_unit
+                    .clone()
+                    .filter(|unit| inquisitor_findings::units::check_unit(unit).is_ok())
+            };
             read.unit = read.unit.or_else(of_rows);
             description.columns_read.push(read);
         }

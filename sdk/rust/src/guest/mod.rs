@@ -18,7 +18,9 @@ mod convert;
 mod exports;
 pub(crate) mod http;
 mod sandbox;
+mod sockets;
 pub(crate) mod tcp;
+pub(crate) mod udp;
 mod waiting;
 
 pub use exports::{Exports, Plugin};

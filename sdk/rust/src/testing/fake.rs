@@ -140,6 +140,10 @@ impl Host for Fake {
         self.network.connect(address, &self.clock)
     }
 
+    fn open_udp(&self, address: &str) -> io::Result<Box<dyn crate::host::Datagrams>> {
+        self.network.open_udp(address, &self.clock)
+    }
+
     fn request(&self, request: &Request) -> Result<Response, Error> {
         self.network.request(request, &self.clock)
     }

@@ -159,6 +159,14 @@ impl<I: Instrument> Bench<I> {
         self
     }
 
+    /// A device at a UDP address. `device` gets each datagram. Its answer is one datagram, and each
+    /// [`Answer::then_after`] adds another.
+    #[must_use]
+    pub fn udp(self, address: &str, device: impl FnMut(&[u8]) -> Answer + 'static) -> Self {
+        self.fake.network.add_udp_device(address, Box::new(device));
+        self
+    }
+
     /// A server at an authority (`host`, or `host:port` as in the URL). `server` returns the answer to each request;
     /// `None` means no answer.
     #[must_use]

@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::clock::Clock;
 use crate::duration::Words;
 use crate::error::Error;
-use crate::host::Stream;
+use crate::host::{Datagrams, Stream};
 use crate::http::{Request, Response};
 
 /// A device's answer to what it was sent.
@@ -54,12 +54,17 @@ type Server = Box<dyn FnMut(&Request) -> Option<Response>>;
 #[derive(Default)]
 pub(super) struct Network {
     devices: RefCell<HashMap<String, Rc<RefCell<Device>>>>,
+    udp_devices: RefCell<HashMap<String, Rc<RefCell<Device>>>>,
     servers: RefCell<HashMap<String, Server>>,
 }
 
 impl Network {
     pub(super) fn add_device(&self, address: &str, device: Device) {
         self.devices.borrow_mut().insert(address.to_owned(), Rc::new(RefCell::new(device)));
+    }
+
+    pub(super) fn add_udp_device(&self, address: &str, device: Device) {
+        self.udp_devices.borrow_mut().insert(address.to_owned(), Rc::new(RefCell::new(device)));
     }
 
     pub(super) fn add_server(&self, authority: &str, server: Server) {
@@ -70,6 +75,11 @@ impl Network {
         let devices = self.devices.borrow();
         let device = devices.get(address).ok_or(ErrorKind::ConnectionRefused)?;
         Ok(Box::new(Wire { device: Rc::clone(device), clock: Rc::clone(clock), answer: Answer::silence() }))
+    }
+
+    pub(super) fn open_udp(&self, address: &str, clock: &Rc<Clock>) -> io::Result<Box<dyn Datagrams>> {
+        let device = self.udp_devices.borrow().get(address).cloned().ok_or(ErrorKind::ConnectionRefused)?;
+        Ok(Box::new(Socket { device, clock: Rc::clone(clock), unread: VecDeque::new() }))
     }
 
     pub(super) fn request(&self, request: &Request, clock: &Clock) -> Result<Response, Error> {
@@ -125,6 +135,37 @@ impl Stream for Wire {
         }
         self.answer.later.extend(answer.later);
         self.answer.closes = answer.closes;
+        Ok(())
+    }
+}
+
+/// A UDP socket for a device.
+struct Socket {
+    device: Rc<RefCell<Device>>,
+    clock: Rc<Clock>,
+    /// The datagrams that the instrument has not received yet, each after its delay.
+    unread: VecDeque<(Duration, Vec<u8>)>,
+}
+
+impl Datagrams for Socket {
+    fn receive(&mut self, wait: Duration) -> io::Result<Vec<u8>> {
+        if let Some((delay, datagram)) = self.unread.pop_front() {
+            if delay <= wait {
+                self.clock.pass(delay);
+                return Ok(datagram);
+            }
+            self.unread.push_front((delay - wait, datagram));
+        }
+        self.clock.pass(wait);
+        Err(ErrorKind::TimedOut.into())
+    }
+
+    fn send(&mut self, bytes: &[u8], _wait: Duration) -> io::Result<()> {
+        let answer = (self.device.borrow_mut())(bytes);
+        if !answer.bytes.is_empty() {
+            self.unread.push_back((Duration::ZERO, answer.bytes));
+        }
+        self.unread.extend(answer.later);
         Ok(())
     }
 }

@@ -8,7 +8,7 @@ import { InvalidParameter, Unavailable } from "../errors.ts";
 import type { Row, Value } from "../host.ts";
 import { type Instrument, observe, type Reading } from "../instrument.ts";
 import { decode, encode } from "../values.ts";
-import { connect, now, reason, request, sleep, type Variant } from "./network.ts";
+import { connect, now, openUdp, reason, request, sleep, type Variant } from "./network.ts";
 
 /** For each line of the bundle that the author wrote, its place in the sources. The build appends it. */
 declare const SOURCE_LINES: Record<string, string>;
@@ -126,7 +126,7 @@ export function exportsOf(own: Instrument, about: { name: string; version: strin
       try {
         const before = decode(kept.load() ?? encode("{}"));
         const state = JSON.parse(before);
-        const observed = observation(observe(own, this.parameters, state, { connect, request, rows, now, sleep }));
+        const observed = observation(observe(own, this.parameters, state, { connect, openUdp, request, rows, now, sleep }));
         if (JSON.stringify(state) !== before) kept.store(encode(JSON.stringify(state)));
         return observed;
       } catch (error) {

@@ -1,4 +1,4 @@
-// TCP and HTTP in WASI 0.2.
+// TCP, UDP and HTTP in WASI 0.2.
 
 import clock from "wasi:clocks/monotonic-clock@0.2.0";
 import handler from "wasi:http/outgoing-handler@0.2.0";
@@ -7,6 +7,7 @@ import io from "wasi:io/poll@0.2.0";
 import networks from "wasi:sockets/instance-network@0.2.0";
 import names from "wasi:sockets/ip-name-lookup@0.2.0";
 import sockets from "wasi:sockets/tcp-create-socket@0.2.0";
+import udpSockets from "wasi:sockets/udp-create-socket@0.2.0";
 import { Unavailable } from "../errors.ts";
 import type { Request, Response, Wire } from "../host.ts";
 import { concat, decode, encode } from "../values.ts";
@@ -91,6 +92,39 @@ export function connect(address: string, timeout: number): Wire {
       }
     }
     throw failure;
+  });
+}
+
+export function openUdp(address: string, timeout: number): Wire {
+  const [, host, port] = /^\[?([^/]+?)\]?:(\d{1,5})$/.exec(address) ?? [];
+  if (!host || Number(port) > 65_535) throw new Error(`${JSON.stringify(address)} is not host:port`);
+  const unreachable = `cannot reach ${address}`;
+  return reaching(unreachable, () => {
+    using network = networks.instanceNetwork();
+    // Many devices have an IPv6 address and do not listen there.
+    const found = resolve(network, host, timeout);
+    const { tag, val } = found.find((one) => one.tag === "ipv4") ?? found[0];
+    const at = (ip: unknown, number: number) => ({ tag, val: { address: ip, port: number, flowInfo: 0, scopeId: 0 } });
+    const socket = udpSockets.createUdpSocket(tag);
+    try {
+      socket.startBind(network, at((val as number[]).map(() => 0), 0));
+      socket.finishBind();
+      const [incoming, outgoing] = socket.stream(at(val, Number(port)));
+      const isSent = (data: Uint8Array) =>
+        isReady(outgoing, timeout) && outgoing.checkSend() > 0 && outgoing.send([{ data, remoteAddress: null }]) > 0;
+      return {
+        write(bytes) {
+          if (!reaching(unreachable, () => isSent(bytes))) throw new Unavailable(`${unreachable}: the network is busy`);
+        },
+        read: (wait) => (isReady(incoming, wait) && reaching(unreachable, () => incoming.receive(1n))[0]?.data) || "silent",
+        close() {
+          for (const resource of [incoming, outgoing, socket]) resource[Symbol.dispose]();
+        },
+      };
+    } catch (error) {
+      socket[Symbol.dispose]();
+      throw error;
+    }
   });
 }
 

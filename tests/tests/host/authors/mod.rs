@@ -4,4 +4,5 @@ mod libraries;
 mod projects;
 mod recordings;
 mod registry;
+mod udp;
 mod versions;

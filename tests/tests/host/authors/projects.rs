@@ -61,6 +61,9 @@ fn new_projects_in_typescript() {
     desk.wait_for("dev.log", "failed: \"ERROR\" is not a number (probe.ts, line 18)");
     desk.ok("sed -i s/parameters.address/parameters.adress/ meter/probe.ts");
     desk.wait_for("dev.log", "Property 'adress' does not exist");
+    desk.ok("sed -i 's/parameters.adress/parameters.address/; /quantity:/s/voltage/volts/' meter/probe.ts");
+    let errors = desk.ok("cd meter; ! npx tsc");
+    assert!(errors.lines().count() == 2 && errors.contains("Property 'volts' is missing"), "{errors}");
 }
 
 #[test]

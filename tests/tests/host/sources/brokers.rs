@@ -49,7 +49,7 @@ pub(super) fn publish_to_nats(address: &str, subject: &str, message: &str) {
 }
 
 /// Runs `listen` while `publish` is called again and again with a number that counts up.
-fn while_publishing<T>(mut publish: impl FnMut(u32) + Send, listen: impl FnOnce() -> T) -> T {
+pub(super) fn while_publishing<T>(mut publish: impl FnMut(u32) + Send, listen: impl FnOnce() -> T) -> T {
     let has_ended = AtomicBool::new(false);
     thread::scope(|scope| {
         scope.spawn(|| (0..).take_while(|_| !has_ended.load(Ordering::Relaxed)).for_each(&mut publish));
@@ -158,11 +158,11 @@ fn a_continuous_inquiry_hears_every_message_or_confirms_nothing() {
     }
 }
 
-fn level(level: u32) -> String {
+pub(super) fn level(level: u32) -> String {
     format!(r#"{{"time":"2026-02-16T06:00:0{level}Z","place":"north","level":{level}}}"#)
 }
 
-fn stream(url: &str, mut parameters: Value) -> Value {
+pub(super) fn stream(url: &str, mut parameters: Value) -> Value {
     parameters["types"] = json!({ "time": "timestamp", "place": "text", "level": "number" });
     json!({ "type": "stream", "url": url, "parameters": parameters })
 }

@@ -10,6 +10,7 @@ mod messages;
 mod push;
 mod sensors;
 mod site;
+mod websockets;
 
 use std::path::Path;
 

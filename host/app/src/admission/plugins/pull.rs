@@ -6,6 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::Request;
+use inquisitor_manifest::spec::NetworkProtocol;
 use inquisitor_net::Guarded;
 use inquisitor_net::http::ProxyUse;
 use inquisitor_net::http::{Destination, Exchange, Transport};
@@ -89,7 +90,7 @@ impl<'a> Pull<'a> {
             }
         } else {
             let tenant = owner.unwrap_or(DEFAULT_TENANT);
-            let registry = Address { authority: reference.authority(), is_of_http: true };
+            let registry = Address { authority: reference.authority(), protocol: NetworkProtocol::Http };
             Admitted {
                 app,
                 bounds: admit_addresses(app, principal, Action::PluginUpload, tenant, &[registry], false)
@@ -153,7 +154,7 @@ impl Transport for Admitted<'_> {
                 let tenant = registry.tenant(&self.bounds.tenant);
                 proxy =
                     tenant.map_or(ProxyUse::ByAddress, |tenant| ProxyUse::of(&tenant.policy, &to.authority));
-                let server = [Address { authority: to.authority.clone(), is_of_http: true }];
+                let server = [Address { authority: to.authority.clone(), protocol: NetworkProtocol::Http }];
                 admit_addresses(
                     self.app,
                     principal,

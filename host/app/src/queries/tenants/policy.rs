@@ -93,8 +93,8 @@ fn find_mistakes(policy: &Policy, mistakes: &mut Vec<Mistake>) {
             add(mistakes, format!("signers.{name}"), &error.to_string());
         }
     }
-    let authorities = [("http", &policy.capabilities.http), ("tcp", &policy.capabilities.tcp)];
-    for (name, patterns) in authorities {
+    let allowed = &policy.capabilities;
+    for (name, patterns) in [("http", &allowed.http), ("tcp", &allowed.tcp), ("udp", &allowed.udp)] {
         for (at, pattern) in patterns.iter().enumerate() {
             if !is_authority(pattern) {
                 let path = format!("capabilities.{name}[{at}]");

@@ -80,7 +80,7 @@ impl Callable {
 
     async fn of_component(runtime: &Runtime, path: &Path) -> anyhow::Result<Self> {
         let bytes = shipped::component(path).await?;
-        let plugin = host::compiling(&path.display().to_string(), runtime.load(&bytes)).await?;
+        let plugin = host::compiling(runtime, &path.display().to_string(), runtime.load(&bytes)).await?;
         let schemas = [
             json!(plugin.description().parameters_schema),
             json!(plugin.description().step_parameters_schema),
@@ -154,9 +154,10 @@ impl Callable {
             },
             limits: limits(&plan),
             grants: Grants {
-                named: named(plan.capabilities.http.iter().chain(&plan.capabilities.tcp)),
+                named: named(plan.capabilities.all_addresses()),
                 http: plan.capabilities.http,
                 tcp: plan.capabilities.tcp,
+                udp: plan.capabilities.udp,
                 trust: trusted(&plan.capabilities.trust)?,
                 tls: trusted(&plan.capabilities.tls)?,
                 serial,
@@ -272,7 +273,7 @@ fn manifest(
     };
     let http: Vec<_> = args.allow_http.iter().map(|to| granted(to, false)).collect();
     let tcp: Vec<_> = args.allow_tcp.iter().map(|to| granted(to, true)).collect();
-    manifest["capabilities"] = json!({ "http": http, "tcp": tcp, "files": files });
+    manifest["capabilities"] = json!({ "http": http, "tcp": tcp, "udp": args.allow_udp, "files": files });
     Ok(manifest)
 }
 
@@ -316,6 +317,7 @@ fn option_of(path: &str) -> String {
         ("limits.fuel", "--fuel"),
         ("capabilities.http", "--allow-http"),
         ("capabilities.tcp", "--allow-tcp"),
+        ("capabilities.udp", "--allow-udp"),
         ("capabilities.files", "--allow-read, --allow-write"),
     ];
     origins

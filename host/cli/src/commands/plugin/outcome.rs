@@ -61,9 +61,10 @@ pub(super) fn with_flag(failure: &Failure) -> String {
             format!("--serial-port bus={device},9600,8N1, and use `bus` as the address")
         }
         Denial::Tcp(address) => format!("--allow-tcp {address}"),
+        Denial::Udp(address) => format!("--allow-udp {address}"),
         Denial::Http(address) => format!("--allow-http {address}"),
         Denial::Lookup(name) if name == "localhost" || name.contains(['.', ':']) => {
-            format!("--allow-tcp {name}:PORT")
+            format!("--allow-tcp {name}:PORT, or --allow-udp for datagrams")
         }
         Denial::Lookup(name) => format!(
             "--allow-tcp {name}:PORT, or --serial-port {name}=/dev/ttyUSB0,9600,8N1 if it is a serial port"

@@ -20,8 +20,8 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let bytes = shipped::component(&build::if_project(&args.file)?).await?;
     let file = args.file.display().to_string();
-    let report =
-        host::compiling(&file, host::runtime(args.cache_dir.as_deref(), settings)?.check(&bytes)).await;
+    let runtime = host::runtime(args.cache_dir.as_deref(), settings)?;
+    let report = host::compiling(&runtime, &file, runtime.check(&bytes)).await;
     let Description { name, version, summary, .. } =
         report.description.as_ref().filter(|_| report.is_ok()).with_context(|| {
             format!("{file} is no plugin that a host runs; `inquisitor plugin check` says why")

@@ -33,12 +33,7 @@ impl<P: Protocol> Connector for Broker<P> {
     }
 
     fn check(source: &Substrate) -> Result<(), Vec<ParameterProblem>> {
-        if Topics::of_source(source.parameters(), Vec::new())?.0.token.is_some() && !P::TAKES_TOKEN {
-            let message =
-                "is not a login of this protocol; write the token as `password`, with a `user`".to_owned();
-            return Err(vec![ParameterProblem { pointer: "/parameters/token".to_owned(), message }]);
-        }
-        Ok(())
+        Topics::of_source(source.parameters(), P::PARAMETERS, Vec::new()).map(drop)
     }
 
     async fn read(&self, context: &mut Context<'_>) -> Result<Output, ReadError> {

@@ -14,6 +14,8 @@ pub(crate) struct Endpoint {
     /// `host:port`.
     pub(crate) authority: String,
     pub(crate) encryption: Encryption,
+    /// The URL of the WebSocket that carries the protocol, if one does. It may contain a secret.
+    pub(crate) websocket: Option<String>,
     pub(crate) grants: Grants,
     /// The low-priority threads that read all data from the broker. They are needed because a broker may send
     /// without pause.

@@ -1,6 +1,7 @@
 //! Gets the messages for one attempt. These are either the messages that arrive during one listening period
 //! (the `window` parameter), or all messages since the previous round.
 
+use std::collections::HashMap;
 use std::fs::File;
 use std::sync::Arc;
 
@@ -20,7 +21,7 @@ use super::subscription::Subscription;
 use super::window;
 use crate::connector::{Output, scheme};
 use crate::context::{Context, Leaving, Request, Wanted};
-use crate::failure::{ReadError, failed, invalid, problems, unavailable};
+use crate::failure::{ReadError, failed, invalid, invalid_at, problems, unavailable};
 use crate::recent::WatchName;
 use crate::shared::spool::Spool;
 
@@ -39,11 +40,15 @@ pub(crate) async fn listen<P: Protocol>(
     let is_of_instrument = context.request.source.is_of_instrument();
     let (endpoint, asked) =
         if is_of_instrument { P::of_instrument(context)? } else { of_source::<P>(context)? };
+    if asked.fixed_id.is_some() {
+        refuse_shared_id(&context.request.inquiry.plan)?;
+    }
     let (file, losses) = match context.request.wanted {
         Wanted::Rows(round) => messages::<P>(context, listeners, &endpoint, &asked, round).await?,
         Wanted::Access => {
-            // The self-test of an instrument checks only its parameters.
-            if !is_of_instrument {
+            // The self-test of an instrument checks only its parameters. With a fixed client id, a test would
+            // disconnect the inquiry that this one takes over from.
+            if !is_of_instrument && asked.fixed_id.is_none() {
                 Subscription::<P>::open(&endpoint, &asked, None).await?;
             }
             (Spool::new()?.finish().await?, Vec::new())
@@ -52,12 +57,32 @@ pub(crate) async fn listen<P: Protocol>(
     Ok(Output::Spooled { file, name: NAME, parameters: asked.decoder.file_parameters(), losses })
 }
 
+/// A broker disconnects a client when another one logs in with its id, and each instrument has its own connection.
+fn refuse_shared_id(plan: &Plan) -> Result<(), Failure> {
+    let mut users = HashMap::new();
+    for (name, instrument) in &plan.instruments {
+        let Some(source @ Substrate::Stream { parameters, .. }) = plan.source_of(instrument) else {
+            continue;
+        };
+        let parameters = if source.is_of_instrument() { &instrument.parameters } else { parameters };
+        let Some(id) = parameters.get("client_id") else { continue };
+        if let Some(first) = users.insert((source.authority(), id.to_string()), name) {
+            return Err(invalid(format!(
+                "the instruments `{first}` and `{name}` have the same `client_id`, so each would disconnect the other; \
+                 give each its own source and id"
+            )));
+        }
+    }
+    Ok(())
+}
+
 fn of_source<P: Protocol>(context: &mut Context<'_>) -> Result<(Endpoint, Topics), Failure> {
     let Request { inquiry, step, .. } = context.request;
     let planned = inquiry.plan.steps.iter().find(|planned| planned.name == step);
     let id = planned.and_then(|planned| planned.action.instrument()).unwrap_or_default();
     let units = inquiry.plan.instruments.get(id).map(ExpectedUnit::of).unwrap_or_default();
-    let (mut asked, tls) = Topics::of_source(&context.parameters()?, units).map_err(problems)?;
+    let (mut asked, tls) =
+        Topics::of_source(&context.parameters()?, P::PARAMETERS, units).map_err(problems)?;
     asked.decoder = Arc::new(Noting {
         decoder: asked.decoder,
         recent: context.pools.recent_messages.clone(),
@@ -67,7 +92,9 @@ fn of_source<P: Protocol>(context: &mut Context<'_>) -> Result<(Endpoint, Topics
         },
         instrument: id.into(),
     });
+    let websocket = P::websocket(context.url()).map(|url| context.secrets.text(url));
     let endpoint = Endpoint {
+        websocket: websocket.transpose().map_err(|error| invalid_at("url", error))?,
         url: context.url().to_owned(),
         authority: context.authority(),
         encryption: P::encryption(scheme(context.request.source)),
@@ -148,6 +175,9 @@ fn no_rows(endpoint: &Endpoint, asked: &Topics, so_far: RowsSoFar) -> Failure {
         RowsSoFar::Silence | RowsSoFar::Rows => {
             let topics = asked.topics.join("`, `");
             let seconds = asked.window.as_secs_f64();
+            if topics.is_empty() {
+                return unavailable(format!("{url} sent no message within {seconds} s; check `subscribe`"));
+            }
             format!("{url} passed on no message of `{topics}` within {seconds} s")
         }
     })

@@ -160,7 +160,8 @@ impl Listener {
             self.delete_session::<P>(endpoint, asked).await;
         }
         let began = Timestamp::now();
-        let session = (P::HAS_SESSIONS && (has_outage || !is_last_round)).then(|| self.session.clone());
+        let session =
+            (P::has_sessions(asked) && (has_outage || !is_last_round)).then(|| self.session.clone());
         let subscribed = self.subscribe::<P>(context, endpoint, asked, session).await;
         subscribed.inspect_err(|failure| {
             self.inbox.lock().disconnected(began, of_failure(failure), failure.is_transient());
@@ -286,7 +287,7 @@ impl Listener {
     }
 
     async fn delete_session<P: Protocol>(&self, endpoint: &Endpoint, asked: &Topics) {
-        if !P::HAS_SESSIONS {
+        if !P::has_sessions(asked) {
             return;
         }
         let delete = P::delete_session(endpoint, asked, &self.session);

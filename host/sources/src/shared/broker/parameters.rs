@@ -9,11 +9,22 @@ use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::message::ExpectedUnit;
 use inquisitor_substrate::parameters::{Reader, only};
+use serde_json::Value;
 
 use super::decode::{self, Decode};
 use crate::context::CONNECT_TIMEOUT;
 
-const OWN: [&str; 10] = [
+/// The parameters that only some protocols have, each with advice for the others.
+const OF_SOME: [(&str, &str); 5] = [
+    ("topics", "is for brokers; a WebSocket takes its first message as `subscribe`"),
+    ("max_queued_messages", "is for brokers"),
+    ("token", "is not a login of this protocol; write the token as `password`, with a `user`"),
+    ("client_id", "is for MQTT"),
+    ("subscribe", "is for a plain WebSocket; a broker takes `topics`"),
+];
+const OWN: [&str; 12] = [
+    "subscribe",
+    "client_id",
     "topics",
     "window",
     "rows",
@@ -51,6 +62,8 @@ pub(crate) const WRONG_WILDCARD: &str =
 pub(crate) struct Topics {
     /// MQTT topic filters (MQTT 3.1.1, 4.7), or NATS subjects.
     pub(crate) topics: Vec<String>,
+    /// The messages that ask a WebSocket for its feed.
+    pub(crate) subscribe: Vec<String>,
     /// How long to listen.
     pub(crate) window: Duration,
     /// Target row counts. Listening stops before the end of `window` once all of them are reached. The
@@ -63,6 +76,9 @@ pub(crate) struct Topics {
     pub(crate) user: Option<(String, String)>,
     /// A token for logging in without a user name.
     pub(crate) token: Option<String>,
+    /// The MQTT client id that the manifest demands. Other clients may have used it, so it gets no persistent session:
+    /// their old messages would pass for new ones.
+    pub(crate) fixed_id: Option<String>,
     /// Whether to use a client id that is short enough for every MQTT broker.
     pub(crate) has_short_id: bool,
     /// The seconds after which a broker may drop a silent client. The host pings three times in each such
@@ -86,17 +102,24 @@ pub(super) struct Tls {
 }
 
 impl Topics {
-    /// Parses the parameters of a `stream` source. `units` are those of the instrument that reads it.
+    /// Parses the parameters of a `stream` source. `of_protocol` are the [parameters of its
+    /// protocol](super::Protocol::PARAMETERS), and `units` are those of the instrument that reads it.
     ///
     /// # Errors
     /// Returns every problem in the parameters.
     pub(super) fn of_source(
         parameters: &Parameters,
+        of_protocol: &[&str],
         units: Vec<ExpectedUnit>,
     ) -> Result<(Self, Tls), Vec<ParameterProblem>> {
         let own = only(parameters, &OWN);
         let mut reader = Reader::new(&own, "/parameters", &OWN);
-        if reader.value("topics").is_none() {
+        for (name, advice) in OF_SOME {
+            if own.contains_key(name) && !of_protocol.contains(&name) {
+                reader.problem(name, advice);
+            }
+        }
+        if of_protocol.contains(&"topics") && reader.value("topics").is_none() {
             reader.problem("topics", "is what is listened to, as `[plant/+/level]`");
         }
         let topics = reader.names("topics", MAX_TOPICS).unwrap_or_default();
@@ -118,6 +141,7 @@ impl Topics {
         if keep_alive.is_some_and(|seconds| !KEEP_ALIVES.contains(&seconds)) {
             reader.problem("keep_alive", "must be between `3s` and `1h`");
         }
+        let fixed_id = reader.text("client_id").map(str::to_owned);
         let rows = reader.whole("rows", 1..=MAX_ROWS).unwrap_or(MAX_ROWS);
         let max_queued = reader.whole("max_queued_messages", 1..=MAX_ROWS).unwrap_or(MAX_QUEUED);
         let tls = Tls {
@@ -132,6 +156,8 @@ impl Topics {
         };
         let asked = Self {
             topics,
+            subscribe: own.get("subscribe").map(messages).unwrap_or_default(),
+            fixed_id,
             window: window.map_or(WINDOW, Duration::from_nanos),
             enough: vec![rows],
             decoder,
@@ -153,10 +179,22 @@ impl Topics {
         self.keep_alive.as_ref().map_or(&USUAL_KEEP_ALIVES, std::slice::from_ref)
     }
 
-    /// Builds a client id from a prefix of the hexadecimal string `digits`. If `has_short_id` is set, the id
+    /// Returns the fixed client id, or builds one from a prefix of the hexadecimal string `digits`. If `has_short_id` is set, the id
     /// has 23 letters and digits, which every broker must accept (MQTT 3.1.1, 3.1.3.1).
     pub(crate) fn client_id(&self, digits: &str) -> String {
+        if let Some(id) = &self.fixed_id {
+            return id.clone();
+        }
         if self.has_short_id { format!("inquisitor{digits:.13}") } else { format!("inquisitor-{digits:.32}") }
+    }
+}
+
+/// Returns the messages in the parameter `subscribe`, which is one message or a list. A message that is no text is sent as JSON.
+fn messages(subscribe: &Value) -> Vec<String> {
+    let text = |message: &Value| message.as_str().map_or_else(|| message.to_string(), str::to_owned);
+    match subscribe {
+        Value::Array(list) => list.iter().map(text).collect(),
+        one => vec![text(one)],
     }
 }
 
@@ -172,14 +210,15 @@ pub(crate) fn is_filter(topic: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     use super::*;
 
     #[test]
     fn wrong_parameters_are_told() {
         let window = |parameters: Value| {
-            Topics::of_source(parameters.as_object().unwrap(), Vec::new()).map(|(asked, _)| asked.window)
+            Topics::of_source(parameters.as_object().unwrap(), &["topics"], Vec::new())
+                .map(|(asked, _)| asked.window)
         };
         let right = json!({ "topics": ["plant/+/level"], "window": "2s", "types": { "level": "number" } });
         assert_eq!(window(right).unwrap(), Duration::from_secs(2));
@@ -188,6 +227,7 @@ mod tests {
             (json!({ "topics": ["a", "a/#/b"] }), "/parameters/topics/1"),
             (json!({ "topics": ["a"], "window": "0s" }), "/parameters/window"),
             (json!({ "topics": ["a"], "password": "x" }), "/parameters/password"),
+            (json!({ "topics": ["a"], "subscribe": "x" }), "/parameters/subscribe"),
             (json!({ "topics": ["a"] }), "/parameters/types"),
             (json!({ "topics": ["a"], "types": { "a": "text" }, "topic": "b" }), "/parameters/topic"),
         ] {

@@ -51,12 +51,13 @@ pub(crate) async fn preview<P: Protocol>(
     let mut parameters = source.parameters().clone();
     let authority = source.authority().unwrap_or_default();
     parameters.insert("types".to_owned(), serde_json::json!({ "value": "number" }));
-    let (asked, tls) = Topics::of_source(&parameters, Vec::new()).map_err(problems)?;
+    let (asked, tls) = Topics::of_source(&parameters, P::PARAMETERS, Vec::new()).map_err(problems)?;
     grants.trust.extend(
         tls.certificates.map(|own| Trust::new(authority.clone(), &own, None)).transpose().map_err(invalid)?,
     );
     let endpoint = Endpoint {
         url: source.url().unwrap_or_default().to_owned(),
+        websocket: source.url().and_then(P::websocket).map(str::to_owned),
         authority,
         encryption: P::encryption(scheme(source)),
         grants,

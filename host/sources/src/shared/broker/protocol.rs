@@ -31,13 +31,21 @@ pub(crate) trait Protocol: Sized + Send + 'static {
     /// The schemes of the broker's URLs.
     const SCHEMES: &'static [&'static str];
 
-    /// Whether the protocol has a login with a token.
-    const TAKES_TOKEN: bool = false;
-    /// Whether a broker can keep the messages of a client that is not connected.
-    const HAS_SESSIONS: bool = false;
+    /// Those of the parameters that not every protocol has, and this one does.
+    const PARAMETERS: &'static [&'static str];
+
+    /// Whether the broker can keep the messages of this subscription while the host is not connected.
+    fn has_sessions(_asked: &Topics) -> bool {
+        false
+    }
 
     /// Returns whether, and at which point, a connection with this URL scheme starts TLS.
     fn encryption(scheme: &str) -> Encryption;
+
+    /// Returns the `ws://` or `wss://` URL of the WebSocket that carries the protocol, if this URL asks for one.
+    fn websocket(_url: &str) -> Option<&str> {
+        None
+    }
 
     /// Returns the broker and the topics for a source that an instrument defines in its own parameters. The
     /// default implementation fails, for protocols that do not support this.
