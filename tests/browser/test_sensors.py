@@ -46,6 +46,7 @@ def test_sensors_that_the_host_asks(visitor, host, tenant, tmp_path):
         host.api("POST", "/v1/inquiries/sensors/cancel", {}, key=tenant.key)
 
 
+@pytest.mark.slow
 def test_the_life_of_two_fridges_behind_one_gateway(visitor, host, tenant):
     page = visitor(host, host.create_key("admin", tenant.name)["secret"])
     page.goto("/sensors/new?via=webhook")

@@ -191,6 +191,7 @@ fn a_host_whose_volume_was_full_goes_on_when_it_is_enlarged() {
 }
 
 #[test]
+#[ignore = "slow: takes half a minute"]
 fn a_host_that_cannot_write_its_log_says_so_once_and_tells_the_end() {
     let folder = tempfile::tempdir().unwrap();
     let Some(volume) = Volume::at(folder.path().join("data")) else {

@@ -47,6 +47,7 @@ fn a_sine_has_its_known_figures_and_many_samples_do_not_average_out_the_accuracy
 }
 
 #[test]
+#[ignore = "slow: simulates 60 waveforms"]
 fn the_interval_of_a_rise_time_covers_the_true_one() {
     let mut covered = 0;
     for seed in 0..60 {

@@ -170,6 +170,7 @@ fn a_sweep_on_one_host_ends_safely_in_every_way() {
 }
 
 #[test]
+#[ignore = "slow: ends a sweep in each way, on three hosts"]
 fn a_sweep_on_three_hosts_ends_safely_in_every_way() {
     end_sweeps_on_hosts(3, Some(3));
 }

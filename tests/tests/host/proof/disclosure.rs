@@ -92,6 +92,7 @@ fn a_changed_plugin_does_not_pass_for_the_built_in_one() {
 }
 
 #[test]
+#[ignore = "slow: builds and compiles a component in TypeScript"]
 fn the_sdks_for_python_and_typescript_declare_changes() {
     let (desk, declared) =
         (Desk::new(), "temperature was multiplied by 2 and shifted by -1; raw 3, corrected 5 °C");

@@ -77,6 +77,7 @@ fn the_readings_after_a_requirement_was_removed_are_named() {
 }
 
 #[test]
+#[ignore = "slow: starts four hosts"]
 fn the_readings_of_an_instrument_that_left_or_joined_a_requirement_are_named() {
     for (before, after, value) in
         [(BOTH, SHELF, 9), ("max: 8", SHELF, 9), (BOTH, &SHELF.replace('8', "7"), 9), (SHELF, BOTH, 5)]
