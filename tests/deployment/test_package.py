@@ -68,6 +68,8 @@ def machine(tmp_path, control_groups):
     fresh_debian(root)
     shutil.copy(PACKAGE, root / "inquisitor.deb")
     (root / "script.yaml").write_text(SCRIPT)
+    component = (chart.REPOSITORY / "plugins/built/thermal-probe.wasm").read_bytes()
+    (root / "meter.wasm").write_bytes(component.replace(b"thermal-probe", b"bench-thermal"))
     options = ["--boot", "--private-network", "--register=no", "--keep-unit", "--link-journal=no", "--console=pipe"]
     join = "".join(f"echo $$ >{group}/cgroup.procs; " for group in control_groups)
     command = ["sh", "-ec", join + 'exec "$@"', "sh", "systemd-nspawn", "--directory", root, *options]
@@ -100,8 +102,6 @@ def test_the_package_runs_a_host_backs_it_up_and_leaves_its_data(machine):
     assert "5.25" in json.dumps(inquiry)
     assert machine.run("find /var/cache/inquisitor -name '*.cwasm'") == "", "the package's plugins are compiled"
     # An uploaded plugin needs the compiler, which is a child process under the unit's restrictions.
-    component = (chart.REPOSITORY / "plugins/built/thermal-probe.wasm").read_bytes()
-    Path(f"/proc/{machine.init}/root/meter.wasm").write_bytes(component.replace(b"thermal-probe", b"bench-thermal"))
     machine.ask("plugin push /meter.wasm")
 
     machine.run("touch /var/backups/inquisitor/inquisitor-2020010{1..9}T020000Z.tar; systemctl start inquisitor-backup")
