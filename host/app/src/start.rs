@@ -62,9 +62,6 @@ pub enum StartError {
         /// What is wrong.
         message: String,
     },
-    /// The saved secrets cannot be read. The host does not start, because it could tell nobody of an alarm.
-    #[error(transparent)]
-    Secrets(inquisitor_conductor::ConductorError),
     /// A metric is declared incorrectly, which is a bug.
     #[error("the metrics cannot be made: {0}")]
     Metrics(prometheus::Error),
@@ -76,10 +73,9 @@ pub const INCOMING: &str = "incoming";
 /// Puts the state of a host together. Nothing runs until its duties are started.
 ///
 /// # Errors
-/// If a folder cannot be used, or the saved secrets cannot be decrypted.
+/// If a folder cannot be used.
 pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartError> {
     let AppParts { conductor, runtime, mut executor, data_dir, tunnels } = parts;
-    conductor.outdated_secrets().map_err(StartError::Secrets)?;
     let catalogue = Arc::new(Catalogue::default());
     let incoming = data_dir.join(INCOMING);
     let uploads =

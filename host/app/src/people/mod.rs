@@ -58,6 +58,11 @@ async fn commit_own(
         person.tenant.as_deref(),
         None,
     );
+    commit_with(app, access, change).await
+}
+
+/// Commits a change together with the ledger entry of its access decision.
+async fn commit_with(app: &App, access: inquisitor_policy::Access, change: Command) -> Result<()> {
     app.gate
         .propose(Command::Authorized { access: Box::new(access), change: Box::new(change) })
         .await

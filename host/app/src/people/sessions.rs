@@ -80,10 +80,7 @@ pub async fn end(app: &App, principal: &Principal, key: &str, name: &str) -> Res
     }
     let _permit = app.gate.permit(principal, Action::KeyManage, key, person.tenant.as_deref()).await?;
     let access = principal.decision(SIGN_OUT, key, person.tenant.as_deref(), None);
-    app.gate
-        .propose(Command::Authorized { access: Box::new(access), change: Box::new(change) })
-        .await
-        .map(drop)
+    super::commit_with(app, access, change).await
 }
 
 /// Ends all sessions of a person, except the one with the name `kept`.
