@@ -3,8 +3,8 @@
 import shutil
 from pathlib import Path
 
-from hosts import PATIENCE, REPOSITORY
-from playwright.sync_api import Browser, Page, Playwright, expect
+from hosts import PATIENCE, REPOSITORY, until
+from playwright.sync_api import Browser, BrowserContext, Error, Page, Playwright, expect
 
 LOGGERS = sorted((REPOSITORY / "examples/loggers").glob("*.csv"))
 PASSWORD = "four warm fridges"
@@ -27,6 +27,25 @@ def launch(playwright: Playwright) -> Browser:
         raise RuntimeError("`chromium` is not on the path")
     offline = ["--disable-background-networking", "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
     return playwright.chromium.launch(executable_path=program, args=offline)
+
+
+def park(context: BrowserContext) -> None:
+    """Leaves all pages, so that the context can be closed.
+
+    Chromium never finishes closing a context if one of its pages navigates at that moment, and Playwright sets no time
+    limit. A live page navigates by itself, for example when its session has ended.
+    """
+
+    def are_all_blank() -> bool:
+        try:
+            for page in context.pages:
+                page.goto("about:blank")
+        except Error:
+            # The page's own navigation came between.
+            return False
+        return True
+
+    until("blank pages", are_all_blank)
 
 
 def sign_in(page: Page, key: str) -> None:

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 from urllib.parse import quote
 
 import pytest
-from browsing import LOGGERS, check, contents, drop, follow, launch, markup, send
+from browsing import LOGGERS, check, contents, drop, follow, launch, markup, park, send
 from fridge import Fridge
 from hosts import PATIENCE, Host, until
 from playwright.sync_api import expect, sync_playwright
@@ -135,7 +135,10 @@ def watched_page(browser, host, key=None, also=None, **options):
         context.on("request", lambda request: request.url.startswith(origins) or faults.append(f"request to {request.url}"))
         if key:
             assert context.request.post("/sign-in", form={"key": key}, max_redirects=0).status == 303
-        yield context.new_page()
+        try:
+            yield context.new_page()
+        finally:
+            park(context)
     assert faults == []
 
 

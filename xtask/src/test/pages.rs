@@ -14,12 +14,9 @@ pub(super) fn no_browser() -> Option<String> {
 /// Install axe-core, and run the tests of `tests/browser` that match an expression of pytest's markers.
 pub(super) fn in_browser(repository: &Path, markers: &str) -> anyhow::Result<()> {
     peers::node_packages(repository, "browser")?;
-    run(python::program(repository, "pytest")?.args([
-        "-q",
-        "-p",
-        "no:cacheprovider",
-        "tests/browser",
-        "-m",
-        markers,
-    ]))
+    let mut pytest = python::program(repository, "pytest")?;
+    pytest.args(["-q", "-p", "no:cacheprovider", "tests/browser", "-m", markers]);
+    // Some calls to the browser have no time limit. A test that hangs in one ends the run with its stack.
+    pytest.args(["-o", "faulthandler_timeout=900", "-o", "faulthandler_exit_on_timeout=true"]);
+    run(&mut pytest)
 }
