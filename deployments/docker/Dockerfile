@@ -27,7 +27,7 @@ RUN cargo build --release --locked --package inquisitor --bin inquisitor
 RUN apt-get update && apt-get install --yes --no-install-recommends python3-venv
 RUN cargo run --quiet --locked --package xtask -- plugins --check
 # An interpreter takes half a minute and 1 GiB to compile, which no host of this image needs to spend.
-RUN target/release/inquisitor plugin compile target/plugins/*.wasm --out target/compiled
+RUN target/release/inquisitor plugin compile target/plugins/*.wasm target/drivers/*.wasm --out target/compiled
 
 # A distribution with a shell, for `kubectl exec`, and with certificate authorities, for what instruments are granted.
 FROM debian:${DEBIAN}-slim

@@ -4,6 +4,7 @@ import base64
 import email
 import email.policy
 import json
+import os
 import shutil
 import socket
 import ssl
@@ -19,12 +20,14 @@ from aiosmtpd.controller import Controller
 from aiosmtpd.smtp import AuthResult
 from hosts import PATIENCE, REPOSITORY, until
 
+DEVICES = REPOSITORY / "tests/devices"
 USER, PASSWORD = "lab", "open ${sesame "
 CLIENT, CLIENT_SECRET, TOKEN = "watch", "a secret & more", "issued-token"
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
+def free_port(kind=socket.SOCK_STREAM):
+    with socket.socket(type=kind) as listener:
+        listener.bind(("127.0.0.1", 0))
         return listener.getsockname()[1]
 
 
@@ -130,7 +133,7 @@ def publish(address, topic, message):
 def devices(folder):
     """Gives the addresses of a Modbus device, a meter, and a web server for `folder`."""
     ports = [free_port() for _ in range(3)]
-    with running([sys.executable, "-B", REPOSITORY / "tests/devices/devices.py", *map(str, ports), folder], *ports):
+    with running([sys.executable, "-B", DEVICES / "devices.py", *map(str, ports), folder], *ports):
         yield [f"127.0.0.1:{port}" for port in ports]
 
 
@@ -143,3 +146,45 @@ def registry(folder):
     config.write_text(f"version: 0.1\nstorage: {{ inmemory: {{}} }}\nhttp: {{ addr: '127.0.0.1:{port}' }}")
     with running(["docker-registry", "serve", config], port):
         yield f"127.0.0.1:{port}"
+
+
+@contextmanager
+def started(command, folder, **environment):
+    """Runs a program in `folder`. The program creates the file `ready` there."""
+    with subprocess.Popen(command, cwd=folder, env=os.environ | environment) as process:
+        try:
+            until(command[0], (folder / "ready").exists)
+            yield
+        finally:
+            process.kill()
+
+
+@contextmanager
+def snmp_agent(folder):
+    """Gives the address of an agent of Net-SNMP."""
+    if not shutil.which("/usr/sbin/snmpd"):
+        pytest.skip("snmpd is not installed")
+    address = f"127.0.0.1:{free_port(socket.SOCK_DGRAM)}"
+    options = ["-f", "-Lo", "-C", "-c", DEVICES / "snmpd.conf", "-I", "-smux", "-p", "ready"]
+    with started(["/usr/sbin/snmpd", *options, f"udp:{address}"], folder, MIBS="", SNMP_PERSISTENT_DIR=str(folder)):
+        yield address
+
+
+@contextmanager
+def bacnet_controller(folder):
+    """Gives the address of a controller of bacpypes3."""
+    port = free_port(socket.SOCK_DGRAM)
+    with started([sys.executable, "-B", DEVICES / "bacnet_device.py", str(port), "ready"], folder):
+        yield f"127.0.0.1:{port}"
+
+
+@contextmanager
+def opcua_server(folder):
+    """Gives the URL of a server of asyncua. `folder` then has the files `client.pem` and `client.key`."""
+    for name in ["server", "client"]:
+        request = f"req -x509 -newkey rsa:2048 -nodes -subj /CN={name} -addext subjectAltName=URI:urn:{name}".split()
+        files = ["-keyout", f"{name}.key", "-out", f"{name}.pem"]
+        subprocess.run(["openssl", *request, *files], cwd=folder, check=True, capture_output=True)
+    port = free_port()
+    with started([sys.executable, "-B", DEVICES / "opcua_server.py", str(port), ".", "Basic256Sha256_SignAndEncrypt"], folder):
+        yield f"opc.tcp://127.0.0.1:{port}/oven"

@@ -4,6 +4,7 @@
 //! tests fail and say so.
 
 pub mod cluster;
+pub mod devices;
 pub mod faults;
 pub mod http;
 pub mod netns;

@@ -1,5 +1,6 @@
 //! A host of the real binary, on a free port, in its own folder.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -213,6 +214,14 @@ impl Server {
             .collect();
         assert!(!values.is_empty(), "there is no metric {name}");
         values.iter().sum()
+    }
+
+    /// How the calls of plugins have ended so far, such as `completed` or `trap`.
+    pub fn outcomes(&self) -> BTreeSet<String> {
+        let text = self.get("/metrics").unwrap_or_default();
+        let counters = text.lines().filter(|line| line.starts_with("inquisitor_instrument_executions_total"));
+        let outcome = |line: &str| Some(line.split_once("outcome=\"")?.1.split('"').next()?.to_owned());
+        counters.filter(|line| !line.ends_with(" 0")).filter_map(outcome).collect()
     }
 
     /// Resident memory of the host in MiB.

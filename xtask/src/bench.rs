@@ -38,7 +38,7 @@ enum Part {
     Server,
     /// Three members and their workers: steps by the number of workers, the time that a worker adds, the cost of a reading. Needs `wrk`.
     Workers,
-    /// The cost of a polled reading beside Prometheus, pushed readings, and the time to an alarm. Needs `prometheus`.
+    /// The cost of a polled reading beside Prometheus, each driver's poll, pushed readings, and the time to an alarm. Needs `prometheus` and `snmpd`.
     Watch,
     /// Rows of files, of PostgreSQL and in line protocol through the binary into a finding, against the bare reader of each.
     Sources,
@@ -116,6 +116,8 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
     }
     if parts.contains(&Part::Watch) {
         peers::debian(&peers::PROMETHEUS)?;
+        peers::debian(&peers::SNMPD)?;
+        peers::python(repository)?;
     }
     if parts.contains(&Part::Files) {
         peers::pandas(repository)?;

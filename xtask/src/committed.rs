@@ -28,16 +28,29 @@ pub(crate) struct Group {
     /// The folder of the crates, relative to the repository.
     pub(crate) crates: &'static str,
     /// The Cargo.toml of their workspace.
-    workspace: &'static str,
+    pub(crate) workspace: &'static str,
     /// Where tests find a copy of the components, relative to the target folder.
     pub(crate) copies: &'static str,
     /// Cargo's working folder. Workspaces have different compiler flags, so they would rebuild each other's dependencies.
     work: &'static str,
 }
 
+/// The plugins that every host loads at its start.
+const PLUGINS: Group =
+    Group { crates: "plugins", workspace: "Cargo.toml", copies: "plugins", work: "component-build" };
+
+/// The built-in plugins that a host loads on demand. Their copies must not be in a folder that a host loads at its start.
+pub(crate) const DRIVERS: Group = Group {
+    crates: "plugins/drivers",
+    workspace: "plugins/drivers/Cargo.toml",
+    copies: "drivers",
+    work: "component-build-drivers",
+};
+
 /// The built-in plugins, and the components that tests load.
-pub(crate) const GROUPS: [Group; 2] = [
-    Group { crates: "plugins", workspace: "Cargo.toml", copies: "plugins", work: "component-build" },
+pub(crate) const GROUPS: [Group; 3] = [
+    PLUGINS,
+    DRIVERS,
     Group {
         crates: "tests/guests",
         workspace: "tests/guests/Cargo.toml",
@@ -45,6 +58,11 @@ pub(crate) const GROUPS: [Group; 2] = [
         work: "component-build-guests",
     },
 ];
+
+/// The committed components that the binary includes.
+pub(crate) fn built_in(repository: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    Ok([PLUGINS.components(repository)?, DRIVERS.components(repository)?].concat())
+}
 
 /// Hashes by the name of what was hashed.
 type Record = BTreeMap<String, String>;
@@ -56,7 +74,7 @@ impl Group {
 
     fn crate_dirs(&self, repository: &Path) -> anyhow::Result<Vec<PathBuf>> {
         let mut folders = entries(&repository.join(self.crates))?;
-        folders.retain(|folder| folder.join("Cargo.toml").is_file());
+        folders.retain(|folder| folder.join("Cargo.toml").is_file() && folder.join("src").is_dir());
         Ok(folders)
     }
 

@@ -63,6 +63,9 @@ pub(crate) const MOSQUITTO: Program = Program { name: "/usr/sbin/mosquitto", pac
 /// Another one, with a protocol of its own.
 pub(crate) const NATS: Program = Program { name: "nats-server", package: "nats-server" };
 
+/// An SNMP agent.
+pub(crate) const SNMPD: Program = Program { name: "/usr/sbin/snmpd", package: "snmpd" };
+
 /// Runs containers, as the kubelet tells it.
 pub(crate) const CONTAINERD: Program = Program { name: "containerd", package: "containerd" };
 

@@ -6,7 +6,7 @@ use anyhow::{Context as _, ensure};
 use inquisitor_component_build::{Error, Python, write_if_changed};
 use sha2::{Digest as _, Sha256};
 
-use crate::committed::GROUPS;
+use crate::committed::{GROUPS, built_in};
 use crate::files::{copy, files_below, read};
 
 /// Rebuild the committed components whose sources have changed, copy them to the target folder, and build the plugin `python`.
@@ -53,7 +53,7 @@ pub(crate) fn run(repository: &Path, arguments: &Arguments) -> anyhow::Result<()
 fn note_released(repository: &Path) -> anyhow::Result<()> {
     let file = repository.join("plugins/released.txt");
     let mut list = String::from_utf8(read(&file)?)?;
-    for component in GROUPS[0].components(repository)? {
+    for component in built_in(repository)? {
         let (digest, name) =
             (hex::encode(Sha256::digest(read(&component)?)), component.file_stem().unwrap_or_default());
         if !list.contains(&digest) {

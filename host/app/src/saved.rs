@@ -87,6 +87,9 @@ pub struct Sample {
     /// For each cell that a plugin produced, its unit and whether it has an uncertainty. Empty if the cells
     /// did not come from a plugin.
     pub measured: BTreeMap<String, (String, bool)>,
+    /// If the sample is one value of a device's own list, the entry of the plugin's parameter `values` that reads it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub entry: Option<serde_json::Map<String, serde_json::Value>>,
 }
 
 impl Savable for Invitation {

@@ -89,9 +89,7 @@ pub(crate) async fn catalogue(
 
 /// Load the plugins that a manifest names and that are not loaded yet.
 pub(crate) async fn load_used(catalogue: &Catalogue, runtime: &Runtime, validated: &Validated) {
-    let instruments = || validated.parsed.manifest.iter().flat_map(|manifest| &manifest.instruments);
-    let is_used = |name: &str| instruments().any(|one| one.kind.split('@').next() == Some(name));
-    load(catalogue, runtime, is_used).await;
+    load(catalogue, runtime, |name| validated.names_plugin(name)).await;
 }
 
 /// Loads each plugin that is not loaded yet and whose name or alias satisfies `wanted`.
@@ -141,11 +139,15 @@ pub(crate) fn plugin_files(sources: &PluginSources, settings: &Settings) -> Plug
     let mut folders: Vec<PathBuf> =
         named.iter().filter(|folder| !shipped::is_meant_by(folder)).cloned().collect();
     let mut built_in = &[][..];
+    let mut expected_folder = None;
     if named.is_empty() || named.iter().any(|folder| shipped::is_meant_by(folder)) {
         built_in = shipped::BUILT_IN;
         folders.extend(shipped::folder());
+        expected_folder = shipped::folder_to_install_in();
+    } else if named.iter().any(|folder| shipped::is_installed_folder(folder)) {
+        // That folder has a file for every built-in plugin except the drivers.
+        built_in = shipped::drivers();
     }
-    let expected_folder = shipped::folder_to_install_in().filter(|_| !built_in.is_empty());
     PluginFiles { expected_folder, files: sources.plugin.clone(), built_in, folders }
 }
 

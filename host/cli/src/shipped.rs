@@ -7,12 +7,18 @@ use std::path::{Path, PathBuf};
 use inquisitor_executor::catalogue::{BuiltIn, read_component};
 
 macro_rules! built_in {
-    ($($name:literal $aliases:expr,)+) => {
+    ($($name:literal $aliases:expr,)+ ; drivers: $($driver:literal),+) => {
         &[$(BuiltIn {
             name: $name,
             aliases: &$aliases,
             bytes: include_bytes!(concat!("../../../plugins/built/", $name, ".wasm")),
-        }),+]
+            is_driver: false,
+        },)+ $(BuiltIn {
+            name: $driver,
+            aliases: &[],
+            bytes: include_bytes!(concat!("../../../plugins/drivers/built/", $driver, ".wasm")),
+            is_driver: true,
+        },)+]
     };
 }
 
@@ -29,6 +35,7 @@ pub(crate) static BUILT_IN: &[BuiltIn] = built_in![
     "scpi" [],
     "table" [],
     "thermal-probe" ["thermal"],
+    ; drivers: "bacnet", "opcua", "snmp"
 ];
 
 /// The placeholder that means all shipped plugins in a list of plugin folders.
@@ -40,6 +47,15 @@ const INSTALLED: &str = "../lib/inquisitor/plugins";
 /// Returns whether an entry in a list of plugin folders is the placeholder for the shipped plugins.
 pub(crate) fn is_meant_by(folder: &Path) -> bool {
     folder.as_os_str() == SHIPPED
+}
+
+/// Returns whether this is the folder in which an installation keeps the plugins of this binary.
+pub(crate) fn is_installed_folder(folder: &Path) -> bool {
+    beside_binary(INSTALLED).is_some_and(|installed| installed == folder)
+}
+
+pub(crate) fn drivers() -> &'static [BuiltIn] {
+    &BUILT_IN[BUILT_IN.partition_point(|plugin| !plugin.is_driver)..]
 }
 
 /// Returns the plugin folder next to this binary, if it exists. The candidates are the locations used by a
@@ -106,11 +122,15 @@ mod tests {
 
     #[test]
     fn every_built_component_is_in_the_program() {
-        let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../plugins/built");
-        let files = built.read_dir().unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
-        let mut names: Vec<String> =
-            files.filter_map(|file| Some(file.strip_suffix(".wasm")?.to_owned())).collect();
-        names.sort();
+        let mut names = Vec::new();
+        for folder in ["plugins/built", "plugins/drivers/built"] {
+            let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(folder);
+            let files =
+                built.read_dir().unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
+            let first = names.len();
+            names.extend(files.filter_map(|file| Some(file.strip_suffix(".wasm")?.to_owned())));
+            names[first..].sort();
+        }
         assert_eq!(names, BUILT_IN.iter().map(|plugin| plugin.name).collect::<Vec<_>>());
     }
 }

@@ -18,6 +18,7 @@ mod inquiries;
 mod limits;
 mod losses;
 mod named_secrets;
+pub mod offers;
 mod record;
 mod recording;
 mod replay;

@@ -1,6 +1,8 @@
 //! Currencies as units, which UCUM lacks. A price such as `USD/(MW.h)` converts only to a price in the same currency,
 //! because no exchange rate is exact or lasts.
 
+use std::borrow::Cow;
+
 /// The codes of ISO 4217, with a few that were withdrawn lately and still stand in records.
 const CODES: &str = "\
     AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BOV BRL BSD BTN BWP BYN \
@@ -21,17 +23,19 @@ pub(crate) struct Parts<'a> {
     /// A currency, or the two of an exchange rate as in `USD/EUR`. Empty for any other unit.
     pub(crate) currency: &'a str,
     /// The rest, with `1` in place of the currency.
-    pub(crate) ucum: String,
+    pub(crate) ucum: Cow<'a, str>,
 }
 
 pub(crate) fn split(unit: &str) -> Parts<'_> {
     match unit.split_once('/') {
-        None if is_currency(unit) => Parts { currency: unit, ucum: "1".to_owned() },
+        None if is_currency(unit) => Parts { currency: unit, ucum: "1".into() },
         Some((first, second)) if is_currency(first) && is_currency(second) => {
-            Parts { currency: unit, ucum: "1".to_owned() }
+            Parts { currency: unit, ucum: "1".into() }
         }
-        Some((currency, rest)) if is_currency(currency) => Parts { currency, ucum: format!("1/{rest}") },
-        _ => Parts { currency: "", ucum: unit.to_owned() },
+        Some((currency, rest)) if is_currency(currency) => {
+            Parts { currency, ucum: format!("1/{rest}").into() }
+        }
+        _ => Parts { currency: "", ucum: unit.into() },
     }
 }
 

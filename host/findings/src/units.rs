@@ -165,7 +165,7 @@ impl Converter {
         if of_from.currency != of_to.currency {
             return Err(not_comparable());
         }
-        let (from, to) = (of_from.ucum.as_str(), of_to.ucum.as_str());
+        let (from, to) = (&*of_from.ucum, &*of_to.ucum);
         // Convert a test value to find out whether the `ucum` crate supports this pair of units.
         ucum::convert(1.0, from, to).map_err(|_| not_comparable())?;
         let a = ucum::analyze(from).map_err(|_| not_comparable())?;

@@ -295,10 +295,7 @@ impl<'a> Reader<'a> {
 
 /// Checks that `unit` is a valid UCUM code.
 pub(crate) fn check_unit(unit: &str) -> Result<(), String> {
-    if inquisitor_findings::units::check_unit(unit).is_ok() {
-        return Ok(());
-    }
-    ucum::validate(unit).map_err(|error| format!("{} is not a UCUM code: {error}", shown(unit)))
+    inquisitor_findings::units::check_unit(unit).map_err(|error| error.to_string())
 }
 
 /// Parses an RFC 3339 time into nanoseconds since the Unix epoch.

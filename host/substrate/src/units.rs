@@ -1,6 +1,6 @@
 //! Recognizes units in the notations that people and loggers use, and converts between units.
 
-use inquisitor_findings::units::check_unit;
+use inquisitor_findings::units::{Converter, check_unit};
 use inquisitor_units::{OVERLOAD, Place, code_of, is_temperature};
 
 /// Texts that count as a degree sign: similar characters, words such as `deg`, and the garbled forms that
@@ -60,7 +60,8 @@ impl Conversion {
         if from == to {
             return Some(Self::NONE);
         }
-        let at = |value| ucum::convert(value, from, to).ok().filter(|value| value.is_finite());
+        let converter = Converter::between(from, to).ok()?;
+        let at = |value| Some(converter.value(value)).filter(|value| value.is_finite());
         let (offset, middle, end) = (at(0.0)?, at(SPAN / 2.0)?, at(SPAN)?);
         let is_linear = (offset + end - 2.0 * middle).abs() <= 1e-9 * (end - offset).abs();
         is_linear.then_some(Self { factor: (end - offset) / SPAN, offset })
@@ -83,6 +84,13 @@ mod tests {
     use inquisitor_units::{CELSIUS, FAHRENHEIT, spellings};
 
     use super::*;
+
+    #[test]
+    fn a_price_converts_within_its_currency() {
+        let conversion = Conversion::between("EUR/(kW.h)", "EUR/(MW.h)").unwrap();
+        assert!((conversion.apply(0.08) - 80.0).abs() < 1e-9);
+        assert!(Conversion::between("EUR/kg", "USD/kg").is_none());
+    }
 
     #[test]
     fn units_as_people_write_them() {

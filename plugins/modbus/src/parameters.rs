@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inquisitor_sdk::{Accuracy, Error, tcp};
+use inquisitor_sdk::{Accuracy, Error, Meaning, Raw, tcp};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -134,7 +134,7 @@ impl Kind {
     }
 
     /// The number in the bytes of its registers.
-    pub(crate) fn number(self, registers: &[u8], order: WordOrder) -> f64 {
+    pub(crate) fn number(self, registers: &[u8], order: WordOrder) -> Raw {
         // Within a register, the highest byte always comes first. Only the order of the registers varies.
         let add = |bits: u64, register: &[u8]| {
             register.iter().fold(bits, |bits, &byte| bits << 8 | u64::from(byte))
@@ -144,13 +144,12 @@ impl Kind {
             WordOrder::Little => registers.chunks(2).rev().fold(0, add),
         };
         match self {
-            Self::Uint16 | Self::Uint32 | Self::Uint64 => bits as f64,
-            Self::Int16 => f64::from(bits as i16),
-            Self::Int32 => f64::from(bits as i32),
-            Self::Int64 => (bits as i64) as f64,
-            // The shortest decimal that gives the same 32 bits. Widening would turn 8.1 into 8.100000381469727.
-            Self::Float32 => f32::from_bits(bits as u32).to_string().parse().unwrap_or(f64::NAN),
-            Self::Float64 => f64::from_bits(bits),
+            Self::Uint16 | Self::Uint32 | Self::Uint64 => Raw::whole(bits as f64),
+            Self::Int16 => Raw::whole(f64::from(bits as i16)),
+            Self::Int32 => Raw::whole(f64::from(bits as i32)),
+            Self::Int64 => Raw::whole((bits as i64) as f64),
+            Self::Float32 => Raw::Single(f32::from_bits(bits as u32)),
+            Self::Float64 => Raw::Double(f64::from_bits(bits)),
         }
     }
 }
@@ -211,12 +210,14 @@ impl Register {
         if self.table.is_of_bits() { 1 } else { self.kind.words() }
     }
 
-    /// Applies `scale` and `offset`. The result is rounded to the decimal places of the exact result, because 82 × 0.1 is
-    /// 8.200000000000001 in binary arithmetic, which would break a limit of 8.2.
-    pub(crate) fn scaled(&self, held: f64) -> f64 {
-        let places = |number: f64| number.to_string().split_once('.').map_or(0, |(_, digits)| digits.len());
-        let places = (places(held) + places(self.scale)).max(places(self.offset));
-        let value = held * self.scale + self.offset;
-        format!("{value:.places$}").parse().unwrap_or(value)
+    pub(crate) fn meaning(&self) -> Meaning {
+        Meaning {
+            quantity: self.quantity.clone(),
+            unit: Some(self.unit.clone()),
+            scale: self.scale,
+            offset: self.offset,
+            invalid: self.invalid.clone(),
+            accuracy: self.accuracy,
+        }
     }
 }

@@ -165,7 +165,7 @@ fn a_value_is_the_decimal_that_the_device_means() {
         ("float32", float(8.100_001), 1.0, 0.0, 8.100_001),
         ("float32", float(-1.1e-30), 1.0, 0.0, -1.1e-30),
         ("float32", float(281.35), 1.0, -273.15, 8.2),
-        ("float32", float(f32::INFINITY), 0.1, 0.0, inquisitor_payload::OVERLOAD),
+        ("float32", float(f32::INFINITY), 0.1, 0.0, 9.9e37),
         ("float64", (0.1_f64 + 0.2).to_be_bytes().to_vec(), 1.0, 0.0, 0.1 + 0.2),
         ("int16", vec![0, 82], 0.1, 0.0, 8.2),
         ("uint16", vec![1, 226], 0.1, -40.0, 8.2),

@@ -23,8 +23,11 @@ pub mod guest;
 mod host;
 pub mod http;
 mod instrument;
+mod listing;
 mod logging;
+mod meaning;
 mod parameters;
+mod poll;
 mod random;
 mod reading;
 mod rows;
@@ -42,8 +45,11 @@ pub use context::Context;
 pub use error::Error;
 pub use host::Facts;
 pub use instrument::{Calibration, Instrument, MAX_CHECKPOINT_BYTES};
+pub use listing::{ListStep, Listing, Offer};
 pub use logging::LogLine;
+pub use meaning::{DeviceUnit, Meaning, Raw};
 pub use parameters::NoParameters;
+pub use poll::Poll;
 pub use random::Random;
 pub use reading::{
     ANY_QUANTITY, InvalidReading, Loss, MAX_ATTRIBUTE_NAME, MAX_ATTRIBUTES, Observation, Quantity, Reading,

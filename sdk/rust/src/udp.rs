@@ -40,7 +40,18 @@ pub fn open(context: &Context, address: &str, timeout: Duration) -> io::Result<S
         };
         io::Error::new(error.kind(), message)
     })?;
-    Ok(Socket { datagrams, host: context.host(), address: address.to_owned(), timeout, attempts: ATTEMPTS })
+    let address = address.to_owned();
+    Ok(Socket { datagrams, host: context.host(), address, timeout, attempts: ATTEMPTS, timeout_hint: None })
+}
+
+/// A number for the first request on a new socket, from which later requests count up.
+///
+/// Random numbers alone do not serve, because every attempt at a step gets the same ones. A late answer to the previous
+/// attempt would then fit. The clock does not serve either, because a recording could not be replayed.
+pub fn first_number(context: &Context) -> u32 {
+    // This odd number keeps the attempts far apart, even in a protocol that uses only the lowest byte.
+    const SPREAD: u32 = 0x9e37_79b9;
+    (context.random().u64() as u32).wrapping_add(context.facts().attempt.wrapping_mul(SPREAD))
 }
 
 /// A UDP socket for one device. The instrument may keep it as long as the session lives.
@@ -50,6 +61,7 @@ pub struct Socket {
     address: String,
     timeout: Duration,
     attempts: u32,
+    timeout_hint: Option<&'static str>,
 }
 
 impl std::fmt::Debug for Socket {
@@ -62,6 +74,11 @@ impl Socket {
     /// How often [`Socket::ask`] sends its request. The default is 3. Use 1 for a request that must not be repeated.
     pub fn set_attempts(&mut self, attempts: u32) {
         self.attempts = attempts.max(1);
+    }
+
+    /// A likely cause of silence, such as a wrong password. [`Socket::ask`] adds it to the message of a timeout.
+    pub fn set_timeout_hint(&mut self, hint: &'static str) {
+        self.timeout_hint = Some(hint);
     }
 
     /// Send one datagram.
@@ -104,6 +121,9 @@ impl Socket {
         let mut message = format!("{} did not answer within {}", self.address, Words(self.timeout));
         if dropped > 0 {
             message.push_str(&format!("; datagrams that were no answer to the request: {dropped}"));
+        }
+        if let Some(hint) = self.timeout_hint {
+            message.push_str(&format!("; {hint}"));
         }
         Err(io::Error::new(ErrorKind::TimedOut, message))
     }

@@ -3,11 +3,13 @@
 //! - `many`: 1,500 such sensors;
 //! - `pushed`: 50,000 rows a second;
 //! - `wide`: 1,000 sensors that each push once a minute, in one watch and in ten, and the page "Now";
+//! - `drivers`: a poll by SNMP, BACnet and OPC UA, beside one by Modbus;
 //! - `year`: the chart of one sensor's year.
 //!
 //! Arguments choose among these, and `WATCH_SECONDS` shortens the run. `cargo xtask bench watch` provides Prometheus and the binary.
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
+mod drivers;
 mod sensors;
 mod wide;
 mod year;
@@ -49,6 +51,9 @@ fn main() {
         for watches in [1, 10] {
             wide::run(watches, seconds);
         }
+    }
+    if wants("drivers") {
+        drivers::run(seconds / 5);
     }
     if wants("year") {
         chart_of_a_year();

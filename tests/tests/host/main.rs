@@ -16,6 +16,7 @@ mod connections;
 mod crash;
 mod desk;
 mod devices;
+mod drivers;
 mod engine;
 mod examples;
 mod exports;

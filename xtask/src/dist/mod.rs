@@ -11,7 +11,7 @@ use inquisitor_component_build::write_if_changed;
 use sha2::{Digest, Sha256};
 
 pub(crate) use self::platform::Platform;
-use crate::files::{copy, entries, read};
+use crate::files::{copy, read};
 use crate::plugins;
 use crate::process::{output, run};
 use crate::profile::{self, Profile};
@@ -100,8 +100,7 @@ fn install(repository: &Path, profile: Profile, platform: &Platform, prefix: &Pa
     }
 
     // Compiling the Python interpreter takes 1 GiB, which a small computer does not have.
-    let mut components = entries(&repository.join("plugins/built"))?;
-    components.retain(|file| file.extension().is_some_and(|extension| extension == "wasm"));
+    let mut components = crate::committed::built_in(repository)?;
     components.push(python);
     run(platform
         .command(&built)

@@ -10,7 +10,7 @@ use crate::peers::{self, Program};
 use crate::process::succeeds;
 
 /// Tests that skip themselves if a program is missing.
-const NEED_A_PROGRAM: [(&str, &Program); 11] = [
+const NEED_A_PROGRAM: [(&str, &Program); 12] = [
     ("plugins in a registry", &peers::REGISTRY),
     ("plugins in TypeScript", &peers::NPM),
     ("metrics checked by promtool", &peers::PROMTOOL),
@@ -19,6 +19,7 @@ const NEED_A_PROGRAM: [(&str, &Program); 11] = [
     ("PostgreSQL sources", &peers::POSTGRESQL),
     ("MQTT with a real broker", &peers::MOSQUITTO),
     ("NATS sources", &peers::NATS),
+    ("SNMP with a real agent", &peers::SNMPD),
     ("members killed at system calls", &peers::STRACE),
     ("tutorials that use curl", &peers::CURL),
     ("the tutorial for hosts", &peers::OPENSSL),

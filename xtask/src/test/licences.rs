@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::left_out::LeftOut;
+use crate::committed::DRIVERS;
 use crate::plugins;
 use crate::process::{cargo, run, succeeds};
 
@@ -12,17 +13,22 @@ const CARGO_DENY: &str = "cargo-deny";
 
 pub(super) fn check(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
     let program = deny(repository)?;
-    let deny = || {
+    let deny = |workspace: &str| {
         let mut deny = Command::new(&program);
-        deny.current_dir(repository);
+        deny.current_dir(repository).args(["--manifest-path", workspace]);
         deny
     };
-    run(deny().args(["check", "--hide-inclusion-graph", "bans", "licenses", "sources"]))?;
+    let workspaces = ["Cargo.toml", DRIVERS.workspace];
+    for workspace in workspaces {
+        run(deny(workspace).args(["check", "--hide-inclusion-graph", "bans", "licenses", "sources"]))?;
+    }
     // The advisories are in a repository of their own, which not every machine can reach.
-    let unreachable =
-        (!succeeds(deny().args(["fetch", "db"]))).then(|| "their database cannot be fetched".to_owned());
+    let unreachable = (!succeeds(deny("Cargo.toml").args(["fetch", "db"])))
+        .then(|| "their database cannot be fetched".to_owned());
     if left_out.can_run("security advisories", unreachable)? {
-        run(deny().args(["check", "advisories"]))?;
+        for workspace in workspaces {
+            run(deny(workspace).args(["check", "advisories"]))?;
+        }
     }
     Ok(())
 }

@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::members;
+use crate::committed::DRIVERS;
+use crate::plugins;
 use crate::process::{cargo, output, run, succeeds};
 
 /// Everything that is tested. Cargo merges the features of the selected packages, so most other selections would rebuild
@@ -16,6 +18,16 @@ pub(super) const SELECTION: [&str; 4] = ["--workspace", "--lib", "--bins", "--te
 /// If something does not compile, or a lint fails.
 pub(crate) fn build(repository: &Path) -> anyhow::Result<()> {
     run(linted(repository, &["build"])?.args(SELECTION))
+}
+
+/// Check the format and the lints of the drivers. They are a workspace of their own, and are tested only as components.
+pub(super) fn lint_drivers(repository: &Path) -> anyhow::Result<()> {
+    let workspace = ["--manifest-path", DRIVERS.workspace];
+    run(cargo(repository).args(["fmt", "--all", "--check"]).args(workspace))?;
+    let mut clippy = cargo(repository);
+    clippy.args(["clippy", "--quiet", "--locked"]).args(workspace);
+    clippy.arg("--target-dir").arg(plugins::target_dir(repository).join("drivers-lint"));
+    run(clippy.args(["--", "-D", "warnings"]))
 }
 
 /// Run the tests of all crates. With `is_complete`, a test fails where it would skip itself for lack of a program.

@@ -110,7 +110,7 @@ pub fn validate<'a>(
         let may_be_new =
             validated.plan.is_none() || !validated.parsed.scripts(&catalogue.visible_to(&tenant)).is_empty();
         if (may_be_new && catalogue.find_large()) || validated.diagnostics.has(Code::PluginNotLoaded) {
-            app.plugins.load_large(timeout).await?;
+            app.plugins.load_on_demand(|name| validated.names_plugin(name), timeout).await?;
             (tenant, validated) = app.in_turn(principal, compile).await??;
         }
         if let Some(name) = not_loaded_yet(app, &tenant, &validated) {
@@ -176,12 +176,11 @@ fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<Stri
     if !lacks.into_iter().any(|code| validated.diagnostics.has(code)) {
         return None;
     }
-    let instruments = &validated.parsed.manifest.as_ref()?.instruments;
     let registry = app.conductor.registry();
     let installed = app.plugins.catalogue.installed();
     let mut lacking = registry.plugins().filter(|record| {
         record.tenant.as_deref().is_none_or(|owner| owner == tenant)
-            && instruments.iter().any(|one| one.kind.split('@').next() == Some(record.name.as_str()))
+            && validated.names_plugin(&record.name)
             && !installed.iter().any(|one| one.plugin.digest() == record.digest.as_str())
     });
     lacking.next().map(|record| record.name.clone())
@@ -193,10 +192,9 @@ fn failed_to_load(app: &App, validated: &Validated) -> Option<String> {
     if !validated.diagnostics.has(Code::PluginNotInstalled) {
         return None;
     }
-    let manifest = validated.parsed.manifest.as_ref()?;
     app.plugins.catalogue.broken().iter().filter(|broken| broken.of_host).find_map(|broken| {
         let name = broken.source.path().map_or(Some(broken.name.as_str()), |path| path.file_stem()?.to_str())?;
-        manifest.instruments.iter().any(|one| one.kind.split('@').next() == Some(name)).then(|| {
+        validated.names_plugin(name).then(|| {
             format!(
                 "this host could not load its plugin `{name}`: {}. Its operator can compile it ahead, as `inquisitor plugin compile \
                  --help` shows, and start the host again",

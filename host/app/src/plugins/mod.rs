@@ -17,7 +17,7 @@ pub use uploads::UploadRecord;
 pub(crate) use uploads::Uploads;
 pub use view::describe;
 
-/// How long a request waits for the large built-in plugins to load. If they were compiled before, they load
+/// How long a request waits for plugins that are loaded on demand. If they were compiled before, they load
 /// within this time.
 pub(crate) const LOAD_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -31,7 +31,7 @@ pub struct Plugins {
     /// The uploads that are under way, and the latest results.
     pub uploads: Uploads,
     readiness: Arc<Readiness>,
-    large_loaded: watch::Sender<()>,
+    loaded_on_demand: watch::Sender<()>,
 }
 
 impl Plugins {
@@ -41,7 +41,7 @@ impl Plugins {
         uploads: Uploads,
         readiness: Arc<Readiness>,
     ) -> Self {
-        Self { catalogue, runtime, uploads, readiness, large_loaded: watch::Sender::new(()) }
+        Self { catalogue, runtime, uploads, readiness, loaded_on_demand: watch::Sender::new(()) }
     }
 
     /// Returns the catalogue.
@@ -56,34 +56,48 @@ impl Plugins {
         }
     }
 
-    /// Loads the large built-in plugins, unless they are already loaded. If the timeout expires, loading
-    /// continues in the background.
+    /// The names of the shipped plugins that are loaded on demand, and are not loaded yet. These are the drivers and
+    /// the large components.
+    pub(crate) fn unloaded(&self) -> Result<Vec<String>> {
+        let catalogue = self.loaded()?;
+        Ok([catalogue.deferred(), catalogue.unloaded()].concat())
+    }
+
+    /// Loads those of the [unloaded](Self::unloaded) plugins whose name `wanted` accepts. If the timeout expires,
+    /// loading continues in the background.
     ///
     /// # Errors
-    /// [`AppError::Loading`] while a plugin is being compiled, which takes a minute or two the first time.
-    pub async fn load_large(&self, timeout: Duration) -> Result<()> {
+    /// [`AppError::Loading`] while a plugin is being compiled, which may take a minute or two the first time.
+    pub async fn load_on_demand(&self, wanted: impl Fn(&str) -> bool, timeout: Duration) -> Result<()> {
         self.loaded()?.find_large();
-        let unloaded = self.catalogue.unloaded();
+        let mut unloaded = self.unloaded()?;
+        unloaded.retain(|name| wanted(name));
         if unloaded.is_empty() {
             return Ok(());
         }
+        let names = unloaded.join(", ");
         let catalogue = self.catalogue.clone();
         let runtime = self.runtime.clone();
-        let loaded = self.large_loaded.clone();
+        let loaded = self.loaded_on_demand.clone();
         let loading = tokio::spawn(async move {
-            catalogue.load_large(&runtime).await;
+            let is_wanted = |name: &str| unloaded.iter().any(|one| one == name);
+            for broken in catalogue.load_built_in(&runtime, is_wanted).await {
+                tracing::error!(plugin = broken.name, "a plugin is left out: {}", broken.message);
+            }
+            if catalogue.unloaded().iter().any(|name| is_wanted(name)) {
+                catalogue.load_large(&runtime).await;
+            }
             loaded.send_replace(());
         });
         if tokio::time::timeout(timeout, loading).await.is_ok() {
             return Ok(());
         }
-        let names = unloaded.join(", ");
         let detail = format!("the host compiles {names}, which takes a minute or two the first time");
         Err(AppError::loading(detail, 2))
     }
 
-    /// Returns a receiver that is notified when [`Plugins::load_large`] has finished.
-    pub(crate) fn large_loaded(&self) -> watch::Receiver<()> {
-        self.large_loaded.subscribe()
+    /// Returns a receiver that is notified when [`Plugins::load_on_demand`] has finished.
+    pub(crate) fn loaded_on_demand(&self) -> watch::Receiver<()> {
+        self.loaded_on_demand.subscribe()
     }
 }

@@ -19,9 +19,9 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     let after = query.cursor.as_deref().map(position_of).transpose()?;
     // Ignore an error from plugins that are still being compiled. The response lists those plugins in
     // `loading` instead.
-    let _ = app.plugins.load_large(LOAD_TIMEOUT).await;
+    let _ = app.plugins.load_on_demand(|_| true, LOAD_TIMEOUT).await;
     let installed = app.plugins.loaded()?.installed();
-    let loading = app.plugins.loaded()?.unloaded();
+    let loading = app.plugins.unloaded()?;
     let registry = app.conductor.registry();
     let page = off_thread(move || {
         let mut found: Vec<(Position, &Installed)> = installed
@@ -46,9 +46,9 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
 /// compiled. Does not wait for compilation.
 pub async fn all(app: &App, principal: &Principal) -> Result<(Vec<Plugin>, Vec<String>)> {
     app.gate.require(principal, Action::PluginRead).await?;
-    let _ = app.plugins.load_large(std::time::Duration::ZERO).await;
+    let _ = app.plugins.load_on_demand(|_| true, std::time::Duration::ZERO).await;
     let mut installed = app.plugins.loaded()?.installed();
-    let loading = app.plugins.loaded()?.unloaded();
+    let loading = app.plugins.unloaded()?;
     installed.retain(|one| is_visible(one, principal.sees()));
     let registry = app.conductor.registry();
     let sees = principal.tenant.clone();
@@ -139,9 +139,7 @@ pub async fn readable(
         .await
         .map(drop)?;
     let name = reference.split('@').next();
-    if app.plugins.loaded()?.unloaded().iter().any(|unloaded| Some(unloaded.as_str()) == name) {
-        app.plugins.load_large(LOAD_TIMEOUT).await?;
-    }
+    app.plugins.load_on_demand(|unloaded| Some(unloaded) == name, LOAD_TIMEOUT).await?;
     find(app, reference, sees.as_deref())
 }
 

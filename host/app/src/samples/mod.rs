@@ -83,10 +83,11 @@ pub async fn keep(conductor: &Conductor, tenant: &str, channel: &str, samples: V
         });
         let numbers =
             Vec::from_iter(sample.cells.iter().map(|(name, _)| name).filter(|name| sample.is_number(name)));
-        let name = format!(
-            "{channel}{}",
-            &digest(json!([sample.topic, sample.device(""), numbers]).to_string().as_bytes())[..16]
-        );
+        let kind = match &sample.entry {
+            Some(entry) => json!(entry),
+            None => json!([sample.topic, sample.device(""), numbers]),
+        };
+        let name = format!("{channel}{}", &digest(kind.to_string().as_bytes())[..16]);
         if new.len() < MAX_SAMPLES
             && looked_up.insert(name.clone())
             && conductor.saved::<Sample>(tenant, &name)?.is_none()

@@ -219,7 +219,8 @@ pub(crate) struct PluginInspect {
   inquisitor plugin call echo.wasm --step '{"message": "hello"}'
   inquisitor plugin call table.wasm --params '{"value": "temperature"}' --substrate shipment.csv
   inquisitor plugin call probe.wasm --substrate '{"type": "synthetic", "generator": "gaussian", "parameters": {"samples": 10}}'
-  inquisitor plugin call modbus.wasm --params @modbus.json --allow-tcp 10.0.0.5:502"#)]
+  inquisitor plugin call modbus.wasm --params @modbus.json --allow-tcp 10.0.0.5:502
+  inquisitor plugin call bacnet --list --params '{"address": "10.0.0.5:47808"}' --allow-udp 10.0.0.5:47808"#)]
 pub(crate) struct PluginCall {
     /// The plugin to call: a component's file or registry reference, a project's folder, the name of a
     /// shipped plugin such as `table`, or a Python script like those in a manifest.
@@ -228,6 +229,10 @@ pub(crate) struct PluginCall {
     /// Record the traffic with devices and the readings in this file, for `plugin test`.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["allow_read", "allow_write"])]
     pub(crate) record: Option<PathBuf>,
+    /// List the values that the device offers. A text narrows the list: an OID for `snmp`, a part of a name for
+    /// `bacnet`, and a node for `opcua`.
+    #[arg(long, value_name = "TEXT", num_args = 0..=1, require_equals = true, default_missing_value = "")]
+    pub(crate) list: Option<String>,
 
     #[command(flatten)]
     pub(crate) options: CallOptions,

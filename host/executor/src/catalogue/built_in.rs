@@ -12,6 +12,9 @@ pub struct BuiltIn {
     pub aliases: &'static [&'static str],
     /// The component.
     pub bytes: &'static [u8],
+    /// Whether the plugin is a driver. A host compiles a driver only when it is first needed. Any other plugin with its
+    /// name takes precedence, because that plugin may be older than the driver.
+    pub is_driver: bool,
 }
 
 impl BuiltIn {
@@ -24,7 +27,7 @@ impl BuiltIn {
     /// and earlier installations keep a copy of each built-in plugin in that folder, named after the plugin.
     /// The built-in plugin wins because that copy may be outdated.
     pub(super) fn replaces(&self, file: &Path) -> bool {
-        let replaces = file.file_stem().is_some_and(|stem| stem == self.name);
+        let replaces = !self.is_driver && file.file_stem().is_some_and(|stem| stem == self.name);
         if replaces && super::files::read_component(file).is_ok_and(|bytes| bytes != self.bytes) {
             tracing::info!(
                 file = %file.display(),

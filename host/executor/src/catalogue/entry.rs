@@ -43,6 +43,10 @@ pub enum Source {
 }
 
 impl Source {
+    pub(super) fn is_driver(&self) -> bool {
+        matches!(self, Self::BuiltIn(built_in) if built_in.is_driver)
+    }
+
     pub(super) fn of(record: &PluginRecord) -> Self {
         Self::Uploaded {
             tenant: record.tenant.clone(),

@@ -65,6 +65,8 @@ pub struct Catalogue {
     planned: Mutex<LruCache<String, Arc<OnceCell<Plugin>>>>,
     /// A lock that is held while large components are loaded, so that only one caller loads them at a time.
     loading_large: tokio::sync::Mutex<()>,
+    /// The same for built-in plugins, which must not wait for a large component.
+    loading_built_in: tokio::sync::Mutex<()>,
 }
 
 impl Catalogue {
@@ -75,8 +77,8 @@ impl Catalogue {
     }
 
     /// Loads the shipped plugins in this order: the individually named files, the built-in plugins, and the
-    /// `*.wasm` files of the folders by name. Large files in the folders are left for
-    /// [`Catalogue::load_large`]. Never fails: plugins that cannot be loaded are listed in
+    /// `*.wasm` files of the folders by name. Drivers are left for [`Catalogue::load_built_in`], and large
+    /// files in the folders for [`Catalogue::load_large`]. Never fails: plugins that cannot be loaded are listed in
     /// [`Catalogue::broken`]. All plugins become visible together, at the end.
     ///
     /// Compiling may take long, so `tell` is called before each plugin with the number loaded so far and the
@@ -87,8 +89,9 @@ impl Catalogue {
     }
 
     /// Loads each built-in plugin that is not loaded yet, if `wanted` accepts its name or an alias. Returns
-    /// the plugins that failed to load.
+    /// the plugins that failed to load. Concurrent callers wait.
     pub async fn load_built_in(&self, runtime: &Runtime, wanted: impl Fn(&str) -> bool) -> Vec<Broken> {
+        let _alone = self.loading_built_in.lock().await;
         let now = self.now();
         let needed = now.deferred.iter().filter(|built_in| built_in.names().any(&wanted));
         let loading =
@@ -99,7 +102,10 @@ impl Catalogue {
                 plugins.deferred.retain(|deferred| deferred.name != built_in.name);
                 match loaded {
                     Ok(plugin) => plugins.add_file(plugin, Source::BuiltIn(built_in)),
-                    Err(broken) => failed.push(broken),
+                    Err(broken) => {
+                        plugins.broken.push(broken.clone());
+                        failed.push(broken);
+                    }
                 }
             });
         }
@@ -144,6 +150,11 @@ impl Catalogue {
     /// Names of the large components that are not loaded.
     pub fn unloaded(&self) -> Vec<String> {
         self.now().unloaded_names().map(str::to_owned).collect()
+    }
+
+    /// Names of the built-in plugins that are not loaded.
+    pub fn deferred(&self) -> Vec<String> {
+        self.now().deferred.iter().map(|built_in| built_in.name.to_owned()).collect()
     }
 
     /// A catalogue of one plugin.
@@ -313,6 +324,7 @@ impl From<Plugins> for Catalogue {
             plugins: RwLock::new(Arc::new(plugins.indexed())),
             planned: Mutex::new(LruCache::sparse(MAX_PLANNED)),
             loading_large: tokio::sync::Mutex::default(),
+            loading_built_in: tokio::sync::Mutex::default(),
         }
     }
 }

@@ -32,7 +32,7 @@ pub struct PluginFiles {
     pub expected_folder: Option<PathBuf>,
 }
 
-/// When the built-in plugins are compiled.
+/// When the built-in plugins are compiled. Drivers are always compiled later.
 #[derive(Clone, Copy)]
 pub(super) enum BuiltIns {
     Now,
@@ -77,6 +77,7 @@ pub(super) async fn load(
         tell(sources.files.len() + done, of);
         match built_ins {
             _ if named.has_file_named(built_in.name) => {}
+            _ if built_in.is_driver => plugins.deferred.push(built_in),
             BuiltIns::Later => plugins.deferred.push(built_in),
             BuiltIns::Now => match load_built_in(runtime, built_in).await {
                 Ok(plugin) => plugins.add_file(plugin, Source::BuiltIn(built_in)),

@@ -66,6 +66,34 @@ async fn a_tenant_sees_files_shared_uploads_and_its_own_and_the_nearest_of_a_ver
 }
 
 #[tokio::test]
+async fn a_driver_is_loaded_on_demand_and_yields_to_any_other_plugin_of_its_name() {
+    let cache = tempfile::tempdir().unwrap();
+    let runtime = runtime(cache.path());
+    let [driver, older] = [component(1), component(2)];
+    let digests = [&driver, &older].map(|bytes| inquisitor_manifest::digest(bytes));
+    let built_in =
+        vec![BuiltIn { name: "plain", aliases: &[], bytes: driver.leak(), is_driver: true }].leak();
+    let folder = tempfile::tempdir().unwrap();
+    let sources = PluginFiles { built_in, folders: vec![folder.path().to_owned()], ..PluginFiles::default() };
+    let catalogue = Catalogue::default();
+    let plain = || found(&catalogue.visible_to("acme"), "plain");
+
+    catalogue.load_files(&runtime, &sources, |_, _| {}).await;
+    assert!(matches!(plain(), Err(ResolveError::NotLoaded { .. })));
+    catalogue.load_built_in(&runtime, |_| true).await;
+    assert_eq!(plain(), Ok(digests[0].clone()));
+    catalogue.add_uploaded(runtime.load(&older).await.unwrap(), &record(&digests[1], None));
+    assert_eq!(plain(), Ok(digests[1].clone()), "an upload for all tenants");
+
+    catalogue.remove_uploaded(&digests[1], None);
+    std::fs::write(folder.path().join("plain.wasm"), older).unwrap();
+    catalogue.load_files(&runtime, &sources, |_, _| {}).await;
+    assert_eq!(plain(), Ok(digests[1].clone()), "a file, before the driver is loaded");
+    catalogue.load_built_in(&runtime, |_| true).await;
+    assert_eq!(plain(), Ok(digests[1].clone()), "a file, after that");
+}
+
+#[tokio::test]
 async fn syncing_makes_the_uploads_those_of_the_registry_and_running_inquiries_keep_theirs() {
     let cache = tempfile::tempdir().unwrap();
     let runtime = runtime(cache.path());

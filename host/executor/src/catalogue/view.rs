@@ -20,7 +20,8 @@ use super::plugins::Plugins;
 ///
 /// There is one exception. If an upload for all tenants has the name of a plugin that ships with the host, a
 /// manifest gets that upload only by naming its version or digest. So only the operator decides which
-/// component such a plugin's name refers to when no version is given.
+/// component such a plugin's name refers to when no version is given. A built-in driver is not protected in
+/// this way, and every other plugin with its name hides it.
 #[derive(Clone)]
 pub struct View {
     plugins: Arc<Plugins>,
@@ -62,12 +63,15 @@ impl View {
     fn candidates(&self, reference: &PluginReference) -> Vec<Arc<PluginInfo>> {
         let mut found: Vec<&Installed> =
             self.plugins.called(&reference.name).filter(|installed| self.sees(&installed.source)).collect();
+        // A digest selects exactly one component, even a hidden one.
+        let by_digest = matches!(reference.selector, Selector::Digest(_));
+        if !by_digest && found.iter().any(|one| !one.source.is_driver()) {
+            found.retain(|one| !one.source.is_driver());
+        }
         let is_shipped = found.iter().any(|one| one.source.is_shipped());
         if is_shipped && reference.selector == Selector::Newest {
             found.retain(|one| !matches!(one.source, Source::Uploaded { tenant: None, .. }));
         }
-        // A digest selects exactly one component, even a hidden one.
-        let by_digest = matches!(reference.selector, Selector::Digest(_));
         let is_hidden = |one: &Installed| {
             found.iter().any(|other| {
                 other.info.name == one.info.name
@@ -83,7 +87,9 @@ impl inquisitor_manifest::Catalogue for View {
     fn resolve(&self, reference: &PluginReference) -> Result<Arc<PluginInfo>, ResolveError> {
         let candidates = self.candidates(reference);
         let name = &reference.name;
-        if self.plugins.deferred_names().any(|deferred| deferred == name) {
+        let deferred =
+            self.plugins.deferred.iter().find(|built_in| built_in.names().any(|known| known == name));
+        if deferred.is_some_and(|built_in| !built_in.is_driver || candidates.is_empty()) {
             Err(ResolveError::NotLoaded { name: name.clone() })
         } else if !candidates.is_empty() {
             resolve_among(&candidates, reference)

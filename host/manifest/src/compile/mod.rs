@@ -166,6 +166,14 @@ pub struct Validated {
     pub diagnostics: Diagnostics,
 }
 
+impl Validated {
+    /// Whether an instrument of the manifest names this plugin, in any version.
+    pub fn names_plugin(&self, name: &str) -> bool {
+        let mut instruments = self.parsed.manifest.iter().flat_map(|manifest| &manifest.instruments);
+        instruments.any(|instrument| instrument.kind.split('@').next() == Some(name))
+    }
+}
+
 /// Parses and compiles a manifest in one call.
 pub fn validate(name: &str, text: &str, catalogue: &dyn Catalogue) -> Validated {
     validate_parsed(parse(name, text), catalogue)

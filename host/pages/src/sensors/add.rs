@@ -60,6 +60,18 @@ struct Pick {
 }
 
 impl Pick {
+    /// Returns the values of a device's own list, by name. Each has its sample, its name, and its text.
+    fn offers(&self) -> Vec<(&Saved<Sample>, &str, &str)> {
+        let mut offers = Vec::new();
+        for sample in self.samples.iter().filter(|sample| sample.value.entry.is_some()) {
+            offers.extend(
+                sample.value.cells.first().map(|(name, text)| (sample, name.as_str(), text.as_str())),
+            );
+        }
+        offers.sort_by_key(|(sample, name, _)| (sample.value.measured.is_empty(), *name));
+        offers
+    }
+
     fn reader(&self, sample: &Sample, cell: &str) -> Option<String> {
         self.sensors.iter().find(|one| one.reads(sample, cell)).map(|one| one.name().to_owned())
     }
@@ -182,7 +194,7 @@ pub(crate) async fn connect(
             channel: String::new(),
         };
         let contact = Contact { app: &app, principal: &principal, tenant: &tenant, grants: form.grants() };
-        Ok(format!("/sensors/new/{}", contact.begin(draft, secrets).await?))
+        Ok(format!("/sensors/new/{}", contact.begin(draft, secrets, way.list(&form)).await?))
     };
     FormPage {
         title,

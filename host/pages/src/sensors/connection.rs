@@ -9,6 +9,8 @@ use inquisitor_server::problem::{HttpError, Result};
 use serde_json::{Value, json};
 use url::Url;
 
+use super::address::address;
+use super::drivers::{Driver, NARROW};
 use super::json::{number, set, text};
 use crate::form::{Field, Form, Group, Kind};
 use crate::parameters::{self, Parameter};
@@ -16,11 +18,14 @@ use crate::setup::Document;
 use crate::setup::sampling::NewSecrets;
 
 /// The built-in connection methods. Each has its value for the `via` parameter, a title and an explanation.
-pub(super) const WAYS: [(&str, &str, &str); 4] = [
+pub(super) const WAYS: [(&str, &str, &str); 7] = [
     ("webhook", "Webhook", "A gateway or a LoRaWAN network sends each message to this host."),
     ("mqtt", "MQTT", "The sensor publishes to a broker, as Tasmota, Shelly and Zigbee2MQTT do."),
     ("http", "HTTP", "This host asks the device for its values in JSON."),
     ("modbus", "Modbus", "This host reads a register over Modbus TCP or a serial port."),
+    ("bacnet", "BACnet", "This host reads an object of a building’s controller or of a freezer."),
+    ("snmp", "SNMP", "This host reads a probe in a server room, a UPS or a switch."),
+    ("opcua", "OPC UA", "This host reads a variable of a machine or an analyser."),
 ];
 /// The `probeInterval` of a sensor that sends messages. The host evaluates the received messages at this
 /// interval.
@@ -31,12 +36,15 @@ pub(super) enum Way {
     Mqtt,
     Http,
     Modbus,
+    Driver(Driver),
     Plugin(Box<PluginDetails>),
 }
 
 impl Way {
     pub(super) fn named(via: &str) -> Option<(Self, &'static str)> {
-        let mut all = [Self::Webhook, Self::Mqtt, Self::Http, Self::Modbus].into_iter().zip(WAYS);
+        let drivers = [Driver::Bacnet, Driver::Snmp, Driver::Opcua].map(Self::Driver);
+        let mut all =
+            [Self::Webhook, Self::Mqtt, Self::Http, Self::Modbus].into_iter().chain(drivers).zip(WAYS);
         all.find(|(_, (name, ..))| *name == via).map(|(way, (.., intro))| (way, intro))
     }
 
@@ -126,6 +134,11 @@ impl Way {
                     ],
                 )
             }
+            Self::Driver(driver) => {
+                let (mut usual, rare) = driver.fields();
+                usual.push(interval);
+                (usual, rare)
+            }
             Self::Plugin(plugin) => {
                 let mut usual =
                     Vec::from_iter(parameters::of(&plugin.parameters).iter().map(parameter_field));
@@ -148,6 +161,14 @@ impl Way {
         [Group::open("Connection", usual), Group::folded("More settings", rare)]
     }
 
+    /// If the device lists its own values, returns the text that narrows that list.
+    pub(super) fn list<'a>(&self, form: &'a Form) -> Option<&'a str> {
+        match self {
+            Self::Driver(_) => Some(form.get(NARROW)),
+            _ => None,
+        }
+    }
+
     /// Builds the manifest's entry for `instruments`. Passwords are added to `secrets`.
     pub(super) fn instrument(
         &self,
@@ -166,6 +187,7 @@ impl Way {
             Self::Mqtt => return broker(form, document, secrets).map(table),
             Self::Http => http(form, secrets)?,
             Self::Modbus => modbus(form)?,
+            Self::Driver(driver) => driver.instrument(form, secrets)?,
             Self::Plugin(details) => plugin(details, form, secrets)?,
         };
         polled["probeInterval"] = show_duration(
@@ -181,28 +203,6 @@ fn sources(document: &Document, kind: &str) -> impl Iterator<Item = Value> {
         .sensors()
         .map(|mut one| one.instrument["source"].take())
         .filter(move |source| source["type"] == kind)
-}
-
-/// Parses a field as a URL, and returns the URL and its `host:port`. If the scheme is missing, it is inferred
-/// from the port, and defaults to the first of `schemes`.
-fn address(form: &Form, name: &str, schemes: &[(&str, u16)]) -> Result<(Url, String)> {
-    let typed = form.get(name);
-    let (scheme, _) =
-        schemes.iter().find(|(_, port)| typed.ends_with(&format!(":{port}"))).unwrap_or(&schemes[0]);
-    let read = || {
-        let url =
-            Url::parse(&if typed.contains("://") { typed.to_owned() } else { format!("{scheme}://{typed}") })
-                .ok()?;
-        let (_, port) = schemes.iter().find(|(scheme, _)| *scheme == url.scheme())?;
-        let authority =
-            format!("{}:{}", url.host_str().filter(|host| !host.contains('*'))?, url.port().unwrap_or(*port));
-        if url.username().is_empty() && url.password().is_none() { Some((url, authority)) } else { None }
-    };
-    read().ok_or_else(|| {
-        HttpError::bad_request(format!(
-            "`{name}` must be an address as in its example, without a user name or a password"
-        ))
-    })
 }
 
 const HTTP: &[(&str, u16)] = &[("http", 80), ("https", 443)];

@@ -6,12 +6,14 @@ use inquisitor_app::saved::Sample;
 use inquisitor_journal::saved::Saved;
 use inquisitor_manifest::secret::escape;
 use inquisitor_manifest::spec::time_zone_named;
-use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_server::problem::Result;
 use inquisitor_substrate::message::RECEIVED;
 use jiff::tz::TimeZone;
 use serde_json::json;
 
 use super::json::set;
+use super::offer::Offered;
+use super::unit::{typed_unit, unit_field};
 use super::unread;
 use crate::form::{Field, Form};
 use crate::setup::Sensor;
@@ -30,7 +32,17 @@ impl Picked {
         if sensor.instrument["type"] == "table" { Some(Unread::List(stored)) } else { None }
     }
 
+    fn offered(&self) -> Option<Offered<'_>> {
+        let sample = &self.sample.value;
+        let unit = sample.measured.get(&self.cell).map(|(unit, _)| unit.as_str());
+        Some(Offered { entry: sample.entry.as_ref()?, unit })
+    }
+
     pub(super) fn fields(&self, sensor: &Sensor, time_zone: &str, form: &mut Form) -> Vec<Field> {
+        if let Some(offered) = self.offered() {
+            form.suggest("name", &self.cell);
+            return offered.fields();
+        }
         let sample = &self.sample.value;
         let cell = &self.cell;
         let is_table = sensor.instrument["type"] == "table";
@@ -73,7 +85,7 @@ impl Picked {
             form.suggest(unread::FIELD, unread::answer(offer));
         }
         let fields = [
-            Some(Field::new("unit", "Unit", "In which the sensor sends, such as °C, °F or %").required(true)),
+            Some(unit_field()),
             choice(device, "Anything", sample.cells.iter().filter(|_| is_table).collect()),
             choice(time, "When it arrives", sample.times(is_table).collect()),
             stored.as_ref().map(unread::field),
@@ -83,6 +95,9 @@ impl Picked {
 
     /// Configures the sensor to read the picked value.
     pub(super) fn apply(&self, sensor: &mut Sensor, form: &Form) -> Result<()> {
+        if let Some(offered) = self.offered() {
+            return offered.apply(sensor, form);
+        }
         let sample = &self.sample.value;
         let cell = &self.cell;
         let plugin = sensor.instrument["type"].clone();
@@ -95,10 +110,7 @@ impl Picked {
             super::limits::set_rule(sensor, has_uncertainty);
             return Ok(());
         };
-        let unit = inquisitor_substrate::ucum_of(form.get("unit"));
-        let unit = unit.ok_or_else(|| {
-            HttpError::bad_request("`unit` is not known; write one such as °C, %, hPa or ppm, or 1 for none")
-        })?;
+        let unit = typed_unit(form)?;
         let meaning = sample.meaning(cell);
         let quantity = match inquisitor_check::quantity_of(&unit) {
             Some(known) => known,

@@ -143,12 +143,11 @@ impl Sensor {
     }
 
     /// Returns the JSON Pointer to the instrument's parameters that set the quantity, the unit and the
-    /// accuracy. Returns `None` for plugins other than `table`, `json` and `modbus`, because other plugins
-    /// determine these themselves.
+    /// accuracy. Returns `None` for the plugins that determine these themselves.
     pub(crate) fn reading(&self) -> Option<&'static str> {
         let pointer = match self.instrument["type"].as_str()? {
             "table" => "/parameters",
-            "json" => "/parameters/values/0",
+            "json" | "snmp" | "bacnet" | "opcua" => "/parameters/values/0",
             "modbus" => "/parameters/registers/0",
             _ => return None,
         };

@@ -11,7 +11,9 @@ use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::saved::{Sample, SensorDraft};
 use inquisitor_app::{App, samples};
 use inquisitor_engine::observed_in;
+use inquisitor_executor::offers::{self, Offer};
 use inquisitor_findings::format::plain;
+use inquisitor_findings::reading::Observation;
 use inquisitor_journal::saved::{SavedSecret, SecretHolder};
 use inquisitor_journal::{Command, Journal as _};
 use inquisitor_manifest::secret;
@@ -21,6 +23,7 @@ use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::MIN_SECRET_BYTES;
 use inquisitor_policy::{Bounds, SECRET_PREFIX};
 use inquisitor_values::Timestamp;
+use inquisitor_values::text::cut;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
@@ -38,6 +41,8 @@ const PACE: Duration = Duration::from_millis(20);
 /// values that are listed.
 const MAX_DOCUMENT: usize = 256 << 10;
 const MAX_VALUES: usize = 200;
+/// The length to which the name of a listed value is cut, so that it fits a sample.
+const MAX_OFFER_TEXT: usize = 190;
 
 /// The secrets that were entered in one form, each with a generated name.
 #[derive(Default)]
@@ -71,8 +76,13 @@ fn unreachable(why: impl std::fmt::Display) -> AppError {
 
 impl Contact<'_> {
     /// Saves a sensor draft, and then either fetches its samples or starts listening for them. Returns the
-    /// name of the draft.
-    pub(crate) async fn begin(&self, mut draft: SensorDraft, secrets: NewSecrets) -> Result<String> {
+    /// name of the draft. With `list`, the samples are the values that the device lists, narrowed by that text.
+    pub(crate) async fn begin(
+        &self,
+        mut draft: SensorDraft,
+        secrets: NewSecrets,
+        list: Option<&str>,
+    ) -> Result<String> {
         let name = uuid::Uuid::new_v4().simple().to_string();
         for (name, secret) in secrets.0 {
             let secret = SavedSecret { servers: Some(servers(&draft.instrument)), ..secret };
@@ -82,16 +92,20 @@ impl Contact<'_> {
         if draft.instrument.get("source").is_some() {
             draft.listens_until = Timestamp::now() + LISTENS.into();
         }
-        let sample = match draft.instrument["source"]["type"].as_str() {
-            Some("push") => {
+        let mut found = Vec::new();
+        match (draft.instrument["source"]["type"].as_str(), list) {
+            (Some("push"), _) => {
                 draft.channel = samples::pushed_channel(&draft.watch.0);
-                self.commit(&draft, Command::save(self.tenant, &draft.channel, &draft)).await.map(|()| None)
+                self.commit(&draft, Command::save(self.tenant, &draft.channel, &draft)).await?;
             }
-            Some(_) => self.listen(draft.clone()).await.map(|()| None),
-            None if draft.instrument["type"] == "json" => self.fetch(&draft.instrument).await.map(Some),
-            None => Box::pin(self.observe(draft.instrument.clone())).await.map(Some),
-        };
-        samples::keep(&self.app.conductor, self.tenant, &draft.channel, Vec::from_iter(sample?)).await?;
+            (Some(_), _) => self.listen(draft.clone()).await?,
+            (None, Some(narrowed)) => found = Box::pin(self.list(draft.instrument.clone(), narrowed)).await?,
+            (None, None) if draft.instrument["type"] == "json" => {
+                found.push(self.fetch(&draft.instrument).await?);
+            }
+            (None, None) => found.push(Box::pin(self.observe(draft.instrument.clone())).await?),
+        }
+        samples::keep(&self.app.conductor, self.tenant, &draft.channel, found).await?;
         self.commit(&draft, Command::save(self.tenant, &name, &draft)).await.map(|()| name)
     }
 
@@ -197,33 +211,10 @@ impl Contact<'_> {
         Ok(sample)
     }
 
-    /// Takes a sample by running the instrument in a separate inquiry.
-    async fn observe(&self, mut instrument: Value) -> Result<Sample> {
-        let Self { app, principal, tenant, grants } = *self;
-        instrument.as_object_mut().map(|fields| fields.remove("probeInterval"));
-        let mut manifest = json!({ "name": "First reading of a new sensor", "instruments": [instrument], "execution": { "timeout": PATIENCE.as_secs() } });
-        let mut principal = principal.clone();
-        if principal.is_limited() {
-            // The role holds for the draft's watch, and so for this one reading of its new sensor.
-            let id = format!("first-reading-{}", uuid::Uuid::new_v4().simple());
-            manifest["id"] = id.as_str().into();
-            principal.watches.insert(id);
-        }
-        let principal = &principal;
-        let validation = watch::validate(app, principal, tenant, format!("{manifest:#}"), None).await?;
-        let steps = validation.validated.plan.as_ref().map(|plan| plan.steps.clone()).unwrap_or_default();
-        let id = watch::submit(app, principal, validation, None, grants).await?;
+    /// Takes a sample of the instrument's readings.
+    async fn observe(&self, instrument: Value) -> Result<Sample> {
         let mut sample = Sample::default();
-        admission::until_ended(app, &id, PATIENCE).await;
-        for (position, step) in steps.iter().enumerate() {
-            let Some(attempt) = app.conductor.attempts(&id, position, 0..=u32::MAX, 1, true).await?.pop()
-            else {
-                continue;
-            };
-            let seen = observed_in(app.conductor.as_ref(), step, &attempt.record)
-                .await?
-                .map_err(unreachable)?
-                .observation;
+        for seen in self.run_once(instrument, json!({})).await? {
             let single = seen
                 .readings
                 .into_iter()
@@ -240,12 +231,66 @@ impl Contact<'_> {
                 }
             }
         }
-        if sample.cells.is_empty() {
-            Err(unreachable(format!("it gave no number within {} seconds", PATIENCE.as_secs())))
-        } else {
-            Ok(sample)
-        }
+        if sample.cells.is_empty() { Err(no_number()) } else { Ok(sample) }
     }
+
+    /// Asks the device for the list of its values, and returns a sample for each.
+    async fn list(&self, mut instrument: Value, narrowed: &str) -> Result<Vec<Sample>> {
+        instrument["parameters"]["values"] = json!([]);
+        let step = json!({ "name": "list", "type": "measurement", "parameters": { offers::LIST: secret::escape(narrowed) } });
+        let manifest = json!({
+            "protocol": { "type": "sequential", "phases": [{ "name": "execution", "steps": [step] }] },
+            // A plugin ends its list after half of this time. A failure is shown at once, and not after retries.
+            "limits": { "wall": PATIENCE.as_secs() },
+            "execution": { "retry_policy": { "max_attempts": 1 } },
+        });
+        let seen = self.run_once(instrument, manifest).await?;
+        let samples = Vec::from_iter(seen.iter().flat_map(offers::among).map(sample_of));
+        if samples.is_empty() { Err(no_number()) } else { Ok(samples) }
+    }
+
+    /// Runs the instrument in a separate inquiry. `manifest` has the further parts of that inquiry's manifest.
+    async fn run_once(&self, mut instrument: Value, mut manifest: Value) -> Result<Vec<Observation>> {
+        let Self { app, principal, tenant, grants } = *self;
+        instrument.as_object_mut().map(|fields| fields.remove("probeInterval"));
+        manifest["name"] = "First reading of a new sensor".into();
+        manifest["instruments"] = json!([instrument]);
+        manifest["execution"]["timeout"] = PATIENCE.as_secs().into();
+        let mut principal = principal.clone();
+        if principal.is_limited() {
+            // The role holds for the draft's watch, and so for this one reading of its new sensor.
+            let id = format!("first-reading-{}", uuid::Uuid::new_v4().simple());
+            manifest["id"] = id.as_str().into();
+            principal.watches.insert(id);
+        }
+        let principal = &principal;
+        let validation = watch::validate(app, principal, tenant, format!("{manifest:#}"), None).await?;
+        let steps = validation.validated.plan.as_ref().map(|plan| plan.steps.clone()).unwrap_or_default();
+        let id = watch::submit(app, principal, validation, None, grants).await?;
+        admission::until_ended(app, &id, PATIENCE).await;
+        let mut observations = Vec::new();
+        for (position, step) in steps.iter().enumerate() {
+            if let Some(attempt) = app.conductor.attempts(&id, position, 0..=u32::MAX, 1, true).await?.pop() {
+                let observed = observed_in(app.conductor.as_ref(), step, &attempt.record).await?;
+                observations.push(observed.map_err(unreachable)?.observation);
+            }
+        }
+        Ok(observations)
+    }
+}
+
+fn no_number() -> AppError {
+    unreachable(format!("it gave no number within {} seconds", PATIENCE.as_secs()))
+}
+
+fn sample_of(offer: Offer) -> Sample {
+    let name = cut(&offer.name, MAX_OFFER_TEXT);
+    let text = match offer.value {
+        Some(value) => plain(value),
+        None => cut(&offer.note.unwrap_or_default(), MAX_OFFER_TEXT),
+    };
+    let measured = offer.unit.map(|unit| (name.clone(), (unit, false))).into_iter().collect();
+    Sample { topic: None, cells: vec![(name, text)], measured, entry: Some(offer.entry) }
 }
 
 /// Returns the `host:port` of each server that a form has granted to its instrument.

@@ -11,7 +11,7 @@ use inquisitor_manifest::digest;
 use super::support::verify;
 
 #[derive(Clone)]
-pub(super) struct Members(pub(super) BTreeMap<String, Vec<u8>>);
+pub(crate) struct Members(pub(super) BTreeMap<String, Vec<u8>>);
 
 struct Nodes(HashMap<(u8, u64), Hash>);
 
@@ -24,7 +24,7 @@ impl NodeReader for Nodes {
 }
 
 impl Members {
-    pub(super) fn read(bundle: &Path) -> Self {
+    pub(crate) fn read(bundle: &Path) -> Self {
         let mut archive = tar::Archive::new(std::fs::File::open(bundle).unwrap());
         let members = archive.entries().unwrap().map(Result::unwrap).map(|mut entry| {
             let mut bytes = Vec::new();
@@ -52,7 +52,7 @@ impl Members {
     }
 
     /// Whether any member holds the text, also within a compressed tape.
-    pub(super) fn hold(&self, text: &str) -> bool {
+    pub(crate) fn hold(&self, text: &str) -> bool {
         let tape = |path: &str, bytes: &[u8]| {
             let record = serde_json::from_slice::<inquisitor_journal::StepRecord>(bytes).ok();
             let inline = match record.and_then(|record| record.recording) {

@@ -5,7 +5,7 @@ mod bundles;
 mod changes;
 mod disclosure;
 mod edits;
-mod members;
+pub(crate) mod members;
 mod rounds;
 mod seeded;
 mod signing;

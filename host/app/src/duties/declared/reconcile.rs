@@ -108,7 +108,7 @@ impl Reconciler {
 
     async fn run(mut self) {
         let mut registry = self.app.hub.registry_changes();
-        let mut large_plugins = self.app.plugins.large_loaded();
+        let mut loaded_plugins = self.app.plugins.loaded_on_demand();
         let mut applied = self.app.conductor.subscribe();
         let mut tick = tokio::time::interval(TICK);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -128,7 +128,7 @@ impl Reconciler {
                         wait = SOON;
                         break;
                     }
-                    Ok(()) = large_plugins.changed() => break,
+                    Ok(()) = loaded_plugins.changed() => break,
                     () = tokio::time::sleep_until(next) => break,
                     _ = tick.tick() => {
                         if self.unsettled || applied.has_changed().unwrap_or(false) {

@@ -4,6 +4,7 @@
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use inquisitor_executor::offers::LIST;
 use inquisitor_net::conversation::{Recorder, Tap};
 use inquisitor_values::{Failure, Timestamp};
 
@@ -17,10 +18,17 @@ use crate::{exit, host, print};
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall) -> anyhow::Result<ExitCode> {
     let options = &args.options;
-    let given = parameters(&args.options)?;
+    let mut given = parameters(&args.options)?;
     args.record.as_deref().map(Recording::check_place).transpose()?;
     let runtime = host::runtime(options.cache_dir.as_deref(), settings)?;
     let callable = Callable::load(&runtime, &args.file).await?;
+    if let Some(narrowed) = &args.list {
+        let [_, step_schema] = &callable.schemas;
+        let can_list = step_schema["properties"].get(LIST).is_some();
+        anyhow::ensure!(can_list, "{} cannot list the values of a device", args.file.display());
+        let [_, step] = &mut given;
+        step.insert(LIST.to_owned(), narrowed.as_str().into());
+    }
     let recorder = Arc::<Recorder>::default();
     let began = Timestamp::now();
     let tap = args.record.as_ref().map(|_| Tap::Recorder(recorder.clone()));

@@ -3,6 +3,8 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
+use inquisitor_executor::offers::{self, Offer};
+use inquisitor_findings::format::{plain, with_unit};
 use inquisitor_findings::reading::{Observation, Reading, Series, Value};
 use inquisitor_journal::{LogLine, Usage};
 use inquisitor_runtime::request::Report;
@@ -12,6 +14,7 @@ use serde::Serialize;
 use crate::args::Global;
 use crate::print;
 use crate::progress::log_line;
+use crate::table::Table;
 
 /// The maximum number of readings in text output. `--output json` prints all readings.
 const MAX_SHOWN: usize = 20;
@@ -23,6 +26,8 @@ struct Document<'a> {
     error: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     observation: Option<&'a Observation>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    offers: Vec<Offer>,
     logs: &'a [LogLine],
     denials: &'a [String],
     usage: &'a Usage,
@@ -37,6 +42,7 @@ pub(super) fn show(global: &Global, report: &Report) -> anyhow::Result<()> {
         outcome,
         error,
         observation: report.result.as_ref().ok(),
+        offers: offers_in(report),
         logs: &report.logs,
         denials: &report.denials,
         usage: &report.usage,
@@ -76,7 +82,9 @@ pub(super) fn with_flag(failure: &Failure) -> String {
 
 fn text(report: &Report) -> anyhow::Result<String> {
     let mut out = String::new();
+    let offers = offers_in(report);
     match &report.result {
+        Ok(_) if !offers.is_empty() => writeln!(out, "{}", offers_table(&offers).trim_end())?,
         Ok(observation) => {
             writeln!(out, "completed with {} reading(s)", observation.len())?;
             for reading in observation.readings.iter().take(MAX_SHOWN) {
@@ -125,6 +133,22 @@ fn text(report: &Report) -> anyhow::Result<String> {
         writeln!(out, "  log lines dropped over the limit  {}", usage.dropped_log_lines)?;
     }
     Ok(out)
+}
+
+fn offers_in(report: &Report) -> Vec<Offer> {
+    report.result.as_ref().map(offers::among).unwrap_or_default()
+}
+
+fn offers_table(offers: &[Offer]) -> String {
+    let mut table = Table::new(&["name", "now", "entry for `values`"]);
+    for offer in offers {
+        let mut now = Vec::new();
+        now.extend(offer.value.map(|value| with_unit(&plain(value), offer.unit.as_deref().unwrap_or("1"))));
+        now.extend(offer.note.clone());
+        let entry = serde_json::Value::Object(offer.entry.clone()).to_string();
+        table.row([offer.name.as_str(), &now.join(" "), &entry]);
+    }
+    table.text("")
 }
 
 fn reading_line(reading: &Reading) -> String {

@@ -1,0 +1,28 @@
+//! Reads the address of a device or a server from a field of the sensor forms.
+
+use inquisitor_server::problem::{HttpError, Result};
+use url::Url;
+
+use crate::form::Form;
+
+/// Parses a field as a URL, and returns the URL and its `host:port`. If the scheme is missing, it is inferred
+/// from the port, and defaults to the first of `schemes`.
+pub(super) fn address(form: &Form, name: &str, schemes: &[(&str, u16)]) -> Result<(Url, String)> {
+    let typed = form.get(name);
+    let (scheme, _) =
+        schemes.iter().find(|(_, port)| typed.ends_with(&format!(":{port}"))).unwrap_or(&schemes[0]);
+    let read = || {
+        let url =
+            Url::parse(&if typed.contains("://") { typed.to_owned() } else { format!("{scheme}://{typed}") })
+                .ok()?;
+        let (_, port) = schemes.iter().find(|(scheme, _)| *scheme == url.scheme())?;
+        let authority =
+            format!("{}:{}", url.host_str().filter(|host| !host.contains('*'))?, url.port().unwrap_or(*port));
+        if url.username().is_empty() && url.password().is_none() { Some((url, authority)) } else { None }
+    };
+    read().ok_or_else(|| {
+        HttpError::bad_request(format!(
+            "`{name}` must be an address as in its example, without a user name or a password"
+        ))
+    })
+}

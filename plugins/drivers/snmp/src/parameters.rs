@@ -1,0 +1,144 @@
+//! The parameters: the agent, its login, and the values to read.
+
+use std::fmt;
+
+use inquisitor_sdk::{Error, Meaning};
+use rasn::types::ObjectIdentifier;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::keys::{Cipher, Hash};
+use crate::objects;
+
+/// Parameters of the instrument.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Parameters {
+    /// Where the agent is, as `address: "10.0.0.5:161"`. 161 is the usual port.
+    #[schemars(regex(pattern = r"^[^/]+:[0-9]+$"))]
+    pub(crate) address: String,
+    /// What to read, as `values: [{ sensor: Inlet, quantity: temperature }]`.
+    #[serde(default)]
+    #[schemars(length(max = 250))]
+    values: Vec<Value>,
+    /// The community of version 2c. The default is `public`.
+    #[schemars(extend("writeOnly" = true))]
+    pub(crate) community: Option<String>,
+    /// The user. With a user, the plugin speaks version 3.
+    #[schemars(length(min = 1, max = 32))]
+    pub(crate) user: Option<String>,
+    /// The user's password for authentication.
+    #[schemars(extend("writeOnly" = true))]
+    pub(crate) auth_password: Option<String>,
+    /// The hash function for authentication. The default is `sha256`.
+    pub(crate) auth_protocol: Option<Hash>,
+    /// The user's password for privacy. Without it, messages are authenticated but not encrypted.
+    #[schemars(extend("writeOnly" = true))]
+    pub(crate) privacy_password: Option<String>,
+    /// The cipher for privacy. The default is `aes128`.
+    pub(crate) privacy_protocol: Option<Cipher>,
+    /// The name of the context of version 3, if the agent has several.
+    pub(crate) context: Option<String>,
+    /// Seconds to wait for an answer. The plugin sends each request up to three times.
+    #[serde(default = "two")]
+    #[schemars(range(min = 0.01, max = 3600.0))]
+    pub(crate) timeout: f64,
+}
+
+fn two() -> f64 {
+    2.0
+}
+
+/// A value of the agent. It has either `oid` or `sensor`.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Value {
+    /// The identifier of an instance, in numbers, as `oid: 1.3.6.1.4.1.2021.10.1.5.1`.
+    oid: Option<String>,
+    /// A row of the standard table of sensors (RFC 3433): its name, or its index.
+    sensor: Option<Sensor>,
+    #[serde(flatten)]
+    meaning: Meaning,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(untagged)]
+enum Sensor {
+    Index(u32),
+    Name(String),
+}
+
+/// Which value of the agent is meant.
+pub(crate) enum Selector {
+    Object(ObjectIdentifier),
+    SensorAt(u32),
+    SensorNamed(String),
+}
+
+impl fmt::Display for Selector {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Object(oid) => write!(formatter, "{}", objects::dotted(oid)),
+            Self::SensorAt(index) => write!(formatter, "sensor {index}"),
+            Self::SensorNamed(name) => write!(formatter, "sensor `{name}`"),
+        }
+    }
+}
+
+impl Parameters {
+    pub(crate) fn values(&self) -> Result<Vec<(Selector, Meaning)>, Error> {
+        let mut values = Vec::new();
+        for (index, value) in self.values.iter().enumerate() {
+            let pointer = format!("/values/{index}");
+            value.meaning.check(&pointer)?;
+            let selector = match (&value.oid, &value.sensor) {
+                (Some(oid), None) => Selector::Object(objects::identifier(oid, &format!("{pointer}/oid"))?),
+                (None, Some(Sensor::Index(index))) => Selector::SensorAt(*index),
+                (None, Some(Sensor::Name(name))) => Selector::SensorNamed(name.clone()),
+                _ => return Err(Error::invalid(pointer, "needs either `oid` or `sensor`")),
+            };
+            values.push((selector, value.meaning.clone()));
+        }
+        Ok(values)
+    }
+
+    /// Checks that the parameters of the login belong to one version and fit together.
+    pub(crate) fn check_login(&self) -> Result<(), Error> {
+        let has_user = self.user.is_some();
+        let has_auth = self.auth_password.is_some();
+        let has_privacy = self.privacy_password.is_some();
+        for (name, is_given, needs, has_that) in [
+            ("user", has_user, "auth_password", has_auth),
+            ("auth_password", has_auth, "user", has_user),
+            ("auth_protocol", self.auth_protocol.is_some(), "user", has_user),
+            ("context", self.context.is_some(), "user", has_user),
+            ("privacy_password", has_privacy, "user", has_user),
+            ("privacy_protocol", self.privacy_protocol.is_some(), "privacy_password", has_privacy),
+        ] {
+            if is_given && !has_that {
+                return Err(Error::invalid(format!("/{name}"), format!("needs `{needs}` too")));
+            }
+        }
+        if has_user && self.community.is_some() {
+            return Err(Error::invalid(
+                "/community",
+                "belongs to version 2c, and `user` to version 3; keep one",
+            ));
+        }
+        for (name, password) in [("auth", &self.auth_password), ("privacy", &self.privacy_password)] {
+            if password.as_ref().is_some_and(|password| password.len() < 8) {
+                return Err(Error::invalid(format!("/{name}_password"), "must have at least 8 characters"));
+            }
+        }
+        // Makers disagree on how to lengthen a key that is too short.
+        if self.privacy_protocol == Some(Cipher::Aes256)
+            && self.auth_protocol.unwrap_or_default().bytes() < 32
+        {
+            return Err(Error::invalid(
+                "/privacy_protocol",
+                "needs `auth_protocol: sha256` or a longer hash",
+            ));
+        }
+        Ok(())
+    }
+}

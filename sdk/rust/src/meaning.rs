@@ -1,0 +1,244 @@
+//! Turns a number that a device holds into a reading: its quantity, unit, scale and accuracy.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::accuracy::Accuracy;
+use crate::change::Change;
+use crate::error::Error;
+use crate::reading::Reading;
+
+/// The number that stands for a value beyond a device's range.
+pub(crate) const OVERLOAD: f64 = 9.9e37;
+
+/// A value as a device holds it.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub enum Raw {
+    /// On or off.
+    Boolean(bool),
+    /// A number that moves in steps, such as a whole number or a number of tenths.
+    Stepped {
+        /// The number.
+        value: f64,
+        /// The size of a step.
+        step: f64,
+    },
+    /// A floating-point number of 32 bits.
+    Single(f32),
+    /// A floating-point number of 64 bits.
+    Double(f64),
+}
+
+impl Raw {
+    /// A whole number.
+    pub fn whole(value: f64) -> Self {
+        Self::Stepped { value, step: 1.0 }
+    }
+
+    /// The number `digits` × 10^`exponent`, without a binary rounding error of the multiplication.
+    pub fn decimal(digits: i64, exponent: i32) -> Self {
+        let times_power = |digits: i64| format!("{digits}e{exponent}").parse().unwrap_or(f64::NAN);
+        Self::Stepped { value: times_power(digits), step: times_power(1) }
+    }
+
+    pub(crate) fn number(self) -> f64 {
+        match self {
+            Self::Boolean(is_on) => f64::from(is_on),
+            Self::Stepped { value, .. } | Self::Double(value) => value,
+            // The shortest decimal that gives the same 32 bits. Widening would turn 8.1 into 8.100000381469727.
+            Self::Single(value) => value.to_string().parse().unwrap_or(f64::NAN),
+        }
+    }
+
+    fn equals(self, number: f64) -> bool {
+        match self {
+            // 32 bits cannot hold a number as exactly as a manifest may write it.
+            Self::Single(value) => value == number as f32,
+            _ => self.number() == number,
+        }
+    }
+}
+
+/// What a device says about the unit of a value.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum DeviceUnit {
+    /// The device names no unit.
+    Unstated,
+    /// The UCUM code of the device's unit.
+    Ucum(&'static str),
+    /// The device's name for a unit whose UCUM code the plugin does not know.
+    Unknown(String),
+}
+
+/// The parameters that say what a device's value means. Flatten it into the parameters that select the value.
+///
+/// ```
+/// # use inquisitor_sdk::{DeviceUnit, Meaning, Raw, Value};
+/// let meaning: Meaning = serde_json::from_str(r#"{"quantity": "temperature", "unit": "Cel", "scale": 0.1}"#)?;
+/// let reading = meaning.reading(Raw::whole(82.0), &DeviceUnit::Unstated)?;
+/// assert_eq!(reading.value, Value::Number(8.2));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug, Clone, PartialEq, Deserialize, JsonSchema)]
+pub struct Meaning {
+    /// What the value is of, as `quantity: temperature`.
+    #[schemars(regex(pattern = r"^[a-z][a-z0-9_]{0,63}$"))]
+    pub quantity: String,
+    /// UCUM code of the unit after scaling, as `unit: Cel`. The default is the unit that the device names.
+    #[schemars(length(min = 1))]
+    #[schemars(extend("format" = "ucum"))]
+    pub unit: Option<String>,
+    /// The number is multiplied by this, as `scale: 0.1`.
+    #[serde(default = "one")]
+    pub scale: f64,
+    /// Added after `scale`.
+    #[serde(default)]
+    pub offset: f64,
+    /// Numbers, before scaling, by which the device says that it has no value, as `invalid: [-32768]`.
+    #[serde(default)]
+    #[schemars(length(max = 16))]
+    pub invalid: Vec<f64>,
+    /// The accuracy in the data sheet, after scaling, as `accuracy: 0.3`.
+    pub accuracy: Option<Accuracy>,
+}
+
+fn one() -> f64 {
+    1.0
+}
+
+impl Meaning {
+    /// Checks what the schema cannot express. `pointer` is the place of these parameters, such as `/values/0`.
+    ///
+    /// # Errors
+    /// If the accuracy is invalid, or a scaled value has no unit.
+    pub fn check(&self, pointer: &str) -> Result<(), Error> {
+        if let Some(accuracy) = self.accuracy {
+            accuracy.check().map_err(|problem| Error::invalid(format!("{pointer}/accuracy"), problem))?;
+        }
+        if self.scale != 1.0 && self.unit.is_none() {
+            let problem = "changes the unit; add the unit after scaling, as `unit: Cel`";
+            return Err(Error::invalid(format!("{pointer}/scale"), problem));
+        }
+        Ok(())
+    }
+
+    /// The reading of a value. Infinity becomes an overload, which the host never counts as within limits.
+    ///
+    /// # Errors
+    /// If the value is NaN or one of the `invalid` numbers, or its unit is in doubt. The message continues a sentence
+    /// that begins with the value's name.
+    pub fn reading(&self, raw: Raw, device_unit: &DeviceUnit) -> Result<Reading, String> {
+        let unit = self.unit_of(device_unit)?;
+        if let Raw::Boolean(is_on) = raw {
+            return Ok(Reading::of(self.quantity.as_str(), is_on).unit(unit));
+        }
+        let scaled = self.scaled(raw.number());
+        if scaled.is_nan() || self.invalid.iter().any(|mark| raw.equals(*mark)) {
+            return Err("holds no value".to_owned());
+        }
+        let value = if scaled.is_infinite() { OVERLOAD.copysign(scaled) } else { scaled };
+        let mut reading = Reading::of(self.quantity.as_str(), value)
+            .unit(unit)
+            .changed(Change::Gain(self.scale))
+            .changed(Change::Offset(self.offset));
+        reading.uncertainty = self.uncertainty(raw, value);
+        Ok(reading)
+    }
+
+    fn unit_of<'a>(&'a self, device_unit: &'a DeviceUnit) -> Result<&'a str, String> {
+        match (self.unit.as_deref(), device_unit) {
+            // Only a scale can turn the device's unit into another one.
+            (Some(unit), DeviceUnit::Ucum(own)) if unit != *own && self.scale == 1.0 => Err(format!(
+                "is in {own}, but its `unit` is {unit}; leave `unit` out, and the host converts the readings"
+            )),
+            (Some(unit), _) => Ok(unit),
+            (None, DeviceUnit::Ucum(own)) => Ok(own),
+            (None, DeviceUnit::Unstated) => Ok("1"),
+            (None, DeviceUnit::Unknown(name)) => Err(format!(
+                "is in {name}, whose UCUM code the plugin does not know; write that code as `unit`"
+            )),
+        }
+    }
+
+    /// Applies `scale` and `offset`. The result is rounded to the decimal places of the exact result, because 82 × 0.1 is
+    /// 8.200000000000001 in binary arithmetic, which would break a limit of 8.2.
+    fn scaled(&self, held: f64) -> f64 {
+        let places = |number: f64| number.to_string().split_once('.').map_or(0, |(_, digits)| digits.len());
+        let places = (places(held) + places(self.scale)).max(places(self.offset));
+        let value = held * self.scale + self.offset;
+        format!("{value:.places$}").parse().unwrap_or(value)
+    }
+
+    fn uncertainty(&self, raw: Raw, value: f64) -> Option<f64> {
+        let stated = self.accuracy?.uncertainty(value)?;
+        match raw {
+            // Such a number is off by up to half a step, however good the sensor is (GUM F.2.2.1).
+            Raw::Stepped { step, .. } if stated > 0.0 => {
+                Some(stated.max((step * self.scale).abs() / 12.0_f64.sqrt()))
+            }
+            _ => Some(stated),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::Value;
+
+    fn meaning(mut fields: serde_json::Value) -> Meaning {
+        fields["quantity"] = "temperature".into();
+        serde_json::from_value(fields).unwrap()
+    }
+
+    #[test]
+    fn numbers_keep_their_decimals() {
+        for (raw, fields, expected) in [
+            (Raw::Single(8.1), json!({}), 8.1),
+            (Raw::decimal(82, -1), json!({}), 8.2),
+            (Raw::decimal(-12, 3), json!({}), -12_000.0),
+            (Raw::whole(482.0), json!({ "scale": 0.1, "offset": -40 }), 8.2),
+            (Raw::Double(f64::INFINITY), json!({ "scale": -1 }), -OVERLOAD),
+        ] {
+            let reading = meaning(fields).reading(raw, &DeviceUnit::Unstated).unwrap();
+            assert_eq!(reading.value, Value::Number(expected), "{raw:?}");
+        }
+    }
+
+    #[test]
+    fn a_mark_for_no_value_is_no_reading() {
+        let marked = meaning(json!({ "invalid": [-999.9, -32768] }));
+        for raw in [Raw::Single(-999.9), Raw::whole(-32768.0), Raw::Double(f64::NAN)] {
+            assert_eq!(marked.reading(raw, &DeviceUnit::Unstated).unwrap_err(), "holds no value");
+        }
+    }
+
+    #[test]
+    fn a_unit_in_doubt_is_never_guessed() {
+        let fahrenheit = DeviceUnit::Ucum("[degF]");
+        let therms = DeviceUnit::Unknown("therms".to_owned());
+        for (fields, device_unit, expected) in [
+            (json!({}), &fahrenheit, Some("[degF]")),
+            (json!({}), &DeviceUnit::Unstated, Some("1")),
+            (json!({}), &therms, None),
+            (json!({ "unit": "J" }), &therms, Some("J")),
+            (json!({ "unit": "Cel" }), &fahrenheit, None),
+            (json!({ "unit": "Cel", "offset": -0.3 }), &fahrenheit, None),
+            (json!({ "unit": "Cel", "scale": 6.25 }), &DeviceUnit::Ucum("mA"), Some("Cel")),
+        ] {
+            let reading = meaning(fields.clone()).reading(Raw::Double(4.0), device_unit).ok();
+            assert_eq!(reading.map(|reading| reading.unit).as_deref(), expected, "{fields}");
+        }
+        assert!(meaning(json!({ "scale": 0.1 })).check("/values/0").is_err());
+    }
+
+    #[test]
+    fn the_size_of_a_step_bounds_the_uncertainty() {
+        let accurate = meaning(json!({ "accuracy": 0.001 }));
+        let uncertainty = |raw| accurate.reading(raw, &DeviceUnit::Unstated).unwrap().uncertainty.unwrap();
+        assert_eq!(uncertainty(Raw::decimal(45, -1)), 0.1 / 12.0_f64.sqrt());
+        assert!(uncertainty(Raw::Double(4.5)) < 0.001);
+    }
+}

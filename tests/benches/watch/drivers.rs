@@ -1,0 +1,83 @@
+//! The cost of a poll for each driver, beside that of `modbus`.
+
+use std::process::Command;
+use std::thread::sleep;
+use std::time::Duration;
+
+use inquisitor_tests::devices::{
+    bacnet_controller, free_udp_port, instrument, opcua_server, snmp_agent, snmp_login, with,
+};
+use inquisitor_tests::peers::{free_port, start, wait_for};
+use inquisitor_tests::server::Server;
+use inquisitor_tests::usage::{bytes_written, processor_time};
+use inquisitor_tests::{repository, target};
+use serde_json::{Value, json};
+
+use crate::{SENSORS, SETTLING, submit};
+
+const POLLS_PER_SECOND: u64 = 5;
+
+pub(crate) fn run(seconds: u64) {
+    println!(
+        "{SENSORS} sensors of each protocol, each polled {POLLS_PER_SECOND} times a second, for {seconds} s"
+    );
+    let ports = [free_port(), free_port(), free_port()];
+    let mut pymodbus = Command::new(target().join("python/tests/bin/python"));
+    pymodbus
+        .arg(repository().join("tests/devices/devices.py"))
+        .args(ports.map(|port| port.to_string()))
+        .arg(target());
+    let _pymodbus = start(&mut pymodbus);
+    wait_for(ports[0]);
+    let agent = snmp_agent(free_udp_port(), &[(1, "Inlet")], "").unwrap();
+    let controller = bacnet_controller().unwrap();
+    let (_server, encrypted) = opcua_server(&["Basic256Sha256_SignAndEncrypt"], 2048).unwrap();
+
+    let address = format!("127.0.0.1:{}", ports[0]);
+    let register =
+        json!({ "at": 0, "type": "float32", "quantity": "temperature", "unit": "Cel", "accuracy": 0.3 });
+    let modbus = json!({
+        "type": "modbus", "parameters": { "address": address, "registers": [register] }, "capabilities": { "tcp": [address] },
+    });
+    let driver = |plugin: &str, parameters: &Value, field: &str, value: &str| {
+        let values = json!({ "values": [{ field: value, "quantity": "temperature", "accuracy": 0.3 }] });
+        instrument("", plugin, &with(parameters, &values))
+    };
+    let mut baseline = None;
+    for (name, instrument) in [
+        ("modbus", modbus),
+        ("snmp, v2c", driver("snmp", &agent.parameters(), "sensor", "Inlet")),
+        ("snmp, v3", driver("snmp", &with(&agent.parameters(), &snmp_login()), "sensor", "Inlet")),
+        ("bacnet", driver("bacnet", &controller.parameters(), "object", "analog-input:1")),
+        ("opcua", driver("opcua", &encrypted, "node", "ns=2;s=Live")),
+    ] {
+        let (time, bytes) = cost(&instrument, seconds);
+        let ratio = time / *baseline.get_or_insert(time);
+        println!(
+            "  {name}: {:.0} µs of a processor, {ratio:.2}× modbus; {bytes:.0} bytes written",
+            time * 1e6
+        );
+    }
+}
+
+/// The host's processor time and written bytes for one poll.
+fn cost(instrument: &Value, seconds: u64) -> (f64, f64) {
+    let server = Server::release(&target(), &["--plugin-dir", "@shipped"]);
+    let allowed =
+        server.run(["tenant", "set", "default", "--allow-tcp", "127.0.0.1:*", "--allow-udp", "127.0.0.1:*"]);
+    assert_eq!(allowed.code, 0, "{}", allowed.stderr);
+    let interval = format!("{}ms", 1000 / POLLS_PER_SECOND);
+    let sensor = |number| with(instrument, &json!({ "id": format!("s{number}"), "probeInterval": interval }));
+    submit(&server, json!({ "id": "plant", "instruments": Vec::from_iter((0..SENSORS).map(sensor)) }));
+    sleep(SETTLING);
+    let polls = || server.metric("inquisitor_instrument_executions_total");
+    let polls_before = polls();
+    let time_before = processor_time(server.process());
+    let bytes_before = bytes_written(server.process());
+    sleep(Duration::from_secs(seconds));
+    let time = processor_time(server.process()) - time_before;
+    let bytes = bytes_written(server.process()) - bytes_before;
+    let polls = polls() - polls_before;
+    assert_eq!(Vec::from_iter(server.outcomes()), ["completed"], "a failed poll costs less than a real one");
+    (time / polls, bytes / polls)
+}

@@ -1,0 +1,105 @@
+//! The plugin `opcua` with a server of asyncua.
+
+use inquisitor_tests::devices::{instrument, opcua_server, until, with};
+use serde_json::{Value, json};
+
+use super::support::{Watch, assert_fails, call, list, plugin_call};
+use crate::proof::members::Members;
+use crate::proof::support::{assert_gap, bundle_of, text};
+
+fn reading(names: &[&str]) -> Value {
+    let value =
+        |name: &&str| json!({ "node": format!("nsu=urn:oven;s={name}"), "quantity": name.to_lowercase() });
+    json!({ "values": Vec::from_iter(names.iter().map(value)) })
+}
+
+#[test]
+fn only_a_good_value_is_a_reading_and_it_has_the_sources_time() {
+    let Some((server, encrypted)) = opcua_server(&["NoSecurity", "Basic256Sha256_SignAndEncrypt"], 2048)
+    else {
+        return;
+    };
+    let names = [
+        "Temperature",
+        "Live",
+        "Door",
+        "Flow",
+        "Recipe",
+        "Broken",
+        "Doubtful",
+        "Forced",
+        "Clamped",
+        "Absent",
+    ];
+    let lines = call("opcua", &with(&encrypted, &reading(&names)));
+    insta::assert_snapshot!(lines.join("\n"));
+    let plain = json!({ "url": encrypted["url"], "security": "none", "timeout": encrypted["timeout"] });
+    assert_eq!(call("opcua", &with(&plain, &reading(&names))), lines);
+    insta::assert_snapshot!("list", list("opcua", &plain, "--list"));
+
+    let temperature = with(&encrypted, &reading(&["Temperature"]));
+    let is_dated_by_source = |parameters: &Value| {
+        plugin_call("opcua", parameters, &[])
+            .stdout
+            .contains("180.5 Cel, confidence 1 at 2026-03-01T12:00:00Z")
+    };
+    assert!(is_dated_by_source(&temperature));
+    assert!(!is_dated_by_source(&with(&temperature, &json!({ "time": "host" }))));
+
+    let pin = encrypted["server_fingerprint"].as_str().unwrap().replace(':', "").to_lowercase();
+    for (more, words) in [
+        (json!({ "server_fingerprint": null }), format!("is not pinned yet. Its fingerprint is {pin}")),
+        (json!({ "server_fingerprint": "00".repeat(32) }), "is not the pinned one".to_owned()),
+        (json!({ "user": "ada", "password": "a wrong guess" }), "check `user` and `password`".to_owned()),
+        (json!({ "security": "none" }), "needs an encrypted connection".to_owned()),
+    ] {
+        assert_fails("opcua", &with(&temperature, &more), &words);
+    }
+
+    let folder = server.folder.path();
+    std::fs::write(folder.join("PASSWORD"), "open sesame").unwrap();
+    std::fs::copy(folder.join("client.key"), folder.join("KEY")).unwrap();
+    let login = json!({ "user": "ada", "password": "${PASSWORD}", "private_key": "${KEY}" });
+    let manifest =
+        json!({ "name": "Oven", "instruments": [instrument("oven", "opcua", &with(&temperature, &login))] });
+    let options = ["--secret-dir", text(folder), "--allow-secret", "PASSWORD", "--allow-secret", "KEY"];
+    let (bundle, run) = bundle_of(folder, &manifest.to_string(), &options);
+    assert_eq!(run["finding"]["verdict"], "MEASURED", "{run:#}");
+    let line_of_key = encrypted["private_key"].as_str().unwrap().lines().nth(10).unwrap();
+    assert!(!Members::read(&bundle).hold("open sesame") && !Members::read(&bundle).hold(line_of_key));
+    assert_gap(&bundle, "KEY");
+}
+
+#[test]
+#[ignore = "slow: starts a server for each policy"]
+fn each_policy_works_with_long_keys_and_long_messages() {
+    for policy in ["Aes128Sha256RsaOaep", "Basic256Sha256", "Aes256Sha256RsaPss"] {
+        let Some((_server, encrypted)) = opcua_server(&[&format!("{policy}_SignAndEncrypt")], 4096) else {
+            return;
+        };
+        // Such names make a request longer than one chunk.
+        let absent = "Absent".repeat(400);
+        let mut parameters = with(&encrypted, &json!({ "user": "ada", "password": "open sesame" }));
+        parameters["values"] =
+            json!(vec![json!({ "node": format!("ns=2;s={absent}"), "quantity": "absent" }); 40]);
+        parameters["values"][39] = json!({ "node": "ns=2;s=Temperature", "quantity": "temperature" });
+        assert_eq!(call("opcua", &parameters)[0], "temperature = 180.5 Cel", "{policy}");
+        let plain = json!({ "url": encrypted["url"], "security": "none" });
+        assert_fails("opcua", &with(&plain, &reading(&["Live"])), "has no endpoint without security");
+    }
+}
+
+#[test]
+fn an_expired_session_is_replaced_and_a_repeated_measurement_counts_once() {
+    let Some((server, encrypted)) = opcua_server(&["Aes256Sha256RsaPss_SignAndEncrypt"], 2048) else {
+        return;
+    };
+    let parameters = with(&encrypted, &reading(&["Counter", "Temperature"]));
+    let watch = Watch::start(vec![instrument("oven", "opcua", &parameters)]);
+    watch.until_more("oven", "counter", 3);
+    let expire = server.folder.path().join("expire");
+    std::fs::write(&expire, "").unwrap();
+    until("the end of the session", || !expire.exists());
+    watch.until_more("oven", "counter", 5);
+    assert_eq!(watch.values("oven", "temperature"), [180.5]);
+}
