@@ -15,6 +15,7 @@ mod order;
 mod parameters;
 mod points;
 mod questions;
+mod shared_quantities;
 mod sources;
 mod steps;
 mod swept;

@@ -68,7 +68,7 @@ impl Pick {
                 sample.value.cells.first().map(|(name, text)| (sample, name.as_str(), text.as_str())),
             );
         }
-        offers.sort_by_key(|(sample, name, _)| (sample.value.measured.is_empty(), *name));
+        offers.sort_by_key(|(sample, name, _)| (sample.value.measured.is_empty(), natural_order(name)));
         offers
     }
 
@@ -94,6 +94,11 @@ impl Pick {
         }
         values
     }
+}
+
+/// A key by which `Probe 9` comes before `Probe 10`.
+fn natural_order(name: &str) -> Vec<Result<u64, &str>> {
+    name.split(['.', ' ', '/']).map(|part| part.parse().map_err(|_| part)).collect()
 }
 
 fn title(replaces: Option<&str>) -> String {

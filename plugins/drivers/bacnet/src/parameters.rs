@@ -15,12 +15,13 @@ use crate::objects;
 /// Parameters of the instrument.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-distinct-quantities" = true))]
 pub(crate) struct Parameters {
     /// Where the device or its router is, as `address: "10.0.0.5:47808"`. 47808 is the usual port.
     #[schemars(regex(pattern = r"^[^/]+:[0-9]+$"))]
     pub(crate) address: String,
     /// What to read, as `values: [{ object: "analog-input:1", quantity: temperature }]`.
-    #[serde(default)]
+    /// `inquisitor plugin call` with `--list` shows what the device offers.
     #[schemars(length(max = 250))]
     values: Vec<Value>,
     /// The device's instance number. With it, each poll first checks that this device answers.

@@ -18,6 +18,10 @@ impl Latest {
         Self { marks, has_changed: false }
     }
 
+    pub(crate) fn has_any(&self, variable: usize) -> bool {
+        self.marks[variable * MARK_BYTES..][..MARK_BYTES] != [0; MARK_BYTES]
+    }
+
     /// Makes this the latest reading of a variable. Returns whether it differs from the previous one.
     pub(crate) fn replace(&mut self, variable: usize, reading: &Reading) -> bool {
         let time = reading.time.unwrap_or_default().to_le_bytes();

@@ -64,19 +64,31 @@ impl Instrument for Opcua {
         }
         let mut poll = Poll::new(context);
         let mut latest = Latest::load(self.nodes.len(), context);
-        for (index, sample) in self.read(context)?.into_iter().enumerate() {
+        let samples = self.read(context)?;
+        let now = context.now();
+        for (index, sample) in samples.into_iter().enumerate() {
             let meaning = &self.meanings[index];
             let time = sample.time(self.clock);
-            let reading = sample
-                .value
-                .and_then(|raw| meaning.reading(raw, &sample.unit))
-                .map(|reading| reading.at(time.unwrap_or_else(|| context.now())))
-                .map_err(|problem| Error::failed(format!("{} {problem}", self.nodes[index])));
-            let is_repeated =
-                time.is_some() && reading.as_ref().is_ok_and(|reading| !latest.replace(index, reading));
-            if !is_repeated {
-                poll.add(&meaning.quantity, reading)?;
+            let mut reading = match sample.value.and_then(|raw| meaning.reading(raw, &sample.unit)) {
+                Ok(reading) => reading.at(time.unwrap_or(now)),
+                Err(problem) => {
+                    poll.add(
+                        &meaning.quantity,
+                        Err(Error::failed(format!("{} {problem}", self.nodes[index]))),
+                    )?;
+                    continue;
+                }
+            };
+            if let Some(time) = time {
+                // The question is about the present. So the time since an old value is unseen, even if no other poll follows.
+                if time < now && !latest.has_any(index) {
+                    reading = reading.of_record(time, now);
+                }
+                if !latest.replace(index, &reading) {
+                    continue;
+                }
             }
+            poll.add(&meaning.quantity, Ok(reading))?;
         }
         latest.store(context)?;
         poll.finish()

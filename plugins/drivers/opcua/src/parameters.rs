@@ -16,12 +16,13 @@ const DEFAULT_PORT: u16 = 4840;
 /// Parameters of the instrument.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-distinct-quantities" = true))]
 pub(crate) struct Parameters {
     /// The server's endpoint, as `url: "opc.tcp://10.0.0.5:4840"`.
     #[schemars(regex(pattern = r"^opc\.tcp://[^/@]+(/.*)?$"))]
     url: String,
     /// What to read, as `values: [{ node: "ns=2;s=Oven.Temperature", quantity: temperature }]`.
-    #[serde(default)]
+    /// `inquisitor plugin call` with `--list` shows what the device offers.
     #[schemars(length(max = 1000))]
     values: Vec<Value>,
     /// `encrypted` signs and encrypts all messages. `none` lets anybody on the network read and change them.
@@ -99,7 +100,10 @@ impl Parameters {
         let (Some(certificate), Some(private_key)) = (&self.certificate, &self.private_key) else {
             let problem = "an encrypted connection needs the plugin's own `certificate` and `private_key`; \
                            for a server without security, write `security: none`";
-            return Err(Error::invalid("", problem));
+            return Err(Error::invalid(
+                if self.certificate.is_none() { "/certificate" } else { "/private_key" },
+                problem,
+            ));
         };
         let login = match (&self.user, &self.password) {
             (Some(user), Some(password)) => Some(Login { user: user.clone(), password: password.clone() }),

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use inquisitor_sdk::{Context, Error, udp};
+use inquisitor_sdk::{Context, Error, log, udp};
 use rasn::types::{ObjectIdentifier, OctetString};
 use rasn_snmp::v2::{BulkPdu, GetBulkRequest, GetRequest, Pdu, Pdus, Response, VarBind, VarBindValue};
 use rasn_snmp::v2c;
 
+use crate::objects::dotted;
 use crate::parameters::Parameters;
 use crate::usm::Usm;
 
@@ -72,14 +73,24 @@ impl Agent {
         mut visit: impl FnMut(&[u32], &VarBindValue) -> bool,
     ) -> Result<(), Error> {
         let mut last = subtree.clone();
+        let mut step = WALK_STEP;
         loop {
             let request_id = self.next_request();
             let variable_bindings = vec![unspecified(last.clone())];
-            let request =
-                BulkPdu { request_id, non_repeaters: 0, max_repetitions: WALK_STEP, variable_bindings };
+            let request = BulkPdu { request_id, non_repeaters: 0, max_repetitions: step, variable_bindings };
             let answer = self.ask(request_id, Pdus::GetBulkRequest(GetBulkRequest(request)), context)?;
             if answer.error_status != Pdu::ERROR_STATUS_NO_ERROR {
-                return Err(Error::failed(format!("the list of objects {}", refusal(answer.error_status))));
+                // One object that the agent cannot read spoils the whole answer, so go on with one at a time.
+                if step > 1 {
+                    step = 1;
+                    continue;
+                }
+                let problem = format!("the list after {} {}", dotted(&last), refusal(answer.error_status));
+                if last == *subtree {
+                    return Err(Error::failed(problem));
+                }
+                log::warn!("{problem}");
+                return Ok(());
             }
             if answer.variable_bindings.is_empty() {
                 return Ok(());

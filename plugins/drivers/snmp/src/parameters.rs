@@ -13,12 +13,13 @@ use crate::objects;
 /// Parameters of the instrument.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-distinct-quantities" = true))]
 pub(crate) struct Parameters {
     /// Where the agent is, as `address: "10.0.0.5:161"`. 161 is the usual port.
     #[schemars(regex(pattern = r"^[^/]+:[0-9]+$"))]
     pub(crate) address: String,
     /// What to read, as `values: [{ sensor: Inlet, quantity: temperature }]`.
-    #[serde(default)]
+    /// `inquisitor plugin call` with `--list` shows what the device offers.
     #[schemars(length(max = 250))]
     values: Vec<Value>,
     /// The community of version 2c. The default is `public`.

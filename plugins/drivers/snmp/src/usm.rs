@@ -18,8 +18,8 @@ const SIGNED: u8 = 1;
 const ENCRYPTED: u8 = 2;
 const REPORTABLE: u8 = 4;
 
-/// The largest answer that the plugin asks for. It fits one Ethernet frame.
-const MAX_MESSAGE: u32 = 1472;
+/// The largest answer that the plugin asks for. It is the most that a datagram holds.
+const MAX_MESSAGE: u32 = 65_507;
 
 /// The counters by which a report names its cause, below `usmStats`.
 const USM_STATS: [u32; 9] = [1, 3, 6, 1, 6, 3, 15, 1, 1];

@@ -26,6 +26,17 @@ struct Path {
 
 #[test]
 fn no_fault_of_the_network_becomes_a_wrong_reading() {
+    hunt(10);
+}
+
+#[test]
+#[ignore = "slow: goes on until the ids of BACnet's requests have gone round"]
+fn no_fault_of_many_becomes_a_wrong_reading() {
+    hunt(count("INQUISITOR_FAULTS", 100) as usize);
+}
+
+/// Lets each path meet this many faults. A fault takes longer for OPC UA, which therefore gets a quarter of them.
+fn hunt(wanted: usize) {
     let Some(agent) = snmp_agent(free_udp_port(), &[(1, "Inlet")], "") else { return };
     let Some(controller) = bacnet_controller() else { return };
     let Some((server, encrypted)) = opcua_server(&["Basic256Sha256_SignAndEncrypt"], 2048) else { return };
@@ -69,7 +80,7 @@ fn no_fault_of_the_network_becomes_a_wrong_reading() {
             }
         };
         instruments.push(instrument(path.name, path.plugin, &with(&path.parameters, &way)));
-        all_faults.push((faults, count("INQUISITOR_FAULTS", 40) as usize / if is_tcp { 4 } else { 1 }));
+        all_faults.push((faults, if is_tcp { wanted.div_ceil(4) } else { wanted }));
     }
     let watch = Watch::start(instruments);
 

@@ -1,6 +1,7 @@
 //! The plugin `opcua` with a server of asyncua.
 
 use inquisitor_tests::devices::{instrument, opcua_server, until, with};
+use inquisitor_tests::run_manifest;
 use serde_json::{Value, json};
 
 use super::support::{Watch, assert_fails, call, list, plugin_call};
@@ -46,6 +47,16 @@ fn only_a_good_value_is_a_reading_and_it_has_the_sources_time() {
     assert!(is_dated_by_source(&temperature));
     assert!(!is_dated_by_source(&with(&temperature, &json!({ "time": "host" }))));
 
+    for (name, verdict) in [("Live", "VERIFIED"), ("Temperature", "INCONCLUSIVE")] {
+        let manifest = json!({
+            "name": "An old value shows nothing about the present",
+            "instruments": [instrument("oven", "opcua", &with(&plain, &reading(&[name])))],
+            "requirements": [{ "quantity": name.to_lowercase(), "unit": "Cel", "max": 200, "decision": { "rule": "simple_acceptance" } }],
+        });
+        let run = run_manifest(server.folder.path(), &manifest.to_string(), &[]).json();
+        assert_eq!(run["finding"]["verdict"], verdict, "{run:#}");
+    }
+
     let pin = encrypted["server_fingerprint"].as_str().unwrap().replace(':', "").to_lowercase();
     for (more, words) in [
         (json!({ "server_fingerprint": null }), format!("is not pinned yet. Its fingerprint is {pin}")),
@@ -80,8 +91,9 @@ fn each_policy_works_with_long_keys_and_long_messages() {
         // Such names make a request longer than one chunk.
         let absent = "Absent".repeat(400);
         let mut parameters = with(&encrypted, &json!({ "user": "ada", "password": "open sesame" }));
-        parameters["values"] =
-            json!(vec![json!({ "node": format!("ns=2;s={absent}"), "quantity": "absent" }); 40]);
+        let entry =
+            |number| json!({ "node": format!("ns=2;s={absent}"), "quantity": format!("absent_{number}") });
+        parameters["values"] = Value::from_iter((0..40).map(entry));
         parameters["values"][39] = json!({ "node": "ns=2;s=Temperature", "quantity": "temperature" });
         assert_eq!(call("opcua", &parameters)[0], "temperature = 180.5 Cel", "{policy}");
         let plain = json!({ "url": encrypted["url"], "security": "none" });

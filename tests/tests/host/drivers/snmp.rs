@@ -8,7 +8,10 @@ use crate::proof::members::Members;
 use crate::proof::support::{assert_agrees, assert_gap, bundle_of, text};
 
 fn agent() -> Option<Device> {
-    snmp_agent(free_udp_port(), &[(1, "Inlet"), (2, "Supply"), (3, "Spare"), (4, "Spare")], "")
+    // Together, these are longer than an Ethernet frame.
+    let long_text = |row| format!("override .1.3.6.1.4.1.32473.5.{row} octet_str {}\n", "x".repeat(250));
+    let long_texts = String::from_iter((1..=10).map(long_text));
+    snmp_agent(free_udp_port(), &[(1, "Inlet"), (2, "Supply"), (3, "Spare"), (4, "Spare")], &long_texts)
 }
 
 #[test]
@@ -33,7 +36,12 @@ fn values_are_scaled_and_bad_ones_give_no_reading() {
     let lines = call("snmp", &with(&agent.parameters(), &json!({ "values": values })));
     insta::assert_snapshot!(lines.join("\n"));
     insta::assert_snapshot!("list", list("snmp", &agent.parameters(), "--list"));
-    assert_fails("snmp", &agent.parameters(), "`--list` shows what the device offers");
+    let without_values = plugin_call("snmp", &agent.parameters(), &[]).stderr;
+    assert!(without_values.contains("`--list` shows what the device offers"), "{without_values}");
+    let twins =
+        json!({ "values": [{ "sensor": 1, "quantity": "heat" }, { "sensor": 6, "quantity": "heat" }] });
+    let refused = plugin_call("snmp", &with(&agent.parameters(), &twins), &[]).stderr;
+    assert!(refused.contains("would hide the other's alarms"), "{refused}");
 }
 
 #[test]
@@ -51,6 +59,7 @@ fn each_kind_of_login_is_accepted_or_explained() {
     ] {
         assert_eq!(call("snmp", &with(&ada, &login)), ["temperature = 21.5 Cel"], "{login}");
     }
+    assert!(list("snmp", &ada, "--list").contains("1.3.6.1.4.1.32473.9.0"), "a long text ends no list");
     for (login, words) in [
         (json!({ "user": "nobody" }), "does not know this `user`"),
         (json!({ "auth_password": "a wrong guess" }), "check `auth_password`"),

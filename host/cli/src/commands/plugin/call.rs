@@ -26,7 +26,8 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall)
         let [_, step_schema] = &callable.schemas;
         let can_list = step_schema["properties"].get(LIST).is_some();
         anyhow::ensure!(can_list, "{} cannot list the values of a device", args.file.display());
-        let [_, step] = &mut given;
+        let [own, step] = &mut given;
+        own.entry("values").or_insert(serde_json::json!([]));
         step.insert(LIST.to_owned(), narrowed.as_str().into());
     }
     let recorder = Arc::<Recorder>::default();
