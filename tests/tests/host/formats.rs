@@ -51,12 +51,24 @@ fn document(server: &Server, path: &str) -> Value {
     serde_json::from_slice(&body(server, path)).unwrap()
 }
 
+/// Checks that a person's password still works.
+fn assert_comes_back(server: &Server, person: &Value) {
+    let text = |name: &str| person[name].as_str().unwrap();
+    let form = format!("name={}&password={}", text("name"), text("password").replace(' ', "+"));
+    let headers = [("Content-Type", "application/x-www-form-urlencoded")];
+    let request = Request { method: "POST", path: "/sign-in", headers: &headers, body: form.as_bytes() };
+    let address = server.url().trim_start_matches("http://");
+    assert_eq!(ask(address, &request, PATIENCE).unwrap().status, 303);
+}
+
 /// Starts a host on the folder, and checks that everything is there and that work goes on.
 fn assert_whole(folder: TempDir, format: u16) {
     let expected = std::fs::read(folder.path().join("expected.json")).unwrap();
     let expected: Value = serde_json::from_slice(&expected).unwrap();
     let text = |name: &str| expected[name].as_str().unwrap();
-    let server = Server::on(folder, &[]);
+    let secrets_key =
+        Vec::from_iter(expected["secrets_key"].as_str().into_iter().flat_map(|key| ["--secrets-key", key]));
+    let server = Server::on(folder, &secrets_key);
 
     for (path, then) in expected["documents"].as_object().unwrap() {
         assert_says(&document(&server, path), then, path);
@@ -86,6 +98,10 @@ fn assert_whole(folder: TempDir, format: u16) {
         let headers = [("X-Inquisitor-Key", text(key))];
         let address = server.url().trim_start_matches("http://");
         assert_eq!(ask(address, &Request::get("/v1/me").with(&headers), PATIENCE).unwrap().status, status);
+    }
+
+    if format >= 10 {
+        assert_comes_back(&server, &expected["person"]);
     }
 
     let running = text("running");
