@@ -3,14 +3,16 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::peers;
 use crate::process::{output, run};
+use crate::{peers, plugins};
 
 /// A program of the tests' Python environment. It writes no caches beside the sources.
 pub(super) fn program(repository: &Path, name: &str) -> anyhow::Result<Command> {
     let mut command = Command::new(peers::python(repository)?.join(name));
     command.current_dir(repository).env("PYTHONDONTWRITEBYTECODE", "1");
-    command.env("RUFF_NO_CACHE", "true").env("MYPY_CACHE_DIR", "/dev/null");
+    command.env("RUFF_NO_CACHE", "true");
+    // Each run would otherwise analyse the standard library again.
+    command.env("MYPY_CACHE_DIR", plugins::target_dir(repository).join("python/mypy"));
     Ok(command)
 }
 

@@ -103,11 +103,21 @@ fn world(seed: u64) -> World {
 
 #[test]
 fn no_bad_point_is_verified_and_no_good_sweep_is_falsified() {
+    hunt(160);
+}
+
+#[test]
+#[ignore = "slow: judges 640 sweeps"]
+fn no_bad_point_is_verified_in_many_sweeps() {
+    hunt(640);
+}
+
+fn hunt(seeds: u64) {
     // A combined value may be more certain than one reading, so near a limit the guard band alone decides.
     const CLEAR: f64 = 4.0 * U;
     let mut verified = 0;
     let mut falsified = 0;
-    for seed in 0..640 {
+    for seed in 0..seeds {
         let World { bench, form, tolerated, truths } = world(seed);
         let finding = bench.finding();
         let context = || format!("seed {seed}, {form:?}: {truths:?}\n{}", why(&finding));
@@ -141,5 +151,5 @@ fn no_bad_point_is_verified_and_no_good_sweep_is_falsified() {
             falsified += 1;
         }
     }
-    assert!(verified > 50 && falsified > 50, "{verified} and {falsified}");
+    assert!(verified > seeds / 16 && falsified > seeds / 16, "{verified} and {falsified}");
 }

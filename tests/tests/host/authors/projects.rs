@@ -47,12 +47,30 @@ fn new_projects_in_typescript() {
     if !has_node() {
         return;
     }
-    let (mut desk, server) = (Desk::new(), Server::start());
-    desk.use_host(&server);
+    let desk = Desk::new();
     for (name, template) in [("meter", "device"), ("table", "table")] {
         desk.ok(&format!("inquisitor plugin new {name} --language typescript --template {template}; cd {name}; npm install; npm test"));
         // This is also the lint of the SDK.
         desk.ok(&format!("cd {name}; npx --yes oxlint@1.99.0 --deny-warnings --ignore-pattern node_modules"));
+    }
+    desk.ok("sed -i '/quantity:/s/voltage/volts/' meter/probe.ts");
+    let errors = desk.ok("cd meter; ! npx tsc");
+    assert!(errors.lines().count() == 2 && errors.contains("Property 'volts' is missing"), "{errors}");
+}
+
+#[test]
+#[ignore = "slow: builds and compiles a component for each edit"]
+fn the_loop_of_an_author_in_typescript() {
+    if !has_node() {
+        return;
+    }
+    let mut desk = Desk::new();
+    let server = Server::start();
+    desk.use_host(&server);
+    for (name, template) in [("meter", "device"), ("table", "table")] {
+        desk.ok(&format!(
+            "inquisitor plugin new {name} --language typescript --template {template}; cd {name}; npm install"
+        ));
     }
     work_on(&mut desk, "node meter/simulator.mjs", "probe.ts", "--server $INQUISITOR_SERVER");
     let digest = desk.ok("sha256sum meter/target/meter.wasm | cut -c -64");
@@ -61,9 +79,6 @@ fn new_projects_in_typescript() {
     desk.wait_for("dev.log", "failed: \"ERROR\" is not a number (probe.ts, line 18)");
     desk.ok("sed -i s/parameters.address/parameters.adress/ meter/probe.ts");
     desk.wait_for("dev.log", "Property 'adress' does not exist");
-    desk.ok("sed -i 's/parameters.adress/parameters.address/; /quantity:/s/voltage/volts/' meter/probe.ts");
-    let errors = desk.ok("cd meter; ! npx tsc");
-    assert!(errors.lines().count() == 2 && errors.contains("Property 'volts' is missing"), "{errors}");
 }
 
 #[test]

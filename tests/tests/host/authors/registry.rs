@@ -77,68 +77,70 @@ fn oras_and_we_read_each_other_and_a_change_is_refused() {
 
 #[test]
 fn a_policy_accepts_only_the_plugins_that_its_signer_has_signed() {
-    for (format, ending) in [("", ""), ("--new-bundle-format=false", ".sig")] {
-        let Some(mut desk) = registry("") else { return };
-        let server = Server::start();
-        desk.use_host(&server);
-        desk.ok("cosign generate-key-pair; cosign generate-key-pair --output-key-prefix other");
-        desk.set("good", desk.ok("inquisitor plugin publish 1.0.0.wasm oci://$registry/lab/a:good"));
-        desk.set("bad", desk.ok("inquisitor plugin publish 1.1.0.wasm oci://$registry/lab/a:bad"));
-        desk.write("own.yaml", "id: own\ninstruments: [{ type: bench-thermal }, { type: humidity }]");
-        desk.write(
-            "script.yaml",
-            "instruments: [{ type: python, parameters: { script: 'def observe(step): ...' } }]",
-        );
-        desk.ok("inquisitor plugin push 1.0.0.wasm; inquisitor tenant set default --signer lab=cosign.pub");
-        desk.fails("inquisitor tenant set default --signer lab=cosign.key", "no public P-256 key");
-        desk.fails("inquisitor submit own.yaml", "`bench-thermal@1.0.0` must be signed by lab");
-        desk.fails("inquisitor submit script.yaml", "runs a script");
-        desk.fails("inquisitor plugin push 1.1.0.wasm", "a file has no signature");
-        desk.fails(
-            &format!("{SIGN} {format} --key other.key $good; inquisitor plugin push oci://$good"),
-            "of other keys",
-        );
-        desk.says(
-            &format!("{SIGN} {format} --key cosign.key $good; inquisitor plugin push oci://$good"),
-            "signed by lab (key sha256:",
-        );
+    assert_only_signed_plugins_run("", "");
+}
 
-        desk.ok(&format!(
-            "oras tag $registry/lab/a:sha256-${{good##*:}}{ending} sha256-${{bad##*:}}{ending}"
-        ));
-        desk.fails("inquisitor plugin push oci://$bad", "no signature for its digest");
-        desk.fails(
-            "oras tag $bad good; inquisitor plugin push oci://$registry/lab/a:good --replace",
-            "no signature for its digest",
-        );
+#[test]
+#[ignore = "slow: signs everything once more"]
+fn a_policy_accepts_the_older_format_of_signatures_too() {
+    assert_only_signed_plugins_run("--new-bundle-format=false", ".sig");
+}
 
-        // An unsigned mirror takes no signature away, and a tenant can bring its own for a shared plugin.
-        desk.ok(
-            "inquisitor tenant create open; inquisitor plugin publish 1.0.0.wasm oci://$registry/mirror:1",
-        );
-        desk.says("inquisitor plugin push oci://$registry/mirror:1", "signed by lab");
-        desk.says(
-            "inquisitor tenant create b --signer b=other.pub; inquisitor plugin push oci://$good --tenant b",
-            "signed by b",
-        );
+/// `format` has cosign's options for the format of signatures, and `ending` is the ending of their tags.
+fn assert_only_signed_plugins_run(format: &str, ending: &str) {
+    let Some(mut desk) = registry("") else { return };
+    let server = Server::start();
+    desk.use_host(&server);
+    desk.ok("cosign generate-key-pair; cosign generate-key-pair --output-key-prefix other");
+    desk.set("good", desk.ok("inquisitor plugin publish 1.0.0.wasm oci://$registry/lab/a:good"));
+    desk.set("bad", desk.ok("inquisitor plugin publish 1.1.0.wasm oci://$registry/lab/a:bad"));
+    desk.write("own.yaml", "id: own\ninstruments: [{ type: bench-thermal }, { type: humidity }]");
+    desk.write(
+        "script.yaml",
+        "instruments: [{ type: python, parameters: { script: 'def observe(step): ...' } }]",
+    );
+    desk.ok("inquisitor plugin push 1.0.0.wasm; inquisitor tenant set default --signer lab=cosign.pub");
+    desk.fails("inquisitor tenant set default --signer lab=cosign.key", "no public P-256 key");
+    desk.fails("inquisitor submit own.yaml", "`bench-thermal@1.0.0` must be signed by lab");
+    desk.fails("inquisitor submit script.yaml", "runs a script");
+    desk.fails("inquisitor plugin push 1.1.0.wasm", "a file has no signature");
+    desk.fails(
+        &format!("{SIGN} {format} --key other.key $good; inquisitor plugin push oci://$good"),
+        "of other keys",
+    );
+    desk.says(
+        &format!("{SIGN} {format} --key cosign.key $good; inquisitor plugin push oci://$good"),
+        "signed by lab (key sha256:",
+    );
 
-        server.signal("TERM");
-        let server = Server::on(server.ended().1, &[]);
-        desk.use_host(&server);
-        desk.says("inquisitor submit own.yaml --watch; inquisitor export own --file own.tar; inquisitor verify own.tar | tr -s ' \n' ' '", "signed by lab (key");
-        desk.says("inquisitor verify own.tar", "AGREES");
-        for (path, named) in
-            [("/plugins", "signed by lab"), ("/v1/ledger/entries?limit=100", "\"signers\":[\"lab (key")]
-        {
-            assert!(
-                String::from_utf8(server.ask("GET", path, b"").unwrap()).unwrap().contains(named),
-                "{path}"
-            );
-        }
-        desk.ok("cosign generate-key-pair --output-key-prefix next; inquisitor tenant set default --signer lab=next.pub");
-        desk.fails("inquisitor submit own.yaml", "of other keys");
-        desk.ok("inquisitor tenant set default --signer; inquisitor submit own.yaml");
+    desk.ok(&format!("oras tag $registry/lab/a:sha256-${{good##*:}}{ending} sha256-${{bad##*:}}{ending}"));
+    desk.fails("inquisitor plugin push oci://$bad", "no signature for its digest");
+    desk.fails(
+        "oras tag $bad good; inquisitor plugin push oci://$registry/lab/a:good --replace",
+        "no signature for its digest",
+    );
+
+    // An unsigned mirror takes no signature away, and a tenant can bring its own for a shared plugin.
+    desk.ok("inquisitor tenant create open; inquisitor plugin publish 1.0.0.wasm oci://$registry/mirror:1");
+    desk.says("inquisitor plugin push oci://$registry/mirror:1", "signed by lab");
+    desk.says(
+        "inquisitor tenant create b --signer b=other.pub; inquisitor plugin push oci://$good --tenant b",
+        "signed by b",
+    );
+
+    server.signal("TERM");
+    let server = Server::on(server.ended().1, &[]);
+    desk.use_host(&server);
+    desk.says("inquisitor submit own.yaml --watch; inquisitor export own --file own.tar; inquisitor verify own.tar | tr -s ' \n' ' '", "signed by lab (key");
+    desk.says("inquisitor verify own.tar", "AGREES");
+    for (path, named) in
+        [("/plugins", "signed by lab"), ("/v1/ledger/entries?limit=100", "\"signers\":[\"lab (key")]
+    {
+        assert!(String::from_utf8(server.ask("GET", path, b"").unwrap()).unwrap().contains(named), "{path}");
     }
+    desk.ok("cosign generate-key-pair --output-key-prefix next; inquisitor tenant set default --signer lab=next.pub");
+    desk.fails("inquisitor submit own.yaml", "of other keys");
+    desk.ok("inquisitor tenant set default --signer; inquisitor submit own.yaml");
 }
 
 #[test]
