@@ -22,9 +22,10 @@ DROP = """(files) => {
 
 def launch(playwright: Playwright) -> Browser:
     """Starts the machine's Chromium. It makes no requests of its own, and resolves no names."""
-    program = shutil.which("chromium")
+    # The whole browser starts its own user interface for each context, which takes four times as long.
+    program = shutil.which("chromium-headless-shell") or shutil.which("chromium")
     if program is None:
-        raise RuntimeError("`chromium` is not on the path")
+        raise RuntimeError("neither `chromium-headless-shell` nor `chromium` is on the path")
     offline = ["--disable-background-networking", "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
     return playwright.chromium.launch(executable_path=program, args=offline)
 

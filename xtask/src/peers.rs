@@ -38,7 +38,11 @@ pub(crate) const NFTABLES: Program = Program { name: "nft", package: "nftables" 
 pub(crate) const NPM: Program = Program { name: "npm", package: "npm" };
 
 /// The browser in which the pages are tested.
-pub(crate) const CHROMIUM: Program = Program { name: "chromium", package: "chromium" };
+const CHROMIUM: Program = Program { name: "chromium", package: "chromium" };
+
+/// The same without a user interface. The tests prefer it, because it is faster.
+const HEADLESS_CHROMIUM: Program =
+    Program { name: "chromium-headless-shell", package: "chromium-headless-shell" };
 
 /// Sends the HTTP requests of the tutorials.
 pub(crate) const CURL: Program = Program { name: "/usr/bin/curl", package: "curl" };
@@ -94,6 +98,11 @@ impl Program {
         let is_installed = succeeds(Command::new("sh").args(["-c", script, self.name]));
         (!is_installed).then(|| format!("`{}` is missing (Debian's package {})", self.name, self.package))
     }
+}
+
+/// Why neither kind of Chromium can run here.
+pub(crate) fn no_chromium() -> Option<String> {
+    CHROMIUM.obstacle().and(HEADLESS_CHROMIUM.obstacle())
 }
 
 /// Require a program.

@@ -7,7 +7,9 @@ use crate::process::{part, run};
 use crate::{peers, plugins, test};
 
 pub(crate) fn run_screenshot(repository: &Path) -> anyhow::Result<()> {
-    peers::debian(&peers::CHROMIUM)?;
+    if let Some(obstacle) = peers::no_chromium() {
+        anyhow::bail!(obstacle);
+    }
     plugins::check_and_copy(repository)?;
     part("build and lints", || test::rust::build(repository))?;
     run(Command::new(peers::python(repository)?.join("python"))

@@ -8,7 +8,7 @@ use crate::process::run;
 
 /// Why the pages cannot be tested here.
 pub(super) fn no_browser() -> Option<String> {
-    peers::CHROMIUM.obstacle().or_else(|| peers::NPM.obstacle())
+    peers::no_chromium().or_else(|| peers::NPM.obstacle())
 }
 
 /// Install axe-core, and run the tests of `tests/browser` that match an expression of pytest's markers.
