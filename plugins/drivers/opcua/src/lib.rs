@@ -1,9 +1,8 @@
 //! `opcua`: reads variables of an OPC UA server, over a signed and encrypted channel.
 //!
 //! From the wire upwards: `transport` has the TCP messages, `channel` the secure channel, and `session` the login.
-//! `policy`, `keys` and `certificate` have the cryptography. `nodes` names nodes, `values` reads them, `latest` notices repeated
-//! measurements, `units` has the
-//! engineering units, and `list` finds what a server offers.
+//! `policy`, `keys` and `certificate` have the cryptography. `nodes` names nodes, `values` reads them, and `latest` notices
+//! repeated measurements. `units` has the engineering units, and `list` finds what a server offers.
 
 #![deny(unsafe_code)]
 
@@ -72,10 +71,8 @@ impl Instrument for Opcua {
             let mut reading = match sample.value.and_then(|raw| meaning.reading(raw, &sample.unit)) {
                 Ok(reading) => reading.at(time.unwrap_or(now)),
                 Err(problem) => {
-                    poll.add(
-                        &meaning.quantity,
-                        Err(Error::failed(format!("{} {problem}", self.nodes[index]))),
-                    )?;
+                    let why = Error::failed(format!("{} {problem}", self.nodes[index]));
+                    poll.add(&meaning.quantity, Err(why))?;
                     continue;
                 }
             };
