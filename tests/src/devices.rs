@@ -6,14 +6,12 @@
 use std::net::UdpSocket;
 use std::path::Path;
 use std::process::Command;
-use std::thread;
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::peers::{Peer, free_port, installed, start};
-use crate::server::{LONG_TIMEOUT, PATIENCE};
+use crate::server::{LONG_TIMEOUT, patiently};
 use crate::{repository, target};
 
 /// A running device.
@@ -46,11 +44,7 @@ impl Device {
 
 /// Waits until a condition holds.
 pub fn until(what: &str, holds: impl Fn() -> bool) {
-    let end = Instant::now() + PATIENCE;
-    while !holds() {
-        assert!(Instant::now() < end, "waited in vain for {what}");
-        thread::sleep(Duration::from_millis(20));
-    }
+    assert!(patiently(|| holds().then_some(())).is_some(), "waited in vain for {what}");
 }
 
 /// A UDP port that was free a moment ago.

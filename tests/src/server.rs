@@ -137,15 +137,8 @@ impl Server {
     ///
     /// # Panics
     /// If it returns nothing in time. The message contains the host's log.
-    pub fn until<T>(&self, what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
-        let end = Instant::now() + PATIENCE;
-        loop {
-            if let Some(answer) = ask() {
-                return answer;
-            }
-            assert!(Instant::now() < end, "{what} did not come; the host's log:\n{}", self.log());
-            std::thread::sleep(Duration::from_millis(20));
-        }
+    pub fn until<T>(&self, what: &str, ask: impl FnMut() -> Option<T>) -> T {
+        patiently(ask).unwrap_or_else(|| panic!("{what} did not come; the host's log:\n{}", self.log()))
     }
 
     /// The host's address.
@@ -321,5 +314,17 @@ impl Drop for Server {
         // It may have ended by itself.
         let _ = self.child.kill();
         let _ = self.child.wait();
+    }
+}
+
+/// Asks until there is an answer. Returns `None` if there is none within [`PATIENCE`].
+pub(crate) fn patiently<T>(mut ask: impl FnMut() -> Option<T>) -> Option<T> {
+    let end = Instant::now() + PATIENCE;
+    loop {
+        let answer = ask();
+        if answer.is_some() || Instant::now() >= end {
+            return answer;
+        }
+        std::thread::sleep(Duration::from_millis(20));
     }
 }

@@ -94,12 +94,14 @@ pub(crate) async fn load_used(catalogue: &Catalogue, runtime: &Runtime, validate
 
 /// Loads each plugin that is not loaded yet and whose name or alias satisfies `wanted`.
 pub(crate) async fn load(catalogue: &Catalogue, runtime: &Runtime, wanted: impl Fn(&str) -> bool) {
-    for broken in catalogue.load_built_in(runtime, &wanted).await {
+    // A built-in plugin compiles in seconds, and needs no note.
+    let mut large = catalogue.unloaded();
+    large.retain(|name| wanted(name) && shipped::BUILT_IN.iter().all(|built_in| built_in.name != name));
+    let loading = catalogue.load_on_demand(runtime, wanted);
+    let failed =
+        if large.is_empty() { loading.await } else { compiling(runtime, &large.join(", "), loading).await };
+    for broken in failed {
         print::note(&format!("warning: {} is left out: {}", broken.name, broken.message));
-    }
-    let large = catalogue.unloaded();
-    if large.iter().any(|name| wanted(name)) {
-        compiling(runtime, &large.join(", "), catalogue.load_large(runtime)).await;
     }
 }
 

@@ -99,7 +99,7 @@ fn modbus(address: &str) -> Value {
 
 /// The instrument with more parameters.
 fn with(mut instrument: Value, parameters: &Value) -> Value {
-    instrument["parameters"].as_object_mut().unwrap().extend(parameters.as_object().unwrap().clone());
+    instrument["parameters"] = inquisitor_tests::devices::with(&instrument["parameters"], parameters);
     instrument
 }
 

@@ -134,6 +134,16 @@ fn a_plugin_folder_replaces_the_shipped_plugins_unless_they_are_named_too() {
 }
 
 #[test]
+fn the_installed_folder_stands_for_the_drivers_too() {
+    let installed = Installation::new();
+    for (folder, drivers) in [("lib/inquisitor/plugins", 1), ("mine", 0)] {
+        installed.write(&format!("{folder}/plain.wasm"), std::fs::read(test_component("plain")).unwrap());
+        let listed = installed.good(&format!("inquisitor plugin list --plugin-dir \"$PWD/{folder}\""));
+        assert_eq!(listed.lines().filter(|line| line.starts_with("snmp")).count(), drivers, "{listed}");
+    }
+}
+
+#[test]
 fn a_missing_python_plugin_comes_with_the_command_that_installs_it() {
     let installed = Installation::new();
     let command = "`inquisitor plugin install python`";

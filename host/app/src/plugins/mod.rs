@@ -56,21 +56,13 @@ impl Plugins {
         }
     }
 
-    /// The names of the shipped plugins that are loaded on demand, and are not loaded yet. These are the drivers and
-    /// the large components.
-    pub(crate) fn unloaded(&self) -> Result<Vec<String>> {
-        let catalogue = self.loaded()?;
-        Ok([catalogue.deferred(), catalogue.unloaded()].concat())
-    }
-
-    /// Loads those of the [unloaded](Self::unloaded) plugins whose name `wanted` accepts. If the timeout expires,
+    /// Loads those of the [unloaded](Catalogue::unloaded) plugins whose name `wanted` accepts. If the timeout expires,
     /// loading continues in the background.
     ///
     /// # Errors
     /// [`AppError::Loading`] while a plugin is being compiled, which may take a minute or two the first time.
     pub async fn load_on_demand(&self, wanted: impl Fn(&str) -> bool, timeout: Duration) -> Result<()> {
-        self.loaded()?.find_large();
-        let mut unloaded = self.unloaded()?;
+        let mut unloaded = self.loaded()?.unloaded();
         unloaded.retain(|name| wanted(name));
         if unloaded.is_empty() {
             return Ok(());
@@ -81,11 +73,8 @@ impl Plugins {
         let loaded = self.loaded_on_demand.clone();
         let loading = tokio::spawn(async move {
             let is_wanted = |name: &str| unloaded.iter().any(|one| one == name);
-            for broken in catalogue.load_built_in(&runtime, is_wanted).await {
+            for broken in catalogue.load_on_demand(&runtime, is_wanted).await {
                 tracing::error!(plugin = broken.name, "a plugin is left out: {}", broken.message);
-            }
-            if catalogue.unloaded().iter().any(|name| is_wanted(name)) {
-                catalogue.load_large(&runtime).await;
             }
             loaded.send_replace(());
         });

@@ -17,11 +17,12 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     app.gate.require(principal, Action::PluginRead).await?;
     let limit = page::limit(query.limit)?;
     let after = query.cursor.as_deref().map(position_of).transpose()?;
+    app.plugins.loaded()?.find_large();
     // Ignore an error from plugins that are still being compiled. The response lists those plugins in
     // `loading` instead.
     let _ = app.plugins.load_on_demand(|_| true, LOAD_TIMEOUT).await;
     let installed = app.plugins.loaded()?.installed();
-    let loading = app.plugins.unloaded()?;
+    let loading = app.plugins.loaded()?.unloaded();
     let registry = app.conductor.registry();
     let page = off_thread(move || {
         let mut found: Vec<(Position, &Installed)> = installed
@@ -46,9 +47,10 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
 /// compiled. Does not wait for compilation.
 pub async fn all(app: &App, principal: &Principal) -> Result<(Vec<Plugin>, Vec<String>)> {
     app.gate.require(principal, Action::PluginRead).await?;
+    app.plugins.loaded()?.find_large();
     let _ = app.plugins.load_on_demand(|_| true, std::time::Duration::ZERO).await;
     let mut installed = app.plugins.loaded()?.installed();
-    let loading = app.plugins.unloaded()?;
+    let loading = app.plugins.loaded()?.unloaded();
     installed.retain(|one| is_visible(one, principal.sees()));
     let registry = app.conductor.registry();
     let sees = principal.tenant.clone();

@@ -71,14 +71,14 @@ pub struct Catalogue {
 
 impl Catalogue {
     /// Loads a catalogue for a single command-line run. This is like [`Catalogue::load_files`], but a
-    /// built-in plugin is not compiled until [`Catalogue::load_built_in`] asks for it.
+    /// built-in plugin is not compiled until [`Catalogue::load_on_demand`] asks for it.
     pub async fn load(runtime: &Runtime, sources: &PluginFiles) -> Self {
         Self::from(shipped::load(runtime, sources, BuiltIns::Later, |_, _| {}).await)
     }
 
     /// Loads the shipped plugins in this order: the individually named files, the built-in plugins, and the
-    /// `*.wasm` files of the folders by name. Drivers are left for [`Catalogue::load_built_in`], and large
-    /// files in the folders for [`Catalogue::load_large`]. Never fails: plugins that cannot be loaded are listed in
+    /// `*.wasm` files of the folders by name. Drivers and large files are left for
+    /// [`Catalogue::load_on_demand`]. Never fails: plugins that cannot be loaded are listed in
     /// [`Catalogue::broken`]. All plugins become visible together, at the end.
     ///
     /// Compiling may take long, so `tell` is called before each plugin with the number loaded so far and the
@@ -88,9 +88,17 @@ impl Catalogue {
         self.change(|current| current.replace_files(plugins));
     }
 
-    /// Loads each built-in plugin that is not loaded yet, if `wanted` accepts its name or an alias. Returns
-    /// the plugins that failed to load. Concurrent callers wait.
-    pub async fn load_built_in(&self, runtime: &Runtime, wanted: impl Fn(&str) -> bool) -> Vec<Broken> {
+    /// Loads each [unloaded](Self::unloaded) plugin, if `wanted` accepts its name or an alias. Returns the plugins that
+    /// failed to load. Concurrent callers wait.
+    pub async fn load_on_demand(&self, runtime: &Runtime, wanted: impl Fn(&str) -> bool) -> Vec<Broken> {
+        let mut failed = self.load_built_in(runtime, &wanted).await;
+        if self.now().unloaded_names().any(&wanted) {
+            failed.extend(self.load_large(runtime).await);
+        }
+        failed
+    }
+
+    async fn load_built_in(&self, runtime: &Runtime, wanted: impl Fn(&str) -> bool) -> Vec<Broken> {
         let _alone = self.loading_built_in.lock().await;
         let now = self.now();
         let needed = now.deferred.iter().filter(|built_in| built_in.names().any(&wanted));
@@ -113,13 +121,14 @@ impl Catalogue {
     }
 
     /// Loads the large components in the folders that are not loaded yet. A plugin is left out if a plugin
-    /// with the same name was already loaded from a file. Concurrent callers wait.
-    pub async fn load_large(&self, runtime: &Runtime) {
+    /// with the same name was already loaded from a file.
+    async fn load_large(&self, runtime: &Runtime) -> Vec<Broken> {
         let _alone = self.loading_large.lock().await;
+        let mut failed = Vec::new();
         for path in &self.now().unloaded {
             let loaded = load_file(runtime, path).await;
             if let Err(broken) = &loaded {
-                tracing::error!(plugin = broken.name, "a plugin is left out: {}", broken.message);
+                failed.push(broken.clone());
             }
             self.change(|plugins| {
                 plugins.unloaded.retain(|unloaded| unloaded != path);
@@ -130,6 +139,7 @@ impl Catalogue {
                 }
             });
         }
+        failed
     }
 
     /// Looks for large components that were installed or replaced since the folders were read. Returns whether there are any.
@@ -147,14 +157,11 @@ impl Catalogue {
         is_changed
     }
 
-    /// Names of the large components that are not loaded.
+    /// Names of the built-in plugins and the large components that are not loaded yet.
     pub fn unloaded(&self) -> Vec<String> {
-        self.now().unloaded_names().map(str::to_owned).collect()
-    }
-
-    /// Names of the built-in plugins that are not loaded.
-    pub fn deferred(&self) -> Vec<String> {
-        self.now().deferred.iter().map(|built_in| built_in.name.to_owned()).collect()
+        let now = self.now();
+        let built_in = now.deferred.iter().map(|built_in| built_in.name);
+        built_in.chain(now.unloaded_names()).map(str::to_owned).collect()
     }
 
     /// A catalogue of one plugin.

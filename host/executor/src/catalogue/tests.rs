@@ -80,7 +80,7 @@ async fn a_driver_is_loaded_on_demand_and_yields_to_any_other_plugin_of_its_name
 
     catalogue.load_files(&runtime, &sources, |_, _| {}).await;
     assert!(matches!(plain(), Err(ResolveError::NotLoaded { .. })));
-    catalogue.load_built_in(&runtime, |_| true).await;
+    catalogue.load_on_demand(&runtime, |_| true).await;
     assert_eq!(plain(), Ok(digests[0].clone()));
     catalogue.add_uploaded(runtime.load(&older).await.unwrap(), &record(&digests[1], None));
     assert_eq!(plain(), Ok(digests[1].clone()), "an upload for all tenants");
@@ -89,7 +89,7 @@ async fn a_driver_is_loaded_on_demand_and_yields_to_any_other_plugin_of_its_name
     std::fs::write(folder.path().join("plain.wasm"), older).unwrap();
     catalogue.load_files(&runtime, &sources, |_, _| {}).await;
     assert_eq!(plain(), Ok(digests[1].clone()), "a file, before the driver is loaded");
-    catalogue.load_built_in(&runtime, |_| true).await;
+    catalogue.load_on_demand(&runtime, |_| true).await;
     assert_eq!(plain(), Ok(digests[1].clone()), "a file, after that");
 }
 

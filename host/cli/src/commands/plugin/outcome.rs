@@ -42,12 +42,12 @@ pub(super) fn show(global: &Global, report: &Report) -> anyhow::Result<()> {
         outcome,
         error,
         observation: report.result.as_ref().ok(),
-        offers: offers_in(report),
+        offers: report.result.as_ref().map(offers::among).unwrap_or_default(),
         logs: &report.logs,
         denials: &report.denials,
         usage: &report.usage,
     };
-    print::result(global.output, &document, || text(report))
+    print::result(global.output, &document, || text(report, &document.offers))
 }
 
 /// Formats a failure. For a denied capability, the text names the command-line flag that grants the
@@ -80,11 +80,10 @@ pub(super) fn with_flag(failure: &Failure) -> String {
     format!("capability denied: {asked}; to grant it, add {flag}")
 }
 
-fn text(report: &Report) -> anyhow::Result<String> {
+fn text(report: &Report, offers: &[Offer]) -> anyhow::Result<String> {
     let mut out = String::new();
-    let offers = offers_in(report);
     match &report.result {
-        Ok(_) if !offers.is_empty() => writeln!(out, "{}", offers_table(&offers).trim_end())?,
+        Ok(_) if !offers.is_empty() => writeln!(out, "{}", offers_table(offers).trim_end())?,
         Ok(observation) => {
             writeln!(out, "completed with {} reading(s)", observation.len())?;
             for reading in observation.readings.iter().take(MAX_SHOWN) {
@@ -133,10 +132,6 @@ fn text(report: &Report) -> anyhow::Result<String> {
         writeln!(out, "  log lines dropped over the limit  {}", usage.dropped_log_lines)?;
     }
     Ok(out)
-}
-
-fn offers_in(report: &Report) -> Vec<Offer> {
-    report.result.as_ref().map(offers::among).unwrap_or_default()
 }
 
 fn offers_table(offers: &[Offer]) -> String {
@@ -202,9 +197,9 @@ mod tests {
             message: "no answer".to_owned(),
             retry_after: Some(TimeSpan::from_millis(1500)),
         };
-        let shown = text(&report(Err(unavailable))).unwrap();
+        let shown = text(&report(Err(unavailable)), &[]).unwrap();
         assert!(shown.starts_with("unavailable: no answer\n  worth another try after 1.5 s\n"), "{shown}");
-        let shown = text(&report(Err(Failure::Failed { message: "broken".to_owned() }))).unwrap();
+        let shown = text(&report(Err(Failure::Failed { message: "broken".to_owned() })), &[]).unwrap();
         assert!(shown.starts_with("failed: broken\n\nused"), "{shown}");
     }
 
@@ -222,7 +217,7 @@ mod tests {
 
     #[test]
     fn state_to_keep_is_shown() {
-        let shown = text(&report(Ok(Observation::default()))).unwrap();
+        let shown = text(&report(Ok(Observation::default())), &[]).unwrap();
         assert!(shown.contains("  state       2.00 KiB to keep\n"), "{shown}");
     }
 }
