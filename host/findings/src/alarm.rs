@@ -9,6 +9,7 @@ use inquisitor_values::{InquiryId, TimeSpan, Timestamp, default_at_end};
 use serde::ser::SerializeStruct as _;
 use serde::{Deserialize, Serialize, Serializer};
 
+use crate::channels::instrument_of;
 use crate::finding::{Finding, Gap, MAX_STRETCHES};
 
 /// How long an acknowledgement covers an open alarm, unless the person chooses another time.
@@ -320,7 +321,8 @@ pub struct Pause {
 impl Pause {
     /// Whether the pause applies to a subject.
     pub fn covers(&self, subject: &str) -> bool {
-        self.subjects.is_empty() || self.subjects.iter().any(|own| own == subject)
+        self.subjects.is_empty()
+            || self.subjects.iter().any(|own| own == subject || own == instrument_of(subject))
     }
 
     /// Returns whether the pause is in effect at this time.

@@ -92,6 +92,7 @@ pub fn conclude_period(
 ) -> Option<Draft> {
     let mut carryover = carryover.clone();
     carryover.stints.clone_from(&question.edits.stints);
+    carryover.channel_edits = question.channel_edits();
     let mut judged = Vec::new();
     let mut relay = carryover.clone();
     for part in question.parts() {
@@ -198,9 +199,11 @@ fn with_evidence<T>(
     let failures = Vec::from_iter(failures.iter().filter(|failure| failure.is_of_measurement(plan)).cloned());
     let mut losses = carryover.losses.clone();
     losses.merge(&carryover.recoverable);
+    let channels = carryover.channels.clone().with(plan, &table);
     let evidence = Evidence {
         plan,
         table: &table,
+        channels: &channels,
         judged: &judged,
         units: &units,
         estimator: &estimator,

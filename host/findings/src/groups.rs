@@ -13,6 +13,8 @@
 //!
 //! The readings of one point of a sweep are one moment, whatever their times.
 
+use std::collections::BTreeMap;
+
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::arithmetic;
@@ -78,6 +80,22 @@ pub(crate) fn group(table: &Table<'_>, keep: impl Fn(Row) -> bool) -> Vec<Group>
         }
     }
     groups
+}
+
+/// Splits each group into one for each of its channels.
+pub(crate) fn by_channel(table: &Table<'_>, groups: Vec<Group>) -> Vec<Group> {
+    if table.firsts().all(|row| table.channel(row).is_none()) {
+        return groups;
+    }
+    let mut split = Vec::new();
+    for Group { quantity, instrument, rows } in groups {
+        let mut channels: BTreeMap<Option<&str>, Vec<Row>> = BTreeMap::new();
+        for row in rows {
+            channels.entry(table.channel(row)).or_default().push(row);
+        }
+        split.extend(channels.into_values().map(|rows| Group { quantity, instrument, rows }));
+    }
+    split
 }
 
 pub(crate) fn of_quantity(groups: &[Group], quantity: u32) -> &[Group] {

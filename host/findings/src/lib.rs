@@ -21,6 +21,7 @@
 //! | `estimate` | what a quantity was, and what its uncertainty is made of |
 //! | [`arbitration`] | combines instruments; one file for each method, each a pure function |
 //! | [`requirements`] | decides whether a quantity stayed within its limits all the time |
+//! | [`channels`] | several sensors of one instrument and quantity |
 //! | [`alarm`] | alarms, acknowledgements and pauses |
 //! | [`watching`] | the judge of a watch: present states, and which alarms open and close |
 //! | [`revisions`] | a record with edits of its manifest |
@@ -53,6 +54,7 @@ pub mod belief;
 mod believing;
 mod calibration;
 mod categorical;
+pub mod channels;
 mod column;
 mod completeness;
 mod conclude;

@@ -9,6 +9,7 @@ use inquisitor_values::Timestamp;
 
 use crate::axioms::{self, Judged};
 use crate::calibration::Calibrations;
+use crate::channels::Channels;
 use crate::quantity_units;
 use crate::reading::Observed;
 use crate::table::{MAX_MAGNITUDE, Table};
@@ -18,6 +19,8 @@ use crate::table::{MAX_MAGNITUDE, Table};
 pub struct Number<'a> {
     /// Id of the instrument.
     pub instrument: &'a str,
+    /// The same as `instrument`, unless the reading is of a [channel](crate::channels).
+    pub subject: &'a str,
     /// Name of the step.
     pub step: &'a str,
     /// The time of the reading.
@@ -46,6 +49,7 @@ struct Taken<'a> {
     table: Table<'a>,
     units: Vec<Option<&'a str>>,
     judged: Judged,
+    channels: Channels,
 }
 
 impl<'a> Numbers<'a> {
@@ -68,15 +72,21 @@ impl<'a> Numbers<'a> {
     }
 
     /// Returns the numeric readings of a quantity, in the order of the plan's steps.
-    pub fn of(&self, quantity: &str) -> impl Iterator<Item = Number<'a>> {
-        let Taken { table, judged, .. } = self.taken();
+    pub fn of(&self, quantity: &str) -> impl Iterator<Item = Number<'_>> {
+        let Taken { table, judged, channels, .. } = self.taken();
         let quantity = table.quantity_named(quantity);
         let is_meant = move |row: &u32| {
             let at = *row as usize;
             Some(table.quantity[at]) == quantity && table.numeric[at] && table.raw[at].abs() <= MAX_MAGNITUDE
         };
-        table.rows().filter(is_meant).map(|row| Number {
-            instrument: table.instruments[table.instrument(row) as usize],
+        let rows = table.runs().flat_map(|run| {
+            let instrument = table.instruments[table.instrument(run.start) as usize];
+            let subject = channels.subject_of(table, run.start).unwrap_or(instrument);
+            run.map(move |row| (row, instrument, subject))
+        });
+        rows.filter(move |(row, ..)| is_meant(row)).map(|(row, instrument, subject)| Number {
+            instrument,
+            subject,
             step: &table.observed(row).step,
             time: table.time[row as usize],
             value: table.value[row as usize],
@@ -94,7 +104,8 @@ impl<'a> Numbers<'a> {
             let units = quantity_units::choose(self.plan, &table, |_| None);
             let calibrations = Calibrations::new(self.plan, &table, &units);
             let judged = axioms::judge(self.plan, &mut table, &units, &calibrations, self.stop);
-            Taken { table, units, judged }
+            let channels = Channels::default().with(self.plan, &table);
+            Taken { table, units, judged, channels }
         })
     }
 }

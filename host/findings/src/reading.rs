@@ -185,6 +185,21 @@ pub const IMPORTED: &str = "inquisitor:imported";
 /// The name of the attribute that marks a series whose sensor reports only changes.
 pub const HOLDS: &str = "inquisitor:holds";
 
+/// The name of the attribute that names a reading's [channel](crate::channels).
+pub const CHANNEL: &str = "inquisitor:channel";
+/// The name of the attribute that says how many channels of the quantity the instrument has at least.
+pub const CHANNEL_COUNT: &str = "inquisitor:channels";
+/// The name of the attribute that marks a text as the reason why its channel has no value.
+pub const MISSING: &str = "inquisitor:missing";
+
+/// Returns the channel that these attributes name.
+pub fn channel_in(attributes: &BTreeMap<String, Value>) -> Option<&str> {
+    match attributes.get(CHANNEL)? {
+        Value::Text(name) => Some(name),
+        _ => None,
+    }
+}
+
 /// The name of the attribute that says when a record began, if its first rows have no values.
 pub const RECORD_FROM: &str = "record_from";
 /// The name of the attribute that says when such a record ended.

@@ -12,6 +12,8 @@ use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Arbitration, Axiom, Calibration, Derived, Requirement, Subject};
 use inquisitor_values::{TimeSpan, Timestamp};
 
+use crate::channels;
+
 /// For each requirement and instrument, the time during which the requirement applied to the instrument.
 pub type Stints = BTreeMap<String, BTreeMap<String, Range<Timestamp>>>;
 
@@ -26,6 +28,12 @@ const IMPORTED: &str = " (imported)";
 pub fn id_of(part: &str) -> &str {
     let part = part.strip_suffix(IMPORTED).unwrap_or(part);
     part.split_once(EARLIER).map_or(part, |(id, _)| id)
+}
+
+/// Like [`id_of`], for a subject that may be a channel.
+pub(crate) fn subject_of(part: &str) -> String {
+    let (instrument, channel) = channels::split(part);
+    format!("{}{channel}", id_of(instrument))
 }
 
 /// Returns the name under which the imported readings of an instrument are judged and exported.
@@ -267,6 +275,25 @@ impl Combined {
         let is_listed = !(whole.instruments.is_empty() || asked.instruments.is_empty());
         whole.instruments = stints.keys().filter(|_| is_listed).cloned().collect();
         whole.from = asked.from.max(Some(time.start));
+    }
+
+    /// Returns for each instrument the times of the edits that may have changed its channels, in order.
+    pub(crate) fn channel_edits(&self) -> BTreeMap<String, Vec<Timestamp>> {
+        let replaced = &self.edits.replaced;
+        let mut all: BTreeMap<String, Vec<Timestamp>> = BTreeMap::new();
+        for (position, Replaced { plan: before, until }) in replaced.iter().enumerate() {
+            let after = replaced.get(position + 1).map_or(&self.plan, |next| &next.plan);
+            for (id, old) in &before.instruments {
+                if after
+                    .instruments
+                    .get(id)
+                    .is_some_and(|new| new.digest != old.digest || new.parameters != old.parameters)
+                {
+                    all.entry(id.clone()).or_default().push(*until);
+                }
+            }
+        }
+        all
     }
 
     /// Returns the plans to evaluate. Together they contain each requirement once, with the axioms,

@@ -13,7 +13,7 @@ use inquisitor_values::Timestamp;
 
 use crate::column::Column;
 use crate::duplicates::StandIns;
-use crate::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
+use crate::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value, channel_in};
 
 /// The maximum number of readings in one finding. This many readings take about 4 GB of memory. The
 /// arithmetic could handle more.
@@ -326,6 +326,10 @@ impl<'a> Table<'a> {
             Place::Single(reading) => &reading.attributes,
             Place::Of(series) => &series.attributes,
         }
+    }
+
+    pub(crate) fn channel(&self, row: Row) -> Option<&'a str> {
+        channel_in(self.attributes(row))
     }
 
     /// Returns the time that counts for a reading when silent instruments are detected. It is the reading's

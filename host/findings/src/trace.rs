@@ -67,10 +67,23 @@ pub(crate) struct Trace<'t> {
 
 /// The traces of a quantity, one for each instrument that gave a reading of it, in order of the instruments.
 pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -> Vec<Trace<'t>> {
-    let mut of_instruments: BTreeMap<u32, Vec<Range<Row>>> = BTreeMap::new();
+    traces_by(table, judged, quantity, |_| Some(())).into_iter().map(|((), trace)| trace).collect()
+}
+
+/// Like [`traces`], but an instrument has a trace for each key of its rows. Rows without a key are left out.
+pub(crate) fn traces_by<'t, K: Ord>(
+    table: &'t Table<'_>,
+    judged: &Judged,
+    quantity: u32,
+    key: impl Fn(Row) -> Option<K>,
+) -> Vec<(K, Trace<'t>)> {
+    let mut of_instruments: BTreeMap<(u32, K), Vec<Range<Row>>> = BTreeMap::new();
     for run in table.runs() {
-        if table.numeric[run.start as usize] && table.quantity[run.start as usize] == quantity {
-            of_instruments.entry(table.instrument(run.start)).or_default().push(run);
+        if table.numeric[run.start as usize]
+            && table.quantity[run.start as usize] == quantity
+            && let Some(key) = key(run.start)
+        {
+            of_instruments.entry((table.instrument(run.start), key)).or_default().push(run);
         }
     }
     let lists =
@@ -94,9 +107,9 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
     lists
         .into_iter()
         .zip(&spacings)
-        .filter_map(|(list, spacing)| {
+        .zip(of_instruments.into_keys())
+        .filter_map(|((list, spacing), (instrument, key))| {
             let rows = list.all();
-            let instrument = table.instrument(rows.first()?.row);
             let of_record = spacing.filter(|_| table.reads_record[instrument as usize]);
             let between_readings = of_record.or_else(|| interval(rows.iter().map(|point| point.time)));
             let of_record = of_record.map(|interval| INTERVALS_SEEN * interval);
@@ -136,7 +149,7 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
                 // against `max_gap`.
                 (first, last) = (first.min(*from), last.max(*until));
             }
-            Some(Trace {
+            let trace = Trace {
                 instrument,
                 list: if excluded.is_empty() { list } else { list.with_rows(usable) },
                 cut_off,
@@ -145,7 +158,8 @@ pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -
                 span: (first, last),
                 between_readings,
                 sampling_interval: *spacing,
-            })
+            };
+            Some((key, trace))
         })
         .collect()
 }

@@ -64,7 +64,7 @@ fn file_or_plugin_name(instrument: &Instrument) -> String {
     {
         return name;
     }
-    instrument.kind.split('@').next().unwrap_or_default().to_owned()
+    instrument.plugin_name().to_owned()
 }
 
 fn fill_requirement_ids(requirements: &mut [Requirement], body: At<'_>) {

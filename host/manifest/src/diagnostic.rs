@@ -152,8 +152,6 @@ codes! {
     UnwatchedInstrument = "unwatched-instrument", Warning;
     /// Two instruments read the very same data.
     DuplicateInstrument = "duplicate-instrument", Warning;
-    /// A watched instrument reads several values under the name of one quantity.
-    SharedQuantity = "shared-quantity", Warning;
     /// An axiom states a limit that was probably meant as a requirement.
     LimitAsAxiom = "limit-as-axiom", Warning;
     /// An input has no default, and no value was given.

@@ -11,7 +11,7 @@ use inquisitor_journal::{Command, Journal as _, JournalError};
 use inquisitor_manifest::spec::ReceiverKind;
 use serde_json::Value;
 
-use crate::alarms::{Item, deliveries, with_ages};
+use crate::alarms::{Item, deliveries, with_causes};
 use crate::bulletins::{Board, Bulletin};
 use crate::message::Message;
 use crate::recipient::Recipient;
@@ -101,7 +101,7 @@ impl Batch {
         };
         match channel.receiver.kind {
             _ if channel.receiver.is_person() => {
-                let items = with_ages(&sender.conductor, items).await;
+                let items = with_causes(&sender.conductor, items).await;
                 services::tell(channel, &Message::of(&items, &channel.pages, channel.now)).await?;
             }
             ReceiverKind::Alertmanager => alertmanager::post(channel, items).await?,

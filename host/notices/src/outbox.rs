@@ -338,5 +338,6 @@ fn item(
         chatters: false,
         edit: None,
         age: None,
+        failure: None,
     })
 }

@@ -147,9 +147,9 @@ fn write_readings(
         // The current instrument, the prefix of its rows, and whether its rows have times.
         let mut current = (None, String::new(), true);
         for number in numbers.of(quantity) {
-            if current.0 != Some(number.instrument) {
-                let names = format!("{},{},", cell(number.instrument), cell(quantity));
-                current = (Some(number.instrument), names, !untimed.contains(&(number.instrument, quantity)));
+            if current.0 != Some(number.subject) {
+                let names = format!("{},{},", cell(number.subject), cell(quantity));
+                current = (Some(number.subject), names, !untimed.contains(&(number.subject, quantity)));
             }
             to.write_all(current.1.as_bytes())?;
             if current.2 {

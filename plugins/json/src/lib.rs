@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use inquisitor_payload::{LastMeasured, Place, http_time};
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Accuracy, Capability, Context, Error, Instrument, NoParameters, Observation, http,
-    log,
+    ANY_QUANTITY, About, Accuracy, Capability, Channel, Context, Error, Instrument, NoParameters,
+    Observation, Poll, http, log,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -81,6 +81,8 @@ fn fingerprint(url: &str) -> u16 {
 
 struct Document {
     parameters: Parameters,
+    /// The channel of each value.
+    channels: Vec<Channel>,
 }
 
 impl Instrument for Document {
@@ -103,7 +105,10 @@ impl Instrument for Document {
                 return Err(Error::invalid(format!("/values/{index}/accuracy"), message));
             }
         }
-        Ok(Self { parameters })
+        let channels = Channel::all(
+            parameters.values.iter().map(|field| (field.quantity.as_str(), field.value.clone())),
+        );
+        Ok(Self { parameters, channels })
     }
 
     fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
@@ -127,35 +132,7 @@ impl Instrument for Document {
             };
         }
         let age = measured(&last, &response, context.now());
-        let mut observation = context.observation();
-        let mut missing = Vec::new();
-        for field in &self.parameters.values {
-            match field.place().read(&last.document) {
-                Ok(mut reading) => {
-                    reading.time = reading.time.or(age);
-                    if last.seen.is_new(&field.value, &reading) {
-                        observation.push(reading)?;
-                    } else {
-                        log::info!("{} was not measured again since it was read last", field.quantity);
-                    }
-                }
-                Err(why) => {
-                    log::warn!("no reading of {}: {why}", field.quantity);
-                    missing.push((&field.quantity, why));
-                }
-            }
-        }
-        for (quantity, why) in &missing {
-            observation.note_unread(quantity, why)?;
-        }
-        if let Some((_, why)) = missing.first().filter(|_| observation.is_empty()) {
-            // A device often has no value while it measures.
-            let value = |field: &Field| last.document.pointer(&field.value);
-            let is_absent =
-                self.parameters.values.iter().any(|field| value(field).is_some_and(Json::is_null));
-            let message = format!("{url}: {why}");
-            return Err(if is_absent { Error::unavailable(message) } else { Error::failed(message) });
-        }
+        let observation = self.read(&mut last, age, context)?;
         // Without a validator, the server sends the whole document every time.
         if last.etag.is_none() && last.modified.is_none() {
             last.document = Json::Null;
@@ -174,6 +151,30 @@ impl Instrument for Document {
 }
 
 impl Document {
+    /// Takes the new values from the document. `age` is the time of those that have none of their own.
+    fn read(&self, last: &mut Last, age: Option<i64>, context: &Context) -> Result<Observation, Error> {
+        let Parameters { url, values, .. } = &self.parameters;
+        let mut poll = Poll::new(context);
+        for (field, channel) in values.iter().zip(&self.channels) {
+            let mut reading = field.place().read(&last.document);
+            if let Ok(reading) = &mut reading {
+                reading.time = reading.time.or(age);
+                if !last.seen.is_new(&field.value, reading) {
+                    log::info!("{} was not measured again since it was read last", field.quantity);
+                    continue;
+                }
+            }
+            poll.add(channel, reading.map_err(Error::failed))?;
+        }
+        poll.finish().map_err(|why| {
+            // A device often has no value while it measures.
+            let is_absent =
+                values.iter().any(|field| last.document.pointer(&field.value).is_some_and(Json::is_null));
+            let message = format!("{url}: {}", why.message());
+            if is_absent { Error::unavailable(message) } else { Error::failed(message) }
+        })
+    }
+
     fn ask(&self, last: &Last, context: &Context) -> Result<http::Response, Error> {
         let timeout = Duration::try_from_secs_f64(self.parameters.timeout).unwrap_or(Duration::from_secs(10));
         let mut request =

@@ -12,7 +12,7 @@ mod tests;
 
 use inquisitor_payload::OVERLOAD;
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Capability, Context, Error, Instrument, Observation, Reading, log,
+    ANY_QUANTITY, About, Capability, Channel, Context, Error, Instrument, Observation, Reading, log,
 };
 
 use device::Device;
@@ -20,6 +20,8 @@ use parameters::{Parameters, Step};
 
 struct Line {
     parameters: Parameters,
+    /// The channel of each query.
+    channels: Vec<Channel>,
     /// Kept connected between calls.
     device: Option<Device>,
 }
@@ -36,7 +38,10 @@ impl Instrument for Line {
 
     fn open(parameters: Parameters, _context: &Context) -> Result<Self, Error> {
         parameters.check()?;
-        Ok(Self { parameters, device: None })
+        let queries = &parameters.queries;
+        let channels =
+            Channel::all(queries.iter().map(|query| (query.quantity.as_str(), query.name_among(queries))));
+        Ok(Self { parameters, channels, device: None })
     }
 
     fn observe(&mut self, step: Step, context: &Context) -> Result<Observation, Error> {
@@ -54,7 +59,7 @@ impl Instrument for Line {
             device.command(command, &self.parameters, context)?;
         }
         let (mut observation, mut overloads) = (context.observation(), context.observation());
-        for query in &self.parameters.queries {
+        for (query, channel) in self.parameters.queries.iter().zip(&self.channels) {
             let value = match device.read(query, &self.parameters, context) {
                 Ok(value) => value,
                 Err(error) if overloads.is_empty() => return Err(error),
@@ -65,8 +70,9 @@ impl Instrument for Line {
                     return Ok(overloads);
                 }
             };
-            let mut reading =
-                Reading::of(query.quantity.as_str(), value).unit(query.unit.as_str()).at(context.now());
+            let mut reading = channel.mark(
+                Reading::of(query.quantity.as_str(), value).unit(query.unit.as_str()).at(context.now()),
+            );
             if value.abs() == OVERLOAD {
                 overloads.push(reading.clone())?;
             } else {

@@ -78,6 +78,15 @@ pub(crate) struct Query {
     pub(crate) accuracy: Option<Accuracy>,
 }
 
+impl Query {
+    /// Names the value by the first of `all` queries that reads it, as in `query 2`. A pattern would make a poor name.
+    pub(crate) fn name_among(&self, all: &[Self]) -> String {
+        let is_same =
+            |other: &Self| other.ask == self.ask && other.pattern.0.as_str() == self.pattern.0.as_str();
+        format!("query {}", all.iter().position(is_same).unwrap_or(0) + 1)
+    }
+}
+
 /// A command that prepares or sets the device.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(

@@ -13,7 +13,7 @@ mod rtu;
 mod tests;
 
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Capability, Context, DeviceUnit, Error, Instrument, Meaning, NoParameters,
+    ANY_QUANTITY, About, Capability, Channel, Context, DeviceUnit, Error, Instrument, Meaning, NoParameters,
     Observation, Poll, Raw, Reading,
 };
 
@@ -25,6 +25,8 @@ struct Modbus {
     parameters: Parameters,
     /// The meaning of each register.
     meanings: Vec<Meaning>,
+    /// The channel of each register.
+    channels: Vec<Channel>,
     blocks: Vec<Block>,
     /// Kept connected between calls.
     device: Option<Device>,
@@ -44,7 +46,9 @@ impl Instrument for Modbus {
         parameters.check()?;
         let blocks = blocks::of(&parameters.registers, parameters.max_registers);
         let meanings = parameters.registers.iter().map(Register::meaning).collect();
-        Ok(Self { parameters, meanings, blocks, device: None })
+        let channels =
+            Channel::all(parameters.registers.iter().map(|one| (one.quantity.as_str(), one.name())));
+        Ok(Self { parameters, meanings, channels, blocks, device: None })
     }
 
     fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
@@ -64,7 +68,7 @@ impl Instrument for Modbus {
                     Ok(data) => reading(register, &self.meanings[index], block, data),
                     Err(exception) => Err(exception.clone()),
                 };
-                poll.add(&register.quantity, reading.map(|reading| reading.at(time)))?;
+                poll.add(&self.channels[index], reading.map(|reading| reading.at(time)))?;
             }
         }
         self.device = Some(device);

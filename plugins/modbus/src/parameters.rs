@@ -210,6 +210,18 @@ impl Register {
         if self.table.is_of_bits() { 1 } else { self.kind.words() }
     }
 
+    /// Names the register, as in `holding 7`.
+    pub(crate) fn name(&self) -> String {
+        let table = match self.table {
+            Table::Holding => "holding",
+            Table::Input => "input",
+            Table::Coil => "coil",
+            Table::Discrete => "discrete",
+        };
+        format!("{table} {}", self.at)
+    }
+
+    /// A register declares these fields itself, because its `unit` is required: Modbus has no units.
     pub(crate) fn meaning(&self) -> Meaning {
         Meaning {
             quantity: self.quantity.clone(),

@@ -92,7 +92,7 @@ fn an_exception_has_its_name_and_leaves_the_others() {
         if request[9] == 9 { refuse(request, 2) } else { answer(request, &[0, 5]).into() }
     });
     assert_eq!(one.observe(json!({})).unwrap().len(), 1);
-    assert!(one.logs()[0].message.starts_with("no reading of flow: failed: 1 holding register at 9"));
+    assert!(one.logs()[0].message.starts_with("no reading of flow: 1 holding register at 9"));
     let all = bench(registers, move |request| refuse(request, 6)).observe(json!({})).unwrap_err();
     assert_eq!(
         all.to_string(),

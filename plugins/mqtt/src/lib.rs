@@ -5,9 +5,12 @@
 
 #![deny(missing_docs, unsafe_code)]
 
+mod channels;
 mod parameters;
 #[cfg(test)]
 mod tests;
+
+use std::collections::BTreeMap;
 
 use inquisitor_payload::LastMeasured;
 use inquisitor_sdk::{
@@ -17,6 +20,7 @@ use inquisitor_sdk::{
 use inquisitor_units::Word;
 use serde_json::Value as Json;
 
+use channels::Channels;
 use parameters::{Parameters, Topic};
 
 /// The most readings of one step, so that they fit into a result. Further values are a loss.
@@ -55,6 +59,10 @@ impl Instrument for Mqtt {
         let state = context.load_state().and_then(|bytes| serde_json::from_slice(&bytes).ok());
         let mut seen: LastMeasured = state.unwrap_or_default();
         let mut observation = context.observation();
+        let mut channels: BTreeMap<&str, Channels<'_>> = BTreeMap::new();
+        for entry in &self.0.topics {
+            channels.entry(&entry.quantity).or_default().add(entry);
+        }
         let mut is_heard = vec![false; self.0.topics.len()];
         // The quantity and the span of the values that are beyond the limits.
         let mut rest: Option<(&str, i64, i64)> = None;
@@ -87,7 +95,8 @@ impl Instrument for Mqtt {
                         let is_new = entry.time.is_none()
                             || seen.is_new(&format!("{} {}", row.topic, entry.value), &reading);
                         if is_new || !row.is_retained {
-                            observation.push(reading)?;
+                            observation
+                                .push(channels[entry.quantity.as_str()].mark(reading, entry, row.topic))?;
                         }
                     }
                     Err(why) if observation.losses().len() < MAX_LOSSES => {

@@ -27,7 +27,10 @@ fn a_value_is_a_reading_at_the_time_of_its_arrival() {
     assert_eq!(found, [(Some(0), Some(1.25)), (Some(1), Some(1.5)), (Some(2), Some(9.9e37))]);
     let reading = &observation.readings()[0];
     assert_eq!(reading.uncertainty, Some(0.01 / 3.0_f64.sqrt()));
-    assert_eq!(reading.attributes, [("topic".to_owned(), "tank/1".into())]);
+    assert_eq!(
+        reading.attributes,
+        Reading::of("level", 0).attribute("topic", "tank/1").channel("tank/1", 0).attributes
+    );
     assert_eq!(bench.logs()[0].message, "no reading of flow: no message on `flow` had the value");
 }
 

@@ -19,7 +19,9 @@ mod parameters;
 mod tests;
 mod waveform;
 
-use inquisitor_sdk::{ANY_QUANTITY, About, Calibration, Capability, Context, Error, Instrument, Observation};
+use inquisitor_sdk::{
+    ANY_QUANTITY, About, Calibration, Capability, Channel, Context, Error, Instrument, Observation,
+};
 
 use collect::Collector;
 use meter::Meter;
@@ -92,7 +94,11 @@ impl Scpi {
         context: &Context,
     ) -> Result<(Observation, Option<Meter>), Error> {
         let mut collector = Collector::new(&self.parameters, context);
-        let asked = queries.iter().try_for_each(|query| collector.ask(query, &mut meter));
+        let channels = Channel::all(queries.iter().map(|query| (query.quantity.as_str(), query.name())));
+        let asked = queries
+            .iter()
+            .zip(&channels)
+            .try_for_each(|(query, channel)| collector.ask(query, channel, &mut meter));
         match asked.and_then(|()| meter.check_errors(context)) {
             Ok(()) => Ok((collector.finish()?, Some(meter))),
             Err(error) => Ok((collector.overloads(error)?, None)),

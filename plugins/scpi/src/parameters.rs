@@ -102,6 +102,16 @@ pub(crate) struct Query {
     pub(crate) accuracy: Option<Accuracy>,
 }
 
+impl Query {
+    /// Names the value that the query reads, as in `READ? #2`.
+    pub(crate) fn name(&self) -> String {
+        match self.field {
+            Some(field) => format!("{} #{field}", self.ask),
+            None => self.ask.clone(),
+        }
+    }
+}
+
 fn five() -> f64 {
     5.0
 }

@@ -5,6 +5,7 @@ pub const SDK: &[(&str, &str)] = files!("../../../":
     "sdk/rust/src/about.rs"
     "sdk/rust/src/accuracy.rs"
     "sdk/rust/src/change.rs"
+    "sdk/rust/src/channel.rs"
     "sdk/rust/src/context.rs"
     "sdk/rust/src/duration.rs"
     "sdk/rust/src/error.rs"

@@ -54,6 +54,11 @@ def changed(how: str = "", *, gain: float = 1, offset: float = 0, simulated: boo
     return {name: value for name, value in declared.items() if value} | ({"inquisitor:gain": gain} if gain != 1 else {})
 
 
+def channel(name: str | int, count: int) -> dict[str, Value]:
+    """The attributes of a reading from one of `count` sensors of its quantity. The host judges each sensor on its own."""
+    return {"inquisitor:channel": str(name), "inquisitor:channels": count}
+
+
 def loss(quantity: str, since: datetime, until: datetime, why: str) -> Reading:
     """What `observe` yields to report that values of a quantity existed and were not read, as when a buffer overflowed.
 

@@ -53,6 +53,15 @@ impl Error {
         Self::Failed { message: message.to_string() }
     }
 
+    /// The message, without the kind of the error.
+    pub fn message(&self) -> &str {
+        match self {
+            Self::InvalidParameters { message, .. }
+            | Self::Unavailable { message, .. }
+            | Self::Failed { message } => message,
+        }
+    }
+
     /// Ask the host to wait this long before it retries. Has no effect on errors other than [`Error::Unavailable`],
     /// because only that one is retried.
     #[must_use]

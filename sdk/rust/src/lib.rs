@@ -14,6 +14,7 @@
 mod about;
 mod accuracy;
 mod change;
+mod channel;
 mod context;
 mod duration;
 mod error;
@@ -41,6 +42,7 @@ pub mod udp;
 pub use about::{About, Capability};
 pub use accuracy::{Accuracy, Specification};
 pub use change::Change;
+pub use channel::Channel;
 pub use context::Context;
 pub use error::Error;
 pub use host::Facts;

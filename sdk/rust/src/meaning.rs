@@ -8,7 +8,8 @@ use crate::change::Change;
 use crate::error::Error;
 use crate::reading::Reading;
 
-/// The number that stands for a value beyond a device's range.
+/// The number that stands for a value beyond a device's range. The table of units has it too, but a new project gets a
+/// copy of this crate alone.
 pub(crate) const OVERLOAD: f64 = 9.9e37;
 
 /// A value as a device holds it.

@@ -15,6 +15,9 @@ pub(crate) const MAX_NAME: usize = 64;
 /// The name for any quantity. An instrument that declares it may give readings of every quantity that its parameters name.
 pub const ANY_QUANTITY: &str = "*";
 
+pub(crate) const CHANNEL: &str = "inquisitor:channel";
+const CHANNEL_COUNT: &str = "inquisitor:channels";
+
 /// One typed value.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Value {
@@ -91,7 +94,7 @@ pub struct InvalidReading {
 ///
 /// ```
 /// # use inquisitor_sdk::Reading;
-/// let reading = Reading::of("temperature", 4.2).unit("Cel").uncertainty(0.1).confidence(0.9).attribute("channel", 3);
+/// let reading = Reading::of("temperature", 4.2).unit("Cel").uncertainty(0.1).confidence(0.9).attribute("range", 3);
 /// ```
 #[derive(Debug, Clone, PartialEq)]
 pub struct Reading {
@@ -158,6 +161,13 @@ impl Reading {
     #[must_use]
     pub fn of_record(self, from: i64, until: i64) -> Self {
         self.attribute("record_from", from).attribute("record_until", until)
+    }
+
+    /// Names the sensor, if the instrument reads several under this quantity. The host then judges each on its own.
+    /// `count` says how many there are at least, so that the host misses one that never gives a reading.
+    #[must_use]
+    pub fn channel(self, name: impl Into<String>, count: usize) -> Self {
+        self.attribute(CHANNEL, name.into()).attribute(CHANNEL_COUNT, count as i64)
     }
 
     /// Further information about the reading.
@@ -284,6 +294,12 @@ impl Series {
         self
     }
 
+    /// Names the sensor, as [`Reading::channel`] does.
+    #[must_use]
+    pub fn channel(self, name: impl Into<String>, count: usize) -> Self {
+        self.attribute(CHANNEL, name.into()).attribute(CHANNEL_COUNT, count as i64)
+    }
+
     /// Further information about every reading.
     #[must_use]
     pub fn attribute(mut self, name: impl Into<String>, value: impl Into<Value>) -> Self {
@@ -359,9 +375,12 @@ impl Observation {
     /// # Errors
     /// As for [`Observation::push`].
     pub fn note_unread(&mut self, quantity: &str, why: &str) -> Result<(), InvalidReading> {
-        let has_others = self.readings.iter().any(|other| other.quantity == quantity)
-            || self.series.iter().any(|other| other.quantity == quantity);
-        if has_others { self.push(Reading::of(quantity, why)) } else { Ok(()) }
+        if self.has(quantity) { self.push(Reading::of(quantity, why)) } else { Ok(()) }
+    }
+
+    pub(crate) fn has(&self, quantity: &str) -> bool {
+        self.readings.iter().any(|one| one.quantity == quantity)
+            || self.series.iter().any(|one| one.quantity == quantity)
     }
 
     /// Report that values of a quantity existed and were not read, as when a connection broke or a buffer overflowed. The

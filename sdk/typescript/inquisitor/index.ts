@@ -5,4 +5,4 @@ export { InvalidParameter, Unavailable } from "./errors.ts";
 export type { Row } from "./host.ts";
 export { instrument, type Reading, type Step } from "./instrument.ts";
 export type { UdpSocket } from "./udp.ts";
-export { changed, decimal, uncertainty } from "./values.ts";
+export { changed, channel, decimal, uncertainty } from "./values.ts";

@@ -37,6 +37,11 @@ export function concat(parts: Uint8Array[]): Uint8Array {
   return whole;
 }
 
+/** The attributes of a reading from one of `count` sensors of its quantity. The host judges each sensor on its own. */
+export function channel(name: string | number, count: number): Record<string, string | number> {
+  return { "inquisitor:channel": String(name), "inquisitor:channels": count };
+}
+
 /** The attributes of a reading whose value is `gain * raw + offset`, made up, or changed as `how` says. Reports show this. */
 export function changed({ how = "", gain = 1, offset = 0, simulated = false }): Record<string, string | number | boolean> {
   return {

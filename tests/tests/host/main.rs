@@ -7,6 +7,7 @@ mod authors;
 mod awkward;
 mod backup;
 mod bench;
+mod channels;
 mod check;
 mod cli;
 mod client;

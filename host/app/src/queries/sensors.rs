@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
+use inquisitor_findings::channels::instrument_of;
 use inquisitor_values::Timestamp;
 
 use super::board::{self, Gauge, Planned};
@@ -86,10 +87,10 @@ pub async fn list(app: &App, principal: &Principal, search: &Search, column: Col
 async fn of_watch(app: &App, watch: Arc<Summary>) -> Result<Vec<Sensor>> {
     let planned = Planned::of(app, &watch.id).await?;
     let mut gauges = board::present(app, watch.clone()).await?.unwrap_or_default().0;
-    // The last gauge of a subject is the one that stays in the map.
+    // The last gauge of an instrument is the one that stays in the map.
     gauges.sort_by_key(|gauge| gauge.state);
     let mut gauges: HashMap<String, Gauge> =
-        gauges.into_iter().map(|one| (one.subject.clone(), one)).collect();
+        gauges.into_iter().map(|one| (instrument_of(&one.subject).to_owned(), one)).collect();
     let mut sensors = Vec::new();
     for (id, name) in &planned.names {
         let due = planned.calibrations_due.iter().filter(|(own, _)| own == id).map(|(_, due)| *due).min();

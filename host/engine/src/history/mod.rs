@@ -311,6 +311,7 @@ impl History {
         let mut unread = Carryover::default();
         unread.losses = self.recoverable();
         unread.losses.merge(&self.memory.losses);
+        unread.expect_channels_of(&self.memory, Timestamp::MAX);
         unread.clock_steps = self.memory.clock_steps;
         (unread.lost, unread.behind) = (self.memory.lost, self.memory.behind);
         unread

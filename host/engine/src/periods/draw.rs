@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_codec::archive::Archive;
+use inquisitor_findings::alarm::AlarmCause;
 use inquisitor_findings::alarm::mark_pauses;
 use inquisitor_findings::finding::{Finding, Remark};
 use inquisitor_findings::format::counted;
@@ -117,6 +118,12 @@ pub(super) async fn draw(
         usize::try_from((reader.at_most(&wanted).min(most) * READING_BYTES) >> 20).unwrap_or(usize::MAX);
     let room = memory.wait(Some(tenant), weight.min(memory.whole())).await;
     let mut log = concluder.alarm_log(id, Some(span.name.clone()), span.from, span.until).await?;
+    // The stored summary of a watch may be older than its latest channel.
+    for incident in log.alarms.iter().map(|alarm| &alarm.incident) {
+        if incident.topic.cause == AlarmCause::NoData {
+            unread.expect_channel(&incident.quantity, &incident.topic.subject, incident.raised);
+        }
+    }
     // Only a period needs the crash guard, because only a period is recomputed automatically after a crash.
     let guard = match extent {
         Extent::Period { .. } => Some(executor.crash_guard().begin(tenant, &["period", id], 0).await),
@@ -233,6 +240,7 @@ async fn of_rounds(concluder: &Concluder, span: &Span) -> Result<(Vec<StepOutcom
             .await;
         let behind = behind(journal, executor.sources(), &inquiry, false).await?;
         let own = read_rounds(journal, &inquiry, true).await?.unread(&inquiry.plan, &behind);
+        unread.expect_channels_of(&own, span.until);
         unread.losses.merge(&own.losses);
         unread.lost.extend(own.lost);
         unread.behind.extend(own.behind);

@@ -6,6 +6,7 @@
 //! returns something other than true or false, the axiom was not shown to hold. The reading is then excluded
 //! with the error's text.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -110,12 +111,12 @@ fn one(
                 .map(|(name, other)| Neighbour::of(table, &groups, name, *other, group.instrument))
                 .collect();
             let unit = units[quantity as usize].unwrap_or("1");
-            let mut before: Option<Row> = None;
+            let mut last_of_channels = BTreeMap::new();
             for row in &group.rows {
                 if stop.load(Ordering::Relaxed) {
                     return;
                 }
-                let previous = before.replace(*row);
+                let previous = last_of_channels.insert(table.channel(*row), *row);
                 if compiled.uses_previous && previous.is_none() {
                     continue;
                 }

@@ -6,7 +6,7 @@
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::judged::Judged;
-use crate::groups::group;
+use crate::groups::{by_channel, group};
 use crate::table::Table;
 
 /// Excludes every run of identical consecutive readings that lasts at least `longest`.
@@ -15,7 +15,7 @@ pub(super) fn judge(table: &Table<'_>, quantity: &str, longest: TimeSpan, rule: 
     let groups = group(table, |row| {
         table.numeric[row as usize] && table.quantity[row as usize] == quantity && judged.survives(row)
     });
-    for group in &groups {
+    for group in by_channel(table, groups) {
         for run in group.rows.chunk_by(|a, b| table.raw[*a as usize] == table.raw[*b as usize]) {
             let time = |row: &u32| table.time[*row as usize];
             let lasted = run

@@ -8,6 +8,7 @@ use inquisitor_manifest::plan::Plan;
 use super::judged::Judged;
 use super::nature;
 use crate::calibration::Calibrations;
+use crate::channels;
 use crate::finding::{EvaluationError, Rule};
 use crate::table::{MAX_MAGNITUDE, Place, Row, Table};
 use crate::units::check_unit;
@@ -40,7 +41,9 @@ pub(super) fn intake<'a>(
             judged.exclude(row, confidence, None);
         }
         if !table.numeric[i] {
-            judged.incomparable.insert((table.quantity[i], table.instrument(row)));
+            if !channels::is_missed_poll(plan, table, row) {
+                judged.incomparable.insert((table.quantity[i], table.instrument(row)));
+            }
             return None;
         }
         if table.raw[i].is_nan() || table.raw[i].abs() > MAX_MAGNITUDE {

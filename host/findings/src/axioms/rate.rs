@@ -27,6 +27,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use super::comparable::comparable;
 use super::judged::Judged;
 use crate::arithmetic::mean;
+use crate::groups::by_channel;
 use crate::table::{Row, Table};
 
 /// The number of consecutive, mutually consistent suspect readings that are accepted as a new level of the
@@ -67,7 +68,7 @@ pub(super) fn judge(
     judged: &mut Judged,
 ) {
     let Some((groups, converter)) = comparable(table, units, quantity, unit, rule, judged) else { return };
-    for group in &groups {
+    for group in by_channel(table, groups) {
         let points: Vec<(Timestamp, f64)> = group
             .rows
             .iter()

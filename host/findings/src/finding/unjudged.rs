@@ -65,6 +65,17 @@ pub enum Unjudged {
         /// Name of the quantity.
         quantity: String,
     },
+    /// Some channels of an instrument never gave a reading, or exceed the limits on channels.
+    MissingChannels {
+        /// Id of the instrument.
+        instrument: String,
+        /// The number of channels that were judged.
+        judged: usize,
+        /// The number of channels that the instrument has at least.
+        channels: usize,
+        /// Whether a channel was left out because of the limits.
+        exceeds_limits: bool,
+    },
     /// The rows have no times, so `max_gap` cannot be checked.
     NoTimesForGaps,
     /// The rows have no times, so a formula cannot tell which values belong together.

@@ -12,6 +12,7 @@ use super::limits::Limits;
 use super::reasons::side_of;
 use super::record::Record;
 use super::subject::Judged;
+use crate::channels::instrument_of;
 use crate::finding::{Decision, Remedy};
 use crate::loss::Span;
 
@@ -202,7 +203,12 @@ impl Remedies<'_, '_, '_> {
         let is_silent = |id: &String| judged.silent.iter().any(|silent| silent.instrument == *id);
         let members = judged.members.iter().map(|(id, _)| id).filter(|id| !is_silent(id));
         let instruments: Vec<String> = with_readings.chain(members).cloned().collect();
-        if !instruments.is_empty() && (judged.members.is_empty() || !judged.silent.is_empty()) {
+        // A requirement cannot list single channels.
+        let has_channels = instruments.iter().any(|id| instrument_of(id) != id);
+        if !instruments.is_empty()
+            && !has_channels
+            && (judged.members.is_empty() || !judged.silent.is_empty())
+        {
             self.add(Remedy::ListInstruments { instruments });
         }
     }

@@ -14,6 +14,7 @@ use super::side::Side;
 use super::tally::Tally;
 use crate::axioms::Judged;
 use crate::belief::Departures;
+use crate::channels::{Channels, instrument_of};
 use crate::dissent::Dissenters;
 use crate::finding::{RequirementFinding, Unjudged};
 use crate::loss::Losses;
@@ -61,6 +62,9 @@ pub struct Carryover {
     /// it, even if they stop giving readings.
     #[serde(default)]
     witnesses: BTreeMap<String, BTreeSet<String>>,
+    /// The channels that have been heard of. Like the witnesses, they are still expected if they fall silent.
+    #[serde(default, skip_serializing_if = "Channels::is_empty")]
+    pub(crate) channels: Channels,
     /// For each quantity, the instruments with a reading that is not a number or does not convert to the
     /// quantity's unit.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -96,6 +100,9 @@ pub struct Carryover {
     /// edited during the time that is judged.
     #[serde(skip)]
     pub(crate) stints: Stints,
+    /// For each instrument, the times of the edits that may have changed its channels.
+    #[serde(skip)]
+    pub(crate) channel_edits: BTreeMap<String, Vec<Timestamp>>,
     /// Whether the readings come from the series, which also has those that the inherited summaries cover.
     #[serde(skip)]
     pub(crate) is_refill: bool,
@@ -173,6 +180,8 @@ impl Carryover {
             Self { heard: self.heard.clone(), clocks_ahead: self.clocks_ahead.clone(), ..Self::default() };
         next.heard.retain(|id, _| reads_alike(before, after, id));
         next.clocks_ahead.retain(|id, _| reads_alike(before, after, id));
+        next.channels.clone_from(&self.channels);
+        next.channels.retain(|id| reads_alike(before, after, id));
         next.witnesses.clone_from(&self.witnesses);
         next.witnesses.values_mut().for_each(|ids| ids.retain(|id| reads_alike(before, after, id)));
 
@@ -196,11 +205,12 @@ impl Carryover {
             };
             let has_same_terms = Terms::of(before, old) == Terms::of(after, asked);
             for (subject, tally) in self.courses.get(&asked.id).into_iter().flatten() {
-                let goes_on = match before.instruments.contains_key(subject) {
-                    true => reads_alike(before, after, subject),
+                let instrument = instrument_of(subject);
+                let goes_on = match before.instruments.contains_key(instrument) {
+                    true => reads_alike(before, after, instrument),
                     false => self.witnesses.values().flatten().any(|id| reads_alike(before, after, id)),
                 };
-                let is_unchanged = has_same_terms && is_calibrated_alike(before, after, subject);
+                let is_unchanged = has_same_terms && is_calibrated_alike(before, after, instrument);
                 if let Some(tally) = tally.handed_over(&old_limits, &limits, is_unchanged).filter(|_| goes_on)
                 {
                     courses.insert(subject.clone(), tally);
@@ -232,6 +242,22 @@ impl Carryover {
                 new.id.clone(),
                 used.courses.get(&old.id).into_iter().flatten().filter_map(passed).collect(),
             );
+        }
+    }
+
+    /// Notes that `subject` had to give readings at `time`, if it is a channel. A period may have none of its readings.
+    pub fn expect_channel(&mut self, quantity: &str, subject: &str, time: Timestamp) {
+        if instrument_of(subject) != subject {
+            self.channels.expect(quantity, subject, time);
+        }
+    }
+
+    /// Expects the channels that `watch` had heard of before `until`.
+    pub fn expect_channels_of(&mut self, watch: &Self, until: Timestamp) {
+        for (quantity, subject, since) in watch.channels.all() {
+            if since < until {
+                self.channels.expect(quantity, subject, since);
+            }
         }
     }
 

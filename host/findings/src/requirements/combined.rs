@@ -137,7 +137,7 @@ impl<'a> Part<'a> {
     }
 }
 
-impl<'a> Cursor<'_, '_, 'a> {
+impl<'t> Cursor<'_, 't, '_> {
     /// Returns whether the record covers the time at this position, which means that the readings around it
     /// are at most `max_gap` apart.
     fn sees(&self, period: Period) -> bool {
@@ -151,7 +151,7 @@ impl<'a> Cursor<'_, '_, 'a> {
 
     /// Returns the record's value at `time`, which must not be after its next reading. Returns `None` if that
     /// time lies in a gap of the record.
-    fn advance(&mut self, time: Timestamp, period: Period) -> Option<Part<'a>> {
+    fn advance(&mut self, time: Timestamp, period: Period) -> Option<Part<'t>> {
         let moment = self.rest.chunk_by(|a, b| a.time == b.time).next();
         let next = moment.map(|points| self.record.mean(points));
         let between = [self.last.or(next)?, next.or(self.last)?];
@@ -175,7 +175,7 @@ impl<'a> Cursor<'_, '_, 'a> {
             (last, next) => Value { time, ..last.or(next)? },
         };
         let between = if between[1].time == time { [value; 2] } else { between };
-        Some(Part { id: self.record.id, reference: self.record.reference, value, between, weight: 0.0 })
+        Some(Part { id: self.record.subject, reference: self.record.reference, value, between, weight: 0.0 })
     }
 }
 

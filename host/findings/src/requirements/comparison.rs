@@ -6,7 +6,8 @@ use inquisitor_manifest::spec::{Center, Requirement};
 
 use super::sample::Sample;
 use crate::axioms::agreement::{Demand, disagreeing, value_at};
-use crate::groups::{Group, group};
+use crate::channels::Channels;
+use crate::groups::{Group, by_channel, group};
 use crate::table::{Row, Table};
 use crate::trace::INTERVALS_SEEN;
 
@@ -17,10 +18,11 @@ pub(crate) struct Comparison {
     pub(crate) disagrees: bool,
 }
 
-/// Returns each instrument's comparisons in the order of their times. A reading is left out if no other instrument
+/// Returns the comparisons of each instrument or channel, in the order of their times. A reading is left out if no other instrument
 /// has readings around its time. Readings that an axiom has excluded take part, because a disagreement may be why.
 pub(super) fn compare(
     table: &Table<'_>,
+    channels: &Channels,
     asked: &Requirement,
     within: f64,
 ) -> BTreeMap<String, Vec<Comparison>> {
@@ -32,7 +34,7 @@ pub(super) fn compare(
             && table.value[row as usize].is_finite()
             && (asked.instruments.is_empty() || asked.instruments.iter().any(|listed| listed == id))
     };
-    let groups = group(table, takes_part);
+    let groups = by_channel(table, group(table, takes_part));
     let mut voters = Vec::new();
     for one in &groups {
         let max_gap = asked.max_gap.or_else(|| Some(one.interval(table)? * INTERVALS_SEEN));
@@ -41,6 +43,7 @@ pub(super) fn compare(
 
     let mut all = BTreeMap::new();
     for own in &groups {
+        let Some(subject) = channels.subject_of(table, own.rows[0]) else { continue };
         let mut comparisons = Vec::new();
         for row in &own.rows {
             let time = table.time[*row as usize];
@@ -48,8 +51,7 @@ pub(super) fn compare(
             // An instrument's last reading does not hold, because its later readings may still be in a buffer.
             let reaches =
                 |other: &Group| other.rows.last().is_some_and(|last| table.time[*last as usize] >= time);
-            let others =
-                voters.iter().filter(|(other, _)| other.instrument != own.instrument && reaches(other));
+            let others = voters.iter().filter(|(other, _)| other.rows[0] != own.rows[0] && reaches(other));
             let mut values = vec![value];
             values.extend(others.filter_map(|(other, max_gap)| value_at(table, other, time, *max_gap)));
             if values.len() > 1 {
@@ -58,7 +60,7 @@ pub(super) fn compare(
                 comparisons.push(Comparison { sample: Sample { time, value, uncertainty: 0.0 }, disagrees });
             }
         }
-        all.insert(name(own.instrument).to_owned(), comparisons);
+        all.insert(subject.to_owned(), comparisons);
     }
     all
 }

@@ -17,8 +17,8 @@ pub(crate) struct Courses {
     pub(crate) subjects: Vec<SubjectCourse>,
     /// The comparisons of each instrument, if the requirement's alarm asks for agreement.
     pub(crate) comparisons: BTreeMap<String, Vec<Comparison>>,
-    /// Whether more than one instrument measures the quantity, silent ones included.
-    pub(crate) has_peers: bool,
+    /// The instruments and channels that have to agree with each other, silent ones included.
+    pub(crate) peers: Vec<String>,
 }
 
 /// The values of one subject, after calibration and axioms.

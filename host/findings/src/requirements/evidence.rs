@@ -8,6 +8,7 @@ use inquisitor_values::Timestamp;
 
 use super::carryover::{Carryover, Clock};
 use crate::axioms;
+use crate::channels::Channels;
 use crate::estimate::Estimator;
 use crate::finding::Unjudged;
 use crate::loss::Losses;
@@ -19,6 +20,7 @@ use crate::table::Table;
 pub(crate) struct Evidence<'t, 'a> {
     pub(crate) plan: &'t Plan,
     pub(crate) table: &'t Table<'a>,
+    pub(crate) channels: &'t Channels,
     pub(crate) judged: &'t axioms::Judged,
     pub(crate) units: &'t [Option<&'a str>],
     pub(crate) estimator: &'t Estimator<'t, 'a>,
@@ -80,12 +82,14 @@ impl Evidence<'_, '_> {
         let believed = self.plan.belief.iter().map(|belief| &belief.quantity);
         let formulas = self.pairing.formulas.usable().filter(|(quantity, _)| self.plan.is_required(quantity));
         let inputs = formulas.flat_map(|(_, formula)| &formula.names);
-        carryover.after(
+        let mut next = carryover.after(
             required.chain(believed).chain(inputs),
             self.table,
             self.judged,
             self.units,
             self.settled(),
-        )
+        );
+        next.channels.clone_from(self.channels);
+        next
     }
 }

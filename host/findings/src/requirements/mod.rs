@@ -5,7 +5,7 @@
 //!
 //! | module | does |
 //! |---|---|
-//! | `evidence`, `limits`, `record` | all that was observed; the requirement in figures; one instrument's readings |
+//! | `evidence`, `limits`, `record`, `input` | all that was observed; the requirement in figures; one instrument's readings; all records of a quantity |
 //! | `subject`, `combined` | follow the course of an instrument, a consensus or a formula |
 //! | `paired`, `in_set`, `summary` | judge each point of a sweep, or each step of a sequence, instead of a course |
 //! | `lost` | which losses count against a requirement |
@@ -29,6 +29,7 @@ mod episode;
 mod evidence;
 mod figures;
 mod in_set;
+mod input;
 mod kinetic;
 mod limits;
 mod lost;
@@ -58,6 +59,7 @@ pub(crate) use self::courses::{Courses, SubjectCourse};
 use self::decision::Cause;
 pub(crate) use self::episode::Episode;
 pub(crate) use self::evidence::Evidence;
+use self::input::{Input, subjects_of_formula};
 pub use self::limits::lead_in;
 pub(crate) use self::limits::{Limits, SideLimits};
 use self::paired::Paired;
@@ -69,6 +71,7 @@ pub(crate) use self::sample::Sample;
 use self::subject::{Judge, Judged};
 use self::tally::{Period, Tally};
 use crate::arbitration;
+use crate::channels::instrument_of;
 use crate::derived::formula::Formula;
 use crate::finding::{
     Combination, Decision, PointCheck, Present, RecordFinding, Remark, RequirementFinding, State,
@@ -119,34 +122,6 @@ pub(crate) fn judge(evidence: &Evidence<'_, '_>, carryover: &Carryover) -> (Answ
     }
 
     (Answers { findings, remarks, checks, courses: all_courses }, next)
-}
-
-/// A measured quantity that a requirement uses, with its instruments and their records.
-struct Input<'t, 'a> {
-    /// The instruments that are expected to measure the quantity.
-    ids: Vec<&'t str>,
-    /// Whether the formula names the instrument, as in `dut.temperature`.
-    is_named: bool,
-    /// The records of all instruments. Records of instruments that the requirement does not list are
-    /// included, because they show that the inquiry was still running.
-    records: Vec<Record<'t, 'a>>,
-    /// The position of each instrument's record in `records`.
-    positions: BTreeMap<&'t str, usize>,
-}
-
-impl<'t, 'a> Input<'t, 'a> {
-    fn new(ids: Vec<&'t str>, is_named: bool, records: Vec<Record<'t, 'a>>) -> Self {
-        let positions = records.iter().map(|record| record.id).zip(0..).collect();
-        Self { ids, is_named, records, positions }
-    }
-
-    /// Returns the records of the instruments in `ids`, in the order of `records`. An instrument without readings
-    /// has no record.
-    fn of(&self, ids: &[&str]) -> Vec<&Record<'t, 'a>> {
-        let positions: BTreeSet<usize> =
-            ids.iter().filter_map(|id| self.positions.get(id).copied()).collect();
-        positions.into_iter().map(|position| &self.records[position]).collect()
-    }
 }
 
 impl<'t, 'a: 't> Evidence<'t, 'a> {
@@ -286,8 +261,9 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         };
 
         for judged in &mut subjects {
-            let is_instrument = self.plan.instruments.contains_key(&judged.name) && derived.is_none();
-            if let Some(step) = all.failed_setting(|id| !is_instrument || id == judged.name) {
+            let instrument = instrument_of(&judged.name);
+            let is_instrument = self.plan.instruments.contains_key(instrument) && derived.is_none();
+            if let Some(step) = all.failed_setting(|id| !is_instrument || id == instrument) {
                 judged.add_doubt(Cause::Unjudged(Unjudged::SettingFailed {
                     step: self.plan.steps[step].name.clone(),
                 }));
@@ -307,12 +283,12 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             }
             .all();
             finding.records.extend(judged.records.iter().map(|record| RecordFinding {
-                instrument: record.id.to_owned(),
+                instrument: record.subject.to_owned(),
                 quantity: self.table.quantities[record.of.1 as usize].to_owned(),
                 max_gap: (record.kind != Kind::Untimed).then_some(record.max_gap),
                 holds: record.holds,
                 standard_uncertainty: record.uncertainty(),
-                alone: judged.members.iter().find(|(id, _)| id == record.id).map(|(_, alone)| *alone),
+                alone: judged.members.iter().find(|(id, _)| id == record.subject).map(|(_, alone)| *alone),
             }));
         }
         finding.subjects.extend(refused);
@@ -327,9 +303,10 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         if let Some(within) = limits.agree_within
             && self.earliest_unseen.is_some()
         {
-            values.comparisons = comparison::compare(self.table, asked, within);
+            values.comparisons = comparison::compare(self.table, self.channels, asked, within);
+            let shared = inputs.iter().filter(|input| input.ids.len() > 1);
+            values.peers = shared.flat_map(|input| &input.ids).map(|id| (*id).to_owned()).collect();
         }
-        values.has_peers = inputs.iter().any(|input| input.ids.len() > 1);
         values.limits = Some(limits);
         (finding, remarks)
     }
@@ -338,7 +315,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         let quantity = term.quantity;
         let records = Record::all(self, asked, quantity);
         if let Some(id) = term.instrument {
-            return Input::new(vec![id], true, records);
+            return Input::new(self.channels.subjects(quantity, id), true, records);
         }
         let is_input = quantity != asked.quantity;
         let listed = if is_input { &[] } else { asked.instruments.as_slice() };
@@ -354,7 +331,8 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         if let Some(stints) = carryover.stints.get(&asked.id) {
             ids.retain(|id| stints.contains_key(*id));
         }
-        Input::new(ids, false, records)
+        let subjects = ids.into_iter().flat_map(|id| self.channels.subjects(quantity, id)).collect();
+        Input::new(subjects, false, records)
     }
 
     fn period(&self, asked: &Requirement, inputs: &[Input<'_, '_>]) -> (Timestamp, Timestamp) {
@@ -388,7 +366,10 @@ fn measured_subjects<'r, 't, 'a>(
             None => (vec![judge.consensus(CONSENSUS, &input.ids, &input.of(&input.ids))], Vec::new()),
         };
     }
-    (judge.each(&input.ids, |judge, id| judge.alone(id, input.of(&[id]).pop())), copies(table, asked))
+    let Period { from, until, .. } = judge.period;
+    let mut ids = input.ids.clone();
+    ids.retain(|id| judge.time_of_channel(id).is_none_or(|time| time.start <= until && from < time.end));
+    (judge.each(&ids, |judge, id| judge.alone(id, input.of(&[id]).pop())), copies(table, asked))
 }
 
 /// Returns the findings of the instruments that read the same data as another one.
@@ -411,12 +392,11 @@ fn derived_subjects<'r, 't, 'a>(
 ) -> Subjects<'r, 't, 'a> {
     let asked = judge.asked;
     if asked.of == Some(Subject::EachInstrument) && !inputs.iter().all(|input| input.is_named) {
-        let ids: BTreeSet<&str> =
-            inputs.iter().filter(|input| !input.is_named).flat_map(|input| &input.ids).copied().collect();
+        let ids = subjects_of_formula(inputs);
         let each = |judge: &mut Judge<'r, 't, 'a>, id: &str| {
             let mut own = Vec::new();
             for input in inputs {
-                let ids = if input.is_named { input.ids.clone() } else { vec![id] };
+                let ids = if input.is_named { input.ids.clone() } else { vec![input.for_subject(id)] };
                 let records = input.of(&ids);
                 own.push((ids, records));
             }

@@ -1,4 +1,4 @@
-//! One instrument's readings of one quantity, in the form that the decision rule uses.
+//! The readings of one quantity from one instrument or channel, in the form that the decision rule uses.
 
 use inquisitor_manifest::spec::{Axiom, Requirement, Substrate};
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -13,12 +13,15 @@ use crate::points::{Point, PointList, Points};
 use crate::reading;
 use crate::reading::HOLDS;
 use crate::table::{Place, Row, Table};
-use crate::trace::{INTERVALS_SEEN, LONGEST_GAP, SAME_MOMENT, Trace, traces};
+use crate::trace::{INTERVALS_SEEN, LONGEST_GAP, SAME_MOMENT, Trace, traces_by};
 use crate::units::Converter;
 
 pub(super) struct Record<'t, 'a> {
     pub(super) table: &'t Table<'a>,
+    /// The id of the instrument.
     pub(super) id: &'a str,
+    /// The same as `id`, unless the record is that of a channel.
+    pub(super) subject: &'t str,
     /// The indexes of the instrument and of the quantity in the table.
     pub(super) of: (u32, u32),
     /// The readings that no axiom excluded, in time order.
@@ -99,6 +102,16 @@ impl Value {
         Sample { time: self.time, value: self.value, uncertainty: self.uncertainty().max(0.0) }
     }
 
+    /// Returns a reading of this moment that is clearly beyond a limit although the mean is not.
+    pub(super) fn hidden_by_mean(&self, limits: &Limits) -> Option<Sample> {
+        let [least, greatest] = self.extremes;
+        if least < greatest && limits.beyond(self.value).is_none() {
+            self.against(limits, self.value)
+        } else {
+            None
+        }
+    }
+
     /// Returns the lowest or the highest reading of this moment, if a limit separates it from `value`. The
     /// lowest reading is checked first. See [`Limits::separates`].
     pub(super) fn against(&self, limits: &Limits, value: f64) -> Option<Sample> {
@@ -149,14 +162,14 @@ impl Excluded {
 }
 
 impl<'t, 'a> Record<'t, 'a> {
-    /// The records of a quantity, one for each instrument that gave a reading of it.
+    /// The records of a quantity, one for each instrument or channel that gave a reading of it.
     pub(super) fn all(evidence: &Evidence<'t, 'a>, asked: &Requirement, quantity: &str) -> Vec<Self> {
-        let Evidence { plan, table, judged, clock, .. } = *evidence;
+        let Evidence { plan, table, channels, judged, clock, .. } = *evidence;
         let Some(quantity) = table.quantity_named(quantity) else { return Vec::new() };
-        let traces = traces(table, judged, quantity);
+        let traces = traces_by(table, judged, quantity, |row| channels.subject_of(table, row));
         // The fallback for an instrument that was read only once, and so has no sampling interval of its own.
-        let shortest = traces.iter().filter_map(|trace| trace.sampling_interval).min();
-        let record = |trace: Trace<'t>| {
+        let shortest = traces.iter().filter_map(|(_, trace)| trace.sampling_interval).min();
+        let record = |(subject, trace): (&'t str, Trace<'t>)| {
             let id = table.instruments[trace.instrument as usize];
             let is_table = |source: &Substrate| source.is_read_again() || !source.blobs().is_empty();
             let first = trace.points().first();
@@ -196,6 +209,7 @@ impl<'t, 'a> Record<'t, 'a> {
                 table,
                 holds,
                 id,
+                subject,
                 of: (trace.instrument, quantity),
                 list: trace.list,
                 span: trace.span,
@@ -349,7 +363,10 @@ impl<'t, 'a> Record<'t, 'a> {
         &self,
         evidence: &Evidence<'t, 'a>,
     ) -> impl Iterator<Item = (Row, Option<usize>)> {
-        let is_its = |row: Row| (self.table.instrument(row), self.table.quantity[row as usize]) == self.of;
+        let is_its = |row: Row| {
+            (self.table.instrument(row), self.table.quantity[row as usize]) == self.of
+                && evidence.channels.subject_of(self.table, row) == Some(self.subject)
+        };
         evidence.judged.excluded().filter(move |(row, _)| is_its(*row))
     }
 

@@ -8,7 +8,7 @@ use super::record::{Kind, Record};
 use super::tally::Period;
 use crate::finding::{MAX_OF_ONE_KIND, RecordEnd, Remark, RequirementFinding};
 use crate::points::Point;
-use crate::revisions::id_of;
+use crate::revisions::subject_of;
 use crate::units::Converter;
 
 /// The minimum number of equal readings that counts as suspicious. Shorter runs often occur by chance.
@@ -80,7 +80,11 @@ fn repeated(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
         .moments(record.within(period))
         .filter(|moment| record.kind == Kind::Rows && moment.pairs().any(differ));
     let first = moments.next()?.at(0).time;
-    Some(Remark::RepeatedMoments { instrument: record.id.to_owned(), moments: 1 + moments.count(), first })
+    Some(Remark::RepeatedMoments {
+        instrument: record.subject.to_owned(),
+        moments: 1 + moments.count(),
+        first,
+    })
 }
 
 /// Returns a remark if a subject's lowest reading is a common error code for a broken or missing probe.
@@ -101,7 +105,7 @@ fn unchanged(record: &Record<'_, '_>, period: Period) -> Option<Remark> {
         return None;
     }
     Some(Remark::UnchangedValue {
-        instrument: record.id.to_owned(),
+        instrument: record.subject.to_owned(),
         quantity: record.table.quantities[record.of.1 as usize].to_owned(),
         from,
         duration,
@@ -121,7 +125,7 @@ fn missed(records: &[&Record<'_, '_>], period: Period) -> Option<Remark> {
         // A missed reading doubles the interval. The factor is 1.9 rather than 2, to allow for an inexact
         // clock.
         if length / 19 >= usual / 10 && length > usual && length <= record.max_gap {
-            gaps.push((length, from, usual, record.id));
+            gaps.push((length, from, usual, record.subject));
         }
     }
     let (length, from, usual, id) = gaps.into_iter().max()?;
@@ -141,7 +145,10 @@ fn copies(records: &[&Record<'_, '_>]) -> impl Iterator<Item = Remark> {
                 && (0..record.points().len()).all(|at| readings(record, at) == readings(other, at))
         };
         let first = records[..position].iter().find(is_equal)?;
-        Some(Remark::SameReadings { instrument: record.id.to_owned(), original: first.id.to_owned() })
+        Some(Remark::SameReadings {
+            instrument: record.subject.to_owned(),
+            original: first.subject.to_owned(),
+        })
     })
 }
 
@@ -170,7 +177,8 @@ fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
         |own: Timestamp, of_period: Timestamp| RecordEnd { at: own, missing: own.abs_diff(of_period) };
     asked.subjects.iter().filter_map(move |subject| {
         // The record of an instrument has several parts if it was calibrated anew, or if readings were imported.
-        let parts = || asked.subjects.iter().filter(|part| id_of(&part.subject) == id_of(&subject.subject));
+        let parts =
+            || asked.subjects.iter().filter(|part| subject_of(&part.subject) == subject_of(&subject.subject));
         let from = subject.from.filter(|own| parts().all(|part| part.from >= Some(*own)));
         let until = subject.until.filter(|own| parts().all(|part| part.until.is_some_and(|end| end <= *own)));
         from.or(until)?;

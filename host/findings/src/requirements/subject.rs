@@ -1,6 +1,7 @@
-//! Judges one subject: an instrument alone, a consensus, or a derived quantity.
+//! Judges one subject: an instrument or a channel alone, a consensus, or a derived quantity.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use inquisitor_manifest::spec::{Extent, Requirement, Term};
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -17,6 +18,7 @@ use super::record::{Excluded, Kind, Record};
 use super::sample::Sample;
 use super::tally::{Period, Tallies, Tally};
 use super::untimely::Judging;
+use crate::channels::{instrument_of, time_of_channel};
 use crate::course::Thinning;
 use crate::derived::formula::Formula;
 use crate::dissent::{self, Dissent};
@@ -24,7 +26,7 @@ use crate::finding::{Combination, Decision, SilentInput, Spot, Unjudged};
 use crate::loss::Span;
 use crate::reading::CLOCK_TOLERANCE;
 use crate::reading::is_overload;
-use crate::revisions::id_of;
+use crate::revisions::{id_of, subject_of};
 
 /// The context for judging one requirement.
 pub(super) struct Judge<'r, 't, 'a> {
@@ -107,7 +109,7 @@ impl<'t> Judged<'_, 't, '_> {
 }
 
 impl<'r, 't, 'a> Judge<'r, 't, 'a> {
-    /// Judges a single instrument on its own.
+    /// Judges a single instrument or channel on its own.
     pub(super) fn alone(&mut self, id: &str, record: Option<&'r Record<'t, 'a>>) -> Judged<'r, 't, 'a> {
         let records = Vec::from_iter(record);
         let mut tallies = self.begin(id, &records);
@@ -115,7 +117,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         if let Some(record) = record {
             // Pass only permanent losses to the summary. A recoverable loss may be recovered later, and the
             // summary could not undo the gap.
-            let for_good = lost::counting(&self.carryover.losses, self.asked, id);
+            let for_good = lost::counting(&self.carryover.losses, self.asked, record.id);
             let period = tallies.followed();
             let held = |time| record.held_at(time).filter(|_| self.evidence.clock.is_none());
             let mut first = held(period.from);
@@ -133,17 +135,17 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
                 let value = record.mean(moment);
                 let several = record.several(moment);
                 let may_be_seen = !lost::is_between(&for_good, tallies.all.until, value.time);
-                tallies.push(value.sample(), &several, !value.own.is_nan(), may_be_seen);
+                let hidden = if several.is_empty() { value.hidden_by_mean(self.limits) } else { None };
+                // A reading that keeps the record from conforming must also reach the states and alarms.
+                let sample = match hidden {
+                    Some(reading) if tallies.watched.is_some() => reading,
+                    _ => value.sample(),
+                };
+                tallies.push(sample, &several, !value.own.is_nan(), may_be_seen);
                 if for_good.is_empty() {
                     rest = quiet.pass(&mut tallies, &value, record, rest);
                 }
-                // The mean of differing repeated readings may hide a reading beyond a limit.
-                let differ = several.is_empty()
-                    && value.extremes[0] < value.extremes[1]
-                    && self.limits.beyond(value.value).is_none();
-                if let Some(Sample { time, value, .. }) =
-                    differ.then(|| value.against(self.limits, value.value)).flatten()
-                {
+                if let Some(Sample { time, value, .. }) = hidden {
                     let dissent = Dissent { instrument: record.of.0, time, value, is_outvoted: false };
                     tallies.at(time, |tally| dissent::remember(&mut tally.dissenters, id, dissent));
                 }
@@ -174,8 +176,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         combined::follow(&[group], None, self.combination, &mut tallies, self.evidence.stop, |_| ());
         let mut excluded = Vec::new();
         for record in records {
-            let others =
-                |time| records.iter().filter(|other| other.id != record.id && other.sees(time)).count();
+            let others = |time| {
+                records.iter().filter(|other| other.subject != record.subject && other.sees(time)).count()
+            };
             let own = record.excluded(self.evidence, Some(self.limits)).into_iter();
             excluded.extend(
                 own.map(|one| Excluded { may_be_true: one.may_be_true && others(one.time) < needed, ..one }),
@@ -190,7 +193,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let mut faulty = BTreeSet::new();
         let mut members = Vec::new();
         for id in ids {
-            let record = records.iter().copied().find(|record| record.id == *id);
+            let record = records.iter().copied().find(|record| record.subject == *id);
             let alone = judge.alone(id, record);
             judged.members.push(((*id).to_owned(), decide(&alone.causes)));
             let max_gap = record.map_or(TimeSpan::ZERO, |record| record.max_gap);
@@ -233,7 +236,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             let spare = self.combination.max_faulty.min(ids.len().saturating_sub(1) / 2);
             groups.push(Group { records: records.clone(), needed: (ids.len() - spare).max(1) });
             for id in ids {
-                let record = records.iter().copied().find(|record| record.id == *id);
+                let record = records.iter().copied().find(|record| record.subject == *id);
                 causes.extend(self.unjudged(id, quantity, record).map(Cause::Unjudged));
                 if record.is_none_or(|record| record.points().is_empty()) {
                     silent.push(SilentInput {
@@ -271,18 +274,33 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         }
         let mut judged = self.end(name, tallies, records, &excluded);
         judged.causes.extend(causes);
-        let ids: BTreeSet<&str> = inputs.iter().flat_map(|(ids, _)| ids).copied().collect();
+        let ids: BTreeSet<&str> =
+            inputs.iter().flat_map(|(ids, _)| ids).copied().map(instrument_of).collect();
         judged.add_losses(ids.into_iter().flat_map(|id| self.lost(id)).collect());
         Judged { silent, course: course.spots(), ..judged }
     }
 
-    fn begin(&self, name: &str, records: &[&Record<'_, '_>]) -> Tallies<'r> {
+    /// Returns the time for which a subject answers, if an edit may have added or removed it as a channel.
+    pub(super) fn time_of_channel(&self, subject: &str) -> Option<Range<Timestamp>> {
+        let edits = self.carryover.channel_edits.get(id_of(instrument_of(subject)))?;
+        time_of_channel(self.evidence.channels, self.evidence.table, &self.asked.quantity, subject, edits)
+    }
+
+    fn begin(&mut self, name: &str, records: &[&Record<'_, '_>]) -> Tallies<'r> {
+        let id = instrument_of(name);
+        // A channel went by its instrument's id until a second one appeared.
+        if self.carryover.channels.is_single(name)
+            && !self.courses.contains_key(name)
+            && let Some(tally) = self.courses.remove(id)
+        {
+            self.courses.insert(name.to_owned(), tally);
+        }
         let mut period = self.period_of(records);
         let stint =
-            self.carryover.stints.get(&self.asked.id).and_then(|all| all.get(name).or(all.values().next()));
-        if let Some(stint) = stint {
-            period.from = period.from.max(stint.start).min(period.until);
-            period.until = period.until.min(stint.end - TimeSpan::NANOSECOND).max(period.from);
+            self.carryover.stints.get(&self.asked.id).and_then(|all| all.get(id).or(all.values().next()));
+        for time in stint.into_iter().chain(&self.time_of_channel(name)) {
+            period.from = period.from.max(time.start).min(period.until);
+            period.until = period.until.min(time.end - TimeSpan::NANOSECOND).max(period.from);
         }
         let mut earlier = self
             .courses
@@ -337,7 +355,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             tallies.watched = Some(Vec::new());
             tallies.lead_from = Timestamp::MIN;
         }
-        if let Some(before) = stint.and(self.courses.get(id_of(name))) {
+        if let Some(before) = stint.and(self.courses.get(&subject_of(name))) {
             tallies.go_on_after_edit(before);
         }
         tallies
@@ -349,7 +367,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     pub(super) fn each<T>(&mut self, ids: &[&str], mut judge: impl FnMut(&mut Self, &str) -> T) -> Vec<T> {
         let mut order = Vec::from_iter(0..ids.len());
         let stints = self.carryover.stints.get(&self.asked.id);
-        order.sort_by_key(|at| Some(stints?.get(ids[*at])?.start));
+        order.sort_by_key(|at| Some(stints?.get(instrument_of(ids[*at]))?.start));
         BTreeMap::from_iter(order.into_iter().map(|at| (at, judge(self, ids[at])))).into_values().collect()
     }
 
@@ -400,12 +418,16 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         }
     }
 
-    fn lost(&self, id: &str) -> Vec<&'t Span> {
-        lost::counting(self.evidence.losses, self.asked, id)
+    fn lost(&self, subject: &str) -> Vec<&'t Span> {
+        lost::counting(self.evidence.losses, self.asked, instrument_of(subject))
     }
 
-    /// Why data of an instrument could not be judged.
-    fn unjudged(&self, id: &str, quantity: &str, record: Option<&Record<'_, '_>>) -> Option<Unjudged> {
+    /// Why data of an instrument or a channel could not be judged.
+    fn unjudged(&self, subject: &str, quantity: &str, record: Option<&Record<'_, '_>>) -> Option<Unjudged> {
+        if let Some(cause) = self.evidence.channels.missing(quantity, subject) {
+            return Some(cause);
+        }
+        let id = instrument_of(subject);
         if let Some(cause) = self.carryover.unjudged(id) {
             return Some(cause);
         }
@@ -451,7 +473,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let Tallies { period, kept, all: tally, watched, max_gap, .. } = tallies;
         let instruments = || records.iter().map(|record| record.id.to_owned()).collect();
         let values = watched.map(|samples| SubjectCourse { samples, max_gap, instruments: instruments() });
-        self.courses.extend(used.unwrap_or(Some(kept)).map(|kept| (id_of(name).to_owned(), kept)));
+        self.courses.extend(used.unwrap_or(Some(kept)).map(|kept| (subject_of(name), kept)));
         let of_period = excluded.iter().filter(|one| (period.from..=period.until).contains(&one.time));
         let causes = decision::causes(self.limits, &tally);
         Judged {

@@ -48,7 +48,9 @@ impl Judging<'_, '_> {
         // readings are certainly new.
         let can_compare = self.plan.source_of_id(id).is_some_and(Substrate::is_read_once)
             || self.record.points().iter().any(|point| is_known(&point));
-        let new_after = heard.get(id).copied().filter(|_| !can_compare);
+        // The instrument's latest reading may be that of another channel.
+        let is_channel = self.record.subject != id;
+        let new_after = if can_compare || is_channel { None } else { heard.get(id).copied() };
         let is_late = |moment: &Points<'_>| {
             let known = || moment.iter().filter(is_known).map(|point| point.value);
             let least = known().fold(f64::INFINITY, f64::min);

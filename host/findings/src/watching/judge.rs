@@ -1,7 +1,7 @@
 //! The judge's summary, and one call of the judge.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_manifest::plan::Plan;
@@ -15,11 +15,12 @@ use super::rounds::{Cursors, RoundsByStep};
 use super::status::Status;
 use super::subject::{Context, Subject};
 use super::timeline::{Skew, Timeline};
+use super::unwatched::{first_of_channels, unwatched};
 use super::window::Window;
-use crate::alarm::{AlarmCause, Closing, Topic, Transition, Watch};
+use crate::alarm::{Closing, Transition, Watch};
+use crate::channels::instrument_of;
 use crate::conclude::{Followed, follow};
-use crate::finding::RequirementFinding;
-use crate::requirements::{Carryover, Clock, ClockSet, Courses};
+use crate::requirements::{Carryover, Clock, ClockSet};
 use crate::revisions::reads_alike;
 
 /// All that the judge remembers between its calls. It is stored with the records of the inquiry.
@@ -119,8 +120,10 @@ impl Summary {
         next.timeline = next.timeline.handed_over(at);
         next.courses = next.courses.handed_over(before, after);
         next.subjects.retain(|id, subjects| {
-            subjects
-                .retain(|name, _| !before.instruments.contains_key(name) || reads_alike(before, after, name));
+            subjects.retain(|name, _| {
+                let id = instrument_of(name);
+                !before.instruments.contains_key(id) || reads_alike(before, after, id)
+            });
             let [Some(old), Some(new)] =
                 [before, after].map(|plan| plan.requirements.iter().find(|asked| asked.id == *id))
             else {
@@ -133,7 +136,7 @@ impl Summary {
         });
         next.known_rows.hand_over(before, after);
         next.disagreements.retain(|id, instruments| {
-            instruments.retain(|name, _| reads_alike(before, after, name));
+            instruments.retain(|name, _| reads_alike(before, after, instrument_of(name)));
             after.requirements.iter().any(|asked| asked.id == *id && asked.agree_within().is_some())
         });
         next
@@ -217,8 +220,8 @@ impl Summary {
             }
             finding.subjects = shown;
         }
-        let closing = Closing { until: conditions.now, value: None };
         for topic in unwatched(&plan, &requirements, &courses, watch, now) {
+            let closing = Closing { until: conditions.now, value: first_of_channels(&requirements, topic) };
             transitions.push(Transition::Close(topic.clone(), closing));
         }
         if conditions.watch.is_none() {
@@ -245,39 +248,4 @@ fn in_own_time(plan: &Plan, skew: Skew) -> Cow<'_, Plan> {
         asked.until = asked.until.map(|time| skew.to_own(time));
     }
     Cow::Owned(own)
-}
-
-/// Returns the topics with an open alarm whose requirement, limit or subject no longer exists, or whose
-/// requirement's period has ended.
-fn unwatched<'w>(
-    plan: &Plan,
-    findings: &[RequirementFinding],
-    courses: &[Courses],
-    watch: &'w Watch,
-    now: Timestamp,
-) -> Vec<&'w Topic> {
-    let mut open: BTreeSet<&Topic> =
-        watch.standings.iter().filter(|(_, standing)| standing.is_open).map(|(topic, _)| topic).collect();
-    for ((asked, finding), course) in plan.requirements.iter().zip(findings).zip(courses) {
-        open.retain(|topic| {
-            if asked.id != topic.requirement {
-                return true;
-            }
-            let is_subject = || finding.subjects.iter().any(|subject| subject.subject == topic.subject);
-            let exists = match topic.cause {
-                AlarmCause::Above => finding.max.is_some() && is_subject(),
-                AlarmCause::Below => finding.min.is_some() && is_subject(),
-                AlarmCause::NoData => is_subject(),
-                AlarmCause::Disagrees => {
-                    asked.agree_within().is_some()
-                        && course.has_peers
-                        && plan.instruments.contains_key(&topic.subject)
-                        && (asked.instruments.is_empty() || asked.instruments.contains(&topic.subject))
-                }
-            };
-            let is_watched = exists && asked.until.is_none_or(|until| until >= now);
-            !is_watched
-        });
-    }
-    open.into_iter().collect()
 }

@@ -20,6 +20,7 @@
 //! | `pauses` | moves pauses back with the host's clock |
 //! | `repeats` | leaves repeated rows out of the verdict |
 //! | `topic` | turns the decisions on one alarm topic into transitions |
+//! | `unwatched` | finds the alarms whose subject or limit is gone |
 //! | `status` | the states, as a finding shows them |
 
 mod disagreement;
@@ -37,6 +38,7 @@ mod status;
 mod subject;
 mod timeline;
 mod topic;
+mod unwatched;
 mod window;
 
 pub use self::judge::{Conditions, Outcome, Summary};

@@ -15,6 +15,8 @@ pub(super) struct News {
     pub(super) began: Timestamp,
     /// The start of the requirement's period.
     pub(super) from: Timestamp,
+    /// When a silence begins if there has been no value. A channel is expected only once it has been heard of.
+    pub(super) expected_since: Timestamp,
     pub(super) now: Timestamp,
     pub(super) max_gap: TimeSpan,
     /// How old a fresh value may be. This is `max_gap`, or three probe intervals if they are longer.

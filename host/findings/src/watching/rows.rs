@@ -1,16 +1,30 @@
 //! Lists, drops and dates anew the rows of an observation.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
 use inquisitor_values::Timestamp;
 
-use crate::reading::{Observation, Observed, Reading, Series, Value};
+use crate::reading::{Observation, Observed, Reading, Series, Value, channel_in};
 
 /// The bits of a number, or a hash of any other value.
 pub(super) type ValueBits = u64;
 
-/// The quantity, the date and the value of a row.
-pub(super) type DatedRow<'r> = (&'r str, Timestamp, ValueBits);
+/// Tells apart the sensors of one instrument.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Sensor<'r> {
+    quantity: &'r str,
+    /// Empty if the row names no channel.
+    channel: &'r str,
+}
+
+impl<'r> Sensor<'r> {
+    fn of(quantity: &'r str, attributes: &'r BTreeMap<String, Value>) -> Self {
+        Self { quantity, channel: channel_in(attributes).unwrap_or_default() }
+    }
+}
+
+/// The sensor, the date and the value of a row.
+pub(super) type DatedRow<'r> = (Sensor<'r>, Timestamp, ValueBits);
 
 /// Returns the FNV hash, which is the same on every machine.
 fn hash<'b>(bytes: impl IntoIterator<Item = &'b u8>) -> u64 {
@@ -20,10 +34,11 @@ fn hash<'b>(bytes: impl IntoIterator<Item = &'b u8>) -> u64 {
 }
 
 /// Returns a short hash of a row, which may be stored.
-pub(super) fn fingerprint((quantity, date, value): DatedRow<'_>) -> u32 {
+pub(super) fn fingerprint((sensor, date, value): DatedRow<'_>) -> u32 {
     let date = date.as_nanos().to_le_bytes();
     let value = value.to_le_bytes();
-    let long = hash(quantity.as_bytes().iter().chain(&date).chain(&value));
+    let long =
+        hash(sensor.quantity.as_bytes().iter().chain(&date).chain(&value).chain(sensor.channel.as_bytes()));
     (long ^ (long >> 32)) as u32
 }
 
@@ -40,9 +55,12 @@ fn bits_of(reading: &Reading) -> ValueBits {
 /// Returns each row that has a date of its own.
 pub(super) fn dated_rows(round: &Observed) -> impl Iterator<Item = DatedRow<'_>> {
     let Observation { readings, series } = &round.observation;
-    let single = readings.iter().filter_map(|one| Some((one.quantity.as_str(), one.time?, bits_of(one))));
+    let single = readings
+        .iter()
+        .filter_map(|one| Some((Sensor::of(&one.quantity, &one.attributes), one.time?, bits_of(one))));
     let of_series = series.iter().flat_map(|one| {
-        one.times.iter().zip(&one.values).map(|(date, value)| (one.quantity.as_str(), *date, value.to_bits()))
+        let sensor = Sensor::of(&one.quantity, &one.attributes);
+        one.times.iter().zip(&one.values).map(move |(date, value)| (sensor, *date, value.to_bits()))
     });
     single.chain(of_series)
 }
@@ -50,11 +68,12 @@ pub(super) fn dated_rows(round: &Observed) -> impl Iterator<Item = DatedRow<'_>>
 /// Gives each dated row the date that `new_date` returns for it, and drops the row if that is `None`.
 pub(super) fn map_rows<'o>(
     observation: &'o Observation,
-    new_date: impl Fn(&'o str, Timestamp, ValueBits) -> Option<Timestamp>,
+    new_date: impl Fn(Sensor<'o>, Timestamp, ValueBits) -> Option<Timestamp>,
 ) -> Observation {
     let mut mapped = Observation::default();
     for reading in &observation.readings {
-        let time = reading.time.map(|date| new_date(&reading.quantity, date, bits_of(reading)));
+        let sensor = Sensor::of(&reading.quantity, &reading.attributes);
+        let time = reading.time.map(|date| new_date(sensor, date, bits_of(reading)));
         if time != Some(None) {
             mapped.readings.push(Reading { time: time.flatten(), ..reading.clone() });
         }
@@ -74,8 +93,9 @@ pub(super) fn map_rows<'o>(
             confidence: series.confidence,
             attributes: series.attributes.clone(),
         };
+        let sensor = Sensor::of(&series.quantity, &series.attributes);
         for (row, (date, value)) in series.times.iter().zip(&series.values).enumerate() {
-            let Some(time) = new_date(&series.quantity, *date, value.to_bits()) else { continue };
+            let Some(time) = new_date(sensor, *date, value.to_bits()) else { continue };
             kept.times.push(time);
             kept.values.push(*value);
             if is_uncertain_by_row {
@@ -96,8 +116,8 @@ pub(super) fn with_rows(round: &Observed, observation: Observation) -> Observed 
 
 /// Returns the round without the rows that are among `delivered`.
 pub(super) fn first_time<'r>(round: &'r Observed, delivered: &HashSet<DatedRow<'r>>) -> Observed {
-    let new = map_rows(&round.observation, |quantity, date, value| {
-        if delivered.contains(&(quantity, date, value)) { None } else { Some(date) }
+    let new = map_rows(&round.observation, |sensor, date, value| {
+        if delivered.contains(&(sensor, date, value)) { None } else { Some(date) }
     });
     with_rows(round, new)
 }
@@ -105,8 +125,8 @@ pub(super) fn first_time<'r>(round: &'r Observed, delivered: &HashSet<DatedRow<'
 /// Splits a round into the dated rows that `is_known` accepts, and all other rows.
 pub(super) fn split_known(round: &Observed, is_known: impl Fn(DatedRow<'_>) -> bool) -> (Observed, Observed) {
     let part = |wanted: bool| {
-        map_rows(&round.observation, |quantity, date, value| {
-            if is_known((quantity, date, value)) == wanted { Some(date) } else { None }
+        map_rows(&round.observation, |sensor, date, value| {
+            if is_known((sensor, date, value)) == wanted { Some(date) } else { None }
         })
     };
     let mut known = part(true);

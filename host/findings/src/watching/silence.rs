@@ -21,7 +21,8 @@ pub(super) fn judge(news: &News, delay: TimeSpan, is_watched: bool, alarms: &mut
     }
     let mut previous = news.previous;
     for next in in_order.iter().copied().map(Some).chain([None]) {
-        let since = previous.map_or(news.from, |previous| previous.time.max(news.from));
+        let since =
+            previous.map_or(news.from.max(news.expected_since), |previous| previous.time.max(news.from));
         let due = alarms.due(since, delay);
         let has_lasted = next.map_or(is_watched && due < news.now, |next| due < next.time);
         if has_lasted && !alarms.was_judged(due) {

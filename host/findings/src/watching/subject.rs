@@ -15,6 +15,7 @@ use super::timeline::Timeline;
 use super::topic::TopicAlarms;
 use super::window::{Novelty, Window};
 use crate::alarm::{AlarmCause, Standing, Topic, Transition, Watch};
+use crate::channels::instrument_of;
 use crate::finding::{Present, RequirementFinding, State, SubjectFinding};
 use crate::requirements::{Carryover, Limits, Sample, SideLimits, SubjectCourse};
 use crate::trace::INTERVALS_SEEN;
@@ -164,7 +165,8 @@ impl Subject {
     }
 
     fn news(&mut self, context: &Context<'_>, name: &str, course: Option<&SubjectCourse>) -> News {
-        let own_interval = context.plan.instruments.get(name).and_then(|planned| planned.probe_interval);
+        let own_interval =
+            context.plan.instruments.get(instrument_of(name)).and_then(|planned| planned.probe_interval);
         let interval = own_interval.unwrap_or_else(|| context.plan.longest_interval());
         let max_gap = course.map_or(TimeSpan::ZERO, |course| course.max_gap);
         let mut news = News {
@@ -173,14 +175,20 @@ impl Subject {
             stale: self.stale.map(|stale| stale.sample),
             began: context.timeline.began,
             from: context.finding.from,
+            expected_since: Timestamp::MIN,
             now: context.timeline.now,
             max_gap,
             max_age: max_gap.max(interval * INTERVALS_SEEN),
         };
         if self.latest.is_some() {
             self.watched_since = None;
-        } else if context.asked.from.is_none() {
-            news.from = news.from.min(*self.watched_since.get_or_insert(news.from));
+        } else {
+            if instrument_of(name) != name {
+                news.expected_since = *self.watched_since.get_or_insert(news.now);
+            }
+            if context.asked.from.is_none() {
+                news.from = news.from.min(*self.watched_since.get_or_insert(news.from));
+            }
         }
         let Some(course) = course else { return news };
         // An edit does not begin the watch anew, so rows from just before it are still in order.

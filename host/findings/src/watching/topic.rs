@@ -102,14 +102,14 @@ impl<'a> TopicAlarms<'a> {
         value: Option<f64>,
     ) {
         let raised = self.next_time(raised);
-        let value = value.map(|value| self.as_written(value));
+        let value = value.map(|value| as_written(self.finding, value));
         self.standing = Standing { is_open: true, at: raised };
         self.stored = value.map(|first| Progress { latest: first, peak: first });
         self.transitions.push(Transition::Open(Incident {
             topic: self.topic.clone(),
             quantity: self.finding.quantity.clone(),
             unit: self.unit(),
-            limit: limit.map(|limit| self.as_written(limit)),
+            limit: limit.map(|limit| as_written(self.finding, limit)),
             value,
             since: self.skew.to_calendar(since),
             raised,
@@ -134,7 +134,7 @@ impl<'a> TopicAlarms<'a> {
     /// Renews the open alarm because a value has passed `bound`.
     pub(super) fn pass_bound(&mut self, bound: f64) {
         // The bound has a margin for rounding errors, which people must not see.
-        let written = self.as_written(bound);
+        let written = as_written(self.finding, bound);
         let rounded = format!("{written:.6e}").parse().unwrap_or(written);
         self.renew(RenewalCause::PassedBound(rounded, self.unit()));
     }
@@ -148,7 +148,7 @@ impl<'a> TopicAlarms<'a> {
         self.go_on();
         let until = self.next_time(sample.time);
         self.standing = Standing { is_open: false, at: until };
-        let closing = Closing { until, value: Some(self.as_written(sample.value)) };
+        let closing = Closing { until, value: Some(as_written(self.finding, sample.value)) };
         self.transitions.push(Transition::Close(self.topic.clone(), closing));
     }
 
@@ -156,7 +156,8 @@ impl<'a> TopicAlarms<'a> {
     /// already has these values.
     fn go_on(&mut self) {
         let Some(Progress { latest, peak }) = self.seen.take() else { return };
-        let seen = Progress { latest: self.as_written(latest), peak: self.as_written(peak) };
+        let seen =
+            Progress { latest: as_written(self.finding, latest), peak: as_written(self.finding, peak) };
         let next = self.stored.map_or(seen, |stored| stored.followed_by(seen, self.topic.cause));
         if self.stored != Some(next) {
             self.transitions.push(Transition::GoOn(self.topic.clone(), seen, self.unit()));
@@ -165,18 +166,6 @@ impl<'a> TopicAlarms<'a> {
 
     fn unit(&self) -> String {
         self.finding.written_unit.as_ref().unwrap_or(&self.finding.unit).clone()
-    }
-
-    /// Converts a value to the unit used in the manifest, and rounds away the floating-point error of the
-    /// conversion.
-    fn as_written(&self, value: f64) -> f64 {
-        let written = self.finding.written_unit.as_deref();
-        let Some(converter) =
-            written.and_then(|written| Converter::between(&self.finding.unit, written).ok())
-        else {
-            return value;
-        };
-        format!("{:.11e}", converter.value(value)).parse().unwrap_or(value)
     }
 
     /// Returns the transitions, and the topic's standing after them.
@@ -202,4 +191,14 @@ impl<'a> TopicAlarms<'a> {
         }
         (self.transitions, self.standing)
     }
+}
+
+/// Converts a value to the unit used in the manifest, and rounds away the floating-point error of the
+/// conversion.
+pub(super) fn as_written(finding: &RequirementFinding, value: f64) -> f64 {
+    let written = finding.written_unit.as_deref();
+    let Some(converter) = written.and_then(|written| Converter::between(&finding.unit, written).ok()) else {
+        return value;
+    };
+    format!("{:.11e}", converter.value(value)).parse().unwrap_or(value)
 }

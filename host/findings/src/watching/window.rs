@@ -1,6 +1,6 @@
 //! Selects the rounds that the judge reads, and converts their dates to the watch's time.
 //!
-//! A row arrives once. If a later round delivers the same quantity, date and value again, the judge leaves it out.
+//! A row arrives once. If a later round delivers the same sensor, date and value again, the judge leaves it out.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -11,7 +11,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::known_rows::KnownRows;
 use super::rounds::{Cursors, Round, RoundsByStep};
-use super::rows::{dated_rows, dates_overlap, first_time, map_rows, split_known, with_rows};
+use super::rows::{Sensor, dated_rows, dates_overlap, first_time, map_rows, split_known, with_rows};
 use super::timeline::{Skew, Timeline};
 use crate::reading::{CLOCK_TOLERANCE, Observed};
 
@@ -151,10 +151,10 @@ impl Window {
         let (older, new) =
             rounds.split_at_mut(deliveries.partition_point(|one| one.novelty < Some(Novelty::New)));
         for round in older.iter_mut().filter(|round| round.times().any(|time| unseen.contains_key(&time))) {
-            let replacing: BTreeSet<(&str, Timestamp)> =
-                new.iter().flat_map(dated_rows).map(|(quantity, time, _)| (quantity, time)).collect();
-            round.observation = map_rows(&round.observation, |quantity, time, _| {
-                if replacing.contains(&(quantity, time)) { None } else { Some(time) }
+            let replacing: BTreeSet<(Sensor<'_>, Timestamp)> =
+                new.iter().flat_map(dated_rows).map(|(sensor, time, _)| (sensor, time)).collect();
+            round.observation = map_rows(&round.observation, |sensor, time, _| {
+                if replacing.contains(&(sensor, time)) { None } else { Some(time) }
             });
         }
         self.rounds.extend(rounds);

@@ -11,6 +11,7 @@
 
 mod advice;
 mod alarms;
+mod channels;
 mod common;
 mod coverage;
 mod derived;

@@ -42,7 +42,6 @@ impl<'a> Compiler<'a> {
             };
             if let Some(plugin) = &plugin {
                 self.memory(at, index, plugin);
-                self.shared_quantities(index, plugin);
                 self.capabilities(at, index, plugin, &mut warned);
             }
             resolved.push(plugin);

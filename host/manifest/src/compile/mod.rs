@@ -15,7 +15,6 @@ mod order;
 mod parameters;
 mod points;
 mod questions;
-mod shared_quantities;
 mod sources;
 mod steps;
 mod swept;
@@ -171,7 +170,7 @@ impl Validated {
     /// Whether an instrument of the manifest names this plugin, in any version.
     pub fn names_plugin(&self, name: &str) -> bool {
         let mut instruments = self.parsed.manifest.iter().flat_map(|manifest| &manifest.instruments);
-        instruments.any(|instrument| instrument.kind.split('@').next() == Some(name))
+        instruments.any(|instrument| instrument.plugin_name() == name)
     }
 }
 

@@ -61,6 +61,13 @@ pub struct Instrument {
     pub capabilities: Capabilities,
 }
 
+impl Instrument {
+    /// Returns the name of the plugin, without a version or a digest.
+    pub(crate) fn plugin_name(&self) -> &str {
+        self.kind.split_once('@').map_or(&self.kind, |(name, _)| name)
+    }
+}
+
 /// The calibration of an instrument for a quantity.
 ///
 /// Figures are in `unit`.

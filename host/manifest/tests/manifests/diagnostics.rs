@@ -209,7 +209,6 @@ fn samples() -> Vec<(Code, String, &'static str, &'static str, &'static str)> {
         (Code::InvalidParameter, good_but("channel: 1", "channel: 1, mode: slwo"), "instruments[0].parameters.mode", "slwo", "takes one of `fast` or `slow`"),
         (Code::InvalidParameter, good_but("channel: 1", "channel: 1, points: [{ x: 1 }, { x: a }]"), "instruments[0].parameters.points[1].x", "a", "type number"),
         (Code::InvalidParameter, good_but(", parameters: { channel: 1 }", ""), "instruments[0].parameters.channel", "{ type: thermal, id: t }", "needs the parameter"),
-        (Code::SharedQuantity, good_but("type: thermal, id: t, parameters: { channel: 1 }", "type: table, id: t, probeInterval: 1s, parameters: { read: [{ quantity: level }, { quantity: level }] }"), "instruments[0].parameters.read[1].quantity", "level", "its own instrument"),
         (Code::NotEnoughMemory, good_with("limits: { memory: 1MiB }"), "limits.memory", "1MiB", "needs 8388608 bytes of memory, limits.memory allows 1048576"),
         (Code::CapabilityNotAsked, good_but("type: thermal", "type: modbus").replace("id: t,", "id: t, ") + "capabilities: { tcp: [\"10.0.0.5:502\"] }", "instruments[0].type", "modbus", "to read `/data/maps`"),
         (Code::CapabilityNotAsked, good_but("type: thermal", "type: modbus").replace("id: t,", "id: t, capabilities: { tcp: [\"10.0.0.5:502\"] },"), "instruments[0].type", "modbus", "to read `/data/maps`"),

@@ -2,6 +2,7 @@
 
 use inquisitor_conductor::Conductor;
 use inquisitor_findings::alarm::{Alarm, AlarmCause};
+use inquisitor_findings::channels::instrument_of;
 use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_journal::{Inquiry, JournalError, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
@@ -41,7 +42,8 @@ impl Setting {
             AlarmCause::Disagrees => asked.agree_within(),
             AlarmCause::NoData => None,
         };
-        let instrument = plan.instruments.get(&topic.subject);
+        let id = instrument_of(&topic.subject);
+        let instrument = plan.instruments.get(id);
         let calibrations = instrument.into_iter().flat_map(|one| &one.calibrations);
         let corrections = calibrations
             .map(|one| (one.offset, Vec::from_iter(one.points.iter().map(|point| point.correction))));
@@ -50,7 +52,7 @@ impl Setting {
             unit: asked.unit.clone(),
             until: asked.until,
             has_subject: instrument.is_some()
-                && (asked.instruments.is_empty() || asked.instruments.contains(&topic.subject)),
+                && (asked.instruments.is_empty() || asked.instruments.iter().any(|listed| listed == id)),
             device: instrument.map(|one| json!([one.plugin, one.parameters, one.source])),
             corrections: corrections
                 .filter(|(offset, points)| offset.is_some() || !points.is_empty())

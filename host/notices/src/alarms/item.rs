@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use inquisitor_conductor::Unsettled;
 use inquisitor_findings::alarm::{Alarm, AlarmCause, Closing, Incident, RenewalCause};
+use inquisitor_findings::channels;
 use inquisitor_findings::format::{elapsed, plain, with_unit};
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::Notice;
@@ -36,6 +37,8 @@ pub(crate) struct Item {
     pub(crate) edit: Option<Edit>,
     /// How old the values are when they arrive, if a silence has that cause.
     pub(crate) age: Option<TimeSpan>,
+    /// The instrument's last error during a silence.
+    pub(crate) failure: Option<String>,
 }
 
 impl Item {
@@ -75,10 +78,10 @@ impl Item {
 
     /// Returns the alarm's label in a message: `<watch>, <subject>`, such as `Lab 2, fridge-1`.
     pub(crate) fn name(&self) -> String {
-        let subject = self.inquiry.plan.name_of(&self.alarm().incident.topic.subject);
+        let (id, channel) = channels::split(&self.alarm().incident.topic.subject);
+        let subject = format!("{}{channel}", self.inquiry.plan.name_of(id));
         let watch = &self.inquiry.plan.name;
-        printable(&if subject == watch { subject.to_owned() } else { format!("{watch}, {subject}") })
-            .to_string()
+        printable(&if subject == *watch { subject } else { format!("{watch}, {subject}") }).to_string()
     }
 
     /// Formats a time in the time zone that the plan uses for its periods. The date is omitted if it is
@@ -205,6 +208,7 @@ impl Item {
             self.renewal()
                 .map(|cause| format!("It needs a new acknowledgement: {}.", wording::alarm::renewal(cause))),
             self.chatter_remark(),
+            self.failure.as_ref().map(|failure| format!("Last error: {}", printable(failure))),
             self.limits().map(|limits| format!("Limits: {limits}")),
             peak.map(|(name, value)| format!("{name}: {}", wording::alarm::value(incident, value))),
             Some(format!("Watch: {}", printable(&self.inquiry.plan.name))),

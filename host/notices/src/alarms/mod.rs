@@ -2,7 +2,7 @@
 //!
 //! `due` says which notices a recipient still needs, from the records that `deliveries` reads. `chatter` holds back the
 //! notices of a value that keeps crossing its limit. `item` words one alarm. `edit` finds the edit that has ended it,
-//! and `stale` finds the wrong clock behind a silence.
+//! and `silence` finds the cause of a silence.
 
 mod ages;
 mod chatter;
@@ -10,11 +10,11 @@ pub(super) mod deliveries;
 mod due;
 mod edit;
 mod item;
-mod stale;
+mod silence;
 
 pub(super) use self::ages::Ages;
 pub(super) use self::chatter::Chatter;
 pub(super) use self::due::Situation;
 pub use self::edit::{Edit, ending_edit};
 pub(super) use self::item::Item;
-pub(super) use self::stale::with_ages;
+pub(super) use self::silence::with_causes;

@@ -14,6 +14,7 @@ use inquisitor_app::queries::board::{self, Gauge};
 use inquisitor_app::queries::plan::from_plan;
 use inquisitor_app::queries::{chart, inquiries, pauses, range, watches};
 use inquisitor_app::samples;
+use inquisitor_findings::channels::{self, instrument_of};
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::with_unit;
 use inquisitor_findings::numbers::Numbers;
@@ -46,6 +47,8 @@ struct Sensor {
     watch: Watch,
     /// The id of the instrument.
     name: String,
+    /// The same as `name`, unless the page shows one channel of the instrument.
+    subject: String,
     /// The name by which people know it.
     title: String,
     ranges: Vec<Offered>,
@@ -68,6 +71,13 @@ struct Sensor {
     calibrations: Vec<Calibration>,
 }
 
+/// Returns the gauge of a subject. An instrument with several channels shows the one in the worst state.
+fn shown_gauge(mut gauges: Vec<Gauge>, subject: &str, quantity: Option<&str>) -> Option<Gauge> {
+    gauges.retain(|one| one.subject == subject || instrument_of(&one.subject) == subject);
+    let quantity = quantity.unwrap_or(&gauges.first()?.quantity).to_owned();
+    gauges.into_iter().filter(|one| one.quantity == quantity).min_by_key(|one| std::cmp::Reverse(one.state))
+}
+
 pub(crate) async fn page(
     Caller(app, principal): Caller,
     frame: Frame,
@@ -75,7 +85,8 @@ pub(crate) async fn page(
     form: Form,
 ) -> Result<Response> {
     let watch = Watch::find(&app, &principal, &id).await?;
-    let name = form.raw("sensor").to_owned();
+    let subject = form.raw("sensor");
+    let name = instrument_of(subject).to_owned();
     let id = &watch.inquiry.id.clone();
     let own = name.clone();
     let planned = from_plan(&app, id, move |mut plan| {
@@ -102,9 +113,8 @@ pub(crate) async fn page(
     } else {
         board::present(&app, Arc::new(watch.inquiry.clone())).await?.unwrap_or_default().0
     };
-    let gauge = gauges.into_iter().find(|one| {
-        one.subject == name && form.filled("quantity").is_none_or(|quantity| quantity == one.quantity)
-    });
+    let gauge = shown_gauge(gauges, subject, form.filled("quantity"));
+    let subject = gauge.as_ref().map_or(subject, |gauge| &gauge.subject).to_owned();
     let from = form.all("from").next().unwrap_or(if is_retired { "" } else { DAY }).to_owned();
     let range = range_name(&from, form.get("until"), &name);
     let quantity = match gauge.as_ref().map(|gauge| gauge.quantity.as_str()).or(form.filled("quantity")) {
@@ -118,8 +128,9 @@ pub(crate) async fn page(
     };
     let today = range_name(&time_zone.to_datetime(Timestamp::now().to_jiff()).date().to_string(), "", &name);
     let wanted = quantity.clone();
+    let channel = channels::split(&subject).1.to_owned();
     let today = chart::draw(&app, &principal, id, Some(&today), move |finding, numbers| {
-        extremes(&wanted, finding, numbers)
+        extremes(&wanted, &channel, finding, numbers)
     });
     let own = Some(name.clone());
     let failure = move |details: &InquiryDetails| {
@@ -130,10 +141,12 @@ pub(crate) async fn page(
             .find_map(|one| Some(cut(one.message.as_ref()?, MAX_MESSAGE)))
     };
     let mut pauses = pauses::list(&app, &principal, id).await?.items;
-    pauses.retain(|pause| pause.subjects.is_empty() || pause.subjects.contains(&name));
+    pauses.retain(|pause| {
+        pause.subjects.is_empty() || pause.subjects.iter().any(|one| *one == name || *one == subject)
+    });
     let unread = if is_retired { None } else { samples::unread(&app, &watch.inquiry, &name).await? };
     render(&Sensor {
-        title: board::name_of(&app, id, &name).await?,
+        title: board::name_of(&app, id, &subject).await?,
         ranges: ranges::offered(time_zone.to_datetime(frame.now.to_jiff()).date()),
         unread: unread.as_ref().map(super::unread::notice),
         today: today.await.unwrap_or_default(),
@@ -143,7 +156,7 @@ pub(crate) async fn page(
             inquiries::details(&app, watch.inquiry.clone(), None, failure).await?
         },
         range: range::find(&app, id, &range).await.map(|_| range),
-        alarms: alarms::of(&app, &principal, Some(id), Some(&name)).await?,
+        alarms: alarms::of(&app, &principal, Some(id), Some(&subject)).await?,
         pauses: pauses.into_iter().rev().take(MAX_PAUSES).collect(),
         calibrations: instrument.calibrations,
         zone: zone.unwrap_or_else(|| "UTC".to_owned()),
@@ -151,6 +164,7 @@ pub(crate) async fn page(
         form,
         watch,
         name,
+        subject,
         quantity,
         is_retired,
         gauge,
@@ -161,9 +175,10 @@ pub(crate) async fn page(
 
 /// Returns today's minimum and maximum of `quantity` over all readings in `numbers`. These readings all
 /// belong to one sensor, even if their instrument names differ. A sensor has a different name for each of its
-/// calibrations.
+/// calibrations. `channel` is empty, or the end of a channel's subject.
 fn extremes(
     quantity: &str,
+    channel: &str,
     finding: &Finding,
     numbers: &Numbers<'_>,
 ) -> Vec<(&'static str, String, Timestamp)> {
@@ -171,7 +186,7 @@ fn extremes(
         return Vec::new();
     };
     let extreme = |(words, sign): (&'static str, f64)| {
-        let own = numbers.of(quantity).filter(|one| !one.is_excluded);
+        let own = numbers.of(quantity).filter(|one| !one.is_excluded && one.subject.ends_with(channel));
         let found = own.min_by(|a, b| (sign * a.value).total_cmp(&(sign * b.value)))?;
         Some((words, with_unit(&reading_in_words(finding, quantity, found.value), unit), found.time))
     };
@@ -184,8 +199,13 @@ impl Sensor {
     fn link(&self, below: &str) -> String {
         link(
             &format!("/sensors/{}{below}", self.watch.inquiry.id),
-            &[("sensor", &self.name), ("quantity", &self.quantity)],
+            &[("sensor", &self.subject), ("quantity", &self.quantity)],
         )
+    }
+
+    /// Returns the URL of a form that changes the instrument with all its channels.
+    fn instrument_link(&self, below: &str) -> String {
+        link(&format!("/sensors/{}{below}", self.watch.inquiry.id), &[("sensor", &self.name)])
     }
 
     fn chart(&self, ending: &str, range: &str) -> String {

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::ops::RangeInclusive;
 
+use inquisitor_findings::channels::instrument_of;
 use inquisitor_findings::finding::{Decision, Estimate, Finding, Gap, PairedBy, RequirementFinding};
 use inquisitor_findings::numbers::{Number, Numbers};
 use inquisitor_findings::revisions::id_of;
@@ -112,7 +113,13 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
             unit: Scale::of(last).unit().to_owned(),
             requirements: parts.to_vec(),
             estimate: None,
-            instruments: Some(records().map(|record| record.instrument.as_str()).chain(subjects).collect()),
+            instruments: Some(
+                records()
+                    .map(|record| record.instrument.as_str())
+                    .chain(subjects)
+                    .map(instrument_of)
+                    .collect(),
+            ),
             period: if is_all_timed { first.from..=last.until } else { Timestamp::MIN..=Timestamp::MAX },
             shows_outside: false,
             is_numbered: false,
@@ -146,7 +153,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         let mut readings = 0;
         let is_simultaneous = self.readings().all(|one| {
             readings += 1;
-            *moments.entry(one.instrument).or_insert(one.time) == one.time
+            *moments.entry(one.subject).or_insert(one.time) == one.time
         });
         Self { is_numbered: is_simultaneous && readings > moments.len(), ..self }
     }
@@ -162,8 +169,9 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
     /// Returns whether the chart shows a subject of a requirement. An instrument is shown if it is selected.
     /// A consensus or a derived quantity is always shown.
     pub(super) fn shows(&self, subject: &str) -> bool {
-        let is_instrument = self.finding.instruments.iter().any(|one| one.instrument == subject);
-        !is_instrument || self.instruments.as_ref().is_none_or(|all| all.contains(&subject))
+        let id = instrument_of(subject);
+        let is_instrument = self.finding.instruments.iter().any(|one| one.instrument == id);
+        !is_instrument || self.instruments.as_ref().is_none_or(|all| all.contains(&id))
     }
 
     /// Returns the time from which readings are still stored, if a running inquiry has dropped its older
@@ -184,12 +192,12 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
     }
 
     /// The readings, with their values in the chart's unit.
-    pub(super) fn readings(&self) -> impl Iterator<Item = Number<'n>> {
+    pub(super) fn readings(&self) -> impl Iterator<Item = Number<'a>> {
         let own = self.numbers.quantities().find(|(name, _)| *name == self.quantity);
         let convert = self.converter(own.map_or(&self.unit, |(_, unit)| unit));
         // The readings of an instrument are consecutive, so its name is looked up only once.
         let mut last = None;
-        let is_wanted = move |number: &Number<'n>| {
+        let is_wanted = move |number: &Number<'a>| {
             if last.is_none_or(|(name, _)| name != number.instrument) {
                 let is_listed = self.instruments.as_ref().is_none_or(|all| all.contains(&number.instrument));
                 last = Some((number.instrument, is_listed));
@@ -234,7 +242,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
             };
             (if is_excluded { &mut one.excluded } else { &mut one.usable }).push(Reading { time, value });
         };
-        self.readings().for_each(|one| add(one.instrument, one.time, one.value, one.is_excluded));
+        self.readings().for_each(|one| add(one.subject, one.time, one.value, one.is_excluded));
         for asked in self.first_parts() {
             let convert = self.converter(&asked.unit);
             for subject in &asked.subjects {
@@ -290,7 +298,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         }
         series.iter_mut().for_each(|one| one.decision = decided.get(one.name).copied());
         series.sort_by_cached_key(|one| {
-            self.finding.instruments.iter().position(|listed| listed.instrument == one.name)
+            self.finding.instruments.iter().position(|listed| listed.instrument == instrument_of(one.name))
         });
         let mut colored = series.len();
         if colored > Ink::SERIES {

@@ -53,11 +53,11 @@ pub(super) fn draw_paired(
 pub(super) fn draw_by_time(title: &str, of_x: &Selection<'_, '_>, of_y: &Selection<'_, '_>) -> Drawing {
     let is_usable = |one: &Number<'_>| !one.is_excluded && one.value.is_finite();
     let xs: HashMap<(&str, Timestamp), f64> =
-        of_x.readings().filter(is_usable).map(|one| ((one.instrument, one.time), one.value)).collect();
+        of_x.readings().filter(is_usable).map(|one| ((one.subject, one.time), one.value)).collect();
     let mut pairs: HashMap<&str, Vec<(f64, f64)>> = HashMap::new();
     for y in of_y.readings().filter(is_usable) {
-        if let Some(x) = xs.get(&(y.instrument, y.time)) {
-            pairs.entry(y.instrument).or_default().push((*x, y.value));
+        if let Some(x) = xs.get(&(y.subject, y.time)).or(xs.get(&(y.instrument, y.time))) {
+            pairs.entry(y.subject).or_default().push((*x, y.value));
         }
     }
     let mut records = of_y.records();

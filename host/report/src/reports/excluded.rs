@@ -1,5 +1,6 @@
 //! The axioms, and the readings that they excluded.
 
+use inquisitor_findings::channels::instrument_of;
 use inquisitor_findings::finding::Exclusion;
 use inquisitor_findings::format::{counted, counted_as};
 use inquisitor_findings::{format, units};
@@ -103,7 +104,7 @@ impl Report<'_, '_> {
             let excluded = self.numbers.of(&asked.quantity).filter(|one| {
                 one.is_excluded
                     && (!has_times(asked) || (asked.from..=asked.until).contains(&one.time))
-                    && asked.records.iter().any(|record| record.instrument == one.instrument)
+                    && asked.records.iter().any(|record| instrument_of(&record.instrument) == one.instrument)
             });
             let is_beyond = |value: f64| {
                 asked.max.is_some_and(|max| value > max) || asked.min.is_some_and(|min| value < min)
@@ -111,7 +112,7 @@ impl Report<'_, '_> {
             let mut beyond = excluded.filter(|one| is_beyond(converter.value(one.value)));
             let rows = beyond.by_ref().take(MAX_BEYOND).map(|one| {
                 let time = if has_times(asked) { self.times.at(one.time) } else { String::new() };
-                vec![one.instrument.to_owned(), time, scale.value(converter.value(one.value))]
+                vec![one.subject.to_owned(), time, scale.value(converter.value(one.value))]
             });
             let rows: Vec<Vec<String>> = rows.collect();
             let more = beyond.count();

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_findings::channels::instrument_of;
 use inquisitor_findings::finding::Decision;
 use inquisitor_findings::format;
 use inquisitor_findings::reading::Observed;
@@ -23,8 +24,10 @@ impl Report<'_, '_> {
         for (id, planned) in &self.input.plan.instruments {
             let summary = finding.instruments.iter().find(|summary| summary.instrument == *id);
             let records = finding.requirements.iter().flat_map(|asked| &asked.records);
-            let alone =
-                records.filter(|record| record.instrument == *id).filter_map(|record| record.alone).max();
+            let alone = records
+                .filter(|record| instrument_of(&record.instrument) == *id)
+                .filter_map(|record| record.alone)
+                .max();
             let statuses =
                 planned.calibrations.iter().filter_map(|one| status(one, spans.get(id.as_str()).copied()));
             let is_in_file =

@@ -1,6 +1,7 @@
 //! The section that an inspector reads first: who ran the check, what was checked, and which loggers were
 //! used.
 
+use inquisitor_findings::channels::instrument_of;
 use inquisitor_findings::files::Logger;
 use inquisitor_findings::{format, units};
 use inquisitor_manifest::plan::PlannedInstrument;
@@ -78,8 +79,10 @@ impl Report<'_, '_> {
         /// unit conversion.
         const DIGITS: u8 = 6;
         let mut requirements = self.finding.requirements.iter().filter(|asked| asked.expression.is_none());
-        let scale =
-            Scale::of(requirements.find(|asked| asked.records.iter().any(|record| record.instrument == id))?);
+        let scale = Scale::of(
+            requirements
+                .find(|asked| asked.records.iter().any(|record| instrument_of(&record.instrument) == id))?,
+        );
         let none = Calibration::default();
         let from = unit(self.numbers.observed(), id, &none);
         let accuracy = units::convert_uncertainty(

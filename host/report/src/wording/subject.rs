@@ -5,6 +5,7 @@ use inquisitor_findings::finding::{
     Side, SilentInput, SubjectFinding, SubjectReason,
 };
 use inquisitor_findings::format::{counted, elapsed, elapsed_beside, elapsed_in_full, plain, with_unit};
+use inquisitor_findings::units::UnitError;
 use inquisitor_manifest::spec::Variable;
 use inquisitor_values::{Parameter, Setting, TimeSpan, Timestamp};
 
@@ -200,6 +201,11 @@ impl Writer<'_> {
             SubjectReason::SilentInstruments { instruments } => {
                 Sentence::fact(format!("{} gave no usable reading", silent(instruments)))
             }
+            SubjectReason::WrongUnit { cause: UnitError::NotComparable { from, to } } if to == "1" => {
+                Sentence::fact(format!(
+                    "the limits are in `{from}`, but the readings have no unit; state the unit where the instrument names the value"
+                ))
+            }
             SubjectReason::WrongUnit { cause } => Sentence::fact(cause.to_string()),
             SubjectReason::InvalidFormula { cause } => Sentence::fact(figures::no_result(cause, reader)),
             SubjectReason::TooFewInstruments(too_few) => {
@@ -209,7 +215,7 @@ impl Writer<'_> {
                 "it reads the same data as {original}, so nothing is known of a place of its own; change its parameters"
             )),
             SubjectReason::AmbiguousInput { quantity } => Sentence::fact(format!(
-                "several instruments measure {quantity}; write {} or {}",
+                "several instruments or channels measure {quantity}; write {} or {}",
                 reader.setting(&Setting::OfEachInstrument),
                 reader.setting(&Setting::OfConsensus)
             )),

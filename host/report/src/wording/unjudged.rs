@@ -1,5 +1,6 @@
 //! The sentences about data that were not evaluated.
 
+use inquisitor_findings::channels::{MAX_CHANNELS, MAX_NAME_BYTES};
 use inquisitor_findings::finding::Unjudged;
 use inquisitor_findings::format::elapsed;
 use inquisitor_values::Parameter;
@@ -47,6 +48,13 @@ pub(crate) fn cause(cause: &Unjudged, reader: Reader<'_>) -> String {
                 "{instrument} gave a reading of {quantity} that is no number, or whose unit does not convert"
             )
         }
+        Unjudged::MissingChannels { instrument, judged, channels, exceeds_limits: false } => {
+            format!("only {judged} of the {channels} channels of {instrument} gave a reading")
+        }
+        Unjudged::MissingChannels { instrument, judged, .. } => format!(
+            "only {judged} channels of {instrument} were judged, because an inquiry may have {MAX_CHANNELS} channels with names of \
+             {MAX_NAME_BYTES} bytes; read fewer sensors, or shorten their names"
+        ),
         Unjudged::NoTimesForGaps => {
             format!(
                 "its rows have no times, so {} cannot be checked; leave it out",

@@ -13,7 +13,9 @@ mod parameters;
 mod units;
 
 use bacnet_types::primitives::ObjectIdentifier;
-use inquisitor_sdk::{ANY_QUANTITY, About, Context, Error, Instrument, ListStep, Meaning, Observation, Poll};
+use inquisitor_sdk::{
+    ANY_QUANTITY, About, Channel, Context, Error, Instrument, ListStep, Meaning, Observation, Poll,
+};
 
 use device::Device;
 use link::Link;
@@ -21,6 +23,8 @@ use parameters::Parameters;
 
 struct Bacnet {
     values: Vec<(ObjectIdentifier, Meaning)>,
+    /// The channel of each value.
+    channels: Vec<Channel>,
     device: Device,
 }
 
@@ -34,26 +38,30 @@ impl Instrument for Bacnet {
 
     fn open(parameters: Parameters, context: &Context) -> Result<Self, Error> {
         let link = Link::new(parameters.address.clone(), parameters.route()?, parameters.timeout()?, context);
-        Ok(Self { values: parameters.values()?, device: Device::new(link, parameters.device()?) })
+        let values = parameters.values()?;
+        let channels = Channel::all(
+            values.iter().map(|(object, meaning)| (meaning.quantity.as_str(), objects::name(*object))),
+        );
+        Ok(Self { values, channels, device: Device::new(link, parameters.device()?) })
     }
 
     fn observe(&mut self, step: ListStep, context: &Context) -> Result<Observation, Error> {
+        if step.list.is_none() && self.values.is_empty() {
+            return Err(ListStep::no_values());
+        }
         self.device.check_identity(context)?;
         if let Some(part) = step.list {
             return list::offers(&mut self.device, &part, context);
         }
-        if self.values.is_empty() {
-            return Err(ListStep::no_values());
-        }
         let mut poll = Poll::new(context);
-        for (object, meaning) in &self.values {
+        for ((object, meaning), channel) in self.values.iter().zip(&self.channels) {
             let state = objects::read(&mut self.device, *object, context)?;
             let reading = state
                 .value
                 .and_then(|raw| meaning.reading(raw, &state.unit))
                 .map(|reading| reading.at(context.now()))
                 .map_err(|problem| Error::failed(format!("{} {problem}", objects::name(*object))));
-            poll.add(&meaning.quantity, reading)?;
+            poll.add(channel, reading)?;
         }
         poll.finish()
     }

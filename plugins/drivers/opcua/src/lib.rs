@@ -21,7 +21,8 @@ mod units;
 mod values;
 
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Capability, Context, Error, Instrument, ListStep, Meaning, Observation, Poll, log,
+    ANY_QUANTITY, About, Capability, Channel, Context, Error, Instrument, ListStep, Meaning, Observation,
+    Poll, log,
 };
 
 use latest::Latest;
@@ -35,6 +36,8 @@ struct Opcua {
     clock: Clock,
     nodes: Vec<Node>,
     meanings: Vec<Meaning>,
+    /// The channel of each value.
+    channels: Vec<Channel>,
     /// Kept open between calls.
     connection: Option<(Session, Reader)>,
 }
@@ -51,7 +54,17 @@ impl Instrument for Opcua {
 
     fn open(parameters: Parameters, _context: &Context) -> Result<Self, Error> {
         let (nodes, meanings) = parameters.values()?;
-        Ok(Self { server: parameters.server()?, clock: parameters.time, nodes, meanings, connection: None })
+        let channels = Channel::all(
+            meanings.iter().zip(&nodes).map(|(meaning, node)| (meaning.quantity.as_str(), node.to_string())),
+        );
+        Ok(Self {
+            server: parameters.server()?,
+            clock: parameters.time,
+            nodes,
+            meanings,
+            channels,
+            connection: None,
+        })
     }
 
     fn observe(&mut self, step: ListStep, context: &Context) -> Result<Observation, Error> {
@@ -72,7 +85,7 @@ impl Instrument for Opcua {
                 Ok(reading) => reading.at(time.unwrap_or(now)),
                 Err(problem) => {
                     let why = Error::failed(format!("{} {problem}", self.nodes[index]));
-                    poll.add(&meaning.quantity, Err(why))?;
+                    poll.add(&self.channels[index], Err(why))?;
                     continue;
                 }
             };
@@ -82,10 +95,14 @@ impl Instrument for Opcua {
                     reading = reading.of_record(time, now);
                 }
                 if !latest.replace(index, &reading) {
+                    log::info!(
+                        "{} still has its old time stamp; if the server stamps only changes, write `time: server` or `time: host`",
+                        self.nodes[index]
+                    );
                     continue;
                 }
             }
-            poll.add(&meaning.quantity, Ok(reading))?;
+            poll.add(&self.channels[index], Ok(reading))?;
         }
         latest.store(context)?;
         poll.finish()

@@ -16,7 +16,6 @@ const DEFAULT_PORT: u16 = 4840;
 /// Parameters of the instrument.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(extend("x-inquisitor-distinct-quantities" = true))]
 pub(crate) struct Parameters {
     /// The server's endpoint, as `url: "opc.tcp://10.0.0.5:4840"`.
     #[schemars(regex(pattern = r"^opc\.tcp://[^/@]+(/.*)?$"))]

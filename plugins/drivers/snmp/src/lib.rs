@@ -14,7 +14,8 @@ mod sensors;
 mod usm;
 
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Context, DeviceUnit, Error, Instrument, ListStep, Meaning, Observation, Poll, Raw,
+    ANY_QUANTITY, About, Channel, Context, DeviceUnit, Error, Instrument, ListStep, Meaning, Observation,
+    Poll, Raw,
 };
 
 use agent::Agent;
@@ -24,6 +25,8 @@ use sensors::SensorTable;
 struct Snmp {
     parameters: Parameters,
     values: Vec<(Selector, Meaning)>,
+    /// The channel of each value.
+    channels: Vec<Channel>,
     sensors: SensorTable,
     /// Kept between calls, with the keys of version 3.
     agent: Option<Agent>,
@@ -40,7 +43,10 @@ impl Instrument for Snmp {
     fn open(parameters: Parameters, _context: &Context) -> Result<Self, Error> {
         parameters.check_login()?;
         let values = parameters.values()?;
-        Ok(Self { parameters, values, sensors: SensorTable::default(), agent: None })
+        let channels = Channel::all(
+            values.iter().map(|(selector, meaning)| (meaning.quantity.as_str(), selector.to_string())),
+        );
+        Ok(Self { parameters, values, channels, sensors: SensorTable::default(), agent: None })
     }
 
     fn observe(&mut self, step: ListStep, context: &Context) -> Result<Observation, Error> {
@@ -56,12 +62,12 @@ impl Instrument for Snmp {
             return list::offers(&mut agent, &subtree, context);
         }
         let mut poll = Poll::new(context);
-        for (selector, meaning) in &self.values {
+        for ((selector, meaning), channel) in self.values.iter().zip(&self.channels) {
             let reading = read(&mut agent, &mut self.sensors, selector, context)?
                 .and_then(|(raw, unit)| meaning.reading(raw, &unit))
                 .map(|reading| reading.at(context.now()))
                 .map_err(|problem| Error::failed(format!("{selector} {problem}")));
-            poll.add(&meaning.quantity, reading)?;
+            poll.add(channel, reading)?;
         }
         self.agent = Some(agent);
         poll.finish()

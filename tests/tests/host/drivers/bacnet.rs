@@ -34,7 +34,7 @@ fn objects_have_their_own_units_and_flagged_ones_give_no_reading() {
     let routed = with(&controller.parameters(), &json!({ "network": 2001, "mac": 5, "values": values }));
     assert_eq!(
         call("bacnet", &routed),
-        ["cold_room = 4.5 Cel", "no reading of fault: failed: analog-input:4 reports a fault"]
+        ["cold_room = 4.5 Cel", "no reading of fault: analog-input:4 reports a fault"]
     );
     let narrowed = list("bacnet", &routed, "--list=cold");
     assert!(narrowed.contains("Cold room") && !narrowed.contains("Broken"), "{narrowed}");

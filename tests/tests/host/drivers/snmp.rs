@@ -38,10 +38,6 @@ fn values_are_scaled_and_bad_ones_give_no_reading() {
     insta::assert_snapshot!("list", list("snmp", &agent.parameters(), "--list"));
     let without_values = plugin_call("snmp", &agent.parameters(), &[]).stderr;
     assert!(without_values.contains("`--list` shows what the device offers"), "{without_values}");
-    let twins =
-        json!({ "values": [{ "sensor": 1, "quantity": "heat" }, { "sensor": 6, "quantity": "heat" }] });
-    let refused = plugin_call("snmp", &with(&agent.parameters(), &twins), &[]).stderr;
-    assert!(refused.contains("would hide the other's alarms"), "{refused}");
 }
 
 #[test]

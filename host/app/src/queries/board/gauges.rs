@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
+use inquisitor_findings::channels::instrument_of;
 use inquisitor_findings::finding::{
     Finding, InstrumentSummary, Remark, RequirementFinding, Spot, State, SubjectFinding,
 };
@@ -24,7 +25,7 @@ pub(super) const POINTS: usize = 60;
 pub struct Gauge {
     /// The inquiry that measures it.
     pub inquiry: Arc<Summary>,
-    /// The id of the instrument, `consensus`, or the name of a derived quantity.
+    /// The id of the instrument, one of its channels, `consensus`, or the name of a derived quantity.
     pub subject: String,
     /// The name by which people know the subject.
     pub name: String,
@@ -85,17 +86,18 @@ pub(super) fn of(
         }
     }
     let records = finding.requirements.iter().flat_map(|asked| &asked.records);
-    let watched: HashSet<(&String, &String)> =
-        records.map(|record| (&record.instrument, &record.quantity)).collect();
-    let covered: HashSet<&String> = watched.iter().map(|(instrument, _)| *instrument).collect();
+    let watched: HashSet<(&str, &String)> =
+        records.map(|record| (instrument_of(&record.instrument), &record.quantity)).collect();
+    let covered: HashSet<&str> = watched.iter().map(|(instrument, _)| *instrument).collect();
     let silent: HashSet<&String> = finding.silent.iter().map(|silence| &silence.instrument).collect();
     for instrument in &finding.instruments {
         let is_silent = silent.contains(&instrument.instrument);
-        let is_unwatched = !finding.requirements.is_empty() && !covered.contains(&instrument.instrument);
+        let is_unwatched =
+            !finding.requirements.is_empty() && !covered.contains(instrument.instrument.as_str());
         let others = instrument
             .latest
             .iter()
-            .filter(|latest| !watched.contains(&(&instrument.instrument, &latest.quantity)));
+            .filter(|latest| !watched.contains(&(instrument.instrument.as_str(), &latest.quantity)));
         gauges.extend(others.map(|latest| Gauge {
             inquiry: inquiry.clone(),
             subject: instrument.instrument.clone(),
@@ -161,7 +163,7 @@ fn watched(
     let estimate =
         finding.estimates.iter().find(|one| one.quantity == asked.quantity && subject.subject == "consensus");
     let is_paused = subject.paused.iter().any(|paused| asked.until < paused.until);
-    let own = records.iter().filter_map(|record| instruments.get(record.instrument.as_str()));
+    let own = records.iter().filter_map(|record| instruments.get(instrument_of(&record.instrument)));
     let mut notes = Vec::new();
     if is_paused {
         notes.push("Alarms are paused".to_owned());
@@ -218,9 +220,8 @@ impl Gauge {
         let Some((_, unit)) = numbers.quantities().find(|(quantity, _)| *quantity == self.quantity) else {
             return Vec::new();
         };
-        let own = numbers
-            .of(&self.quantity)
-            .filter(|number| number.instrument == self.subject && !number.is_excluded);
+        let own =
+            numbers.of(&self.quantity).filter(|number| number.subject == self.subject && !number.is_excluded);
         last_in(&self.unit, unit, own.map(|number| Spot { time: number.time, value: number.value }))
     }
 }

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
 use inquisitor_engine::Depth;
+use inquisitor_findings::channels::instrument_of;
 use inquisitor_findings::finding::{Finding, Silence, State};
 use inquisitor_journal::LineageStore as _;
 use inquisitor_notices::CALIBRATION_NOTICE;
@@ -151,9 +152,7 @@ pub async fn present(
         finding.silent = overdue(&finding, inquiry.submitted, Timestamp::now());
         let mut gauges = gauges::of(&inquiry, &finding, &open, stored.at, Timestamp::now());
         for gauge in &mut gauges {
-            if let Some(name) = planned.names.get(&gauge.subject) {
-                gauge.name.clone_from(name);
-            }
+            gauge.name = planned.name_of(&gauge.subject);
         }
         Ok(Some((gauges, finding.silent, stored.at)))
     });
@@ -176,7 +175,7 @@ pub(super) fn shortest_gaps(finding: &Finding) -> BTreeMap<&str, TimeSpan> {
     let mut shortest_gaps: BTreeMap<&str, TimeSpan> = BTreeMap::new();
     for record in finding.requirements.iter().flat_map(|asked| &asked.records) {
         if let Some(max_gap) = record.max_gap {
-            let shortest = shortest_gaps.entry(&record.instrument).or_insert(max_gap);
+            let shortest = shortest_gaps.entry(instrument_of(&record.instrument)).or_insert(max_gap);
             *shortest = max_gap.min(*shortest);
         }
     }
@@ -192,10 +191,11 @@ async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) {
     }
     for own in of_inquiries.into_values() {
         let copies: Vec<Gauge> = own.iter().map(|gauge| (*gauge).clone()).collect();
-        let instruments: BTreeSet<String> = copies.iter().map(|gauge| gauge.subject.clone()).collect();
+        let instruments: BTreeSet<String> =
+            copies.iter().map(|gauge| instrument_of(&gauge.subject).to_owned()).collect();
         let points = gauges::POINTS * instruments.len();
         let id = copies[0].inquiry.id.clone();
-        let depth = Depth { rounds: points, readings: 20 * points };
+        let depth = Depth { rounds: points, readings: (20 * points).max(gauges::POINTS * copies.len()) };
         let courses = recent::latest(
             app,
             principal,
@@ -215,5 +215,5 @@ async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) {
 /// Returns the name by which people know a subject of an inquiry now.
 pub async fn name_of(app: &App, inquiry: &InquiryId, subject: &str) -> Result<String> {
     let newest = app.conductor.lineage(inquiry).await?.1.newest;
-    Ok(Planned::of(app, &newest).await?.names.get(subject).map_or(subject, String::as_str).to_owned())
+    Ok(Planned::of(app, &newest).await?.name_of(subject))
 }

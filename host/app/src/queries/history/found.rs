@@ -6,7 +6,9 @@ use std::sync::Arc;
 use inquisitor_codec::archive::{Archive, Entry};
 use inquisitor_conductor::Summary;
 use inquisitor_engine::{Revisions, SeriesReader};
+use inquisitor_findings::channels::subject_name;
 use inquisitor_findings::finding::Finding;
+use inquisitor_findings::reading::channel_in;
 use inquisitor_findings::units::Converter;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_values::TimeSpan;
@@ -120,19 +122,24 @@ impl Found {
 
     fn add_window(&mut self, watch: &Watch, readings: &Archive) -> Result<()> {
         let entries = Vec::from_iter(readings.entries());
-        entries
-            .chunk_by(|one, next| std::ptr::eq(one.shape, next.shape))
-            .try_for_each(|run| self.add_run(watch, run))
+        for run in entries.chunk_by(|one, next| std::ptr::eq(one.shape, next.shape)) {
+            let shape = run[0].shape;
+            self.add_run(watch, shape.instrument.clone(), run)?;
+            if let Some(channel) = channel_in(&shape.attributes) {
+                self.add_run(watch, subject_name(&shape.instrument, channel), run)?;
+            }
+        }
+        Ok(())
     }
 
     /// Adds readings that have the same instrument, quantity and unit.
-    fn add_run(&mut self, watch: &Watch, run: &[Entry<'_>]) -> Result<()> {
+    fn add_run(&mut self, watch: &Watch, instrument: String, run: &[Entry<'_>]) -> Result<()> {
         let shape = run[0].shape;
         let usual_unit = watch.known.units.get(&shape.quantity);
         let converter = usual_unit.and_then(|unit| Converter::between(&shape.unit, unit).ok());
         let labels = Labels {
             inquiry: watch.manifest_id.clone(),
-            instrument: shape.instrument.clone(),
+            instrument,
             quantity: shape.quantity.clone(),
             unit: usual_unit.filter(|_| converter.is_some()).unwrap_or(&shape.unit).clone(),
         };

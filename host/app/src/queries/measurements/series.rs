@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_conductor::{StoredFinding, Summary, SummaryStage, Usage};
+use inquisitor_findings::channels::instrument_of;
 use inquisitor_findings::finding::{
     Decision, Estimate, Finding, InstrumentSummary, LatestReading, RequirementFinding, SubjectFinding,
     Verdict,
@@ -331,6 +332,12 @@ impl ManifestSeries<'_> {
             if let Some(present) = subject.present {
                 self.set(&STATE, &[id, &subject.subject, present.state.name()], 1.0);
                 self.set(&STATE_TIME, &[id, &subject.subject], seconds(present.since));
+            }
+            // An instrument's own series has only the channel that was read last.
+            let is_channel =
+                instrument_of(&subject.subject) != subject.subject && requirement.expression.is_none();
+            if is_channel && let Some(latest) = subject.latest {
+                self.set(&READING, &[&subject.subject, quantity, unit], latest);
             }
             if let Some(margin) = margin(requirement, subject) {
                 self.set(&MARGIN, &[id, &subject.subject, quantity, unit], margin);

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use inquisitor_codec::archive::Archive;
 use inquisitor_engine::Revisions;
+use inquisitor_findings::reading::channel_in;
 use inquisitor_resources::shares::Share;
 use parquet::basic::Compression;
 use parquet::data_type::{ByteArray, ByteArrayType, DataType, DoubleType, Int64Type};
@@ -35,6 +36,7 @@ const SCHEMA: &str = "message readings {
     optional double uncertainty;
     optional double corrected_value;
     optional int64 unix_nanoseconds;
+    optional binary channel (STRING);
 }";
 
 type File = SerializedFileWriter<Vec<u8>>;
@@ -109,6 +111,10 @@ fn add_group(
     add_column::<DoubleType>(&mut group, all().map(|one| one.uncertainty))?;
     add_column::<DoubleType>(&mut group, all().map(|one| corrected(&one, revisions, corrections)))?;
     add_column::<Int64Type>(&mut group, all().map(|one| Some(one.time.as_nanos())))?;
+    add_column::<ByteArrayType>(
+        &mut group,
+        all().map(|one| channel_in(&one.shape.attributes).and_then(text)),
+    )?;
     group.close().map(drop)
 }
 

@@ -8,6 +8,7 @@ use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use futures::{FutureExt as _, StreamExt as _};
 use inquisitor_api_types::readings::ReadingItem;
+use inquisitor_findings::reading::CHANNEL;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::csv::no_formula;
 use jiff::tz::TimeZone;
@@ -52,7 +53,7 @@ impl Sheet {
         write: impl FnOnce(Self) -> BoxFuture<'static, Result<()>>,
     ) -> Result<Lines> {
         let mut out = csv_writer();
-        out.write_record(columns.iter().chain(&["corrected_value", "local_time"]))
+        out.write_record(columns.iter().chain(&["corrected_value", "local_time", "channel"]))
             .map_err(|error| AppError::internal(&error))?;
         Ok(streamed(|parts| {
             write(Self { app, principal, zone, corrections: Corrections::default(), out, parts })
@@ -70,10 +71,12 @@ impl Sheet {
         let correction = self.corrections.of(plan, &item.instrument, &item.quantity, &item.unit);
         let corrected = item.value.as_f64().map(|value| correction.apply(value).to_string());
         let local = self.zone.to_datetime(item.time.0.to_jiff()).strftime("%Y-%m-%d %H:%M:%S").to_string();
-        let line = cells
-            .into_iter()
-            .map(|cell| no_formula(&cell).into_owned())
-            .chain([corrected.unwrap_or_default(), local]);
+        let channel = item.attributes.get(CHANNEL).and_then(serde_json::Value::as_str).unwrap_or_default();
+        let line = cells.into_iter().map(|cell| no_formula(&cell).into_owned()).chain([
+            corrected.unwrap_or_default(),
+            local,
+            no_formula(channel).into_owned(),
+        ]);
         self.out.write_record(line).map_err(|error| AppError::internal(&error))?;
         if self.out.get_ref().len() >= PART { self.send().await } else { Ok(()) }
     }

@@ -1,5 +1,6 @@
 //! Words one ledger entry as events of the audit trail.
 
+use inquisitor_findings::channels::instrument_of;
 use inquisitor_ledger::Entry;
 use inquisitor_values::{InquiryId, Timestamp};
 use serde_json::Value;
@@ -193,7 +194,8 @@ fn of_change(app: &App, entry: &Entry, mut event: Event) -> Result<Option<Event>
         }
         "alarm-acknowledged" => {
             let alarm = field("alarm").parse().ok().map(|id| app.conductor.alarm(id)).transpose()?.flatten();
-            sensors.extend(alarm.map(|stored| stored.alarm.incident.topic.subject));
+            sensors
+                .extend(alarm.map(|stored| instrument_of(&stored.alarm.incident.topic.subject).to_owned()));
             format!("Acknowledged alarm {}", field("alarm"))
         }
         "pause-planned" => {

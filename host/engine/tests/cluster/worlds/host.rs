@@ -8,6 +8,7 @@ use inquisitor_executor::{ExecutorConfig, LocalExecutor};
 use inquisitor_findings::alarm::{Alarm, AlarmCause, Pause, Signature};
 use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_findings::reading;
+use inquisitor_findings::reading::channel_in;
 use inquisitor_journal::execution::{Executors as _, Offer};
 use inquisitor_journal::lineage::{Chunks, LineageChange, Takeover};
 use inquisitor_journal::{AttemptStore as _, Command, Journal as _, LineageStore as _, PresentSource as _};
@@ -205,8 +206,8 @@ impl Host {
             .unwrap();
         let series = reader.read(journal, always, u64::MAX).await.unwrap();
         let finding = journal.inquiry(&id).await.unwrap().unwrap().interim.unwrap().finding;
-        let (imported, measured): (Vec<_>, Vec<_>) =
-            series.entries().partition(|entry| entry.shape.is_imported());
+        let own = series.entries().filter(|entry| channel_in(&entry.shape.attributes) != Some(NEIGHBOUR));
+        let (imported, measured): (Vec<_>, Vec<_>) = own.partition(|entry| entry.shape.is_imported());
         Record {
             series: measured
                 .iter()
@@ -237,7 +238,7 @@ impl Host {
             }
             let (alarms, _) = self.journal.log(id, Timestamp::MIN, Timestamp::MAX).await.unwrap();
             let (of_neighbour, alarms): (Vec<Alarm>, Vec<Alarm>) =
-                alarms.into_iter().partition(|alarm| alarm.incident.topic.subject == NEIGHBOUR);
+                alarms.into_iter().partition(|alarm| alarm.incident.topic.subject.contains(NEIGHBOUR));
             let (silences, excursions): (Vec<Alarm>, _) =
                 alarms.into_iter().partition(|alarm| alarm.incident.topic.cause == AlarmCause::NoData);
             let count = |alarms: &[Alarm]| Alarms {

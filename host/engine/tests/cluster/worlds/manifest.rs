@@ -17,7 +17,7 @@ pub(super) const MONITOR: &str = "monitor.invalid:80";
 /// Returns the plan after this many edits.
 pub(super) fn plan(world: &World, blob: &Digest, edits: usize) -> Plan {
     let (others, subject, arbitration) = match world.probes {
-        Probes::One => (vec![], "each_instrument", ""),
+        Probes::One | Probes::TwoChannels => (vec![], "each_instrument", ""),
         Probes::WithNeighbour => (vec![NEIGHBOUR], "each_instrument", ""),
         Probes::ThreeWithLiar => (vec!["second", LIAR], "consensus", "arbitration: { max_faulty: 1 }\n"),
     };

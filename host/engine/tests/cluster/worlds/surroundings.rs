@@ -8,7 +8,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_findings::finding::{Finding, State, SubjectFinding};
-use inquisitor_findings::reading::{Observation, Series};
+use inquisitor_findings::reading::{CHANNEL, Observation, Series, Value};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::{Assignment, Executor, Lost, OnMessage};
 use inquisitor_journal::{
@@ -173,6 +173,17 @@ impl Surroundings {
         if rows.is_empty() {
             return Observation::default();
         }
+        let mut series = vec![self.series(instrument, rows)];
+        if self.world.probes == Probes::TwoChannels {
+            series.push(self.series(NEIGHBOUR, rows));
+            for (one, name) in series.iter_mut().zip(["fridge", NEIGHBOUR]) {
+                one.attributes.insert(CHANNEL.to_owned(), Value::Text(name.to_owned()));
+            }
+        }
+        Observation { readings: Vec::new(), series }
+    }
+
+    fn series(&self, instrument: &str, rows: &[Row]) -> Series {
         let shown = |row: &Row| match instrument {
             _ if row.value == GLITCH => GLITCH,
             NEIGHBOUR => 4.0 + row.value.fract(),
@@ -180,7 +191,7 @@ impl Surroundings {
             _ => row.value,
         };
         let has_dates = self.world.delivery != Delivery::Polled || rows[0].taken < 0;
-        let series = Series {
+        Series {
             quantity: "t".into(),
             unit: "Cel".into(),
             times: if has_dates {
@@ -192,8 +203,7 @@ impl Surroundings {
             uncertainties: vec![0.1],
             confidence: 1.0,
             attributes: Default::default(),
-        };
-        Observation { readings: Vec::new(), series: vec![series] }
+        }
     }
 }
 
@@ -254,7 +264,7 @@ impl Observer for Surroundings {
 
 /// Returns the subject that stands for the watched fridge.
 pub(super) fn fridge(finding: &Finding) -> &SubjectFinding {
-    finding.requirements[0].subjects.iter().find(|one| one.subject != NEIGHBOUR).unwrap()
+    finding.requirements[0].subjects.iter().find(|one| !one.subject.contains(NEIGHBOUR)).unwrap()
 }
 
 pub(super) fn shows_ok(finding: &Finding) -> bool {

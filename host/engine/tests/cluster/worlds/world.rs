@@ -35,6 +35,8 @@ pub(super) enum Probes {
     One,
     /// The same sender also serves a second fridge, which is always fine.
     WithNeighbour,
+    /// The same instrument also reads that fridge, under the same quantity.
+    TwoChannels,
     /// The consensus of three probes is watched. The third probe always shows the opposite of the truth.
     ThreeWithLiar,
 }
@@ -245,7 +247,7 @@ impl World {
             probes: dice.one_of(&[
                 Probes::One,
                 Probes::One,
-                Probes::One,
+                Probes::TwoChannels,
                 Probes::WithNeighbour,
                 Probes::ThreeWithLiar,
             ]),

@@ -3,6 +3,7 @@
 
 pub mod bench;
 pub mod manual;
+pub mod watch;
 
 use std::collections::BTreeMap;
 

@@ -1,0 +1,232 @@
+//! Which channels an instrument has, and which subject each reading belongs to.
+
+use std::collections::BTreeMap;
+
+use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_values::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::name::{instrument_of, subject_name};
+use crate::finding::Unjudged;
+use crate::reading::{CHANNEL_COUNT, MISSING, Value};
+use crate::table::{Row, Table};
+
+/// The most channels of an inquiry, beside the first of each instrument. A finding has to fit into one log entry.
+pub const MAX_CHANNELS: usize = 1000;
+/// The longest name of a channel, in bytes. It becomes part of keys and labels.
+pub const MAX_NAME_BYTES: usize = 256;
+
+/// The channels that have been heard of, by quantity and then by instrument.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct Channels(BTreeMap<String, BTreeMap<String, OfInstrument>>);
+
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+struct OfInstrument {
+    /// The subject of each channel, with the earliest time at which it is known to have existed.
+    subjects: BTreeMap<String, Timestamp>,
+    /// The number of channels that the instrument has stated. Some may never have given a reading.
+    stated: usize,
+    /// Whether a channel has no subject because it exceeds a limit.
+    has_refused: bool,
+    /// Whether the instrument also gave numbers without a channel.
+    has_unnamed: bool,
+}
+
+impl OfInstrument {
+    /// Adds the channel of a row, if it is within the limits. `room` counts down from [`MAX_CHANNELS`].
+    fn add(&mut self, instrument: &str, channel: &str, time: Timestamp, room: &mut usize) {
+        let subject = subject_name(instrument, channel);
+        if self.subjects.contains_key(&subject) {
+            return;
+        }
+        let cost = usize::from(!self.subjects.is_empty());
+        if channel.len() <= MAX_NAME_BYTES && cost <= *room {
+            *room -= cost;
+            self.subjects.insert(subject, time);
+        } else {
+            self.has_refused = true;
+        }
+    }
+
+    fn is_single(&self) -> bool {
+        self.subjects.len() == 1 && self.missing() == 0
+    }
+
+    /// Returns the least number of channels that have no subject.
+    fn missing(&self) -> usize {
+        self.stated.saturating_sub(self.subjects.len()).max(usize::from(self.has_refused))
+    }
+}
+
+impl Channels {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns these channels together with those of the table's readings.
+    pub(crate) fn with(mut self, plan: &Plan, table: &Table<'_>) -> Self {
+        let known = self.0.values().flat_map(BTreeMap::values);
+        let used: usize = known.map(|one| one.subjects.len().saturating_sub(1)).sum();
+        let mut room = MAX_CHANNELS.saturating_sub(used);
+        let mut is_judged = BTreeMap::new();
+        for row in runs_of_period(plan, table) {
+            let Some(channel) = table.channel(row) else { continue };
+            let (quantity, id) = names(table, row);
+            if !*is_judged.entry((quantity, id)).or_insert_with(|| is_judged_by_channel(plan, quantity, id)) {
+                continue;
+            }
+            let own = self.0.entry(quantity.to_owned()).or_default().entry(id.to_owned()).or_default();
+            own.add(id, channel, table.heard(row), &mut room);
+            own.stated = own.stated.max(stated_count(table, row));
+        }
+        if !self.is_empty() {
+            self.note_unnamed(plan, table);
+        }
+        self
+    }
+
+    fn note_unnamed(&mut self, plan: &Plan, table: &Table<'_>) {
+        for row in runs_of_period(plan, table)
+            .filter(|row| table.numeric[*row as usize] && table.channel(*row).is_none())
+        {
+            let (quantity, id) = names(table, row);
+            if let Some(own) = self.0.get_mut(quantity).and_then(|instruments| instruments.get_mut(id)) {
+                own.has_unnamed = true;
+            }
+        }
+    }
+
+    /// Notes that a channel existed at `time`, whether or not it has readings.
+    pub(crate) fn expect(&mut self, quantity: &str, subject: &str, time: Timestamp) {
+        let instruments = self.0.entry(quantity.to_owned()).or_default();
+        let own = instruments.entry(instrument_of(subject).to_owned()).or_default();
+        let since = own.subjects.entry(subject.to_owned()).or_insert(time);
+        *since = time.min(*since);
+    }
+
+    /// Returns the quantity, the subject and the earliest time of each channel.
+    pub(crate) fn all(&self) -> Vec<(&str, &str, Timestamp)> {
+        let mut all = Vec::new();
+        for (quantity, instruments) in &self.0 {
+            for (subject, since) in instruments.values().flat_map(|own| &own.subjects) {
+                all.push((quantity.as_str(), subject.as_str(), *since));
+            }
+        }
+        all
+    }
+
+    pub(super) fn since(&self, quantity: &str, subject: &str) -> Option<Timestamp> {
+        self.several(quantity, instrument_of(subject))?.subjects.get(subject).copied()
+    }
+
+    pub(super) fn has_several(&self, quantity: &str, id: &str) -> bool {
+        self.several(quantity, id).is_some()
+    }
+
+    /// Forgets the channels of the instruments that `keeps` rejects.
+    pub(crate) fn retain(&mut self, keeps: impl Fn(&str) -> bool) {
+        for instruments in self.0.values_mut() {
+            instruments.retain(|id, _| keeps(id));
+        }
+    }
+
+    fn several(&self, quantity: &str, id: &str) -> Option<&OfInstrument> {
+        self.0.get(quantity)?.get(id).filter(|own| !own.is_single())
+    }
+
+    /// Returns the subjects of an instrument. Its own id stands for all that has no channel's name.
+    pub(crate) fn subjects<'s>(&'s self, quantity: &str, id: &'s str) -> Vec<&'s str> {
+        let Some(own) = self.several(quantity, id) else { return vec![id] };
+        let mut subjects: Vec<&str> = own.subjects.keys().map(String::as_str).collect();
+        if own.has_unnamed || own.missing() > 0 {
+            subjects.push(id);
+        }
+        subjects
+    }
+
+    /// Returns the subject of a row, or `None` if its channel exceeds a limit.
+    pub(crate) fn subject_of<'s>(&'s self, table: &Table<'s>, row: Row) -> Option<&'s str> {
+        let (quantity, id) = names(table, row);
+        if let Some(own) = self.several(quantity, id)
+            && let Some(channel) = table.channel(row)
+        {
+            return own
+                .subjects
+                .get_key_value(&subject_name(id, channel))
+                .map(|(subject, _)| subject.as_str());
+        }
+        Some(id)
+    }
+
+    /// Returns why `subject` cannot conform, if it stands for channels that have no subject of their own.
+    pub(crate) fn missing(&self, quantity: &str, subject: &str) -> Option<Unjudged> {
+        let own = self.several(quantity, subject).filter(|own| own.missing() > 0)?;
+        Some(Unjudged::MissingChannels {
+            instrument: subject.to_owned(),
+            judged: own.subjects.len(),
+            channels: own.subjects.len() + own.missing(),
+            exceeds_limits: own.has_refused,
+        })
+    }
+
+    /// Returns whether `subject` is the only channel of its instrument, and so goes by the instrument's id.
+    pub(crate) fn is_single(&self, subject: &str) -> bool {
+        let mut of_quantities =
+            self.0.values().filter_map(|instruments| instruments.get(instrument_of(subject)));
+        of_quantities.any(|own| own.is_single() && own.subjects.contains_key(subject))
+    }
+}
+
+/// Returns the first row of each run, unless the run lies wholly in the lead-in of a period. An edit may have removed such
+/// a channel before the period began.
+fn runs_of_period(plan: &Plan, table: &Table<'_>) -> impl Iterator<Item = Row> {
+    let mut from = None;
+    if plan.calendar().is_some() {
+        from = plan.requirements.iter().map(|asked| asked.from).min().flatten();
+    }
+    let runs =
+        table.runs().filter(move |run| run.clone().rev().any(|row| Some(table.time[row as usize]) >= from));
+    runs.map(|run| run.start)
+}
+
+/// Returns whether a row only says that a watched channel has no value in this round, so that `max_gap` judges the hole.
+/// A belief knows no channels, and would see no hole.
+pub(crate) fn is_missed_poll(plan: &Plan, table: &Table<'_>, row: Row) -> bool {
+    table.channel(row).is_some()
+        && table.attributes(row).get(MISSING) == Some(&Value::Boolean(true))
+        && is_watched(plan, names(table, row).1)
+        && plan.belief.is_none()
+}
+
+/// Returns how many channels a row says that its quantity has at least.
+pub(super) fn stated_count(table: &Table<'_>, row: Row) -> usize {
+    table.attributes(row).get(CHANNEL_COUNT).and_then(Value::as_f64).map_or(0, |count| count as usize)
+}
+
+fn is_watched(plan: &Plan, id: &str) -> bool {
+    plan.instruments.get(id).is_some_and(|planned| planned.probe_interval.is_some())
+}
+
+/// Returns the quantity and the instrument of a row.
+pub(super) fn names<'a>(table: &Table<'a>, row: Row) -> (&'a str, &'a str) {
+    let quantity = table.quantities[table.quantity[row as usize] as usize];
+    (quantity, table.instruments[table.instrument(row) as usize])
+}
+
+/// Returns whether a requirement may need the quantity, and each channel of the instrument has to cover the whole period.
+/// That is not so if the steps of a one-time inquiry ask for different things, one after another.
+fn is_judged_by_channel(plan: &Plan, quantity: &str, id: &str) -> bool {
+    if !plan.is_required(quantity) && plan.derived.is_empty() {
+        return false;
+    }
+    if is_watched(plan, id) {
+        return true;
+    }
+    let mut asked = plan.steps.iter().filter_map(|step| match &step.action {
+        Action::Observe { instrument, parameters, counts: true } if instrument == id => Some(parameters),
+        _ => None,
+    });
+    let first = asked.next();
+    asked.all(|parameters| Some(parameters) == first)
+}

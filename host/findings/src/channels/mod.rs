@@ -1,0 +1,13 @@
+//! Channels: several sensors that one instrument reads under the same quantity.
+//!
+//! A requirement judges each channel as a subject of its own, named `INSTRUMENT[CHANNEL]`. Otherwise each good reading
+//! of one freezer would end the excursion or the silence of another. A single channel goes by its instrument's id.
+
+mod edits;
+mod known;
+mod name;
+
+pub(crate) use self::edits::time_of_channel;
+pub(crate) use self::known::{Channels, is_missed_poll};
+pub use self::known::{MAX_CHANNELS, MAX_NAME_BYTES};
+pub use self::name::{instrument_of, split, subject_name};

@@ -1,0 +1,59 @@
+//! The measured quantities that a requirement uses.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::record::Record;
+use crate::channels::instrument_of;
+
+/// A measured quantity that a requirement uses, with its instruments and their records.
+pub(super) struct Input<'t, 'a> {
+    /// The instruments and channels that are expected to measure the quantity.
+    pub(super) ids: Vec<&'t str>,
+    /// Whether the formula names the instrument, as in `dut.temperature`.
+    pub(super) is_named: bool,
+    /// The records of all instruments. Records of instruments that the requirement does not list are
+    /// included, because they show that the inquiry was still running.
+    pub(super) records: Vec<Record<'t, 'a>>,
+    /// The position of each instrument's record in `records`.
+    positions: BTreeMap<&'t str, usize>,
+}
+
+impl<'t, 'a> Input<'t, 'a> {
+    pub(super) fn new(ids: Vec<&'t str>, is_named: bool, records: Vec<Record<'t, 'a>>) -> Self {
+        let positions = records.iter().map(|record| record.subject).zip(0..).collect();
+        Self { ids, is_named, records, positions }
+    }
+
+    /// Returns the instruments that have several channels of this input.
+    fn with_channels(&self) -> impl Iterator<Item = &'t str> {
+        self.ids.iter().copied().filter(|id| instrument_of(id) != *id).map(instrument_of)
+    }
+
+    /// Returns the instrument or channel that gives this input to a subject of a formula. An input without channels serves
+    /// all channels of its instrument, as one voltage serves several currents.
+    pub(super) fn for_subject<'s>(&self, subject: &'s str) -> &'s str {
+        let id = instrument_of(subject);
+        if id != subject && self.with_channels().any(|other| other == id) { subject } else { id }
+    }
+
+    /// Returns the records of the instruments in `ids`, in the order of `records`. An instrument without readings
+    /// has no record.
+    pub(super) fn of(&self, ids: &[&str]) -> Vec<&Record<'t, 'a>> {
+        let positions: BTreeSet<usize> =
+            ids.iter().filter_map(|id| self.positions.get(id).copied()).collect();
+        positions.into_iter().map(|position| &self.records[position]).collect()
+    }
+}
+
+/// Returns the subjects of a formula that is judged for each instrument. An instrument with channels has theirs.
+pub(super) fn subjects_of_formula<'t>(inputs: &[Input<'t, '_>]) -> BTreeSet<&'t str> {
+    let unnamed = || inputs.iter().filter(|input| !input.is_named);
+    let with_channels: BTreeSet<&str> = unnamed().flat_map(Input::with_channels).collect();
+    let mut subjects = BTreeSet::new();
+    for input in unnamed() {
+        let own: BTreeSet<&str> = input.with_channels().collect();
+        subjects
+            .extend(input.ids.iter().copied().filter(|id| own.contains(id) || !with_channels.contains(id)));
+    }
+    subjects
+}

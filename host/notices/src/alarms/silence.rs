@@ -1,0 +1,99 @@
+//! Finds the cause of a silence: an error of the instrument, or readings that arrive but are old. People would otherwise look for
+//! a dead sensor.
+
+use std::collections::HashMap;
+
+use inquisitor_conductor::Conductor;
+use inquisitor_findings::alarm::{AlarmCause, Incident};
+use inquisitor_findings::channels::{instrument_of, subject_name};
+use inquisitor_findings::finding::Remark;
+use inquisitor_findings::reading::{Value, channel_in};
+use inquisitor_journal::{Attached, Inquiry, LogLevel, StepRecord, StepResult};
+use inquisitor_values::text::cut;
+use inquisitor_values::{InquiryId, TimeSpan};
+use serde::Deserialize;
+
+use super::item::Item;
+
+/// The longest message of a failure in a notice. The sensor's page has more of it.
+const MAX_FAILURE: usize = 200;
+
+/// The number of rounds that are searched for an error. A broker has no message in many rounds.
+const ROUNDS: usize = 8;
+
+/// The part of a stored finding that is needed here.
+#[derive(Deserialize)]
+struct Remarks {
+    #[serde(default)]
+    remarks_details: Vec<Remark>,
+}
+
+/// Returns the items with [`Item::age`] and [`Item::failure`] filled in.
+pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item]) -> Vec<Item> {
+    let mut items = items.to_vec();
+    let mut by_inquiry = HashMap::new();
+    for item in &mut items {
+        let topic = item.alarm().incident.topic.clone();
+        if topic.cause != AlarmCause::NoData || !item.is_open() {
+            continue;
+        }
+        let id = &item.inquiry.id;
+        if !by_inquiry.contains_key(id) {
+            // The notice is sent even if the finding cannot be read.
+            by_inquiry.insert(id.clone(), ages(conductor, id).await.unwrap_or_default());
+        }
+        item.age = by_inquiry[id].get(&topic.subject).copied();
+        item.failure = last_failure(conductor, &item.inquiry, &item.alarm().incident).await;
+    }
+    items
+}
+
+/// Returns how old the values of each subject are, if they are too old.
+async fn ages(conductor: &Conductor, id: &InquiryId) -> Option<HashMap<String, TimeSpan>> {
+    let stored = conductor.finding(id).await.ok()??;
+    let remarks: Remarks = serde_json::from_slice(&stored.json).ok()?;
+    let mut ages = HashMap::new();
+    for remark in remarks.remarks_details {
+        if let Remark::StaleReadings { subject, age } = remark {
+            ages.insert(subject, age);
+        }
+    }
+    Some(ages)
+}
+
+/// Returns the latest error of the silent subject.
+async fn last_failure(conductor: &Conductor, inquiry: &Inquiry, incident: &Incident) -> Option<String> {
+    for (position, step) in inquiry.plan.steps.iter().enumerate() {
+        if step.action.instrument() != Some(instrument_of(&incident.topic.subject)) {
+            continue;
+        }
+        let latest = conductor.attempts(&inquiry.id, position, 0..=u32::MAX, ROUNDS, true).await.ok()?;
+        let mut of_silence = latest.iter().filter(|attempt| attempt.record.started > incident.since);
+        if let Some(failure) = of_silence.find_map(|attempt| failure_in(&attempt.record, incident)) {
+            return Some(cut(&failure, MAX_FAILURE));
+        }
+    }
+    None
+}
+
+/// Returns why a round failed. If it did not, returns the text that the subject's channel gave in place of a value, or
+/// the instrument's first warning.
+fn failure_in(record: &StepRecord, incident: &Incident) -> Option<String> {
+    let subject = &incident.topic.subject;
+    let id = instrument_of(subject);
+    match (&record.result, &record.logs) {
+        (StepResult::Failed(failure), _) => Some(failure.to_string()),
+        (StepResult::Inline(observation), _) if id != subject => {
+            observation.readings.iter().find_map(|reading| {
+                let Value::Text(why) = &reading.value else { return None };
+                let is_own = reading.quantity == incident.quantity
+                    && subject_name(id, channel_in(&reading.attributes)?) == *subject;
+                if is_own { Some(why.clone()) } else { None }
+            })
+        }
+        (_, Some(Attached::Inline(lines))) if id == subject => {
+            lines.iter().find(|line| line.level == LogLevel::Warn).map(|line| line.message.clone())
+        }
+        _ => None,
+    }
+}
