@@ -102,7 +102,10 @@ fn each_plugin_for_devices_names_the_warm_one_of_two_sensors() {
         over_tcp("scpi", &scanner(), &json!({ "queries": two("ask", asks, &none) })),
     ];
     let (failing, conforming) = failing(&manifest(&instruments, &none));
-    assert_eq!(failing, ["json[/warm]", "line[query 1]", "modbus[holding 0]", "python[0]", "scpi[WARM?]"]);
+    assert_eq!(
+        failing,
+        ["json@[/warm]", "line@[query 1]", "modbus@[holding 0]", "python@[0]", "scpi@[WARM?]"]
+    );
     assert_eq!(conforming, 5);
 }
 
@@ -134,10 +137,10 @@ fn each_driver_and_mqtt_name_the_warm_one_of_two_sensors() {
     ];
     let (failing, conforming) = failing(&manifest(&instruments, &json!({})));
     let warm = [
-        "bacnet[analog-input:7]",
-        "mqtt[warm]",
-        "opcua[nsu=urn:oven;s=Temperature]",
-        "snmp[1.3.6.1.4.1.32473.1.0]",
+        "bacnet@[analog-input:7]",
+        "mqtt@[warm]",
+        "opcua@[nsu=urn:oven;s=Temperature]",
+        "snmp@[1.3.6.1.4.1.32473.1.0]",
     ];
     assert_eq!(failing, warm);
     assert_eq!(conforming, 4);
@@ -147,7 +150,7 @@ fn each_driver_and_mqtt_name_the_warm_one_of_two_sensors() {
 fn a_formula_is_judged_for_each_channel() {
     let mut manifest = manifest(&[json_gateway("200 OK")], &json!({ "quantity": "same" }));
     manifest["derived"] = json!([{ "quantity": "same", "unit": "Cel", "expression": "temperature" }]);
-    assert_eq!(failing(&manifest), (vec!["json[/warm]".to_owned()], 1));
+    assert_eq!(failing(&manifest), (vec!["json@[/warm]".to_owned()], 1));
 }
 
 /// Watches the gateway, and returns the host and the first message that a person gets.
@@ -168,14 +171,14 @@ fn first_notice(gateway: &Value, asked: &Value) -> (Server, String) {
 fn a_cold_fridge_does_not_hide_the_alarm_of_a_warm_one() {
     let (server, notice) =
         first_notice(&json_gateway("200 OK"), &json!({ "allow": [{ "up_to": 15, "per_excursion": "1s" }] }));
-    assert!(notice.contains("Gateway[/warm]: 12 °C, above 10 °C"), "{notice}");
+    assert!(notice.contains("Gateway@[/warm]: 12 °C, above 10 °C"), "{notice}");
     assert_eq!(json(&server, "alarm list").as_array().unwrap().len(), 1);
-    let page = text(&server, "/sensors/store?sensor=json%5B/cold%5D");
-    assert!(page.contains("/pause?sensor=json%5B") && !page.contains("12 °C"), "{page}");
+    let page = text(&server, "/sensors/store?sensor=json%40%5B/cold%5D");
+    assert!(page.contains("/pause?sensor=json%40%5B") && !page.contains("12 °C"), "{page}");
     let metrics = text(&server, "/v1/metrics");
     for (channel, value) in [("/warm", 12), ("/cold", 4)] {
         let labels =
-            format!(r#"instrument="json[{channel}]",quantity="temperature",tenant="default",unit="Cel""#);
+            format!(r#"instrument="json@[{channel}]",quantity="temperature",tenant="default",unit="Cel""#);
         assert!(
             metrics.contains(&format!("inquisitor_reading{{inquiry=\"store\",{labels}}} {value}\n")),
             "{metrics}"
@@ -195,7 +198,7 @@ fn the_notice_of_a_silent_channel_says_why_it_has_no_value() {
     gateway["parameters"]["values"][0]["value"] = "/absent".into();
     let (_, notice) = first_notice(&gateway, &json!({ "max_gap": "10s" }));
     assert!(
-        notice.contains("Last error: there is nothing at") && notice.contains("Gateway[/absent]"),
+        notice.contains("Last error: there is nothing at") && notice.contains("Gateway@[/absent]"),
         "{notice}"
     );
 }
@@ -227,7 +230,13 @@ fn a_report_misses_a_topic_of_a_wildcard_that_was_silent_for_its_whole_range() {
             format!("/v1/inquiries/store/periods/{}..{now}", now - jiff::SignedDuration::from_secs(1));
         let report: Value = serde_json::from_slice(&server.ask("GET", &range, b"")?).unwrap();
         let silent = &report["finding"]["requirements"][0]["subjects"][1];
-        (silent["subject"] == "mqtt[f/b]" && silent["readings"] == 0 && silent["decision"] == "undecided")
+        (silent["subject"] == "mqtt@[f/b]" && silent["readings"] == 0 && silent["decision"] == "undecided")
             .then_some(())
     });
+}
+
+#[test]
+fn the_table_of_sensors_shows_the_consensus_that_an_instrument_contributes_to() {
+    let (server, _) = first_notice(&json_gateway("200 OK"), &json!({ "of": "consensus", "max": 0 }));
+    server.until("the consensus", || text(&server, "/sensors").contains("at consensus").then_some(()));
 }

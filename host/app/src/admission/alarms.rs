@@ -135,7 +135,8 @@ fn check_subjects(plan: &Plan, subjects: &[String]) -> Result<()> {
     let is_known = |subject: &String| {
         let (id, channel) = channels::split(subject);
         subject == "consensus"
-            || (plan.instruments.contains_key(id) && channel.len() <= channels::MAX_NAME_BYTES + "[]".len())
+            || plan.instruments.contains_key(subject)
+            || (plan.instruments.contains_key(id) && channel.len() <= channels::MAX_NAME_BYTES + "@[]".len())
             || plan.derived.iter().any(|one| one.quantity == *subject)
     };
     match subjects.iter().find(|subject| !is_known(subject)) {

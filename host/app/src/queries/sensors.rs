@@ -23,7 +23,7 @@ pub struct Sensor {
     pub id: String,
     /// The name by which people know it.
     pub name: String,
-    /// Its value in the worst state, or `None` before its first reading.
+    /// The value in the worst state among those that it gives or contributes to, or `None` before its first reading.
     pub gauge: Option<Gauge>,
     /// When its next calibration is due.
     pub due: Option<Timestamp>,
@@ -89,8 +89,11 @@ async fn of_watch(app: &App, watch: Arc<Summary>) -> Result<Vec<Sensor>> {
     let mut gauges = board::present(app, watch.clone()).await?.unwrap_or_default().0;
     // The last gauge of an instrument is the one that stays in the map.
     gauges.sort_by_key(|gauge| gauge.state);
-    let mut gauges: HashMap<String, Gauge> =
-        gauges.into_iter().map(|one| (instrument_of(&one.subject).to_owned(), one)).collect();
+    let mut by_instrument: HashMap<&str, &Gauge> = HashMap::new();
+    for gauge in &gauges {
+        by_instrument.insert(instrument_of(&gauge.subject), gauge);
+        by_instrument.extend(gauge.inputs.iter().map(|id| (id.as_str(), gauge)));
+    }
     let mut sensors = Vec::new();
     for (id, name) in &planned.names {
         let due = planned.calibrations_due.iter().filter(|(own, _)| own == id).map(|(_, due)| *due).min();
@@ -98,7 +101,7 @@ async fn of_watch(app: &App, watch: Arc<Summary>) -> Result<Vec<Sensor>> {
             watch: watch.clone(),
             id: id.clone(),
             name: name.clone(),
-            gauge: gauges.remove(id),
+            gauge: by_instrument.remove(id.as_str()).cloned(),
             due,
         });
     }

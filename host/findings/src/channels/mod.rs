@@ -1,6 +1,6 @@
 //! Channels: several sensors that one instrument reads under the same quantity.
 //!
-//! A requirement judges each channel as a subject of its own, named `INSTRUMENT[CHANNEL]`. Otherwise each good reading
+//! A requirement judges each channel as a subject of its own, named `INSTRUMENT@[CHANNEL]`. Otherwise each good reading
 //! of one freezer would end the excursion or the silence of another. A single channel goes by its instrument's id.
 
 mod edits;

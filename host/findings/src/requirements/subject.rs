@@ -275,19 +275,19 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let mut judged = self.end(name, tallies, records, &excluded);
         judged.causes.extend(causes);
         let ids: BTreeSet<&str> =
-            inputs.iter().flat_map(|(ids, _)| ids).copied().map(instrument_of).collect();
+            inputs.iter().flat_map(|(ids, _)| ids).map(|subject| self.instrument_of(subject)).collect();
         judged.add_losses(ids.into_iter().flat_map(|id| self.lost(id)).collect());
         Judged { silent, course: course.spots(), ..judged }
     }
 
     /// Returns the time for which a subject answers, if an edit may have added or removed it as a channel.
     pub(super) fn time_of_channel(&self, subject: &str) -> Option<Range<Timestamp>> {
-        let edits = self.carryover.channel_edits.get(id_of(instrument_of(subject)))?;
+        let edits = self.carryover.channel_edits.get(id_of(self.instrument_of(subject)))?;
         time_of_channel(self.evidence.channels, self.evidence.table, &self.asked.quantity, subject, edits)
     }
 
     fn begin(&mut self, name: &str, records: &[&Record<'_, '_>]) -> Tallies<'r> {
-        let id = instrument_of(name);
+        let id = self.instrument_of(name);
         // A channel went by its instrument's id until a second one appeared.
         if self.carryover.channels.is_single(name)
             && !self.courses.contains_key(name)
@@ -367,7 +367,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     pub(super) fn each<T>(&mut self, ids: &[&str], mut judge: impl FnMut(&mut Self, &str) -> T) -> Vec<T> {
         let mut order = Vec::from_iter(0..ids.len());
         let stints = self.carryover.stints.get(&self.asked.id);
-        order.sort_by_key(|at| Some(stints?.get(instrument_of(ids[*at]))?.start));
+        order.sort_by_key(|at| Some(stints?.get(self.instrument_of(ids[*at]))?.start));
         BTreeMap::from_iter(order.into_iter().map(|at| (at, judge(self, ids[at])))).into_values().collect()
     }
 
@@ -418,8 +418,13 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         }
     }
 
+    /// An id may be any text. Even if it looks like the name of a channel, the decision must find its losses.
+    fn instrument_of<'s>(&self, subject: &'s str) -> &'s str {
+        if self.evidence.plan.instruments.contains_key(subject) { subject } else { instrument_of(subject) }
+    }
+
     fn lost(&self, subject: &str) -> Vec<&'t Span> {
-        lost::counting(self.evidence.losses, self.asked, instrument_of(subject))
+        lost::counting(self.evidence.losses, self.asked, self.instrument_of(subject))
     }
 
     /// Why data of an instrument or a channel could not be judged.
@@ -427,7 +432,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         if let Some(cause) = self.evidence.channels.missing(quantity, subject) {
             return Some(cause);
         }
-        let id = instrument_of(subject);
+        let id = self.instrument_of(subject);
         if let Some(cause) = self.carryover.unjudged(id) {
             return Some(cause);
         }

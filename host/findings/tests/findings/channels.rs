@@ -4,9 +4,9 @@ use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::alarm::AlarmCause::{self, Above, NoData};
-use inquisitor_findings::channels::{MAX_CHANNELS, MAX_NAME_BYTES};
+use inquisitor_findings::channels::{MAX_CHANNELS, MAX_NAME_BYTES, instrument_of};
 use inquisitor_findings::finding::{Decision, Finding, State, Verdict};
-use inquisitor_findings::reading::{CHANNEL, CHANNEL_COUNT, MISSING, Observed, Reading, Value};
+use inquisitor_findings::reading::{CHANNEL, CHANNEL_COUNT, MISSING, Observed, Reading, StepFailure, Value};
 use inquisitor_findings::revisions::{Combined, Replaced};
 use inquisitor_findings::{Carryover, conclude, conclude_period};
 use inquisitor_manifest::plan::Plan;
@@ -58,14 +58,14 @@ fn decisions(finding: &Finding) -> Vec<(&str, Decision)> {
     finding.requirements[0].subjects.iter().map(|one| (one.subject.as_str(), one.decision)).collect()
 }
 
-/// All that a watch shows, without the difference between the names `a[x]` and `x`.
+/// All that a watch shows, without the difference between the names `a@[x]` and `x`.
 fn shown(watch: &Fridge) -> String {
     let finding = watch.finding.as_ref().unwrap();
     let subjects = finding.requirements[0].subjects.iter();
     let figures =
         Vec::from_iter(subjects.map(|one| (one.present, one.latest, one.out_of_range, one.unassessed)));
     let all = (finding.verdict, decisions(finding), figures, &watch.incidents, &watch.watch.standings);
-    format!("{all:?}").replace("\"a[", "\"").replace("]\"", "\"")
+    format!("{all:?}").replace("\"a@[", "\"").replace("]\"", "\"")
 }
 
 #[test]
@@ -130,7 +130,7 @@ fn a_channel_that_never_gives_a_reading_is_a_silence_of_its_instrument() {
     assert_eq!(open_alarms(&watch), [("a", NoData)]);
     assert_eq!(
         decisions(watch.finding.as_ref().unwrap()),
-        [("a[x]", Decision::Conforms), ("a", Decision::Undecided)]
+        [("a@[x]", Decision::Conforms), ("a", Decision::Undecided)]
     );
     poll(&mut watch, 10..12, &[named("x", 2, 5.0), named("y", 2, 5.0)]);
     assert_eq!(watch.alarms, [(NoData, 3, Some(10))], "the new channel gets no alarm for the same time");
@@ -143,7 +143,7 @@ fn a_single_channel_goes_by_its_instrument_and_keeps_its_past_when_another_appea
     assert_eq!(open_alarms(&watch), [("a", Above)]);
     poll(&mut watch, 3..40, &[named("x", 0, 5.0)]);
     poll(&mut watch, 40..42, &[named("x", 0, 5.0), named("y", 0, 5.0)]);
-    let expected = [("a[x]", Decision::DoesNotConform), ("a[y]", Decision::Undecided)];
+    let expected = [("a@[x]", Decision::DoesNotConform), ("a@[y]", Decision::Undecided)];
     assert_eq!(decisions(watch.finding.as_ref().unwrap()), expected);
 }
 
@@ -154,12 +154,12 @@ fn an_edit_does_not_forget_a_silent_channel() {
     poll(&mut watch, 2..30, &[named("x", 0, 5.0)]);
     let mut watch = watch.edited(30, Requirement { max: Some(9.0), ..fridge() }, &[]);
     poll(&mut watch, 30..32, &[named("x", 0, 5.0)]);
-    assert_eq!(open_alarms(&watch), [("a[y]", NoData)]);
+    assert_eq!(open_alarms(&watch), [("a@[y]", NoData)]);
 }
 
 #[test]
 fn a_pause_covers_one_channel_or_all_of_an_instrument() {
-    for (paused, open) in [("a", vec![]), ("a[x]", vec![("a[y]", Above)])] {
+    for (paused, open) in [("a", vec![]), ("a@[x]", vec![("a@[y]", Above)])] {
         let mut watch = Fridge::new(fridge());
         watch.watch.pauses.push(pause(0, 10, &[paused]));
         poll(&mut watch, 0..3, &[named("x", 2, 11.0), named("y", 2, 11.0)]);
@@ -251,5 +251,21 @@ fn a_period_misses_a_channel_that_the_watch_has_heard_before_its_end() {
         let mut expected = Carryover::default();
         expected.expect_channels_of(&watch.memory, START + 100 * MINUTE);
         assert_eq!(across_an_edit(&alive, &alive, &expected), verdict);
+    }
+}
+
+#[test]
+fn an_id_with_brackets_is_no_channel() {
+    assert_eq!(instrument_of("export[1]"), "export[1]");
+    assert_eq!(instrument_of("export[1]@[x@[2]]"), "export[1]");
+    for id in ["export[1]", "export@[1]"] {
+        let plan = Plan { requirements: vec![fridge()], ..plan(&[id]) };
+        let failure = StepFailure {
+            instrument: id.to_owned(),
+            step: "again".to_owned(),
+            message: "no answer".to_owned(),
+        };
+        let finding = conclude(&plan, &[of_readings(id, vec![unnamed(5.0)])], &[failure]);
+        assert_eq!(decisions(&finding), [(id, Decision::Undecided)]);
     }
 }

@@ -29,6 +29,8 @@ pub struct Gauge {
     pub subject: String,
     /// The name by which people know the subject.
     pub name: String,
+    /// The ids of the instruments that give the value, if the subject is a consensus or a derived quantity.
+    pub inputs: Vec<String>,
     /// The name of the quantity.
     pub quantity: String,
     /// Whether the gauge is labelled with its subject. This is true if the gauge's requirement is named after
@@ -102,6 +104,7 @@ pub(super) fn of(
             inquiry: inquiry.clone(),
             subject: instrument.instrument.clone(),
             name: instrument.instrument.clone(),
+            inputs: Vec::new(),
             quantity: latest.quantity.clone(),
             state: if is_silent { Some(State::NoData) } else { None },
             notes: if is_unwatched { vec!["No requirement covers it".to_owned()] } else { Vec::new() },
@@ -178,6 +181,10 @@ fn watched(
             notes.push(format!("Readings are {} old; check the clock", format::elapsed(*age)));
         }
     }
+    let mut inputs = Vec::new();
+    if subject.subject == "consensus" || (asked.expression.is_some() && subject.subject == asked.quantity) {
+        inputs.extend(records.iter().map(|record| instrument_of(&record.instrument).to_owned()));
+    }
     let combined = estimate.map(|estimate| {
         let moments = estimate.course.iter().map(|moment| Spot { time: moment.time, value: moment.value });
         last_in(&asked.unit, &estimate.unit, moments)
@@ -186,6 +193,7 @@ fn watched(
         inquiry: inquiry.clone(),
         subject: subject.subject.clone(),
         name: subject.subject.clone(),
+        inputs,
         quantity: asked.quantity.clone(),
         state: subject.present.map(|present| present.state),
         notes,
