@@ -436,8 +436,8 @@ fn api() {
             "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance",
         ])
         .args(["--continue-on-failure", "--suppress-health-check", "all", "--warnings", "off"])
-        // The answers to these requests never end, by design.
-        .args(["--exclude-path-regex", "/events$"])
+        // Event streams never end, by design, and schemathesis cannot write the protobuf of a remote read.
+        .args(["--exclude-path-regex", "/events$|/prometheus/read$"])
         .output()
         .unwrap();
     let said = String::from_utf8_lossy(&output.stdout).into_owned();

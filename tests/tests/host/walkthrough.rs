@@ -44,7 +44,8 @@ impl Walkthrough {
         }
         let steps = steps(&text);
         assert!(!steps.is_empty(), "{page} has no commands");
-        let folder = tempfile::tempdir().unwrap();
+        // `npm init` refuses a folder whose name begins with a dot.
+        let folder = tempfile::TempDir::with_prefix("tutorial").unwrap();
         let mut shell = inquisitor_by(Path::new("bash"))
             .current_dir(folder.path())
             .stdin(Stdio::piped())
