@@ -1,6 +1,6 @@
 //! Event streams: delivers ledger entries and live events to the watchers of an inquiry.
 //!
-//! One task, [`Hub::follow`], reads ledger entries in order and passes each to the watchers of its inquiry.
+//! One task, `Hub::follow`, reads ledger entries in order and passes each to the watchers of its inquiry.
 //! If nobody watches that inquiry, the entry costs one map lookup. While nobody watches any inquiry, the
 //! ledger is not read at all.
 //!
@@ -8,8 +8,8 @@
 //! [`Observer`]; these are stored nowhere. The second kind is the results of later rounds of a continuous
 //! inquiry, which share ledger entries.
 //!
-//! A slow watcher never blocks the hub. For each watched inquiry, the hub keeps at most [`KEPT_ENTRIES`]
-//! entries and [`KEPT_LIVE`] live events. A watcher that falls behind reads the missed entries from the
+//! A slow watcher never blocks the hub. For each watched inquiry, the hub keeps at most `KEPT_ENTRIES`
+//! entries and `KEPT_LIVE` live events. A watcher that falls behind reads the missed entries from the
 //! ledger, and loses the missed live events. Memory use therefore depends only on the number of watched
 //! inquiries. The live events of all inquiries count against the memory budget for responses.
 //!
@@ -154,7 +154,7 @@ impl Hub {
         self.closed.cancel();
     }
 
-    /// Returns a token that [`Hub::close`] cancels.
+    /// Returns a token that `Hub::close` cancels.
     pub fn closed(&self) -> CancellationToken {
         self.closed.clone()
     }

@@ -106,7 +106,7 @@ impl Action {
     }
 
     /// Returns the roles that may perform this action. A key that belongs to a tenant may perform the action
-    /// only in that tenant. See also [`Action::above_tenants`].
+    /// only in that tenant. See also `Action::above_tenants`.
     pub fn roles(self) -> &'static [Role] {
         match self {
             PluginRead => &[Admin, Operator, Submitter, Author, Auditor],

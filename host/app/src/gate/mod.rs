@@ -122,7 +122,7 @@ impl Gate {
     }
 
     /// Writes to the ledger the totals of the refusals that were counted but not recorded individually. Call
-    /// this every [`WINDOW`] and before the host stops.
+    /// this every `WINDOW` and before the host stops.
     pub async fn flush(&self) {
         self.rates.forget_all_but(&self.conductor.registry());
         for access in self.refusals.flush(Timestamp::now()) {

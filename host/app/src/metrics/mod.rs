@@ -3,7 +3,7 @@
 //! Events are counted when they happen. Values that can be read at any time (consensus, stores, queue, memory) are read when
 //! Prometheus scrapes (`duties::metrics`).
 //!
-//! Every label has few possible values: route patterns instead of paths, at most [`labels::MAX_PLUGINS`]
+//! Every label has few possible values: route patterns instead of paths, at most `labels::MAX_PLUGINS`
 //! plugins, and a fixed list of outcomes. There is no tenant label. Ten thousand tenants would multiply the
 //! series of every family, and readers of metrics need not know the tenants' names. Usage by tenant is in the
 //! ledger and in the list of inquiries.

@@ -23,7 +23,7 @@ pub(crate) const LOAD_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The plugins of a running host.
 pub struct Plugins {
-    /// The plugins that are loaded so far. Requests should call [`Plugins::loaded`] instead, which fails
+    /// The plugins that are loaded so far. Requests should call `Plugins::loaded` instead, which fails
     /// while the catalogue is incomplete.
     pub catalogue: Arc<Catalogue>,
     /// The sandbox that loads them.

@@ -55,7 +55,7 @@ pub(crate) async fn to_sign(
     Ok(SignedReport { of, name, digest })
 }
 
-/// Returns the bytes of a report that [`to_sign`] has returned for this inquiry.
+/// Returns the bytes of a report that `to_sign` has returned for this inquiry.
 pub async fn bytes(
     app: &App,
     principal: &Principal,

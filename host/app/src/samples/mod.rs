@@ -23,7 +23,7 @@ pub use self::cells::leaf;
 pub use self::unread::{StoredReadings, Unread, unread};
 
 /// The maximum number of samples for one channel. A channel is a stream of messages that the form for adding
-/// a sensor listens to. [`MAX_OF_TENANT`] is the maximum for one tenant.
+/// a sensor listens to. `MAX_OF_TENANT` is the maximum for one tenant.
 pub const MAX_SAMPLES: usize = 250;
 const MAX_OF_TENANT: usize = 750;
 /// The maximum length in bytes of a cell's name or text. A longer cell is dropped, because it can be neither

@@ -35,7 +35,7 @@ pub struct RequestId(Arc<str>);
 
 impl RequestId {
     /// Returns the request id stored in these extensions. The id is empty only if the request has not passed
-    /// through [`outermost`].
+    /// through `outermost`.
     pub fn of(extensions: &Extensions) -> &str {
         extensions.get::<Self>().map_or("", |id| &id.0)
     }

@@ -1,7 +1,7 @@
 //! Exports the measurements of a tenant's inquiries to Prometheus.
 //!
 //! The series have stable labels, such as the manifest's id, the instrument and the quantity. The id of the
-//! inquiry changes with each submission, so only `inquisitor_inquiry_info` has it as a label. [`series`]
+//! inquiry changes with each submission, so only `inquisitor_inquiry_info` has it as a label. `series`
 //! defines the series. This module chooses the inquiries, and caches responses so that scrapes are cheap.
 
 mod series;
