@@ -9,7 +9,7 @@ use inquisitor_values::{InquiryId, TimeSpan, Timestamp, default_at_end};
 use serde::ser::SerializeStruct as _;
 use serde::{Deserialize, Serialize, Serializer};
 
-use crate::channels::instrument_of;
+use crate::channels::belongs_to;
 use crate::finding::{Finding, Gap, MAX_STRETCHES};
 
 /// How long an acknowledgement covers an open alarm, unless the person chooses another time.
@@ -321,8 +321,7 @@ pub struct Pause {
 impl Pause {
     /// Whether the pause applies to a subject.
     pub fn covers(&self, subject: &str) -> bool {
-        self.subjects.is_empty()
-            || self.subjects.iter().any(|own| own == subject || own == instrument_of(subject))
+        self.subjects.is_empty() || self.subjects.iter().any(|own| belongs_to(subject, own))
     }
 
     /// Returns whether the pause is in effect at this time.

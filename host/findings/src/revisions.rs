@@ -12,8 +12,6 @@ use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Arbitration, Axiom, Calibration, Derived, Requirement, Subject};
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::channels;
-
 /// For each requirement and instrument, the time during which the requirement applied to the instrument.
 pub type Stints = BTreeMap<String, BTreeMap<String, Range<Timestamp>>>;
 
@@ -28,12 +26,6 @@ const IMPORTED: &str = " (imported)";
 pub fn id_of(part: &str) -> &str {
     let part = part.strip_suffix(IMPORTED).unwrap_or(part);
     part.split_once(EARLIER).map_or(part, |(id, _)| id)
-}
-
-/// Like [`id_of`], for a subject that may be a channel.
-pub(crate) fn subject_of(part: &str) -> String {
-    let (instrument, channel) = channels::split(part);
-    format!("{}{channel}", id_of(instrument))
 }
 
 /// Returns the name under which the imported readings of an instrument are judged and exported.

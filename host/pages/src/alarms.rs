@@ -9,7 +9,7 @@ use inquisitor_app::admission::alarms as admission;
 use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::{alarms, inquiries};
 use inquisitor_conductor::Summary;
-use inquisitor_findings::channels::instrument_of;
+use inquisitor_findings::channels::belongs_to;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Path;
@@ -49,11 +49,8 @@ pub(super) async fn of(
     subject: Option<&str>,
 ) -> Result<Vec<Alarm>> {
     let is_wanted = |alarm: &Alarm| {
-        subject.is_none_or(|subject| {
-            alarm.subject == subject
-                || alarm.subject == instrument_of(subject)
-                || instrument_of(&alarm.subject) == subject
-        })
+        subject
+            .is_none_or(|subject| belongs_to(subject, &alarm.subject) || belongs_to(&alarm.subject, subject))
     };
     let mut listed = Vec::from_iter(
         alarms::unsettled(app, principal, inquiry).await?.into_iter().filter(is_wanted).take(MAX_UNSETTLED),

@@ -3,7 +3,7 @@
 use inquisitor_api_types::alarms::{Alarm, NewAcknowledgement};
 use inquisitor_api_types::pauses::{NewPause, Pause};
 use inquisitor_findings::alarm::{self, DEFAULT_COVER, Signature};
-use inquisitor_findings::channels;
+use inquisitor_findings::channels::{Instruments as _, MAX_NAME_BYTES};
 use inquisitor_journal::lineage::{LineageChange, StoredAlarm};
 use inquisitor_journal::{Command, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
@@ -133,10 +133,9 @@ fn check_subjects(plan: &Plan, subjects: &[String]) -> Result<()> {
         )));
     }
     let is_known = |subject: &String| {
-        let (id, channel) = channels::split(subject);
+        let (id, channel) = plan.split_subject(subject);
         subject == "consensus"
-            || plan.instruments.contains_key(subject)
-            || (plan.instruments.contains_key(id) && channel.len() <= channels::MAX_NAME_BYTES + "@[]".len())
+            || (plan.instruments.contains_key(id) && channel.is_none_or(|name| name.len() <= MAX_NAME_BYTES))
             || plan.derived.iter().any(|one| one.quantity == *subject)
     };
     match subjects.iter().find(|subject| !is_known(subject)) {

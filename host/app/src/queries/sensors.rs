@@ -5,7 +5,6 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
-use inquisitor_findings::channels::instrument_of;
 use inquisitor_values::Timestamp;
 
 use super::board::{self, Gauge, Planned};
@@ -91,7 +90,7 @@ async fn of_watch(app: &App, watch: Arc<Summary>) -> Result<Vec<Sensor>> {
     gauges.sort_by_key(|gauge| gauge.state);
     let mut by_instrument: HashMap<&str, &Gauge> = HashMap::new();
     for gauge in &gauges {
-        by_instrument.insert(instrument_of(&gauge.subject), gauge);
+        by_instrument.insert(&gauge.instrument, gauge);
         by_instrument.extend(gauge.inputs.iter().map(|id| (id.as_str(), gauge)));
     }
     let mut sensors = Vec::new();

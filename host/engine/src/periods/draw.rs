@@ -121,7 +121,12 @@ pub(super) async fn draw(
     // The stored summary of a watch may be older than its latest channel.
     for incident in log.alarms.iter().map(|alarm| &alarm.incident) {
         if incident.topic.cause == AlarmCause::NoData {
-            unread.expect_channel(&incident.quantity, &incident.topic.subject, incident.raised);
+            unread.expect_channel(
+                &question.plan,
+                &incident.quantity,
+                &incident.topic.subject,
+                incident.raised,
+            );
         }
     }
     // Only a period needs the crash guard, because only a period is recomputed automatically after a crash.

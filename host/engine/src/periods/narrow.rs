@@ -3,7 +3,7 @@
 //! plan.
 
 use inquisitor_codec::archive::Archive;
-use inquisitor_findings::channels::instrument_of;
+use inquisitor_findings::channels::belongs_to;
 use inquisitor_findings::revisions::Combined;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Subject};
 use inquisitor_report::AlarmLog;
@@ -47,8 +47,7 @@ pub(super) fn narrow(
         is_own && held && if is_for_all { gives_it } else { !asked.instruments.is_empty() }
     });
     plan.arbitration.max_faulty = 0;
-    log.alarms.retain(|alarm| instrument_of(&alarm.incident.topic.subject) == id);
-    log.pauses.retain(|pause| {
-        pause.subjects.is_empty() || pause.subjects.iter().any(|one| instrument_of(one) == id)
-    });
+    log.alarms.retain(|alarm| belongs_to(&alarm.incident.topic.subject, id));
+    log.pauses
+        .retain(|pause| pause.subjects.is_empty() || pause.subjects.iter().any(|one| belongs_to(one, id)));
 }

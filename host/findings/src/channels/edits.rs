@@ -1,12 +1,11 @@
 //! A channel that an edit has added or removed answers only for its own time.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use inquisitor_values::Timestamp;
 
 use super::known::{Channels, names, stated_count};
-use super::name::instrument_of;
 use crate::table::Table;
 
 /// The channels that an instrument had between two edits.
@@ -23,35 +22,54 @@ impl Revision<'_> {
     }
 }
 
-/// Returns the time from the edit that added a subject until the edit that removed it. `edits` has the times at which its
-/// instrument began to read differently, in order. Returns `None` if the subject answers for all time.
-pub(crate) fn time_of_channel(
-    channels: &Channels,
+/// Returns for the subjects of a quantity the time from the edit that added each until the edit that removed it. A subject
+/// without an entry answers for all time. `edits_of` gives the times at which an instrument began to read differently, in order.
+pub(crate) fn times_of_channels<'s>(
+    channels: &'s Channels,
     table: &Table<'_>,
     quantity: &str,
-    subject: &str,
+    edits_of: impl Fn(&str) -> Option<&'s Vec<Timestamp>>,
+) -> BTreeMap<&'s str, Range<Timestamp>> {
+    let mut times = BTreeMap::new();
+    for id in channels.with_several(quantity) {
+        let Some(edits) = edits_of(id) else { continue };
+        let revisions = revisions(channels, table, quantity, id, edits);
+        for subject in channels.subjects(quantity, id) {
+            if channels.missing(quantity, subject).is_some() {
+                continue;
+            }
+            let known_in = channels.since(quantity, id, subject).map(|since| revision_at(edits, since));
+            let mut own =
+                (0..revisions.len()).filter(|at| known_in == Some(*at) || !revisions[*at].lacks(subject));
+            let Some(first) = own.next() else { continue };
+            let last = own.next_back().unwrap_or(first);
+            let from = if first == 0 { Timestamp::MIN } else { edits[first - 1] };
+            times.insert(subject, from..edits.get(last).copied().unwrap_or(Timestamp::MAX));
+        }
+    }
+    times
+}
+
+fn revision_at(edits: &[Timestamp], time: Timestamp) -> usize {
+    edits.partition_point(|edit| *edit <= time)
+}
+
+fn revisions<'s>(
+    channels: &'s Channels,
+    table: &Table<'s>,
+    quantity: &str,
+    id: &str,
     edits: &[Timestamp],
-) -> Option<Range<Timestamp>> {
-    let id = instrument_of(subject);
-    if !channels.has_several(quantity, id) || channels.missing(quantity, subject).is_some() {
-        return None;
-    }
-    let position = |time: Timestamp| edits.partition_point(|edit| *edit <= time);
+) -> Vec<Revision<'s>> {
     let mut revisions = vec![Revision::default(); edits.len() + 1];
-    if let Some(since) = channels.since(quantity, subject) {
-        revisions[position(since)].subjects.insert(subject);
-    }
     for run in table.runs().filter(|run| names(table, run.start) == (quantity, id)) {
         let own = channels.subject_of(table, run.start);
         let stated = stated_count(table, run.start);
         for row in run {
-            let revision = &mut revisions[position(table.time[row as usize])];
+            let revision = &mut revisions[revision_at(edits, table.time[row as usize])];
             revision.subjects.extend(own);
             revision.stated = revision.stated.max(stated);
         }
     }
-    let first = revisions.iter().position(|revision| !revision.lacks(subject))?;
-    let last = revisions.iter().rposition(|revision| !revision.lacks(subject))?;
-    let from = if first == 0 { Timestamp::MIN } else { edits[first - 1] };
-    Some(from..edits.get(last).copied().unwrap_or(Timestamp::MAX))
+    revisions
 }

@@ -6,7 +6,7 @@ use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::name::{instrument_of, subject_name};
+use super::name::subject_name;
 use crate::finding::Unjudged;
 use crate::reading::{CHANNEL_COUNT, MISSING, Value};
 use crate::table::{Row, Table};
@@ -98,30 +98,32 @@ impl Channels {
     }
 
     /// Notes that a channel existed at `time`, whether or not it has readings.
-    pub(crate) fn expect(&mut self, quantity: &str, subject: &str, time: Timestamp) {
+    pub(crate) fn expect(&mut self, quantity: &str, id: &str, subject: &str, time: Timestamp) {
         let instruments = self.0.entry(quantity.to_owned()).or_default();
-        let own = instruments.entry(instrument_of(subject).to_owned()).or_default();
+        let own = instruments.entry(id.to_owned()).or_default();
         let since = own.subjects.entry(subject.to_owned()).or_insert(time);
         *since = time.min(*since);
     }
 
-    /// Returns the quantity, the subject and the earliest time of each channel.
-    pub(crate) fn all(&self) -> Vec<(&str, &str, Timestamp)> {
-        let mut all = Vec::new();
-        for (quantity, instruments) in &self.0 {
-            for (subject, since) in instruments.values().flat_map(|own| &own.subjects) {
-                all.push((quantity.as_str(), subject.as_str(), *since));
+    /// Expects the channels that `other` had heard of before `until`.
+    pub(crate) fn expect_all(&mut self, other: &Self, until: Timestamp) {
+        for (quantity, instruments) in &other.0 {
+            for (id, own) in instruments {
+                for (subject, since) in own.subjects.iter().filter(|(_, since)| **since < until) {
+                    self.expect(quantity, id, subject, *since);
+                }
             }
         }
-        all
     }
 
-    pub(super) fn since(&self, quantity: &str, subject: &str) -> Option<Timestamp> {
-        self.several(quantity, instrument_of(subject))?.subjects.get(subject).copied()
+    pub(super) fn since(&self, quantity: &str, id: &str, subject: &str) -> Option<Timestamp> {
+        self.several(quantity, id)?.subjects.get(subject).copied()
     }
 
-    pub(super) fn has_several(&self, quantity: &str, id: &str) -> bool {
-        self.several(quantity, id).is_some()
+    /// Returns the instruments that have several channels of a quantity.
+    pub(super) fn with_several(&self, quantity: &str) -> Vec<&str> {
+        let instruments = self.0.get(quantity).into_iter().flatten();
+        instruments.filter(|(_, own)| !own.is_single()).map(|(id, _)| id.as_str()).collect()
     }
 
     /// Forgets the channels of the instruments that `keeps` rejects.
@@ -170,10 +172,9 @@ impl Channels {
         })
     }
 
-    /// Returns whether `subject` is the only channel of its instrument, and so goes by the instrument's id.
-    pub(crate) fn is_single(&self, subject: &str) -> bool {
-        let mut of_quantities =
-            self.0.values().filter_map(|instruments| instruments.get(instrument_of(subject)));
+    /// Returns whether `subject` is the only channel of the instrument `id`, and so goes by that id.
+    pub(crate) fn is_single(&self, id: &str, subject: &str) -> bool {
+        let mut of_quantities = self.0.values().filter_map(|instruments| instruments.get(id));
         of_quantities.any(|own| own.is_single() && own.subjects.contains_key(subject))
     }
 }

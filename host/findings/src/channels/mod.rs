@@ -7,7 +7,7 @@ mod edits;
 mod known;
 mod name;
 
-pub(crate) use self::edits::time_of_channel;
+pub(crate) use self::edits::times_of_channels;
 pub(crate) use self::known::{Channels, is_missed_poll};
 pub use self::known::{MAX_CHANNELS, MAX_NAME_BYTES};
-pub use self::name::{instrument_of, split, subject_name};
+pub use self::name::{Instruments, belongs_to, subject_name};

@@ -12,7 +12,7 @@ use super::limits::Limits;
 use super::reasons::side_of;
 use super::record::Record;
 use super::subject::Judged;
-use crate::channels::instrument_of;
+use crate::channels::Instruments as _;
 use crate::finding::{Decision, Remedy};
 use crate::loss::Span;
 
@@ -204,7 +204,7 @@ impl Remedies<'_, '_, '_> {
         let members = judged.members.iter().map(|(id, _)| id).filter(|id| !is_silent(id));
         let instruments: Vec<String> = with_readings.chain(members).cloned().collect();
         // A requirement cannot list single channels.
-        let has_channels = instruments.iter().any(|id| instrument_of(id) != id);
+        let has_channels = instruments.iter().any(|id| self.evidence.plan.is_channel(id));
         if !instruments.is_empty()
             && !has_channels
             && (judged.members.is_empty() || !judged.silent.is_empty())

@@ -14,7 +14,7 @@ use super::side::Side;
 use super::tally::Tally;
 use crate::axioms::Judged;
 use crate::belief::Departures;
-use crate::channels::{Channels, instrument_of};
+use crate::channels::{Channels, Instruments as _};
 use crate::dissent::Dissenters;
 use crate::finding::{RequirementFinding, Unjudged};
 use crate::loss::Losses;
@@ -205,7 +205,7 @@ impl Carryover {
             };
             let has_same_terms = Terms::of(before, old) == Terms::of(after, asked);
             for (subject, tally) in self.courses.get(&asked.id).into_iter().flatten() {
-                let instrument = instrument_of(subject);
+                let instrument = before.instrument_of(subject);
                 let goes_on = match before.instruments.contains_key(instrument) {
                     true => reads_alike(before, after, instrument),
                     false => self.witnesses.values().flatten().any(|id| reads_alike(before, after, id)),
@@ -246,19 +246,15 @@ impl Carryover {
     }
 
     /// Notes that `subject` had to give readings at `time`, if it is a channel. A period may have none of its readings.
-    pub fn expect_channel(&mut self, quantity: &str, subject: &str, time: Timestamp) {
-        if instrument_of(subject) != subject {
-            self.channels.expect(quantity, subject, time);
+    pub fn expect_channel(&mut self, plan: &Plan, quantity: &str, subject: &str, time: Timestamp) {
+        if let (id, Some(_)) = plan.split_subject(subject) {
+            self.channels.expect(quantity, id, subject, time);
         }
     }
 
     /// Expects the channels that `watch` had heard of before `until`.
     pub fn expect_channels_of(&mut self, watch: &Self, until: Timestamp) {
-        for (quantity, subject, since) in watch.channels.all() {
-            if since < until {
-                self.channels.expect(quantity, subject, since);
-            }
-        }
+        self.channels.expect_all(&watch.channels, until);
     }
 
     /// Returns a copy with only the information about unread data, without the summaries of readings.

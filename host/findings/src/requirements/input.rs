@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inquisitor_manifest::plan::Plan;
+
 use super::record::Record;
-use crate::channels::instrument_of;
+use crate::channels::Instruments as _;
 
 /// A measured quantity that a requirement uses, with its instruments and their records.
 pub(super) struct Input<'t, 'a> {
@@ -16,24 +18,23 @@ pub(super) struct Input<'t, 'a> {
     pub(super) records: Vec<Record<'t, 'a>>,
     /// The position of each instrument's record in `records`.
     positions: BTreeMap<&'t str, usize>,
+    /// The instruments that have several channels of this input.
+    with_channels: BTreeSet<&'t str>,
 }
 
 impl<'t, 'a> Input<'t, 'a> {
-    pub(super) fn new(ids: Vec<&'t str>, is_named: bool, records: Vec<Record<'t, 'a>>) -> Self {
+    pub(super) fn new(plan: &Plan, ids: Vec<&'t str>, is_named: bool, records: Vec<Record<'t, 'a>>) -> Self {
         let positions = records.iter().map(|record| record.subject).zip(0..).collect();
-        Self { ids, is_named, records, positions }
-    }
-
-    /// Returns the instruments that have several channels of this input.
-    fn with_channels(&self) -> impl Iterator<Item = &'t str> {
-        self.ids.iter().copied().filter(|id| instrument_of(id) != *id).map(instrument_of)
+        let channels = ids.iter().filter(|id| plan.is_channel(id));
+        let with_channels = channels.map(|id| plan.instrument_of(id)).collect();
+        Self { ids, is_named, records, positions, with_channels }
     }
 
     /// Returns the instrument or channel that gives this input to a subject of a formula. An input without channels serves
     /// all channels of its instrument, as one voltage serves several currents.
-    pub(super) fn for_subject<'s>(&self, subject: &'s str) -> &'s str {
-        let id = instrument_of(subject);
-        if id != subject && self.with_channels().any(|other| other == id) { subject } else { id }
+    pub(super) fn for_subject<'s>(&self, plan: &Plan, subject: &'s str) -> &'s str {
+        let id = plan.instrument_of(subject);
+        if self.with_channels.contains(id) { subject } else { id }
     }
 
     /// Returns the records of the instruments in `ids`, in the order of `records`. An instrument without readings
@@ -48,10 +49,10 @@ impl<'t, 'a> Input<'t, 'a> {
 /// Returns the subjects of a formula that is judged for each instrument. An instrument with channels has theirs.
 pub(super) fn subjects_of_formula<'t>(inputs: &[Input<'t, '_>]) -> BTreeSet<&'t str> {
     let unnamed = || inputs.iter().filter(|input| !input.is_named);
-    let with_channels: BTreeSet<&str> = unnamed().flat_map(Input::with_channels).collect();
+    let with_channels: BTreeSet<&str> = unnamed().flat_map(|input| &input.with_channels).copied().collect();
     let mut subjects = BTreeSet::new();
     for input in unnamed() {
-        let own: BTreeSet<&str> = input.with_channels().collect();
+        let own = &input.with_channels;
         subjects
             .extend(input.ids.iter().copied().filter(|id| own.contains(id) || !with_channels.contains(id)));
     }

@@ -71,12 +71,13 @@ pub(crate) use self::sample::Sample;
 use self::subject::{Judge, Judged};
 use self::tally::{Period, Tally};
 use crate::arbitration;
-use crate::channels::instrument_of;
+use crate::channels::{Instruments as _, times_of_channels};
 use crate::derived::formula::Formula;
 use crate::finding::{
     Combination, Decision, PointCheck, Present, RecordFinding, Remark, RequirementFinding, State,
     SubjectFinding, SubjectReason, Unjudged,
 };
+use crate::revisions::id_of;
 use crate::table::Table;
 use crate::witnesses::measuring;
 
@@ -249,8 +250,18 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
                 .flat_map(|input| &mut input.records)
                 .for_each(|record| record.drop_unset(&all.unset));
         }
-        let mut judge =
-            Judge { evidence: self, carryover, asked, limits: &limits, period, combination, courses };
+        let edits_of = |id: &str| carryover.channel_edits.get(id_of(id));
+        let channel_times = &times_of_channels(self.channels, self.table, &asked.quantity, edits_of);
+        let mut judge = Judge {
+            evidence: self,
+            carryover,
+            asked,
+            limits: &limits,
+            period,
+            combination,
+            channel_times,
+            courses,
+        };
         let (mut subjects, refused) = match formula {
             None => measured_subjects(&mut judge, &inputs[0]),
             Some(Ok(formula)) => derived_subjects(&mut judge, formula, &inputs),
@@ -261,7 +272,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         };
 
         for judged in &mut subjects {
-            let instrument = instrument_of(&judged.name);
+            let instrument = self.plan.instrument_of(&judged.name);
             let is_instrument = self.plan.instruments.contains_key(instrument) && derived.is_none();
             if let Some(step) = all.failed_setting(|id| !is_instrument || id == instrument) {
                 judged.add_doubt(Cause::Unjudged(Unjudged::SettingFailed {
@@ -315,7 +326,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         let quantity = term.quantity;
         let records = Record::all(self, asked, quantity);
         if let Some(id) = term.instrument {
-            return Input::new(self.channels.subjects(quantity, id), true, records);
+            return Input::new(self.plan, self.channels.subjects(quantity, id), true, records);
         }
         let is_input = quantity != asked.quantity;
         let listed = if is_input { &[] } else { asked.instruments.as_slice() };
@@ -332,7 +343,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             ids.retain(|id| stints.contains_key(*id));
         }
         let subjects = ids.into_iter().flat_map(|id| self.channels.subjects(quantity, id)).collect();
-        Input::new(subjects, false, records)
+        Input::new(self.plan, subjects, false, records)
     }
 
     fn period(&self, asked: &Requirement, inputs: &[Input<'_, '_>]) -> (Timestamp, Timestamp) {
@@ -368,7 +379,7 @@ fn measured_subjects<'r, 't, 'a>(
     }
     let Period { from, until, .. } = judge.period;
     let mut ids = input.ids.clone();
-    ids.retain(|id| judge.time_of_channel(id).is_none_or(|time| time.start <= until && from < time.end));
+    ids.retain(|id| judge.channel_times.get(id).is_none_or(|time| time.start <= until && from < time.end));
     (judge.each(&ids, |judge, id| judge.alone(id, input.of(&[id]).pop())), copies(table, asked))
 }
 
@@ -396,7 +407,11 @@ fn derived_subjects<'r, 't, 'a>(
         let each = |judge: &mut Judge<'r, 't, 'a>, id: &str| {
             let mut own = Vec::new();
             for input in inputs {
-                let ids = if input.is_named { input.ids.clone() } else { vec![input.for_subject(id)] };
+                let ids = if input.is_named {
+                    input.ids.clone()
+                } else {
+                    vec![input.for_subject(judge.evidence.plan, id)]
+                };
                 let records = input.of(&ids);
                 own.push((ids, records));
             }

@@ -1,14 +1,16 @@
 //! Remarks about suspicious features of a record. They are shown with the verdict, and never change it.
 
+use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::evidence::Evidence;
 use super::record::{Kind, Record};
 use super::tally::Period;
+use crate::channels::Instruments as _;
 use crate::finding::{MAX_OF_ONE_KIND, RecordEnd, Remark, RequirementFinding};
 use crate::points::Point;
-use crate::revisions::subject_of;
+use crate::revisions::id_of;
 use crate::units::Converter;
 
 /// The minimum number of equal readings that counts as suspicious. Shorter runs often occur by chance.
@@ -33,7 +35,7 @@ pub(super) fn of(
     remarks.extend(differences(asked, finding));
     remarks.extend(error_code(finding));
     remarks.extend(uncovered(finding));
-    remarks.extend(short_records(finding).take(MAX_OF_ONE_KIND));
+    remarks.extend(short_records(evidence.plan, finding).take(MAX_OF_ONE_KIND));
     let unchanged = records.iter().filter_map(|record| unchanged(record, period));
     let repeated = records.iter().filter_map(|record| repeated(record, period));
     remarks.extend(
@@ -172,13 +174,17 @@ fn differences(asked: &Requirement, finding: &RequirementFinding) -> Option<Rema
 }
 
 /// Returns a remark for each subject whose record starts late or ends early.
-fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
+fn short_records(plan: &Plan, asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
     let record_end =
         |own: Timestamp, of_period: Timestamp| RecordEnd { at: own, missing: own.abs_diff(of_period) };
     asked.subjects.iter().filter_map(move |subject| {
         // The record of an instrument has several parts if it was calibrated anew, or if readings were imported.
-        let parts =
-            || asked.subjects.iter().filter(|part| subject_of(&part.subject) == subject_of(&subject.subject));
+        let parts = || {
+            asked
+                .subjects
+                .iter()
+                .filter(|part| sensor_of(plan, &part.subject) == sensor_of(plan, &subject.subject))
+        };
         let from = subject.from.filter(|own| parts().all(|part| part.from >= Some(*own)));
         let until = subject.until.filter(|own| parts().all(|part| part.until.is_some_and(|end| end <= *own)));
         from.or(until)?;
@@ -188,6 +194,12 @@ fn short_records(asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
             end: until.map(|own| record_end(own, asked.until)),
         })
     })
+}
+
+/// Returns the id and the channel of a subject, which are the same before and after an edit.
+fn sensor_of<'s>(plan: &Plan, subject: &'s str) -> (&'s str, Option<&'s str>) {
+    let (instrument, channel) = plan.split_subject(subject);
+    (id_of(instrument), channel)
 }
 
 /// Returns a remark about the longest time between the subjects' records that none of them covers.

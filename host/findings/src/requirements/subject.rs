@@ -18,7 +18,7 @@ use super::record::{Excluded, Kind, Record};
 use super::sample::Sample;
 use super::tally::{Period, Tallies, Tally};
 use super::untimely::Judging;
-use crate::channels::{instrument_of, time_of_channel};
+use crate::channels::Instruments as _;
 use crate::course::Thinning;
 use crate::derived::formula::Formula;
 use crate::dissent::{self, Dissent};
@@ -26,7 +26,7 @@ use crate::finding::{Combination, Decision, SilentInput, Spot, Unjudged};
 use crate::loss::Span;
 use crate::reading::CLOCK_TOLERANCE;
 use crate::reading::is_overload;
-use crate::revisions::{id_of, subject_of};
+use crate::revisions::id_of;
 
 /// The context for judging one requirement.
 pub(super) struct Judge<'r, 't, 'a> {
@@ -36,6 +36,8 @@ pub(super) struct Judge<'r, 't, 'a> {
     pub(super) limits: &'r Limits,
     pub(super) period: Period,
     pub(super) combination: Combination,
+    /// The time for which a subject answers, if an edit may have added or removed it as a channel.
+    pub(super) channel_times: &'r BTreeMap<&'r str, Range<Timestamp>>,
     /// For each subject, the summary that a running inquiry carries over.
     pub(super) courses: &'r mut BTreeMap<String, Tally>,
 }
@@ -280,16 +282,10 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         Judged { silent, course: course.spots(), ..judged }
     }
 
-    /// Returns the time for which a subject answers, if an edit may have added or removed it as a channel.
-    pub(super) fn time_of_channel(&self, subject: &str) -> Option<Range<Timestamp>> {
-        let edits = self.carryover.channel_edits.get(id_of(self.instrument_of(subject)))?;
-        time_of_channel(self.evidence.channels, self.evidence.table, &self.asked.quantity, subject, edits)
-    }
-
     fn begin(&mut self, name: &str, records: &[&Record<'_, '_>]) -> Tallies<'r> {
         let id = self.instrument_of(name);
         // A channel went by its instrument's id until a second one appeared.
-        if self.carryover.channels.is_single(name)
+        if self.carryover.channels.is_single(id, name)
             && !self.courses.contains_key(name)
             && let Some(tally) = self.courses.remove(id)
         {
@@ -298,7 +294,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let mut period = self.period_of(records);
         let stint =
             self.carryover.stints.get(&self.asked.id).and_then(|all| all.get(id).or(all.values().next()));
-        for time in stint.into_iter().chain(&self.time_of_channel(name)) {
+        for time in stint.into_iter().chain(self.channel_times.get(name)) {
             period.from = period.from.max(time.start).min(period.until);
             period.until = period.until.min(time.end - TimeSpan::NANOSECOND).max(period.from);
         }
@@ -355,7 +351,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             tallies.watched = Some(Vec::new());
             tallies.lead_from = Timestamp::MIN;
         }
-        if let Some(before) = stint.and(self.courses.get(&subject_of(name))) {
+        if let Some(before) = stint.and(self.courses.get(&plan.renamed(name, id_of))) {
             tallies.go_on_after_edit(before);
         }
         tallies
@@ -418,9 +414,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         }
     }
 
-    /// An id may be any text. Even if it looks like the name of a channel, the decision must find its losses.
     fn instrument_of<'s>(&self, subject: &'s str) -> &'s str {
-        if self.evidence.plan.instruments.contains_key(subject) { subject } else { instrument_of(subject) }
+        self.evidence.plan.instrument_of(subject)
     }
 
     fn lost(&self, subject: &str) -> Vec<&'t Span> {
@@ -478,7 +473,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let Tallies { period, kept, all: tally, watched, max_gap, .. } = tallies;
         let instruments = || records.iter().map(|record| record.id.to_owned()).collect();
         let values = watched.map(|samples| SubjectCourse { samples, max_gap, instruments: instruments() });
-        self.courses.extend(used.unwrap_or(Some(kept)).map(|kept| (subject_of(name), kept)));
+        self.courses
+            .extend(used.unwrap_or(Some(kept)).map(|kept| (self.evidence.plan.renamed(name, id_of), kept)));
         let of_period = excluded.iter().filter(|one| (period.from..=period.until).contains(&one.time));
         let causes = decision::causes(self.limits, &tally);
         Judged {

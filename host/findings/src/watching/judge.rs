@@ -18,7 +18,7 @@ use super::timeline::{Skew, Timeline};
 use super::unwatched::{first_of_channels, unwatched};
 use super::window::Window;
 use crate::alarm::{Closing, Transition, Watch};
-use crate::channels::instrument_of;
+use crate::channels::Instruments as _;
 use crate::conclude::{Followed, follow};
 use crate::requirements::{Carryover, Clock, ClockSet};
 use crate::revisions::reads_alike;
@@ -121,7 +121,7 @@ impl Summary {
         next.courses = next.courses.handed_over(before, after);
         next.subjects.retain(|id, subjects| {
             subjects.retain(|name, _| {
-                let id = instrument_of(name);
+                let id = before.instrument_of(name);
                 !before.instruments.contains_key(id) || reads_alike(before, after, id)
             });
             let [Some(old), Some(new)] =
@@ -136,7 +136,7 @@ impl Summary {
         });
         next.known_rows.hand_over(before, after);
         next.disagreements.retain(|id, instruments| {
-            instruments.retain(|name, _| reads_alike(before, after, instrument_of(name)));
+            instruments.retain(|name, _| reads_alike(before, after, before.instrument_of(name)));
             after.requirements.iter().any(|asked| asked.id == *id && asked.agree_within().is_some())
         });
         next

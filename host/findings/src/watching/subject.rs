@@ -15,7 +15,7 @@ use super::timeline::Timeline;
 use super::topic::TopicAlarms;
 use super::window::{Novelty, Window};
 use crate::alarm::{AlarmCause, Standing, Topic, Transition, Watch};
-use crate::channels::instrument_of;
+use crate::channels::Instruments as _;
 use crate::finding::{Present, RequirementFinding, State, SubjectFinding};
 use crate::requirements::{Carryover, Limits, Sample, SideLimits, SubjectCourse};
 use crate::trace::INTERVALS_SEEN;
@@ -165,8 +165,8 @@ impl Subject {
     }
 
     fn news(&mut self, context: &Context<'_>, name: &str, course: Option<&SubjectCourse>) -> News {
-        let own_interval =
-            context.plan.instruments.get(instrument_of(name)).and_then(|planned| planned.probe_interval);
+        let id = context.plan.instrument_of(name);
+        let own_interval = context.plan.instruments.get(id).and_then(|planned| planned.probe_interval);
         let interval = own_interval.unwrap_or_else(|| context.plan.longest_interval());
         let max_gap = course.map_or(TimeSpan::ZERO, |course| course.max_gap);
         let mut news = News {
@@ -183,7 +183,7 @@ impl Subject {
         if self.latest.is_some() {
             self.watched_since = None;
         } else {
-            if instrument_of(name) != name {
+            if context.plan.is_channel(name) {
                 news.expected_since = *self.watched_since.get_or_insert(news.now);
             }
             if context.asked.from.is_none() {

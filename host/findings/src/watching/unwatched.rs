@@ -7,7 +7,7 @@ use inquisitor_values::Timestamp;
 
 use super::topic::as_written;
 use crate::alarm::{AlarmCause, Topic, Watch};
-use crate::channels::instrument_of;
+use crate::channels::belongs_to;
 use crate::finding::{RequirementFinding, SubjectFinding};
 use crate::requirements::Courses;
 
@@ -46,7 +46,7 @@ pub(super) fn unwatched<'w>(
 /// Returns whether `subject` is the one with this name. After an edit, the channels of an instrument are unknown until
 /// it has been read, and it stands for them.
 fn stands_for(subject: &SubjectFinding, name: &str) -> bool {
-    subject.subject == name || (subject.subject == instrument_of(name) && subject.latest.is_none())
+    subject.subject == name || (belongs_to(name, &subject.subject) && subject.latest.is_none())
 }
 
 /// Returns the value that has ended an instrument's silence, if its channels have just taken its place.
@@ -56,6 +56,6 @@ pub(super) fn first_of_channels(findings: &[RequirementFinding], topic: &Topic) 
     if topic.cause != AlarmCause::NoData || is_still_subject {
         return None;
     }
-    let channels = finding.subjects.iter().filter(|one| instrument_of(&one.subject) == topic.subject);
+    let channels = finding.subjects.iter().filter(|one| belongs_to(&one.subject, &topic.subject));
     Some(as_written(finding, channels.max_by_key(|one| one.latest_time)?.latest?))
 }

@@ -1,16 +1,19 @@
 //! Several sensors of one instrument and quantity are judged as if each had its own instrument.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_findings::alarm::AlarmCause::{self, Above, NoData};
-use inquisitor_findings::channels::{MAX_CHANNELS, MAX_NAME_BYTES, instrument_of};
+use inquisitor_findings::channels::{
+    Instruments as _, MAX_CHANNELS, MAX_NAME_BYTES, belongs_to, subject_name,
+};
 use inquisitor_findings::finding::{Decision, Finding, State, Verdict};
 use inquisitor_findings::reading::{CHANNEL, CHANNEL_COUNT, MISSING, Observed, Reading, StepFailure, Value};
 use inquisitor_findings::revisions::{Combined, Replaced};
 use inquisitor_findings::{Carryover, conclude, conclude_period};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::{Allowance, Requirement, Subject};
+use inquisitor_manifest::spec::{Allowance, Derived, Requirement, Subject};
 
 use crate::common::watch::{Fridge, delayed, pause};
 use crate::common::{MINUTE, SECOND, START, fridge, noise, of_readings, plan, rate, reading};
@@ -256,8 +259,6 @@ fn a_period_misses_a_channel_that_the_watch_has_heard_before_its_end() {
 
 #[test]
 fn an_id_with_brackets_is_no_channel() {
-    assert_eq!(instrument_of("export[1]"), "export[1]");
-    assert_eq!(instrument_of("export[1]@[x@[2]]"), "export[1]");
     for id in ["export[1]", "export@[1]"] {
         let plan = Plan { requirements: vec![fridge()], ..plan(&[id]) };
         let failure = StepFailure {
@@ -267,5 +268,36 @@ fn an_id_with_brackets_is_no_channel() {
         };
         let finding = conclude(&plan, &[of_readings(id, vec![unnamed(5.0)])], &[failure]);
         assert_eq!(decisions(&finding), [(id, Decision::Undecided)]);
+    }
+}
+
+#[test]
+fn a_formula_is_judged_for_an_id_that_looks_like_a_channel() {
+    let id = "export@[1]";
+    let mut plan = plan(&[id]);
+    plan.derived = vec![Derived {
+        quantity: "core".to_owned(),
+        unit: "Cel".to_owned(),
+        expression: "temperature".to_owned(),
+    }];
+    plan.requirements =
+        vec![Requirement { quantity: "core".to_owned(), of: Some(Subject::EachInstrument), ..fridge() }];
+    let readings = (0..3).map(|minute: u64| Reading { time: Some(START + minute * MINUTE), ..unnamed(11.0) });
+    let finding = conclude(&plan, &[of_readings(id, readings.collect())], &[]);
+    assert_eq!(decisions(&finding), [(id, Decision::DoesNotConform)]);
+}
+
+#[test]
+fn any_id_and_channel_are_found_again_in_their_subject() {
+    const PIECES: [&str; 6] = ["a", "ä", "@", "[", "]", "@["];
+    let mut pieces = noise(1).map(|random| PIECES[(random * PIECES.len() as f64) as usize]);
+    for _ in 0..300 {
+        let id: String = pieces.by_ref().take(4).collect();
+        let channel: String = pieces.by_ref().take(4).collect();
+        let instruments = BTreeMap::from([(id.clone(), ())]);
+        let subject = subject_name(&id, &channel);
+        assert_eq!(instruments.split_subject(&id), (id.as_str(), None));
+        assert_eq!(instruments.split_subject(&subject), (id.as_str(), Some(channel.as_str())));
+        assert!(belongs_to(&subject, &id), "{subject}");
     }
 }

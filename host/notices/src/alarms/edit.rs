@@ -2,7 +2,7 @@
 
 use inquisitor_conductor::Conductor;
 use inquisitor_findings::alarm::{Alarm, AlarmCause};
-use inquisitor_findings::channels::instrument_of;
+use inquisitor_findings::channels::Instruments as _;
 use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_journal::{Inquiry, JournalError, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
@@ -42,7 +42,7 @@ impl Setting {
             AlarmCause::Disagrees => asked.agree_within(),
             AlarmCause::NoData => None,
         };
-        let id = instrument_of(&topic.subject);
+        let id = plan.instrument_of(&topic.subject);
         let instrument = plan.instruments.get(id);
         let calibrations = instrument.into_iter().flat_map(|one| &one.calibrations);
         let corrections = calibrations

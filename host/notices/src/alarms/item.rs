@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use inquisitor_conductor::Unsettled;
 use inquisitor_findings::alarm::{Alarm, AlarmCause, Closing, Incident, RenewalCause};
-use inquisitor_findings::channels;
+use inquisitor_findings::channels::Instruments as _;
 use inquisitor_findings::format::{elapsed, plain, with_unit};
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::Notice;
@@ -78,9 +78,9 @@ impl Item {
 
     /// Returns the alarm's label in a message: `<watch>, <subject>`, such as `Lab 2, fridge-1`.
     pub(crate) fn name(&self) -> String {
-        let (id, channel) = channels::split(&self.alarm().incident.topic.subject);
-        let subject = format!("{}{channel}", self.inquiry.plan.name_of(id));
-        let watch = &self.inquiry.plan.name;
+        let plan = &self.inquiry.plan;
+        let subject = plan.renamed(&self.alarm().incident.topic.subject, |id| plan.name_of(id));
+        let watch = &plan.name;
         printable(&if subject == *watch { subject } else { format!("{watch}, {subject}") }).to_string()
     }
 

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use inquisitor_conductor::Conductor;
 use inquisitor_findings::alarm::{AlarmCause, Incident};
-use inquisitor_findings::channels::{instrument_of, subject_name};
+use inquisitor_findings::channels::{Instruments as _, subject_name};
 use inquisitor_findings::finding::Remark;
 use inquisitor_findings::reading::{Value, channel_in};
 use inquisitor_journal::{Attached, Inquiry, LogLevel, StepRecord, StepResult};
@@ -32,6 +32,7 @@ struct Remarks {
 pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item]) -> Vec<Item> {
     let mut items = items.to_vec();
     let mut by_inquiry = HashMap::new();
+    let mut by_instrument = HashMap::new();
     for item in &mut items {
         let topic = item.alarm().incident.topic.clone();
         if topic.cause != AlarmCause::NoData || !item.is_open() {
@@ -43,7 +44,12 @@ pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item]) -> Vec<It
             by_inquiry.insert(id.clone(), ages(conductor, id).await.unwrap_or_default());
         }
         item.age = by_inquiry[id].get(&topic.subject).copied();
-        item.failure = last_failure(conductor, &item.inquiry, &item.alarm().incident).await;
+        let instrument = item.inquiry.plan.instrument_of(&topic.subject);
+        let key = (id.clone(), instrument.to_owned());
+        if !by_instrument.contains_key(&key) {
+            by_instrument.insert(key.clone(), latest_rounds(conductor, &item.inquiry, instrument).await);
+        }
+        item.failure = last_failure(&by_instrument[&key], instrument, &item.alarm().incident);
     }
     items
 }
@@ -61,26 +67,30 @@ async fn ages(conductor: &Conductor, id: &InquiryId) -> Option<HashMap<String, T
     Some(ages)
 }
 
-/// Returns the latest error of the silent subject.
-async fn last_failure(conductor: &Conductor, inquiry: &Inquiry, incident: &Incident) -> Option<String> {
+/// Returns the latest rounds of an instrument. Those of each step are ordered newest first.
+async fn latest_rounds(conductor: &Conductor, inquiry: &Inquiry, instrument: &str) -> Vec<StepRecord> {
+    let mut rounds = Vec::new();
     for (position, step) in inquiry.plan.steps.iter().enumerate() {
-        if step.action.instrument() != Some(instrument_of(&incident.topic.subject)) {
-            continue;
-        }
-        let latest = conductor.attempts(&inquiry.id, position, 0..=u32::MAX, ROUNDS, true).await.ok()?;
-        let mut of_silence = latest.iter().filter(|attempt| attempt.record.started > incident.since);
-        if let Some(failure) = of_silence.find_map(|attempt| failure_in(&attempt.record, incident)) {
-            return Some(cut(&failure, MAX_FAILURE));
+        if step.action.instrument() == Some(instrument)
+            && let Ok(latest) = conductor.attempts(&inquiry.id, position, 0..=u32::MAX, ROUNDS, true).await
+        {
+            rounds.extend(latest.into_iter().map(|attempt| attempt.record));
         }
     }
-    None
+    rounds
+}
+
+/// Returns the latest error of the silent subject, from the rounds of its instrument.
+fn last_failure(rounds: &[StepRecord], instrument: &str, incident: &Incident) -> Option<String> {
+    let mut of_silence = rounds.iter().filter(|record| record.started > incident.since);
+    let failure = of_silence.find_map(|record| failure_in(record, instrument, incident))?;
+    Some(cut(&failure, MAX_FAILURE))
 }
 
 /// Returns why a round failed. If it did not, returns the text that the subject's channel gave in place of a value, or
 /// the instrument's first warning.
-fn failure_in(record: &StepRecord, incident: &Incident) -> Option<String> {
+fn failure_in(record: &StepRecord, id: &str, incident: &Incident) -> Option<String> {
     let subject = &incident.topic.subject;
-    let id = instrument_of(subject);
     match (&record.result, &record.logs) {
         (StepResult::Failed(failure), _) => Some(failure.to_string()),
         (StepResult::Inline(observation), _) if id != subject => {

@@ -14,7 +14,7 @@ use inquisitor_app::queries::board::{self, Gauge};
 use inquisitor_app::queries::plan::from_plan;
 use inquisitor_app::queries::{chart, inquiries, pauses, range, watches};
 use inquisitor_app::samples;
-use inquisitor_findings::channels::{self, instrument_of};
+use inquisitor_findings::channels::Instruments as _;
 use inquisitor_findings::finding::Finding;
 use inquisitor_findings::format::with_unit;
 use inquisitor_findings::numbers::Numbers;
@@ -73,7 +73,7 @@ struct Sensor {
 
 /// Returns the gauge of a subject. An instrument with several channels shows the one in the worst state.
 fn shown_gauge(mut gauges: Vec<Gauge>, subject: &str, quantity: Option<&str>) -> Option<Gauge> {
-    gauges.retain(|one| one.subject == subject || instrument_of(&one.subject) == subject);
+    gauges.retain(|one| one.subject == subject || one.instrument == subject);
     let quantity = quantity.unwrap_or(&gauges.first()?.quantity).to_owned();
     gauges.into_iter().filter(|one| one.quantity == quantity).min_by_key(|one| std::cmp::Reverse(one.state))
 }
@@ -86,21 +86,25 @@ pub(crate) async fn page(
 ) -> Result<Response> {
     let watch = Watch::find(&app, &principal, &id).await?;
     let subject = form.raw("sensor");
-    let name = instrument_of(subject).to_owned();
     let id = &watch.inquiry.id.clone();
-    let own = name.clone();
+    let own = subject.to_owned();
     let planned = from_plan(&app, id, move |mut plan| {
+        let name = plan.instrument_of(&own);
         (
-            plan.instruments.remove(&own),
+            name.to_owned(),
+            plan.instruments.remove(name),
             plan.time_zone(),
             plan.calendar().map(|own| own.time_zone.clone()),
             told(&plan),
         )
     });
-    let (mut instrument, time_zone, zone, told) = planned.await?.ok_or_else(|| inquiries::missing(id))?;
+    let (mut name, mut instrument, time_zone, zone, told) =
+        planned.await?.ok_or_else(|| inquiries::missing(id))?;
     let is_retired = instrument.is_none() || !watches::is_watching(&watch.inquiry);
     if instrument.is_none() {
-        instrument = watches::retired(&app, &watch.inquiry).await?.remove(&name);
+        let mut retired = watches::retired(&app, &watch.inquiry).await?;
+        name = retired.instrument_of(subject).to_owned();
+        instrument = retired.remove(&name);
     }
     // Redirect to the inquiry's page if there is no stored series to show. For example, a consensus or a
     // derived quantity has no series of its own.
@@ -128,7 +132,7 @@ pub(crate) async fn page(
     };
     let today = range_name(&time_zone.to_datetime(Timestamp::now().to_jiff()).date().to_string(), "", &name);
     let wanted = quantity.clone();
-    let channel = channels::split(&subject).1.to_owned();
+    let channel = subject.strip_prefix(&name).unwrap_or_default().to_owned();
     let today = chart::draw(&app, &principal, id, Some(&today), move |finding, numbers| {
         extremes(&wanted, &channel, finding, numbers)
     });

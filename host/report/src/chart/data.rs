@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::ops::RangeInclusive;
 
-use inquisitor_findings::channels::instrument_of;
+use inquisitor_findings::channels::Instruments as _;
 use inquisitor_findings::finding::{Decision, Estimate, Finding, Gap, PairedBy, RequirementFinding};
 use inquisitor_findings::numbers::{Number, Numbers};
 use inquisitor_findings::revisions::id_of;
@@ -117,7 +117,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
                 records()
                     .map(|record| record.instrument.as_str())
                     .chain(subjects)
-                    .map(instrument_of)
+                    .map(|subject| finding.instrument_of(subject))
                     .collect(),
             ),
             period: if is_all_timed { first.from..=last.until } else { Timestamp::MIN..=Timestamp::MAX },
@@ -169,9 +169,8 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
     /// Returns whether the chart shows a subject of a requirement. An instrument is shown if it is selected.
     /// A consensus or a derived quantity is always shown.
     pub(super) fn shows(&self, subject: &str) -> bool {
-        let id = instrument_of(subject);
-        let is_instrument = self.finding.instruments.iter().any(|one| one.instrument == id);
-        !is_instrument || self.instruments.as_ref().is_none_or(|all| all.contains(&id))
+        let id = self.finding.instrument_of(subject);
+        !self.finding.has_instrument(id) || self.instruments.as_ref().is_none_or(|all| all.contains(&id))
     }
 
     /// Returns the time from which readings are still stored, if a running inquiry has dropped its older
@@ -298,7 +297,8 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         }
         series.iter_mut().for_each(|one| one.decision = decided.get(one.name).copied());
         series.sort_by_cached_key(|one| {
-            self.finding.instruments.iter().position(|listed| listed.instrument == instrument_of(one.name))
+            let id = self.finding.instrument_of(one.name);
+            self.finding.instruments.iter().position(|listed| listed.instrument == id)
         });
         let mut colored = series.len();
         if colored > Ink::SERIES {

@@ -1,6 +1,6 @@
 //! The axioms, and the readings that they excluded.
 
-use inquisitor_findings::channels::instrument_of;
+use inquisitor_findings::channels::belongs_to;
 use inquisitor_findings::finding::Exclusion;
 use inquisitor_findings::format::{counted, counted_as};
 use inquisitor_findings::{format, units};
@@ -104,7 +104,7 @@ impl Report<'_, '_> {
             let excluded = self.numbers.of(&asked.quantity).filter(|one| {
                 one.is_excluded
                     && (!has_times(asked) || (asked.from..=asked.until).contains(&one.time))
-                    && asked.records.iter().any(|record| instrument_of(&record.instrument) == one.instrument)
+                    && asked.records.iter().any(|record| belongs_to(&record.instrument, one.instrument))
             });
             let is_beyond = |value: f64| {
                 asked.max.is_some_and(|max| value > max) || asked.min.is_some_and(|min| value < min)

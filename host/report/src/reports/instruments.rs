@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::channels::instrument_of;
+use inquisitor_findings::channels::belongs_to;
 use inquisitor_findings::finding::Decision;
 use inquisitor_findings::format;
 use inquisitor_findings::reading::Observed;
@@ -25,7 +25,7 @@ impl Report<'_, '_> {
             let summary = finding.instruments.iter().find(|summary| summary.instrument == *id);
             let records = finding.requirements.iter().flat_map(|asked| &asked.records);
             let alone = records
-                .filter(|record| instrument_of(&record.instrument) == *id)
+                .filter(|record| belongs_to(&record.instrument, id))
                 .filter_map(|record| record.alone)
                 .max();
             let statuses =

@@ -1,7 +1,7 @@
 //! The section that an inspector reads first: who ran the check, what was checked, and which loggers were
 //! used.
 
-use inquisitor_findings::channels::instrument_of;
+use inquisitor_findings::channels::belongs_to;
 use inquisitor_findings::files::Logger;
 use inquisitor_findings::{format, units};
 use inquisitor_manifest::plan::PlannedInstrument;
@@ -81,7 +81,7 @@ impl Report<'_, '_> {
         let mut requirements = self.finding.requirements.iter().filter(|asked| asked.expression.is_none());
         let scale = Scale::of(
             requirements
-                .find(|asked| asked.records.iter().any(|record| instrument_of(&record.instrument) == id))?,
+                .find(|asked| asked.records.iter().any(|record| belongs_to(&record.instrument, id)))?,
         );
         let none = Calibration::default();
         let from = unit(self.numbers.observed(), id, &none);

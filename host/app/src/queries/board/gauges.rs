@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
-use inquisitor_findings::channels::instrument_of;
+use inquisitor_findings::channels::Instruments as _;
 use inquisitor_findings::finding::{
     Finding, InstrumentSummary, Remark, RequirementFinding, Spot, State, SubjectFinding,
 };
@@ -27,6 +27,8 @@ pub struct Gauge {
     pub inquiry: Arc<Summary>,
     /// The id of the instrument, one of its channels, `consensus`, or the name of a derived quantity.
     pub subject: String,
+    /// The subject without its channel.
+    pub instrument: String,
     /// The name by which people know the subject.
     pub name: String,
     /// The ids of the instruments that give the value, if the subject is a consensus or a derived quantity.
@@ -89,7 +91,7 @@ pub(super) fn of(
     }
     let records = finding.requirements.iter().flat_map(|asked| &asked.records);
     let watched: HashSet<(&str, &String)> =
-        records.map(|record| (instrument_of(&record.instrument), &record.quantity)).collect();
+        records.map(|record| (finding.instrument_of(&record.instrument), &record.quantity)).collect();
     let covered: HashSet<&str> = watched.iter().map(|(instrument, _)| *instrument).collect();
     let silent: HashSet<&String> = finding.silent.iter().map(|silence| &silence.instrument).collect();
     for instrument in &finding.instruments {
@@ -103,6 +105,7 @@ pub(super) fn of(
         gauges.extend(others.map(|latest| Gauge {
             inquiry: inquiry.clone(),
             subject: instrument.instrument.clone(),
+            instrument: instrument.instrument.clone(),
             name: instrument.instrument.clone(),
             inputs: Vec::new(),
             quantity: latest.quantity.clone(),
@@ -166,7 +169,7 @@ fn watched(
     let estimate =
         finding.estimates.iter().find(|one| one.quantity == asked.quantity && subject.subject == "consensus");
     let is_paused = subject.paused.iter().any(|paused| asked.until < paused.until);
-    let own = records.iter().filter_map(|record| instruments.get(instrument_of(&record.instrument)));
+    let own = records.iter().filter_map(|record| instruments.get(finding.instrument_of(&record.instrument)));
     let mut notes = Vec::new();
     if is_paused {
         notes.push("Alarms are paused".to_owned());
@@ -183,7 +186,7 @@ fn watched(
     }
     let mut inputs = Vec::new();
     if subject.subject == "consensus" || (asked.expression.is_some() && subject.subject == asked.quantity) {
-        inputs.extend(records.iter().map(|record| instrument_of(&record.instrument).to_owned()));
+        inputs.extend(records.iter().map(|record| finding.instrument_of(&record.instrument).to_owned()));
     }
     let combined = estimate.map(|estimate| {
         let moments = estimate.course.iter().map(|moment| Spot { time: moment.time, value: moment.value });
@@ -192,6 +195,7 @@ fn watched(
     Gauge {
         inquiry: inquiry.clone(),
         subject: subject.subject.clone(),
+        instrument: finding.instrument_of(&subject.subject).to_owned(),
         name: subject.subject.clone(),
         inputs,
         quantity: asked.quantity.clone(),

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
 use inquisitor_engine::Depth;
-use inquisitor_findings::channels::instrument_of;
+use inquisitor_findings::channels::Instruments as _;
 use inquisitor_findings::finding::{Finding, Silence, State};
 use inquisitor_journal::LineageStore as _;
 use inquisitor_notices::CALIBRATION_NOTICE;
@@ -175,7 +175,7 @@ pub(super) fn shortest_gaps(finding: &Finding) -> BTreeMap<&str, TimeSpan> {
     let mut shortest_gaps: BTreeMap<&str, TimeSpan> = BTreeMap::new();
     for record in finding.requirements.iter().flat_map(|asked| &asked.records) {
         if let Some(max_gap) = record.max_gap {
-            let shortest = shortest_gaps.entry(instrument_of(&record.instrument)).or_insert(max_gap);
+            let shortest = shortest_gaps.entry(finding.instrument_of(&record.instrument)).or_insert(max_gap);
             *shortest = max_gap.min(*shortest);
         }
     }
@@ -191,8 +191,7 @@ async fn add_courses(app: &App, principal: &Principal, gauges: &mut [Gauge]) {
     }
     for own in of_inquiries.into_values() {
         let copies: Vec<Gauge> = own.iter().map(|gauge| (*gauge).clone()).collect();
-        let instruments: BTreeSet<String> =
-            copies.iter().map(|gauge| instrument_of(&gauge.subject).to_owned()).collect();
+        let instruments: BTreeSet<String> = copies.iter().map(|gauge| gauge.instrument.clone()).collect();
         let points = gauges::POINTS * instruments.len();
         let id = copies[0].inquiry.id.clone();
         let depth = Depth { rounds: points, readings: (20 * points).max(gauges::POINTS * copies.len()) };

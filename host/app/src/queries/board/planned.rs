@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use inquisitor_findings::channels;
+use inquisitor_findings::channels::Instruments as _;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_values::{InquiryId, Timestamp};
 
@@ -25,8 +25,7 @@ pub(in crate::queries) struct Planned {
 impl Planned {
     /// Returns the name by which people know a subject.
     pub(crate) fn name_of(&self, subject: &str) -> String {
-        let (id, channel) = channels::split(subject);
-        format!("{}{channel}", self.names.get(id).map_or(id, String::as_str))
+        self.names.renamed(subject, |id| self.names.get(id).map_or(id, String::as_str))
     }
 
     pub(in crate::queries) async fn of(app: &App, id: &InquiryId) -> Result<Arc<Self>> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_conductor::{StoredFinding, Summary, SummaryStage, Usage};
-use inquisitor_findings::channels::instrument_of;
+use inquisitor_findings::channels::Instruments as _;
 use inquisitor_findings::finding::{
     Decision, Estimate, Finding, InstrumentSummary, LatestReading, RequirementFinding, SubjectFinding,
     Verdict,
@@ -285,7 +285,7 @@ impl ManifestSeries<'_> {
             self.instrument(finding, instrument);
         }
         for requirement in &finding.requirements {
-            self.requirement(requirement);
+            self.requirement(finding, requirement);
         }
     }
 
@@ -315,7 +315,7 @@ impl ManifestSeries<'_> {
         }
     }
 
-    fn requirement(&mut self, requirement: &RequirementFinding) {
+    fn requirement(&mut self, finding: &Finding, requirement: &RequirementFinding) {
         let RequirementFinding { id, quantity, unit, .. } = requirement;
         let decision = match requirement.decision {
             Decision::Conforms => "conforms",
@@ -334,8 +334,7 @@ impl ManifestSeries<'_> {
                 self.set(&STATE_TIME, &[id, &subject.subject], seconds(present.since));
             }
             // An instrument's own series has only the channel that was read last.
-            let is_channel =
-                instrument_of(&subject.subject) != subject.subject && requirement.expression.is_none();
+            let is_channel = finding.is_channel(&subject.subject) && requirement.expression.is_none();
             if is_channel && let Some(latest) = subject.latest {
                 self.set(&READING, &[&subject.subject, quantity, unit], latest);
             }

@@ -1,6 +1,5 @@
 //! Words one ledger entry as events of the audit trail.
 
-use inquisitor_findings::channels::instrument_of;
 use inquisitor_ledger::Entry;
 use inquisitor_values::{InquiryId, Timestamp};
 use serde_json::Value;
@@ -194,8 +193,7 @@ fn of_change(app: &App, entry: &Entry, mut event: Event) -> Result<Option<Event>
         }
         "alarm-acknowledged" => {
             let alarm = field("alarm").parse().ok().map(|id| app.conductor.alarm(id)).transpose()?.flatten();
-            sensors
-                .extend(alarm.map(|stored| instrument_of(&stored.alarm.incident.topic.subject).to_owned()));
+            sensors.extend(alarm.map(|stored| stored.alarm.incident.topic.subject));
             format!("Acknowledged alarm {}", field("alarm"))
         }
         "pause-planned" => {

@@ -4,6 +4,7 @@ mod edits;
 mod events;
 
 use inquisitor_conductor::MAX_PAGE;
+use inquisitor_findings::channels::belongs_to;
 use inquisitor_ledger::Entry;
 use inquisitor_values::Timestamp;
 
@@ -56,7 +57,8 @@ impl Filter {
         let concerns_all = !self.watch.is_empty() && event.sensors.is_empty();
         if !self.sensor.is_empty() && !concerns_all {
             let wanted = self.sensor.to_lowercase();
-            event.sensors.retain(|(id, name)| id.to_lowercase() == wanted || name.to_lowercase() == wanted);
+            let is_wanted = |subject: &str| belongs_to(&subject.to_lowercase(), &wanted);
+            event.sensors.retain(|(id, name)| is_wanted(id) || is_wanted(name));
             event.sensors.first()?;
         }
         let is_of_watch = self.watch.is_empty() || self.watch == event.manifest_id;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::bail;
-use inquisitor_findings::channels::instrument_of;
+use inquisitor_findings::channels::Instruments as _;
 use inquisitor_findings::finding::{Finding, RequirementFinding};
 use itertools::Itertools as _;
 
@@ -26,7 +26,7 @@ impl<'f> Target<'f> {
             let subjects = asked.subjects.iter().map(|one| &one.subject).filter(|name| *name != "consensus");
             let records = asked.records.iter().map(|record| &record.instrument);
             for instrument in subjects.chain(records).chain(&asked.instruments) {
-                all.entry((instrument_of(instrument), &asked.quantity)).or_insert(asked);
+                all.entry((finding.instrument_of(instrument), &asked.quantity)).or_insert(asked);
             }
         }
         if all.is_empty() {
