@@ -125,9 +125,16 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
     if parts.contains(&Part::Etcd) {
         peers::debian(&peers::ETCD)?;
     }
+    // The binary alone would select other features than the benchmarks, and most crates would be compiled twice.
+    let mut build = cargo(repository);
+    build.args(["build", "--workspace", "--profile", arguments.profile.name()]);
     if needs_host {
-        arguments.profile.build(repository)?;
+        build.args(["--bin", "inquisitor"]);
     }
+    for part in &parts {
+        build.args(["--bench", part.target()]);
+    }
+    run(&mut build)?;
     for part in parts {
         let mut bench = cargo(repository);
         bench.args(["bench", "--workspace", "--bench", part.target(), "--profile", arguments.profile.name()]);
