@@ -61,7 +61,10 @@ impl<'a> Collector<'a> {
         }
         for series in self.poll.observation().series() {
             if let Some(index) = series.values.iter().copied().position(is_overload) {
-                let reading = Reading::of(series.quantity.as_str(), series.values[index]);
+                let mut reading = Reading::of(series.quantity.as_str(), series.values[index]);
+                // The sample keeps its channel, but is no waveform.
+                reading.attributes.clone_from(&series.attributes);
+                reading.attributes.retain(|(name, _)| name != "sample_interval");
                 overloads.push(reading.unit(series.unit.as_str()).at(series.times[index]))?;
             }
         }

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use crate::error::Error;
 use crate::host::{Facts, Host};
+use crate::observation::Observation;
 use crate::random::Random;
-use crate::reading::{Observation, Quantity};
+use crate::reading::Quantity;
 use crate::rows::Substrate;
 
 /// An instrument's access to everything outside of it. In a component this is the host; on a test bench it is a fake.

@@ -6,7 +6,8 @@ use serde::de::DeserializeOwned;
 use crate::about::{About, schema_of};
 use crate::context::Context;
 use crate::error::Error;
-use crate::reading::{Observation, Value};
+use crate::observation::Observation;
+use crate::reading::Value;
 
 /// Largest checkpoint in bytes, as set by the contract.
 pub const MAX_CHECKPOINT_BYTES: usize = 1 << 20;

@@ -27,6 +27,7 @@ mod instrument;
 mod listing;
 mod logging;
 mod meaning;
+mod observation;
 mod parameters;
 mod poll;
 mod random;
@@ -50,12 +51,13 @@ pub use instrument::{Calibration, Instrument, MAX_CHECKPOINT_BYTES};
 pub use listing::{ListStep, Listing, Offer};
 pub use logging::LogLine;
 pub use meaning::{DeviceUnit, Meaning, Raw};
+pub use observation::{Loss, Observation};
 pub use parameters::NoParameters;
 pub use poll::Poll;
 pub use random::Random;
 pub use reading::{
-    ANY_QUANTITY, InvalidReading, Loss, MAX_ATTRIBUTE_NAME, MAX_ATTRIBUTES, Observation, Quantity, Reading,
-    Series, Value, is_quantity_name,
+    ANY_QUANTITY, InvalidReading, MAX_ATTRIBUTE_NAME, MAX_ATTRIBUTES, Quantity, Reading, Series, Value,
+    is_quantity_name,
 };
 pub use rows::{DEFAULT_BATCH_ROWS, Rows, Substrate};
 pub use series_builder::{MAX_READINGS, SeriesBuilder};

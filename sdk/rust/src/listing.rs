@@ -6,7 +6,8 @@ use serde::Deserialize;
 use crate::context::Context;
 use crate::error::Error;
 use crate::meaning::{DeviceUnit, OVERLOAD, Raw};
-use crate::reading::{Observation, Reading};
+use crate::observation::Observation;
+use crate::reading::Reading;
 
 /// The most values in one list.
 const MAX_OFFERS: usize = 250;

@@ -3,7 +3,8 @@
 use crate::channel::Channel;
 use crate::context::Context;
 use crate::error::Error;
-use crate::reading::{Observation, Reading, Series};
+use crate::observation::Observation;
+use crate::reading::{Reading, Series};
 
 /// The values of one poll. A value that is missing does not cost the others, and never lets them confirm a requirement alone.
 ///

@@ -1,7 +1,8 @@
 //! Collects a series of unknown length from the rows of a source.
 
 use crate::error::Error;
-use crate::reading::{Observation, Series, Value};
+use crate::observation::Observation;
+use crate::reading::{Series, Value};
 
 /// Most readings that a host takes from one step, if they come from a file. A reading with an uncertainty of its own
 /// counts as one and a half. That many fit into the memory that a call has by default.

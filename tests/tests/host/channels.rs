@@ -9,6 +9,7 @@ use inquisitor_tests::run_manifest;
 use inquisitor_tests::server::{LONG_TIMEOUT, LONG_WALL, Server};
 use serde_json::{Value, json};
 
+use crate::desk::{Desk, has_node};
 use crate::devices::{device, hear, mosquitto, publish};
 use crate::fridge::{json, submit, succeeded};
 use crate::hook::{Hook, OK};
@@ -239,4 +240,28 @@ fn a_report_misses_a_topic_of_a_wildcard_that_was_silent_for_its_whole_range() {
 fn the_table_of_sensors_shows_the_consensus_that_an_instrument_contributes_to() {
     let (server, _) = first_notice(&json_gateway("200 OK"), &json!({ "of": "consensus", "max": 0 }));
     server.until("the consensus", || text(&server, "/sensors").contains("at consensus").then_some(()));
+}
+
+#[test]
+#[ignore = "slow: builds and compiles a component in TypeScript"]
+fn a_plugin_in_typescript_names_its_channels_and_their_number() {
+    if !has_node() {
+        return;
+    }
+    let source = r#"import { channel, instrument } from "./inquisitor/index.ts";
+        export default instrument({
+            quantities: { temperature: { unit: "Cel", description: "" } },
+            parameters: {},
+            observe: () => [{ quantity: "temperature", value: 12, uncertainty: 0.1, attributes: channel("left", 2) }],
+        });"#;
+    let desk = Desk::new();
+    desk.ok("inquisitor plugin new own --language typescript; rm -r own/tests");
+    desk.write("own/probe.ts", source);
+    desk.write("inquiry.yaml", manifest(&[json!({ "type": "own" })], &json!({})).to_string());
+    desk.ok("inquisitor plugin build own");
+    desk.ok("! inquisitor run inquiry.yaml --plugin own/target/own.wasm --output json > result.json");
+    let result: Value = serde_json::from_slice(&std::fs::read(desk.path("result.json")).unwrap()).unwrap();
+    let subjects = &result["finding"]["requirements"][0]["subjects"];
+    assert_eq!(subjects[0]["subject"], "own@[left]");
+    assert_eq!(subjects[1]["subject"], "own", "the instrument stands for the channel without a reading");
 }

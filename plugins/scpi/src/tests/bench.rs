@@ -189,6 +189,24 @@ fn a_clipped_sample_is_an_overload() {
 }
 
 #[test]
+fn an_overload_keeps_its_channel_if_the_step_fails_later() {
+    let waveform = json!({ "format": "u8", "sample_interval": 1, "clipped_at": [0, 255] });
+    let queries = ["ONE?", "TWO?"]
+        .map(|ask| json!({ "ask": ask, "quantity": "voltage", "unit": "V", "waveform": waveform }));
+    let parameters = json!({ "address": ADDRESS, "queries": queries });
+    let bench = Bench::<Scpi>::new().parameters(parameters).tcp(ADDRESS, |sent| match sent {
+        b"*IDN?\n" => Answer::from(NAME),
+        b"ONE?\n" => "#11\0\n".into(),
+        b"TWO?\n" => "no block\n".into(),
+        _ => "0,\"No error\"\n".into(),
+    });
+    let observation = bench.observe(json!({})).unwrap();
+    let overload = &observation.readings()[0];
+    assert_eq!(overload.value.as_f64(), Some(-OVERLOAD));
+    assert!(overload.attributes.contains(&("inquisitor:channel".to_owned(), "ONE?".into())));
+}
+
+#[test]
 fn a_waveform_that_cannot_be_trusted_gives_no_readings() {
     for (fields, answer, why) in [
         (json!({}), &b"1.5,2.5\n"[..], "`1.5,2.5`, which begins no block"),

@@ -2,7 +2,8 @@
 
 use super::bindings::inquisitor::instrument::{substrate as wire_substrate, types as wire};
 use crate::error::Error;
-use crate::reading::{Observation, Reading, Series, Value};
+use crate::observation::Observation;
+use crate::reading::{Reading, Series, Value};
 use crate::substrate::{Column, ColumnInfo, ColumnType, ColumnValues, Selection, SubstrateError};
 
 pub(super) fn substrate_error(error: wire_substrate::SubstrateError) -> SubstrateError {

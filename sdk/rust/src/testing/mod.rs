@@ -46,8 +46,9 @@ use crate::host::Facts;
 use crate::http::{Request, Response};
 use crate::instrument::{Calibration, Instrument, checked_checkpoint, schemas};
 use crate::logging::LogLine;
+use crate::observation::Observation;
 use crate::parameters;
-use crate::reading::{Observation, Quantity, check_attributes};
+use crate::reading::{Quantity, check_attributes};
 use fake::Fake;
 
 /// The description of the instrument that a host would get.
