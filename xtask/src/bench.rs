@@ -32,8 +32,10 @@ enum Part {
     Ledger,
     /// Durable commands against a bare redb loop with group commit; opening a data directory.
     Conductor,
-    /// A csv file against the bare csv reader.
+    /// CSV and JSON against their bare readers.
     Substrate,
+    /// Calls between two members over loopback.
+    Peer,
     /// The binary under load over HTTP, against bare redb and bare axum; start and memory. Needs `wrk`.
     Server,
     /// Three members and their workers: steps by the number of workers, the time that a worker adds, the cost of a reading. Needs `wrk`.
@@ -53,13 +55,14 @@ enum Part {
 }
 
 impl Part {
-    const ALL: [Self; 14] = [
+    const ALL: [Self; 15] = [
         Self::Runtime,
         Self::Manifest,
         Self::Findings,
         Self::Ledger,
         Self::Conductor,
         Self::Substrate,
+        Self::Peer,
         Self::Server,
         Self::Workers,
         Self::Watch,
@@ -70,23 +73,24 @@ impl Part {
         Self::Etcd,
     ];
 
-    /// The name of the benchmark target; unique in the workspace.
-    fn target(self) -> &'static str {
+    /// The names of the benchmark targets, which are unique in the workspace.
+    fn targets(self) -> &'static [&'static str] {
         match self {
-            Self::Runtime => "observe",
-            Self::Manifest => "validate",
-            Self::Findings => "conclude",
-            Self::Ledger => "append",
-            Self::Conductor => "commands",
-            Self::Substrate => "csv",
-            Self::Server => "server",
-            Self::Workers => "workers",
-            Self::Watch => "watch",
-            Self::Sources => "sources",
-            Self::Files => "files",
-            Self::Pages => "pages",
-            Self::Proof => "proof",
-            Self::Etcd => "etcd",
+            Self::Runtime => &["observe"],
+            Self::Manifest => &["validate"],
+            Self::Findings => &["conclude"],
+            Self::Ledger => &["append"],
+            Self::Conductor => &["commands"],
+            Self::Substrate => &["csv", "json"],
+            Self::Peer => &["rpc"],
+            Self::Server => &["server"],
+            Self::Workers => &["workers"],
+            Self::Watch => &["watch"],
+            Self::Sources => &["sources"],
+            Self::Files => &["files"],
+            Self::Pages => &["pages"],
+            Self::Proof => &["proof"],
+            Self::Etcd => &["etcd"],
         }
     }
 }
@@ -125,19 +129,20 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
     if parts.contains(&Part::Etcd) {
         peers::debian(&peers::ETCD)?;
     }
+    let targets: Vec<&str> = parts.iter().flat_map(|part| part.targets()).copied().collect();
     // The binary alone would select other features than the benchmarks, and most crates would be compiled twice.
     let mut build = cargo(repository);
     build.args(["build", "--workspace", "--profile", arguments.profile.name()]);
     if needs_host {
         build.args(["--bin", "inquisitor"]);
     }
-    for part in &parts {
-        build.args(["--bench", part.target()]);
+    for target in &targets {
+        build.args(["--bench", target]);
     }
     run(&mut build)?;
-    for part in parts {
+    for target in targets {
         let mut bench = cargo(repository);
-        bench.args(["bench", "--workspace", "--bench", part.target(), "--profile", arguments.profile.name()]);
+        bench.args(["bench", "--workspace", "--bench", target, "--profile", arguments.profile.name()]);
         bench.env("INQUISITOR_TEST_OPTIMIZED", arguments.profile.binary(repository));
         if arguments.smoke {
             bench.args(["--", "--test"]);
