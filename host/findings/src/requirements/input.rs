@@ -19,7 +19,7 @@ pub(super) struct Input<'t, 'a> {
     /// The position of each instrument's record in `records`.
     positions: BTreeMap<&'t str, usize>,
     /// The instruments that have several channels of this input.
-    with_channels: BTreeSet<&'t str>,
+    pub(super) with_channels: BTreeSet<&'t str>,
 }
 
 impl<'t, 'a> Input<'t, 'a> {

@@ -250,7 +250,8 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
                 .flat_map(|input| &mut input.records)
                 .for_each(|record| record.drop_unset(&all.unset));
         }
-        let edits_of = |id: &str| carryover.channel_edits.get(id_of(id));
+        let is_input = |id: &str| inputs.iter().any(|input| input.with_channels.contains(id));
+        let edits_of = |id: &str| carryover.channel_edits.get(id_of(id)).filter(|_| is_input(id));
         let channel_times = &times_of_channels(self.channels, self.table, &asked.quantity, edits_of);
         let mut judge = Judge {
             evidence: self,

@@ -259,6 +259,11 @@ fn a_period_misses_a_channel_that_the_watch_has_heard_before_its_end() {
 
 #[test]
 fn an_id_with_brackets_is_no_channel() {
+    // An edit may have removed the instrument.
+    for known in [plan(&["export[1]"]), plan(&["other"])] {
+        assert_eq!(known.instrument_of("export[1]"), "export[1]");
+        assert_eq!(known.instrument_of("export[1]@[x@[2]]"), "export[1]");
+    }
     for id in ["export[1]", "export@[1]"] {
         let plan = Plan { requirements: vec![fridge()], ..plan(&[id]) };
         let failure = StepFailure {
