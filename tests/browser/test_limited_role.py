@@ -50,7 +50,7 @@ def routes(host):
     """The method and the path of each operation of the API, and of each page."""
     for path, operations in host.api("GET", "/openapi.json")["paths"].items():
         yield from ((method.upper(), path) for method in operations)
-    for path in re.findall(r'\.route\(\s*"([^"]+)"', (REPOSITORY / "host/pages/src/lib.rs").read_text()):
+    for path in re.findall(r'\.route\(\s*"([^"]+)"', (REPOSITORY / "host/service/pages/src/lib.rs").read_text()):
         if path != "/sign-out":
             yield from ((method, path) for method in ["GET", "POST"])
 

@@ -54,7 +54,7 @@ enum Target {
 pub(crate) fn run_fuzz(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
     match arguments.target {
         Target::Manifest => {
-            let seeds = ["host/manifest/tests/manifests/fixtures", "tests/fixtures", "examples"];
+            let seeds = ["host/base/manifest/tests/manifests/fixtures", "tests/fixtures", "examples"];
             guided(repository, "manifest", &seeds, arguments.seconds)
         }
         Target::Ledger => guided(repository, "ledger", &[], arguments.seconds),

@@ -1,7 +1,7 @@
 //! Network: a grant for any host does not include this host, whatever name or spelling leads to it.
 //!
 //! Every target here leads to a service that the test started on 127.0.0.1. Other refused addresses, such as cloud
-//! metadata services and the machine's own interface, are checked without traffic in `host/net/src/networks.rs`.
+//! metadata services and the machine's own interface, are checked without traffic in `host/base/net/src/networks.rs`.
 
 use serde_json::json;
 

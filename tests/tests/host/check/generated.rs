@@ -1,9 +1,9 @@
 //! The real binary gives the verdicts that the check's questions announce, and one of them is the true one. The files
 //! come from the generator of the crate `check`.
 
-#[path = "../../../../host/check/tests/exports/export.rs"]
+#[path = "../../../../host/data/check/tests/exports/export.rs"]
 mod export;
-#[path = "../../../../host/check/tests/exports/truth.rs"]
+#[path = "../../../../host/data/check/tests/exports/truth.rs"]
 mod truth;
 
 use std::ops::Range;
