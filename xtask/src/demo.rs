@@ -12,7 +12,7 @@ use crate::profile::Profile;
 /// With `--examples`, cargo gives the dependencies the features that the tests use, so the tests reuse them. Incremental
 /// compilation and optimized findings only pay when our crates are edited and tested.
 const BUILD: &str = "build --package=inquisitor --bins --examples --config=profile.dev.incremental=false \
-                     --config=profile.dev.package.inquisitor-findings.opt-level=0";
+                     --config=profile.dev.package.inquisitor-decision.opt-level=0";
 
 const CHECK: &str = "check logger-a.csv logger-b.csv logger-c.csv --min 2 --max 8 --unit °C --accuracy 0.5";
 

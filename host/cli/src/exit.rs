@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use inquisitor_findings::finding::Verdict;
+use inquisitor_model::finding::Verdict;
 
 /// The command failed, or its input is invalid.
 pub(crate) const ERROR: u8 = 1;

@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
-use inquisitor_findings::format::counted;
 use inquisitor_journal::events::{Event, Observer};
-use inquisitor_journal::{LogLevel, LogLine};
+use inquisitor_model::call::{LogLevel, LogLine};
+use inquisitor_model::format::counted;
 use inquisitor_report::printable;
 use inquisitor_values::InquiryId;
 

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
-use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use inquisitor_journal::lineage::{
     Chunk, Chunks, Lineage, LineageChange, Link, Period, PeriodFinding, SeriesChunk, StoredReadings,
 };
 use inquisitor_journal::{AttemptStore as _, Inquiry, JournalError, LineageStore, StepRecord};
+use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::journal::MemoryJournal;
@@ -62,7 +62,14 @@ impl MemoryJournal {
 impl LineageStore for MemoryJournal {
     async fn lineage(&self, id: &InquiryId) -> Result<(Link, Lineage), JournalError> {
         let Series { batches, archived, .. } = self.series_of(id);
-        let link = Link { lineage: id.clone(), takeover: None, successor: None, batches, archived };
+        let link = Link {
+            lineage: id.clone(),
+            takeover: None,
+            successor: None,
+            batches,
+            archived,
+            is_resumption: false,
+        };
         let lineage = Lineage {
             newest: id.clone(),
             inquiries: 1,

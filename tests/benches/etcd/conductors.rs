@@ -137,6 +137,7 @@ fn inquiry(client: usize, number: u64) -> InquiryId {
 fn submit(inquiry: InquiryId, manifest: Digest) -> Command {
     let plan = Plan {
         names: Default::default(),
+        earlier: Default::default(),
         requirements: Vec::new(),
         derived: Vec::new(),
         notify: Vec::new(),
@@ -181,7 +182,7 @@ fn submit(inquiry: InquiryId, manifest: Digest) -> Command {
         bounds: Box::new(Bounds::of_host()),
         origin: Origin::Local,
         idempotency_key: None,
-        takeover: None,
+        succession: None,
         at: Timestamp::from_nanos(1_000_000_001),
     }
 }

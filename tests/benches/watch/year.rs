@@ -4,9 +4,9 @@ use std::path::Path;
 
 use inquisitor_codec::archive::{Archive, Provenance};
 use inquisitor_conductor::{Conductor, ConductorConfig};
-use inquisitor_findings::reading::{Observation, Observed, Series};
 use inquisitor_journal::lineage::{Chunk, ChunkData, LineageChange};
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Inquiry, Journal as _};
+use inquisitor_model::reading::{Observation, Observed, Series};
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 /// The id of the inquiry that has the readings.
@@ -33,7 +33,7 @@ pub(crate) async fn fill(data: &Path, like: &str) {
         bounds,
         origin,
         idempotency_key: None,
-        takeover: None,
+        succession: None,
         at,
     };
     assert_eq!(conductor.propose(submit).await.unwrap(), Applied::Done);

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::conclude;
-use inquisitor_findings::reading::{Observation, Observed, Reading, Series, Value};
+use inquisitor_decision::conclude;
 use inquisitor_manifest::validate;
+use inquisitor_model::reading::{Observation, Observed, Reading, Series, Value};
 use inquisitor_values::Timestamp;
 use serde_json::json;
 

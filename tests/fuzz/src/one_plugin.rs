@@ -32,15 +32,15 @@ impl Catalogue for OnePlugin {
     }
 
     fn check_unit(&self, code: &str) -> Result<(), String> {
-        inquisitor_findings::check_unit(code).map_err(|error| error.to_string())
+        inquisitor_model::units::check_unit(code).map_err(|error| error.to_string())
     }
 
     fn check_expression(&self, text: &str) -> Result<(), String> {
-        inquisitor_findings::check_expression(text).map_err(|error| error.to_string())
+        inquisitor_decision::check_expression(text).map_err(|error| error.to_string())
     }
 
     fn check_formula(&self, text: &str) -> Result<Vec<String>, String> {
-        inquisitor_findings::check_formula(text).map_err(|error| error.to_string())
+        inquisitor_decision::check_formula(text).map_err(|error| error.to_string())
     }
 
     fn check_parameters(&self, _: &Manifest) -> Vec<(ParameterOwner, ParameterProblem)> {

@@ -240,7 +240,7 @@ fn dates_that_fit_two_orders_are_a_question_if_the_order_matters() {
     );
     let answered = desk.requirement(&format!("check a.csv {FRIDGE} --date-order mdy --time-zone -05:00"));
     assert_eq!(
-        inquisitor_findings::format::time(Timestamp::from_nanos(answered["from"].as_i64().unwrap())),
+        inquisitor_model::format::time(Timestamp::from_nanos(answered["from"].as_i64().unwrap())),
         "2026-03-02T13:00:00Z"
     );
 }

@@ -47,7 +47,7 @@ fn every_shape_of_export_gives_its_finding() {
         let document = case(name);
         assert_eq!(outcome(&document), expected, "{name}: {:#}", document["finding"]["reasons"]);
         let from = document["finding"]["requirements"][0]["from"].as_i64().unwrap();
-        assert_eq!(inquisitor_findings::format::time(Timestamp::from_nanos(from)), first, "{name}");
+        assert_eq!(inquisitor_model::format::time(Timestamp::from_nanos(from)), first, "{name}");
     }
 }
 

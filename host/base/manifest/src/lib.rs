@@ -20,6 +20,7 @@ mod declare;
 mod defaults;
 mod diagnostic;
 mod document;
+pub mod earlier;
 mod input;
 mod parameters_schema;
 mod parsed;

@@ -7,6 +7,7 @@ use inquisitor_values::{Digest, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::earlier::EarlierVersions;
 use crate::spec::{
     Analysis, Arbitration, ArtifactFormat, Axiom, Belief, Calendar, Calibration, Capabilities, Derived,
     Execution, Falsification, InputValue, Limits, Monitoring, Notice, Parameters, Point, PreflightCheck,
@@ -58,6 +59,9 @@ pub struct Plan {
     /// The requirements that the quantities must meet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub requirements: Vec<Requirement>,
+    /// Empty, unless this plan merges several revisions of a manifest. Such a plan is never stored.
+    #[serde(skip)]
+    pub earlier: EarlierVersions,
     /// Quantities that are calculated from others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub derived: Vec<Derived>,

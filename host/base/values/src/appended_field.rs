@@ -42,6 +42,16 @@ pub trait AppendedField<'de>: Deserialize<'de> + Default {
     fn read_after<A: SeqAccess<'de>>(first_byte: u8, input: A) -> Result<Self, A::Error>;
 }
 
+impl<'de> AppendedField<'de> for bool {
+    fn read_after<A: SeqAccess<'de>>(first_byte: u8, _: A) -> Result<Self, A::Error> {
+        match first_byte {
+            0 => Ok(false),
+            1 => Ok(true),
+            _ => Err(A::Error::custom("a flag must be 0 or 1")),
+        }
+    }
+}
+
 impl<'de, T: Deserialize<'de>> AppendedField<'de> for Option<T> {
     fn read_after<A: SeqAccess<'de>>(first_byte: u8, mut input: A) -> Result<Self, A::Error> {
         match first_byte {

@@ -31,8 +31,10 @@ impl DataFormat {
     pub const V9: Self = Self(9);
     /// Adds procedures: inputs, sweeps, cleanup steps that call an instrument, and questions for the operator.
     pub const V10: Self = Self(10);
+    /// Adds resumptions: a watch that has ended goes on when its id is submitted again.
+    pub const V11: Self = Self(11);
     /// The newest format that this program reads.
-    pub const NEWEST: Self = Self::V10;
+    pub const NEWEST: Self = Self::V11;
 }
 
 impl std::fmt::Display for DataFormat {

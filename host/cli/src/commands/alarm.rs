@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use inquisitor_api_types::alarms::{Alarm, NewAcknowledgement};
-use inquisitor_findings::format::{significant, with_unit};
+use inquisitor_model::format::{significant, with_unit};
 use reqwest::Method;
 
 use crate::args::Global;

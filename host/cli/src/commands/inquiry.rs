@@ -12,8 +12,8 @@ use inquisitor_api_types::inquiries::{
 };
 use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
 use inquisitor_api_types::rows::Pushed;
-use inquisitor_findings::format::significant;
-use inquisitor_findings::legacy::steps::without_outcome;
+use inquisitor_model::format::significant;
+use inquisitor_model::legacy::steps::without_outcome;
 use inquisitor_report::{Audience, printable};
 use jiff::Timestamp;
 use reqwest::Method;
@@ -176,7 +176,10 @@ fn described(details: &InquiryDetails, alarms: &[Alarm]) -> String {
         ("tags", inquiry.tags.join(", ")),
         ("asked by", origin),
         ("submitted", time(&inquiry.submitted)),
-        ("replaces", predecessor.map(|one| one.id.clone()).unwrap_or_default()),
+        (
+            if predecessor.is_some_and(|one| one.resumed) { "resumes" } else { "replaces" },
+            predecessor.map(|one| one.id.clone()).unwrap_or_default(),
+        ),
         ("changes", predecessor.map(|one| one.changes.join("; ")).unwrap_or_default()),
         ("replaced by", details.successor.clone().unwrap_or_default()),
         ("period", details.period.clone().unwrap_or_default()),

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use inquisitor_api_types::periods::{Period, PeriodDetails, range_name};
-use inquisitor_findings::format::counted;
+use inquisitor_model::format::counted;
 use inquisitor_report::{Audience, Summary};
 use inquisitor_values::InquiryId;
 use reqwest::Method;

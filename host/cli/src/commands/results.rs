@@ -6,11 +6,11 @@ use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context as _, bail};
 use inquisitor_conductor::Conductor;
+use inquisitor_decision::numbers::Numbers;
 use inquisitor_engine::{observed_in, outcomes};
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::reading::Observed;
 use inquisitor_journal::{Inquiry, Status};
 use inquisitor_manifest::plan::Action;
+use inquisitor_model::reading::Observed;
 use inquisitor_report::{Junit, write_points, write_readings};
 
 use crate::args::ResultFiles;

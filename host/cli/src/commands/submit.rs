@@ -141,7 +141,8 @@ pub(super) async fn send(
         )));
     }
     if let Some(predecessor) = submitted.predecessor.filter(|_| !quiet) {
-        print::note(&printable(&format!("took over from inquiry {}", predecessor.id)));
+        let verb = if predecessor.resumed { "resumed the watch of" } else { "took over from" };
+        print::note(&printable(&format!("{verb} inquiry {}", predecessor.id)));
         predecessor.changes.iter().for_each(|change| print::note(&printable(&format!("  {change}"))));
     }
     let is_replayed = answer.header("idempotent-replayed") == Some("true");

@@ -1,7 +1,7 @@
 //! `inquisitor inquiry units`: the results of one procedure over all units that it has tested.
 
 use inquisitor_api_types::units::YieldReport;
-use inquisitor_findings::format::{significant, unit};
+use inquisitor_model::format::{significant, unit};
 use reqwest::Method;
 
 use crate::args::Global;

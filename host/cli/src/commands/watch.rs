@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use inquisitor_api_types::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
 use inquisitor_api_types::inquiries::{FindingDocument, InquiryDetails, Question};
-use inquisitor_journal::LogLevel;
+use inquisitor_model::call::LogLevel;
 use inquisitor_report::{Audience, Summary, printable, shell_word};
 use inquisitor_values::InquiryId;
 use jiff::Timestamp;
@@ -153,7 +153,7 @@ pub(crate) fn unless_cleanup_failed(details: &InquiryDetails, code: ExitCode) ->
 pub(crate) fn show_finding(
     global: &Global,
     details: &InquiryDetails,
-    finding: &inquisitor_findings::finding::Finding,
+    finding: &inquisitor_model::finding::Finding,
     checkpoint: Option<(u64, &str)>,
     audience: Audience,
 ) -> anyhow::Result<()> {

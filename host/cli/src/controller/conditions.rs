@@ -2,7 +2,7 @@
 
 use inquisitor_api_types::inquiries::InquiryStatus;
 use inquisitor_app::duties::declared::plan::FileState;
-use inquisitor_findings::finding::Verdict;
+use inquisitor_model::finding::Verdict;
 
 use super::kubernetes::Resource;
 use super::status::{Condition, Inquiry, READY, Status};

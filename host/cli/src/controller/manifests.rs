@@ -13,7 +13,7 @@ use super::backoff::Backoff;
 use super::conditions::{self, Progress};
 use super::kubernetes::{Kind, Kubernetes, Resource};
 use super::status::{Inquiry, Status};
-use super::submission::{self, Follows, tag_of};
+use super::submission::{self, Follows, namespace_tag, uid_tag};
 use crate::client::{Client, ClientError};
 
 const KIND: Kind = Kind { name: "InquiryManifest", plural: "inquirymanifests" };
@@ -127,22 +127,22 @@ impl<'k> Manifests<'k> {
                 let finalizers = [&resource.metadata.finalizers[..], &[FINALIZER.to_owned()]].concat();
                 self.kubernetes.set_finalizers(KIND, &mut resource, finalizers).await?;
             }
-            self.validate(&resource).await?;
         }
-        let tag = tag_of(&resource);
         let tenant = self.kubernetes.tenant_of(&resource);
-        let namesake = running
-            .iter()
-            .find(|one| {
-                one.tenant == tenant && one.manifest_id == resource.metadata.name && !one.tags.contains(&tag)
-            })
+        let (own, others): (Vec<_>, Vec<_>) = running.iter().partition(|one| is_own(one, &resource, tenant));
+        let namesake = others
+            .into_iter()
+            .find(|one| one.tenant == tenant && one.manifest_id == resource.metadata.name)
             .map(|one| one.id.clone());
-        let running = Vec::from_iter(running.iter().rev().filter(|one| one.tags.contains(&tag)).cloned());
+        let running = Vec::from_iter(own.into_iter().rev().cloned());
         let latest = match (running.last(), resource.status.inquiry.clone()) {
             (Some(newest), _) => Some(newest.into()),
             (None, Some(known)) if known.status == InquiryStatus::Running => Some(self.ended(known).await?),
             (None, known) => known,
         };
+        if resource.metadata.deletion_timestamp.is_none() {
+            self.validate(&resource, latest.as_ref()).await?;
+        }
         Ok(Declared { resource, running, latest, namesake })
     }
 
@@ -157,12 +157,12 @@ impl<'k> Manifests<'k> {
         }
     }
 
-    async fn validate(&mut self, resource: &Resource) -> Result<(), ClientError> {
+    async fn validate(&mut self, resource: &Resource, latest: Option<&Inquiry>) -> Result<(), ClientError> {
         let known = self.generations.get(&resource.version());
         if known.is_some_and(|known| known.wanted.is_ok() || known.validated.elapsed() < VALIDATES_EVERY) {
             return Ok(());
         }
-        let wanted = match submission::manifest_of(resource, self.kubernetes.tenant_of(resource)) {
+        let wanted = match submission::manifest_of(resource, self.kubernetes.tenant_of(resource), latest) {
             Ok(manifest) => {
                 submission::validate(&self.host, &manifest).await?.map(|wanted| (manifest, wanted))
             }
@@ -253,6 +253,15 @@ impl<'k> Manifests<'k> {
         }
         self.kubernetes.set_finalizers(KIND, &mut resource, finalizers).await
     }
+}
+
+/// Returns whether an inquiry belongs to a resource, or to an earlier one with the same namespace and name.
+fn is_own(inquiry: &InquirySummary, resource: &Resource, tenant: &str) -> bool {
+    // The status also names an inquiry in the tenant that the namespace had before.
+    let is_in_status = resource.status.inquiry.as_ref().is_some_and(|known| known.id == inquiry.id);
+    let has_name =
+        inquiry.manifest_id == resource.metadata.name && inquiry.tags.contains(&namespace_tag(resource));
+    (has_name && (inquiry.tenant == tenant || is_in_status)) || inquiry.tags.contains(&uid_tag(resource))
 }
 
 fn live_of(name: &str, inquiry: &InquirySummary) -> Live {

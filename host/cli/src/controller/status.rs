@@ -1,7 +1,7 @@
 //! The status of a custom resource. The chart's definitions have the same fields.
 
 use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary};
-use inquisitor_findings::finding::{State, Verdict};
+use inquisitor_model::finding::{State, Verdict};
 use inquisitor_values::Timestamp;
 use inquisitor_values::text::cut;
 use serde::{Deserialize, Serialize};

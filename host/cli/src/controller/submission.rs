@@ -8,19 +8,41 @@ use reqwest::header::{HeaderName, IF_MATCH};
 use serde_json::{Value, json};
 
 use super::kubernetes::{API_VERSION, Resource};
+use super::status::Inquiry;
 use crate::client::{Client, ClientError, Request};
 
 const JSON: &str = "application/json";
 
-/// Returns the tag that marks the inquiries of a resource.
-pub(super) fn tag_of(resource: &Resource) -> String {
+/// Returns the tag that marks the inquiries of a namespace. With the manifest's id, which is the resource's name, it
+/// identifies a resource even after it was made anew.
+pub(super) fn namespace_tag(resource: &Resource) -> String {
+    format!("kubernetes:namespace/{}", resource.metadata.namespace)
+}
+
+/// Returns the tag that earlier releases gave to the inquiries of a resource.
+pub(super) fn uid_tag(resource: &Resource) -> String {
     format!("kubernetes:{}", resource.metadata.uid)
 }
 
-/// Returns the manifest of a resource, or its mistake.
+/// Returns the manifest of a resource, or its mistake. `latest` is the resource's latest inquiry.
+///
+/// A generation that an earlier release has submitted keeps its text. Otherwise an upgrade would run it again.
+pub(super) fn manifest_of(
+    resource: &Resource,
+    tenant: &str,
+    latest: Option<&Inquiry>,
+) -> Result<Vec<u8>, String> {
+    let released = tagged(resource, tenant, uid_tag(resource))?;
+    if latest.is_some_and(|inquiry| inquiry.manifest_digest == inquisitor_manifest::digest(&released)) {
+        return Ok(released);
+    }
+    tagged(resource, tenant, namespace_tag(resource))
+}
+
+/// Returns the manifest of a resource with this tag.
 ///
 /// The text depends only on the resource's generation. Labels can change within a generation, so they are left out.
-pub(super) fn manifest_of(resource: &Resource, tenant: &str) -> Result<Vec<u8>, String> {
+fn tagged(resource: &Resource, tenant: &str, tag: String) -> Result<Vec<u8>, String> {
     let mut spec = resource.spec.as_object().cloned().unwrap_or_default();
     if spec.insert("tenant".to_owned(), tenant.into()).is_some_and(|named| named != tenant) {
         return Err(format!(
@@ -32,7 +54,7 @@ pub(super) fn manifest_of(resource: &Resource, tenant: &str) -> Result<Vec<u8>, 
     let tags = tags.ok_or("spec.metadata.tags: it must be a list")?;
     // A resource must not pass for another one.
     tags.retain(|tag| !tag.as_str().is_some_and(|tag| tag.starts_with("kubernetes:")));
-    tags.push(tag_of(resource).into());
+    tags.push(tag.into());
     let manifest = json!({
         "apiVersion": API_VERSION,
         "kind": "InquiryManifest",

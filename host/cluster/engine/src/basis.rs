@@ -4,10 +4,12 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::alarm::Pause;
-use inquisitor_findings::finding::{Remark, detail};
-use inquisitor_findings::loss::Losses;
-use inquisitor_findings::{Carryover, Clock, StepFailure, legacy};
+use inquisitor_decision::{Carryover, Clock};
+use inquisitor_model::alarm::Pause;
+use inquisitor_model::finding::Remark;
+use inquisitor_model::loss::Losses;
+use inquisitor_model::reading::StepFailure;
+use inquisitor_model::{detail, finding};
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -61,7 +63,7 @@ impl PeriodBasis {
     /// Returns the host's remarks about the period's boundaries.
     pub(crate) fn remarks(&self) -> Vec<Remark> {
         if self.remarks_details.is_empty() {
-            legacy::findings::remarks(&self.remarks)
+            finding::legacy::remarks(&self.remarks)
         } else {
             self.remarks_details.clone()
         }

@@ -1,7 +1,7 @@
 //! The host's calendar, and the last time that it was set.
 
-use inquisitor_findings::CLOCK_TOLERANCE;
 use inquisitor_journal::clock_steps::ClockSteps;
+use inquisitor_model::reading::CLOCK_TOLERANCE;
 use inquisitor_values::Timestamp;
 use parking_lot::Mutex;
 use tokio::time::Instant;

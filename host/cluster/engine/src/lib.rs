@@ -17,13 +17,15 @@
 //! | `continuous` | `Updates` | observes in rounds, and updates the finding |
 //! | [`redraw`] | | draws a stored finding again |
 //! | `periods` | `Keeper` | closes each period with a finding and reports, and judges ranges |
-//! | `series` | `Archiver`, [`SeriesReader`] | archives readings, and reads any range of them |
+//! | `archiver` | `Archiver` | copies rounds into chunks before the history drops them |
+//! | `series` | [`SeriesReader`] | reads any range of archived readings |
 //! | `conclude` | `Concluder` | draws findings, delivers reports, and queues notices |
 //! | `run` | `Run` | orders the steps of one inquiry, holds its devices, and leases, retries and records each step |
 //! | `history` | `History` | holds the readings that a finding is drawn from |
 //! | `basis` | | what a continuous finding was drawn from |
 //! | [`placement`] | `Pool` | chooses the executor of an attempt |
 
+mod archiver;
 mod basis;
 mod clock;
 mod commit;

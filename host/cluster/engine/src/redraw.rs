@@ -4,17 +4,16 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_alarms::without_repeats;
 use inquisitor_codec::archive::Archive;
-use inquisitor_findings::alarm::mark_pauses;
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::reading::{Observation, Observed};
-use inquisitor_findings::revisions::Combined;
-use inquisitor_findings::revisions::{Edits, Replaced};
-use inquisitor_findings::watching::without_repeats;
-use inquisitor_findings::{Carryover, conclude_unless};
+use inquisitor_decision::revisions::{Combined, Edits, Replaced};
+use inquisitor_decision::{Carryover, conclude_unless};
 use inquisitor_journal::StepRecord;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::alarm::mark_pauses;
+use inquisitor_model::finding::Finding;
+use inquisitor_model::reading::{Observation, Observed};
 use inquisitor_report::word;
 
 pub use crate::basis::{EarlierPeriod, Edit, PeriodBasis, RoundsBasis};

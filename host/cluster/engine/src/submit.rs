@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_executor::catalogue::Catalogue;
-use inquisitor_journal::lineage::Takeover;
+use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::{Applied, Command, Journal, JournalError};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Access, Bounds, Origin};
@@ -40,8 +40,8 @@ pub struct Submission {
     pub origin: Origin,
     /// The idempotency key of the submission. See [`Command::Submit`].
     pub idempotency_key: Option<String>,
-    /// The running inquiry that this one takes over from.
-    pub takeover: Option<Takeover>,
+    /// How the inquiry continues a watch, if it does.
+    pub succession: Option<Succession>,
     /// The access decision that allowed the submission, if one was needed.
     pub access: Option<Access>,
 }
@@ -56,7 +56,7 @@ impl Submission {
             bounds: Bounds::of_host(),
             origin: Origin::Local,
             idempotency_key: None,
-            takeover: None,
+            succession: None,
             access: None,
         }
     }
@@ -117,7 +117,7 @@ impl Intake {
             bounds: Box::new(submission.bounds),
             origin: submission.origin,
             idempotency_key: submission.idempotency_key,
-            takeover: submission.takeover,
+            succession: submission.succession,
             at,
         };
         let command = match submission.access {

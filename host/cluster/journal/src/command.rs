@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use inquisitor_codec::MAX_JSON_READINGS;
-use inquisitor_findings::finding::Finding;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::Finding;
 use inquisitor_policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, Tenant};
 use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::inquiry::{Abort, Token};
-use crate::lineage::{LineageChange, Takeover};
+use crate::lineage::{LineageChange, Succession};
 use crate::record::StepRecord;
 use crate::reports::InlineReports;
 use crate::saved::{ReceiverChange, Savable, SavedKind};
@@ -40,9 +40,8 @@ pub enum Command {
         /// A key that makes the submission safe to retry. If the same tenant submits the same manifest with
         /// the same key again, no second inquiry is created.
         idempotency_key: Option<String>,
-        /// The running inquiry that this submission replaces, if any. That inquiry ends, and the new one
-        /// continues its lineage.
-        takeover: Option<Takeover>,
+        /// How the inquiry continues a watch, or `None` if it begins a lineage of its own.
+        succession: Option<Succession>,
         /// When the command was proposed.
         at: Timestamp,
     },
@@ -320,6 +319,7 @@ impl Command {
     pub fn format(&self) -> DataFormat {
         match self {
             Self::Authorized { change, .. } => change.format(),
+            Self::Submit { succession: Some(Succession::Resumption(_)), .. } => DataFormat::V11,
             Self::Submit { plan, .. } if plan.needs_format_10() => DataFormat::V10,
             Self::Abort { reason: Abort::Interrupted, .. }
             | Self::Push { routes: Some(_), .. }
@@ -351,7 +351,7 @@ impl Command {
             }
             Self::Lineage { change, .. } => change.format(),
             Self::Round { .. } => DataFormat::V9,
-            Self::Submit { takeover: Some(_), .. } => DataFormat::V7,
+            Self::Submit { succession: Some(Succession::Takeover(_)), .. } => DataFormat::V7,
             Self::Submit { plan, .. } if plan.monitoring.is_some() => DataFormat::V7,
             Self::Submit { plan, .. } if plan.needs_format_6() => DataFormat::V6,
             Self::Submit { plan, .. } if plan.needs_format_5() => DataFormat::V5,

@@ -2,11 +2,11 @@
 //!
 //! Texts in events have a bounded length and hold no secrets.
 
-use inquisitor_findings::finding::{SubjectState, Verdict};
+use inquisitor_model::call::{LogLine, Usage};
+use inquisitor_model::finding::{SubjectState, Verdict};
 use inquisitor_values::{InquiryId, TimeSpan};
 use serde::Serialize;
 
-use crate::call::{LogLine, Usage};
 use crate::inquiry::Abort;
 
 /// Something that happened in an inquiry.

@@ -7,10 +7,10 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use inquisitor_model::call::LogLine;
 use inquisitor_values::{Digest, InquiryId};
 use serde::{Deserialize, Serialize};
 
-use crate::call::LogLine;
 use crate::events::Event;
 use crate::inquiry::Token;
 use crate::record::{KeptState, StepRecord};

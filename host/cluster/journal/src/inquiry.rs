@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_manifest::plan::{Plan, memory_of};
+use inquisitor_model::finding::{Finding, Verdict};
 use inquisitor_policy::{Bounds, Origin};
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};

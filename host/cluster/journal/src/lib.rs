@@ -6,7 +6,6 @@
 //!
 //! Start with [`Journal`] and [`Command`]. [`execution`] describes how an attempt reaches the executor that runs it.
 
-mod call;
 pub mod clock_steps;
 mod command;
 pub mod events;
@@ -23,7 +22,6 @@ pub mod saved;
 pub mod sign_off;
 mod traits;
 
-pub use self::call::{LogLevel, LogLine, Transcript, Usage};
 pub use self::command::{Applied, Command, Refusal, Route};
 pub use self::inquiry::{Abort, INTERRUPTED, Inquiry, Interim, Outline, Status, StepState, Token};
 pub use self::present::{Present, PresentSource};

@@ -1,5 +1,5 @@
-//! Lineages. A lineage is a continuous inquiry together with the inquiries that took over from it. Alarms, pauses and periods
-//! belong to the lineage, so they go on across a takeover.
+//! Lineages. A lineage is the chain of inquiries of one watch, in which each has taken over from the one before or has
+//! resumed it. Series, alarms, pauses and periods belong to the lineage.
 //!
 //! The conductor stores these types in postcard, so any change of their fields needs a new data format. All times are
 //! nanoseconds since the Unix epoch.
@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use inquisitor_codec::archive::Commitment;
-use inquisitor_findings::alarm::{Alarm, Pause, Signature, Transition};
-use inquisitor_findings::finding::Verdict;
+use inquisitor_model::alarm::{Alarm, Pause, Signature, Transition};
+use inquisitor_model::finding::Verdict;
 use inquisitor_values::{DataFormat, Digest, InquiryId, TimeSpan, Timestamp, default_at_end};
 use serde::{Deserialize, Serialize};
 
@@ -19,10 +19,29 @@ use crate::sign_off::SignOff;
 /// The maximum number of pauses in a lineage that have not ended.
 pub const MAX_PAUSES: usize = 100;
 
-/// The request that a new inquiry take over from a running inquiry.
+/// How a new inquiry continues a watch.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Succession {
+    /// It replaces a running inquiry, and inherits its alarms, delays, totals and connections.
+    Takeover(Takeover),
+    /// It follows an inquiry that has ended, and inherits only the record. If another inquiry has continued the watch
+    /// in the meantime, the new one runs by itself.
+    Resumption(Takeover),
+}
+
+impl Succession {
+    /// Returns the inquiry before the new one, and what has changed since.
+    pub fn earlier(&self) -> &Takeover {
+        let (Self::Takeover(from) | Self::Resumption(from)) = self;
+        from
+    }
+}
+
+/// The inquiry that a new one follows.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Takeover {
-    /// The inquiry that ends.
+    /// The earlier inquiry.
     pub predecessor: InquiryId,
     /// A line for each difference between the two plans.
     pub changes: Vec<String>,
@@ -34,14 +53,30 @@ pub struct Link {
     /// The id of the lineage. It equals the id of the lineage's first inquiry.
     #[serde(rename = "thread")]
     pub lineage: InquiryId,
-    /// The takeover with which this inquiry began, if it replaced another inquiry.
+    /// The inquiry before this one, if there is one.
     pub takeover: Option<Takeover>,
-    /// The inquiry that took over from this one.
+    /// The inquiry after this one.
     pub successor: Option<InquiryId>,
     /// The number of batches in which rounds of this inquiry were archived.
     pub batches: u64,
     /// The last archived round of each step, keyed by the step's position in the plan.
     pub archived: BTreeMap<usize, u32>,
+    /// Whether the inquiry before had already ended. This field exists since data format 11.
+    #[serde(default, deserialize_with = "default_at_end", skip_serializing_if = "std::ops::Not::not")]
+    pub is_resumption: bool,
+}
+
+impl Link {
+    /// Returns how this inquiry has continued its watch, or `None` if it has begun it.
+    pub fn succession(&self) -> Option<Succession> {
+        let from = self.takeover.clone()?;
+        Some(if self.is_resumption { Succession::Resumption(from) } else { Succession::Takeover(from) })
+    }
+
+    /// Returns the inquiry that was still running when this one replaced it.
+    pub fn replaced(&self) -> Option<&InquiryId> {
+        if self.is_resumption { None } else { Some(&self.takeover.as_ref()?.predecessor) }
+    }
 }
 
 /// The state of a lineage.

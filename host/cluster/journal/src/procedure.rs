@@ -1,7 +1,7 @@
 //! The state of a procedure: whether it has begun, and which question it asks its operator.
 
-use inquisitor_findings::reading::{Observation, Reading, Value};
 use inquisitor_manifest::plan::Action;
+use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_values::{Failure, Timestamp};
 
 use crate::command::Command;

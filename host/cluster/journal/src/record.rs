@@ -2,15 +2,16 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use inquisitor_findings::files::FileRead;
-use inquisitor_findings::legacy::steps::is_of_unreadable_row;
-use inquisitor_findings::loss::{Loss, Part, SkipReason};
-use inquisitor_findings::reading::Observation;
-use inquisitor_findings::{Carryover, watching};
+use inquisitor_decision::Carryover;
+use inquisitor_model::call::{LogLine, Transcript, Usage};
+use inquisitor_model::cause::SkipReason;
+use inquisitor_model::files::FileRead;
+use inquisitor_model::legacy::steps::is_of_unreadable_row;
+use inquisitor_model::loss::{Loss, Part};
+use inquisitor_model::reading::Observation;
 use inquisitor_values::{Digest, Failure, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::call::{LogLine, Transcript, Usage};
 use crate::recording::Recording;
 
 /// How an attempt ended.
@@ -42,7 +43,7 @@ pub struct StepRecord {
     /// The summary of the judge that decides states and alarms. It is stored whenever `memory` is, and also after an
     /// alarm has opened or closed. Earlier releases ignore it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub judge: Option<Box<watching::Summary>>,
+    pub judge: Option<Box<inquisitor_alarms::Summary>>,
     /// The time at which the readings' source file was written. No reading in the file can have been taken
     /// later. `None` if the readings are not from a file.
     #[serde(default, skip_serializing_if = "Option::is_none")]

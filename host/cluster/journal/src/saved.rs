@@ -2,7 +2,7 @@
 //!
 //! The state stores them as JSON. They may hold secrets, so neither they nor their digests enter the ledger.
 
-use inquisitor_findings::finding::Verdict;
+use inquisitor_model::finding::Verdict;
 use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,7 @@
 //!
 //! The conductor stores these types in postcard, so any change of their fields needs a new data format.
 
-use inquisitor_findings::alarm::Signature;
+use inquisitor_model::alarm::Signature;
 use inquisitor_values::Digest;
 use serde::{Deserialize, Serialize};
 

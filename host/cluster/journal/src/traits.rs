@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use async_trait::async_trait;
-use inquisitor_findings::alarm::{Alarm, Pause, Watch};
+use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -147,10 +147,16 @@ pub trait LineageStore: Send + Sync {
     /// Returns the position of the inquiry in its lineage, and the state of that lineage.
     async fn lineage(&self, inquiry: &InquiryId) -> Result<(Link, Lineage), JournalError>;
 
-    /// Returns the inquiry that this one has taken over from, if an edit made it.
+    /// Returns the inquiry before this one in its lineage.
     async fn predecessor(&self, inquiry: &InquiryId) -> Result<Option<InquiryId>, JournalError> {
         let (link, _) = self.lineage(inquiry).await?;
         Ok(link.takeover.map(|takeover| takeover.predecessor))
+    }
+
+    /// Returns the inquiry that this one has taken over from, if an edit made it.
+    async fn replaced(&self, inquiry: &InquiryId) -> Result<Option<InquiryId>, JournalError> {
+        let (link, _) = self.lineage(inquiry).await?;
+        Ok(link.replaced().cloned())
     }
 
     /// Returns the inquiry without the states of its steps and without its interim finding.

@@ -2,8 +2,8 @@
 
 use anyhow::bail;
 use inquisitor_columns::Unit;
-use inquisitor_findings::{format, units};
 use inquisitor_manifest::show_duration;
+use inquisitor_model::{format, units};
 use inquisitor_report::Audience;
 use inquisitor_units::CELSIUS;
 use inquisitor_values::TimeSpan;

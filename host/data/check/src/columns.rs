@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use inquisitor_columns::{
     Fit, Unit, best, fit, is_calculated, is_counter, is_limit, named, names_sensors, quantity_in,
 };
-use inquisitor_findings::{format, units};
+use inquisitor_model::{format, units};
 use inquisitor_report::Audience;
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType, Source};
 use inquisitor_substrate::description::Description;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use inquisitor_columns::{Unit, quantity_in};
-use inquisitor_findings::{format, units};
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::{format, units};
 use inquisitor_report::{Audience, printable};
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType, MAX_BATCH_ROWS, Selection, Source, SourceError};
 use inquisitor_substrate::description::Description;

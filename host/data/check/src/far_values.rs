@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::reading::is_overload;
-use inquisitor_findings::{ERROR_CODES, format};
+use inquisitor_decision::ERROR_CODES;
+use inquisitor_model::format;
+use inquisitor_model::reading::is_overload;
 use inquisitor_substrate::batch::{Source, SourceError};
 use inquisitor_units::FAHRENHEIT;
 

@@ -1,7 +1,7 @@
 //! Turns the guesses about one file into questions. A guess is left out if no other reading is plausible, or if the
 //! options make it irrelevant. So an ordinary file raises none, and is read only once.
 
-use inquisitor_findings::format;
+use inquisitor_model::format;
 use inquisitor_substrate::batch::{Source, SourceError};
 use inquisitor_substrate::description::{Description, Zone};
 use inquisitor_substrate::guess::Guess;

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Not;
 
 use anyhow::bail;
-use inquisitor_findings::{format, units};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_manifest::{pattern, secret};
+use inquisitor_model::{format, units};
 use serde::Serialize;
 use serde_json::{Value, json};
 

@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_findings::INTERVALS_SEEN;
-use inquisitor_findings::format::elapsed;
+use inquisitor_decision::INTERVALS_SEEN;
+use inquisitor_model::format::elapsed;
 use inquisitor_values::TimeSpan;
 
 use crate::asked::Asked;

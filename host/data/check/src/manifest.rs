@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::bail;
-use inquisitor_findings::format;
 use inquisitor_manifest::{MAX_INSTRUMENTS, pattern, show_duration};
+use inquisitor_model::format;
 use inquisitor_substrate::description::Zone;
 use inquisitor_values::TimeSpan;
 use jiff::fmt::temporal::DateTimeParser;

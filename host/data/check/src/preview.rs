@@ -8,12 +8,14 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::Context as _;
-use inquisitor_findings::finding::Verdict;
-use inquisitor_findings::loss::{Cause, Loss, Part, RowFault};
-use inquisitor_findings::reading::{HOLDS, Observation, Observed, RECORD_FROM, RECORD_UNTIL, Series, Value};
-use inquisitor_findings::{Carryover, conclude_unless, format};
+use inquisitor_decision::{Carryover, conclude_unless};
 use inquisitor_manifest::plan::{ANY_QUANTITY, Action};
 use inquisitor_manifest::{Catalogue, PluginInfo, PluginReference, Quantity, ResolveError};
+use inquisitor_model::cause::{Cause, RowFault};
+use inquisitor_model::finding::Verdict;
+use inquisitor_model::format;
+use inquisitor_model::loss::{Loss, Part};
+use inquisitor_model::reading::{HOLDS, Observation, Observed, RECORD_FROM, RECORD_UNTIL, Series, Value};
 use inquisitor_substrate::batch::Source;
 use inquisitor_values::Timestamp;
 
@@ -177,7 +179,7 @@ impl Catalogue for OnlyTable {
     }
 
     fn check_unit(&self, code: &str) -> Result<(), String> {
-        inquisitor_findings::check_unit(code).map_err(|error| error.to_string())
+        inquisitor_model::units::check_unit(code).map_err(|error| error.to_string())
     }
 
     fn check_expression(&self, _: &str) -> Result<(), String> {

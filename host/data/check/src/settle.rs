@@ -5,7 +5,7 @@
 //! the same verdict, the most likely answer is assumed and noted. Otherwise the user gets the question, with the verdict
 //! that each answer leads to. A file without guesses is not tried at all.
 
-use inquisitor_findings::finding::Verdict;
+use inquisitor_model::finding::Verdict;
 
 use crate::export::Files;
 use crate::files::Input;

@@ -1,7 +1,7 @@
 //! Summaries of the values in columns. The check uses them to decide whether a column of unknown meaning, or
 //! an error code, could change the verdict.
 
-use inquisitor_findings::INTERVALS_SEEN;
+use inquisitor_decision::INTERVALS_SEEN;
 use inquisitor_substrate::batch::{MAX_BATCH_ROWS, Selection, Source, SourceError};
 
 use crate::cells::number;

@@ -5,7 +5,7 @@
 //! places, followed by the values as integers in the same encoding. If the values have no short decimal form,
 //! the first byte is 255 and they follow as little-endian `f64`.
 
-use inquisitor_findings::reading::Series;
+use inquisitor_model::reading::Series;
 use inquisitor_values::Timestamp;
 use inquisitor_values::parallel::{MANY_READINGS, both};
 

@@ -15,7 +15,7 @@
 
 use std::io::{self, Write};
 
-use inquisitor_findings::reading::{Observation, Series};
+use inquisitor_model::reading::{Observation, Series};
 use inquisitor_values::{DataFormat, MAX_BLOB_BYTES, Timestamp};
 
 use crate::packed;

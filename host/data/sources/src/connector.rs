@@ -3,9 +3,9 @@
 use std::fs::File;
 
 use async_trait::async_trait;
-use inquisitor_findings::loss::Loss;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_model::loss::Loss;
 use inquisitor_values::InquiryId;
 
 use crate::context::{Context, Leaving};

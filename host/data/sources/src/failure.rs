@@ -2,10 +2,10 @@
 
 use std::fmt::Display;
 
-use inquisitor_findings::legacy::losses::{SOURCE_FAILED, of_failure, sentence};
-use inquisitor_findings::loss::{Loss, Part};
 use inquisitor_folder::confine::Refusal;
 use inquisitor_manifest::ParameterProblem;
+use inquisitor_model::legacy::losses::{SOURCE_FAILED, of_failure, sentence};
+use inquisitor_model::loss::{Loss, Part};
 use inquisitor_net::redact::Redactor;
 use inquisitor_values::{Denial, Failure, Timestamp};
 

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_findings::files::FileRead;
-use inquisitor_findings::reading::Observation;
 use inquisitor_folder::Folder;
 use inquisitor_journal::Inquiry;
+use inquisitor_model::files::FileRead;
+use inquisitor_model::reading::Observation;
 use inquisitor_net::secrets::Resolver;
 use inquisitor_resources::shares::Shares;
 use inquisitor_substrate::file::Origin;

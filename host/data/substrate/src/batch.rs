@@ -1,6 +1,6 @@
 //! Typed columnar batches, and the traits for the sources that yield them.
 
-use inquisitor_findings::explanation::Explanation;
+use inquisitor_model::explanation::Explanation;
 
 pub use crate::column::{ColumnInfo, ColumnType};
 use crate::description::Description;

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use inquisitor_findings::explanation::{Explanation, Piece};
-use inquisitor_findings::legacy;
-use inquisitor_findings::loss::Cause;
+use inquisitor_model::cause::Cause;
+use inquisitor_model::explanation::{Explanation, Piece};
+use inquisitor_model::legacy;
 use inquisitor_values::Parameter;
 
 use crate::batch::{

@@ -1,8 +1,8 @@
 //! Describes how a file was read and what it contained, so that users can check this before they trust a
 //! verdict.
 
-use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::explanation::Explanation;
 use serde::Serialize;
 
 use crate::guess::Guess;

@@ -1,7 +1,7 @@
 //! Why a substrate could not be opened.
 
-use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::ParameterProblem;
+use inquisitor_model::explanation::Explanation;
 use inquisitor_values::Setting;
 
 use crate::parameters::{ExplainedProblem, for_manifest};

@@ -7,8 +7,9 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use inquisitor_findings::legacy;
-use inquisitor_findings::loss::{Cause, Loss, Part};
+use inquisitor_model::cause::Cause;
+use inquisitor_model::legacy;
+use inquisitor_model::loss::{Loss, Part};
 use inquisitor_values::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
@@ -201,7 +202,7 @@ impl Drop for Timeline {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_findings::loss::RowFault;
+    use inquisitor_model::cause::RowFault;
 
     use super::*;
 

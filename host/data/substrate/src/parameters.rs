@@ -2,10 +2,10 @@
 
 use std::ops::RangeInclusive;
 
-use inquisitor_findings::explanation::Explanation;
-use inquisitor_findings::loss::Excerpt;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::cause::Excerpt;
+use inquisitor_model::explanation::Explanation;
 use inquisitor_values::Parameter;
 use jiff::Timestamp;
 use serde_json::Value;
@@ -295,7 +295,7 @@ impl<'a> Reader<'a> {
 
 /// Checks that `unit` is a valid UCUM code.
 pub(crate) fn check_unit(unit: &str) -> Result<(), String> {
-    inquisitor_findings::units::check_unit(unit).map_err(|error| error.to_string())
+    inquisitor_model::units::check_unit(unit).map_err(|error| error.to_string())
 }
 
 /// Parses an RFC 3339 time into nanoseconds since the Unix epoch.

@@ -8,8 +8,8 @@ use std::io::{BufRead as _, BufReader, Read as _};
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 
-use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::explanation::Explanation;
 use inquisitor_values::{Parameter, Setting};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -1,6 +1,6 @@
 //! Recognizes units in the notations that people and loggers use, and converts between units.
 
-use inquisitor_findings::units::{Converter, check_unit};
+use inquisitor_model::units::{Converter, check_unit};
 use inquisitor_units::{OVERLOAD, Place, code_of, is_temperature};
 
 /// Texts that count as a degree sign: similar characters, words such as `deg`, and the garbled forms that
@@ -11,8 +11,8 @@ const DEGREES: &[&str] =
 /// The UCUM code of a unit as a person writes it: `°C`, `C`, `°F`, `F`, `%RH`, a currency, or any valid UCUM code.
 ///
 /// ```
-/// assert_eq!(inquisitor_substrate::ucum_of("°F").as_deref(), Some("[degF]"));
-/// assert_eq!(inquisitor_substrate::ucum_of("kg/m3").as_deref(), Some("kg/m3"));
+/// assert_eq!(crate::ucum_of("°F").as_deref(), Some("[degF]"));
+/// assert_eq!(crate::ucum_of("kg/m3").as_deref(), Some("kg/m3"));
 /// ```
 pub fn ucum_of(text: &str) -> Option<String> {
     let text = text.trim();

@@ -4,10 +4,10 @@
 use std::hint::black_box;
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use inquisitor_findings::conclude;
+use inquisitor_decision::conclude;
 use inquisitor_manifest::spec::Subject;
 
-#[path = "../tests/findings/common/mod.rs"]
+#[path = "../tests/decision/common/mod.rs"]
 mod common;
 
 use common::{

@@ -4,15 +4,16 @@
 use std::collections::BTreeSet;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{InvalidBelief, Moment, Withheld};
+use inquisitor_model::loss::Losses;
+use inquisitor_statistics::arbitration::{self, Quorum};
+use inquisitor_statistics::belief::{self, Believed};
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::arbitration::{self, Quorum};
-use crate::axioms::{self, Judged};
-use crate::belief::{self, Believed};
+use crate::axioms;
 use crate::dissent::{self, Dissenters};
 use crate::estimate::{Estimated, Estimator};
-use crate::finding::{InvalidBelief, Moment, Withheld};
-use crate::loss::Losses;
+use crate::exclusions::Judged;
 use crate::requirements::{Carryover, Clock, Evidence, max_loss_for};
 use crate::table::Table;
 use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP, Trace, traces};

@@ -13,13 +13,14 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Calibration;
+use inquisitor_model::finding::{BudgetLine, BudgetSource, NotApplied, OverdueCalibration, Source};
+use inquisitor_model::units::{Converter, UnitError};
+use inquisitor_statistics::arithmetic::Squared;
+use inquisitor_statistics::budget::{budget_line, with_shares};
+use inquisitor_statistics::coverage::Uncertainty;
 use inquisitor_values::Timestamp;
 
-use crate::arithmetic::Squared;
-use crate::coverage::Uncertainty;
-use crate::finding::{BudgetLine, BudgetSource, NotApplied, OverdueCalibration, Source};
 use crate::table::Table;
-use crate::units::{Converter, UnitError};
 
 /// The assumed bound on how much the correction changes outside the range of a certificate's points, as a
 /// fraction of the distance from the nearest point.
@@ -141,7 +142,7 @@ impl<'p> Calibrations<'p> {
         let stated = if stated > 1e-6 * own { stated } else { 0.0 };
         let reference = prepared.and_then(|prepared| self.references.get(prepared.reference? as usize));
         let certificate = prepared.and_then(|prepared| prepared.calibration.certificate.clone());
-        let line = |source, part| BudgetLine::new(source, Source::Other, Uncertainty::known(part));
+        let line = |source, part| budget_line(source, Source::Other, Uncertainty::known(part));
         let mut lines = vec![
             line(BudgetSource::StatedAccuracy, stated),
             line(BudgetSource::Calibration { certificate }, certified),
@@ -151,7 +152,7 @@ impl<'p> Calibrations<'p> {
         if let Some(name) = reference {
             lines.push(line(BudgetSource::Reference { name: (*name).to_owned() }, shared));
         }
-        BudgetLine::with_shares(lines)
+        with_shares(lines)
     }
 
     /// Returns the corrected reading, or `None` if the instrument has no calibration for the quantity.

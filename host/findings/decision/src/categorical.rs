@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use crate::finding::Categorical;
-use crate::reading::Value;
+use inquisitor_model::finding::Categorical;
+use inquisitor_model::reading::Value;
+
 use crate::table::{Place, Row, Table};
 
 /// The maximum number of values listed for each instrument and quantity.
@@ -69,7 +70,7 @@ fn shown(value: &Value) -> String {
             }
             shown
         }
-        Value::Number(number) => crate::format::plain(*number),
+        Value::Number(number) => inquisitor_model::format::plain(*number),
         Value::Integer(integer) => integer.to_string(),
     }
 }

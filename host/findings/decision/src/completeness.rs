@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 
 use inquisitor_manifest::spec::Subject;
+use inquisitor_model::finding::{NotApplied, RequirementFinding};
+use inquisitor_model::reading::StepFailure;
 
-use crate::finding::{NotApplied, RequirementFinding};
-use crate::reading::StepFailure;
 use crate::requirements::Evidence;
 
 /// Returns whether a step of a procedure has failed. Such a step may be a test that the unit has failed, so only a

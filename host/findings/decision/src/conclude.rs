@@ -5,36 +5,32 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Axiom, Term};
-use inquisitor_values::Timestamp;
-use inquisitor_values::parallel::{MANY_READINGS, both};
-
-use crate::analysis;
-use crate::axioms::{self, Judged};
-use crate::belief;
-use crate::believing::believe;
-use crate::calibration::{self, Calibrations};
-use crate::categorical;
-use crate::completeness;
-use crate::course::thin;
-use crate::derived::{self, Formulas};
-use crate::draft::Draft;
-use crate::estimate::{Estimated, Estimator, MAX_COURSE, Meaning};
-use crate::finding::{
+use inquisitor_model::finding::{
     Decision, Exclusion, Finding, NoEstimate, RULES, Reason, Refusal, Remark, RequirementFinding, Silence,
     Undetermined, Verdict,
 };
+use inquisitor_model::reading::{Observed, SAMPLE_INTERVAL, StepFailure};
+use inquisitor_statistics::belief;
+use inquisitor_statistics::course::thin;
+use inquisitor_values::Timestamp;
+use inquisitor_values::parallel::{MANY_READINGS, both};
+
+use crate::believing::believe;
+use crate::calibration::{self, Calibrations};
+use crate::draft::Draft;
+use crate::estimate::{Estimated, Estimator, MAX_COURSE, Meaning};
+use crate::exclusions::Judged;
+use crate::formula::{self, Formulas};
 use crate::groups::group;
 use crate::instruments::{leave_out_silent, silent, summaries};
-use crate::pairing::{self, Pairing};
-use crate::quantity_units;
-use crate::reading::{Observed, SAMPLE_INTERVAL, StepFailure};
+use crate::pairing::Pairing;
 use crate::reasons::{self, ReasonInput};
-use crate::remarks;
 use crate::requirements::{self, Answers, Carryover, Clock, Courses, Evidence};
 use crate::revisions::Combined;
 use crate::table::{MAX_READINGS, Table};
 use crate::trace::traces;
 use crate::witnesses::listed;
+use crate::{analysis, axioms, categorical, completeness, derived, quantity_units, remarks};
 
 /// Computes the finding from the observations.
 ///
@@ -109,20 +105,20 @@ pub fn conclude_period(
 }
 
 /// The requirements of a watch, judged on its latest rounds.
-pub(crate) struct Followed {
+pub struct Followed {
     /// As in [`Finding::requirements`].
-    pub(crate) requirements: Vec<RequirementFinding>,
+    pub requirements: Vec<RequirementFinding>,
     /// The values of each requirement.
-    pub(crate) courses: Vec<Courses>,
+    pub courses: Vec<Courses>,
     /// As in [`Finding::silent`].
-    pub(crate) silent: Vec<Silence>,
+    pub silent: Vec<Silence>,
     /// The carryover for the next call.
-    pub(crate) next: Carryover,
+    pub next: Carryover,
 }
 
 /// Judges only the requirements, for the judge of a watch. `observed` needs to contain only the readings that
 /// `carryover` does not cover, and those that axioms compare them with. The result must not be used if `stop` was set.
-pub(crate) fn follow(
+pub fn follow(
     stop: &AtomicBool,
     plan: &Plan,
     observed: &[Observed],
@@ -194,7 +190,7 @@ fn with_evidence<T>(
         keeps_course,
         is_for_display: is_running && !keeps_course && !plan.requirements.is_empty(),
     };
-    let formulas = Formulas::new(plan, &table, &units, carryover);
+    let formulas = Formulas::new(plan, &table, &units, carryover.units());
     let pairing = Pairing::new(plan, &table, &judged, &units, &calibrations, &formulas, failures);
     let failures = Vec::from_iter(failures.iter().filter(|failure| failure.is_of_measurement(plan)).cloned());
     let mut losses = carryover.losses.clone();
@@ -427,7 +423,7 @@ fn estimate_all(
 fn missing(plan: &Plan, table: &Table<'_>, failures: &[StepFailure]) -> Vec<Undetermined> {
     let mut expected: Vec<&str> = plan.requirements.iter().map(|asked| asked.quantity.as_str()).collect();
     expected.retain(|quantity| plan.derived.iter().all(|derived| derived.quantity != *quantity));
-    expected.retain(|quantity| pairing::variable(plan, quantity).is_none());
+    expected.retain(|quantity| formula::variable(plan, quantity).is_none());
     expected.extend(plan.belief.iter().map(|belief| belief.quantity.as_str()));
     if !failures.is_empty() {
         expected.extend(plan.falsification.axioms.iter().filter_map(Axiom::quantity));

@@ -9,7 +9,7 @@
 //!
 //! No step can be detected from a constant value, or from values with many digits.
 
-use crate::arithmetic;
+use inquisitor_statistics::arithmetic;
 
 /// The minimum number of readings for detecting any display step.
 const MIN_READINGS: usize = 5;
@@ -76,7 +76,7 @@ fn step_of(values: &[f64], readings: &[f64]) -> f64 {
 /// Returns whether `step` is a typical step of a display. If the step is 1 or more, it must be a power of
 /// ten, because values that are 2 or 5 apart usually stand for two different states.
 fn is_round(step: f64) -> bool {
-    let first_digits = step / crate::arithmetic::power_of_ten((libm::log10(step) + 1e-6).floor());
+    let first_digits = step / inquisitor_model::format::power_of_ten((libm::log10(step) + 1e-6).floor());
     let is = |round: f64| (first_digits / round - 1.0).abs() < 1e-3;
     is(1.0) || (step < 1.0 && ROUND.into_iter().any(is))
 }

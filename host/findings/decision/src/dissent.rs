@@ -6,15 +6,15 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_model::finding::{DissentingReading, Withheld};
+use inquisitor_model::units::Converter;
+use inquisitor_statistics::arbitration::Quorum;
+use inquisitor_statistics::coverage;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::arbitration::Quorum;
-use crate::coverage;
 use crate::estimate::Estimator;
-use crate::finding::{DissentingReading, Withheld};
 use crate::points::Point;
 use crate::trace::{SAME_MOMENT, Trace};
-use crate::units::Converter;
 
 /// The maximum probability that an instrument's measurement error alone makes a reading seem to contradict
 /// the consensus.
@@ -106,7 +106,7 @@ pub(crate) fn may_be_true(
     unit: &str,
     (least, greatest): (f64, f64),
 ) -> bool {
-    if crate::reading::is_overload(value) {
+    if inquisitor_model::reading::is_overload(value) {
         return true;
     }
     let nearest = value.clamp(accepted.0, accepted.1);

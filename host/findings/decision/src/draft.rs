@@ -2,7 +2,7 @@
 
 use std::ops::Deref;
 
-use crate::finding::{Finding, Reason, Remark};
+use inquisitor_model::finding::{Finding, Reason, Remark};
 
 /// A finding that has all its figures and details, but whose text fields are still empty. A draft cannot be
 /// stored or sent. `inquisitor_report::word` writes the text and so turns the draft into a [`Finding`].
@@ -18,6 +18,11 @@ impl Draft {
             }
         }
         self.0.remarks_details.splice(0..0, remarks);
+    }
+
+    /// Returns the finding, so that the judge of a watch can add the present states.
+    pub fn finding_mut(&mut self) -> &mut Finding {
+        &mut self.0
     }
 
     /// Completes the finding with a function that writes its sentences.

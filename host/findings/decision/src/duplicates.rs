@@ -9,10 +9,9 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::reading::Observed;
+use inquisitor_statistics::arithmetic::count;
 use inquisitor_values::Timestamp;
-
-use crate::arithmetic::count;
-use crate::reading::Observed;
 
 /// Two records count as copies only if they contain at least this many distinct values.
 const MIN_VALUES: usize = 8;

@@ -15,9 +15,9 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_statistics::arithmetic;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::arithmetic;
 use crate::table::{Row, Table};
 
 /// The readings of one quantity from one instrument, without the excluded readings. They are sorted by time,

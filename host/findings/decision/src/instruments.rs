@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{InstrumentSummary, LatestReading, Silence, Spot};
 use inquisitor_values::Timestamp;
 
-use crate::axioms::Judged;
-use crate::finding::{InstrumentSummary, LatestReading, Silence, Spot};
+use crate::exclusions::Judged;
 use crate::requirements::{Carryover, Clock};
 use crate::table::Table;
 use crate::trace::{INTERVALS_SEEN, Trace};

@@ -4,15 +4,16 @@
 use std::cell::OnceCell;
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_manifest::earlier::EarlierVersions;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::reading::Observed;
 use inquisitor_values::Timestamp;
 
-use crate::axioms::{self, Judged};
 use crate::calibration::Calibrations;
 use crate::channels::Channels;
-use crate::quantity_units;
-use crate::reading::Observed;
+use crate::exclusions::Judged;
 use crate::table::{MAX_MAGNITUDE, Table};
+use crate::{axioms, quantity_units};
 
 /// One numeric reading.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -59,6 +60,11 @@ impl<'a> Numbers<'a> {
         Self { plan, observed, stop, taken: OnceCell::new() }
     }
 
+    /// Returns the plan's earlier versions of instruments and requirements.
+    pub fn earlier(&self) -> &'a EarlierVersions {
+        &self.plan.earlier
+    }
+
     /// The observations that the numbers come from.
     pub fn observed(&self) -> &'a [Observed] {
         self.observed
@@ -81,7 +87,7 @@ impl<'a> Numbers<'a> {
         };
         let rows = table.runs().flat_map(|run| {
             let instrument = table.instruments[table.instrument(run.start) as usize];
-            let subject = channels.subject_of(table, run.start).unwrap_or(instrument);
+            let subject = channels.subject_of(self.plan, table, run.start).unwrap_or(instrument);
             run.map(move |row| (row, instrument, subject))
         });
         rows.filter(move |(row, ..)| is_meant(row)).map(|(row, instrument, subject)| Number {

@@ -1,8 +1,8 @@
 //! The time-weighted mean of a series whose readings are unevenly spaced.
 
+use inquisitor_statistics::arithmetic::{Squared, Sum, count};
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::arithmetic::{Squared, Sum, count};
 use crate::trace::LONGEST_GAP;
 
 /// Pairs each time with its value.

@@ -4,9 +4,9 @@
 
 use std::ops::{Range, RangeInclusive};
 
+use inquisitor_statistics::column::Column;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::column::Column;
 use crate::table::Row;
 
 /// A usable reading.

@@ -15,9 +15,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Axiom;
+use inquisitor_model::units::{check_unit, is_comparable};
 
 use crate::table::Table;
-use crate::units::{check_unit, is_comparable};
 
 /// The maximum number of distinct units of one quantity that are considered. There is a limit because each is
 /// compared with every other, and a plugin may send any number of units.

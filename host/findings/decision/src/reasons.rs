@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Subject;
+use inquisitor_model::finding::{Finding, InvalidBelief, MAX_OF_ONE_KIND, Reason, ShortenedList, Verdict};
+use inquisitor_model::reading::StepFailure;
+use inquisitor_statistics::belief::Believed;
 use inquisitor_values::Timestamp;
 use inquisitor_values::text::shorten;
 
-use crate::axioms::Judged;
-use crate::belief::Believed;
 use crate::estimate::Estimated;
-use crate::finding::{Finding, InvalidBelief, MAX_OF_ONE_KIND, Reason, ShortenedList, Verdict};
-use crate::reading::StepFailure;
+use crate::exclusions::Judged;
 use crate::table::Table;
 
 /// The maximum number of characters that a reason quotes from an instrument's message.

@@ -3,10 +3,10 @@
 use std::ops::Range;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::reading::Observed;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::conclude::summarize;
-use crate::reading::Observed;
 use crate::requirements::{Carryover, Clock};
 
 /// A pass over a series, one window after another.

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{Estimate, Remark, RequirementFinding, has_times};
+use inquisitor_model::loss::{Losses, unreadable};
 
-use crate::finding::{Estimate, Remark, RequirementFinding, has_times};
-use crate::loss::{Losses, unreadable};
 use crate::table::Table;
 use crate::witnesses::listed;
 

@@ -10,27 +10,39 @@ use std::ops::Range;
 
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Arbitration, Axiom, Calibration, Derived, Requirement, Subject};
+use inquisitor_model::subject::{Instruments as _, PRIME};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 /// For each requirement and instrument, the time during which the requirement applied to the instrument.
 pub type Stints = BTreeMap<String, BTreeMap<String, Range<Timestamp>>>;
 
-/// The text that starts the suffix of an edited requirement's or instrument's id. The id with this suffix
-/// names the version from before the edit.
-const EARLIER: &str = " (before edit ";
-/// The suffix of the id under which imported readings are judged.
-const IMPORTED: &str = " (imported)";
-
-/// Returns the manifest id of a requirement or an instrument, without the suffix that marks a part from an
-/// earlier revision.
-pub fn id_of(part: &str) -> &str {
-    let part = part.strip_suffix(IMPORTED).unwrap_or(part);
-    part.split_once(EARLIER).map_or(part, |(id, _)| id)
+/// An earlier version of an instrument or a requirement.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Revision {
+    /// The version under which the readings of an earlier system are judged.
+    Imported,
+    /// The version that the edit with this number has replaced. The numbers count from 1.
+    BeforeEdit(usize),
 }
 
-/// Returns the name under which the imported readings of an instrument are judged and exported.
-pub fn imported(id: &str) -> String {
-    format!("{id}{IMPORTED}")
+impl Revision {
+    /// Returns the name of this version of `id`. `is_declared` tells the ids of all revisions, which keep their names.
+    pub fn name(self, id: &str, is_declared: impl Fn(&str) -> bool) -> String {
+        let mut name = match self {
+            Self::Imported => format!("{id} (imported)"),
+            Self::BeforeEdit(number) => format!("{id} (before edit {number})"),
+        };
+        while is_declared(&name) {
+            name.push(PRIME);
+        }
+        name
+    }
+}
+
+/// Returns the name that a subject has after an edit. A new instrument may have taken the name of a channel.
+pub fn name_after_edit(before: &Plan, after: &Plan, name: &str) -> String {
+    let subject = before.subject(name);
+    subject.channel.map_or_else(|| name.to_owned(), |channel| after.channel_name(subject.instrument, channel))
 }
 
 /// A plan that an edit replaced.
@@ -136,7 +148,7 @@ pub fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
 impl Combined {
     /// Merges the newest plan with the earlier plans in `replaced`, which are ordered oldest first.
     pub fn of(newest: &Plan, replaced: &[Replaced]) -> Self {
-        Self::merge(newest, replaced, |edit| format!("{EARLIER}{edit})"))
+        Self::merge(newest, replaced, Revision::BeforeEdit)
     }
 
     /// Like [`Self::of`], for a record that begins with imported readings of these instruments. The watch itself began
@@ -169,13 +181,17 @@ impl Combined {
         }
         let mut all = vec![Replaced { plan, until: began }];
         all.extend_from_slice(replaced);
-        Self::merge(newest, &all, |edit| {
-            if edit == 1 { IMPORTED.to_owned() } else { format!("{EARLIER}{})", edit - 1) }
-        })
+        Self::merge(
+            newest,
+            &all,
+            |edit| {
+                if edit == 1 { Revision::Imported } else { Revision::BeforeEdit(edit - 1) }
+            },
+        )
     }
 
-    /// `suffix` gives the suffix of the ids from before an edit, whose number counts from 1.
-    fn merge(newest: &Plan, replaced: &[Replaced], suffix: impl Fn(usize) -> String) -> Self {
+    /// `revision` says which version was in force before an edit, whose number counts from 1.
+    fn merge(newest: &Plan, replaced: &[Replaced], revision: impl Fn(usize) -> Revision) -> Self {
         let edits = Edits { replaced: replaced.to_vec(), stints: Stints::new() };
         let mut all = Self { plan: newest.clone(), renamed: Vec::new(), edits, rules: BTreeMap::new() };
         if replaced.is_empty() {
@@ -186,20 +202,26 @@ impl Combined {
         // keeps the id without a suffix.
         let (mut names, mut positions) = (BTreeMap::<&str, String>::new(), BTreeMap::<&str, usize>::new());
         let plan_at = |at: usize| replaced.get(at).map_or(newest, |one| &one.plan);
+        let plans = || (0..=replaced.len()).map(plan_at);
+        let instrument_ids: BTreeSet<&str> =
+            plans().flat_map(|plan| plan.instruments.keys()).map(String::as_str).collect();
+        let requirement_ids: BTreeSet<&str> =
+            plans().flat_map(|plan| &plan.requirements).map(|asked| asked.id.as_str()).collect();
         for at in (0..=replaced.len()).rev() {
             let plan = plan_at(at);
             let next = plan_at(at + 1);
             let end = |at: usize| replaced.get(at).map_or(Timestamp::MAX, |one| one.until);
             let time = at.checked_sub(1).map_or(Timestamp::MIN, end)..end(at);
-            let label = |id: &str, is_taken: bool| {
-                if is_taken { format!("{id}{}", suffix(at + 1)) } else { id.to_owned() }
-            };
             for id in plan
                 .instruments
                 .keys()
                 .filter(|id| at == replaced.len() || !is_calibrated_alike(plan, next, id))
             {
-                let name = label(id, names.contains_key(id.as_str()));
+                let mut name = id.clone();
+                if names.contains_key(id.as_str()) {
+                    name = revision(at + 1).name(id, |name| instrument_ids.contains(name));
+                    all.plan.earlier.instruments.insert(name.clone(), id.clone());
+                }
                 if at < replaced.len() {
                     all.add_instrument(plan, id, &name, time.end);
                 }
@@ -212,7 +234,12 @@ impl Combined {
                     .any(|own| own.id == asked.id && Terms::of(next, own) == Terms::of(plan, asked));
                 let known = positions.get(asked.id.as_str()).copied();
                 let position = known.filter(|_| goes_on).unwrap_or_else(|| {
-                    all.add_requirement(plan, asked, label(&asked.id, known.is_some()), time.end)
+                    let mut name = asked.id.clone();
+                    if known.is_some() {
+                        name = revision(at + 1).name(&asked.id, |name| requirement_ids.contains(name));
+                        all.plan.earlier.requirements.insert(name.clone(), asked.id.clone());
+                    }
+                    all.add_requirement(plan, asked, name, time.end)
                 });
                 positions.insert(&asked.id, position);
                 all.cover(position, asked, covered(plan, asked).map(|(id, _)| &names[id.as_str()]), &time);
@@ -226,7 +253,7 @@ impl Combined {
             PlannedInstrument { source: plan.source_of_id(id).cloned(), ..plan.instruments[id].clone() };
         // Add an `until` parameter only to make the parameters differ. Otherwise this instrument would count
         // as a duplicate of the instrument that replaced it.
-        instrument.parameters.insert("until".to_owned(), crate::format::time(until).into());
+        instrument.parameters.insert("until".to_owned(), inquisitor_model::format::time(until).into());
         self.plan.instruments.insert(name.to_owned(), instrument);
         for mut step in plan.steps.iter().filter(|step| step.action.instrument() == Some(id)).cloned() {
             if let Action::Observe { instrument, .. } = &mut step.action {

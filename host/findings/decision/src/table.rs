@@ -9,11 +9,11 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_model::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value, channel_in};
+use inquisitor_statistics::column::Column;
 use inquisitor_values::Timestamp;
 
-use crate::column::Column;
 use crate::duplicates::StandIns;
-use crate::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value, channel_in};
 
 /// The maximum number of readings in one finding. This many readings take about 4 GB of memory. The
 /// arithmetic could handle more.

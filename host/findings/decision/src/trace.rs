@@ -16,12 +16,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use inquisitor_statistics::arithmetic::{Spread, Squared, mean};
+use inquisitor_statistics::column::Column;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::arithmetic::{Spread, Squared, mean};
-use crate::axioms::Judged;
-use crate::column::Column;
 use crate::display;
+use crate::exclusions::Judged;
 use crate::points::{Point, PointList, Points};
 use crate::table::{Row, Table};
 

@@ -5,10 +5,10 @@ use std::io::{self, BufWriter, Write};
 
 use flate2::Compression;
 use flate2::write::ZlibEncoder;
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::format;
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::units::Converter;
+use inquisitor_decision::numbers::Numbers;
+use inquisitor_model::finding::Finding;
+use inquisitor_model::format;
+use inquisitor_model::units::Converter;
 use jiff::fmt::StdIoWrite;
 use jiff::fmt::temporal::DateTimePrinter;
 use jiff::tz::Offset;

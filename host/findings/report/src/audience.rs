@@ -1,8 +1,8 @@
 //! Phrases advice to match how the reader asked the question: as lines of a manifest, options of `check`, or
 //! fields of a form.
 
-use inquisitor_findings::finding::{Finding, RequirementFinding};
-use inquisitor_findings::format;
+use inquisitor_model::finding::{Finding, RequirementFinding};
+use inquisitor_model::format;
 use inquisitor_values::{Parameter, Setting};
 
 use crate::sensor_form;

@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use inquisitor_findings::legacy::steps::without_outcome;
+use inquisitor_model::legacy::steps::without_outcome;
 use inquisitor_values::InquiryId;
 
 use crate::StepOutcome;

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use inquisitor_findings::format;
+use inquisitor_model::format;
 
 use crate::text::printable;
 

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_findings::explanation::Explanation;
-use inquisitor_findings::files::{ColumnRead, FileRead, Label, Logger, Role, Zone};
-use inquisitor_findings::format;
+use inquisitor_model::explanation::Explanation;
+use inquisitor_model::files::{ColumnRead, FileRead, Label, Logger, Role, Zone};
+use inquisitor_model::format;
 
 use crate::StepOutcome;
 use crate::times::Times;

@@ -1,15 +1,15 @@
 //! Writes reports as JSON for programs. The content is the same as in the other formats, but structured in
 //! fields.
 
-use inquisitor_findings::finding::{
+use inquisitor_manifest::plan::PlannedInstrument;
+use inquisitor_manifest::spec::{ArtifactKind, Axiom, Belief, Calibration, InputValue, Requirement};
+use inquisitor_model::finding::{
     ACTIVATION_ENERGY, BeliefFinding, Categorical, DerivedFinding, Estimate, Exclusion, ExclusionCount,
     InstrumentSummary, PointFinding, Reason, Remark, RequirementFinding, Silence, TestResult, Undetermined,
     Verdict, lacks_reasons, lacks_remarks,
 };
-use inquisitor_findings::format;
-use inquisitor_findings::loss::InstrumentLoss;
-use inquisitor_manifest::plan::PlannedInstrument;
-use inquisitor_manifest::spec::{ArtifactKind, Axiom, Belief, Calibration, InputValue, Requirement};
+use inquisitor_model::format;
+use inquisitor_model::loss::InstrumentLoss;
 use inquisitor_values::InquiryId;
 use serde::Serialize;
 

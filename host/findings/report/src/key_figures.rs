@@ -5,8 +5,8 @@
 
 use std::cmp::Reverse;
 
-use inquisitor_findings::finding::{ACTIVATION_ENERGY, RequirementFinding, SubjectFinding};
-use inquisitor_findings::format;
+use inquisitor_model::finding::{ACTIVATION_ENERGY, RequirementFinding, SubjectFinding};
+use inquisitor_model::format;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::times::Times;

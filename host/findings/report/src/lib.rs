@@ -53,13 +53,13 @@ mod times;
 mod verdict;
 pub mod wording;
 
-use inquisitor_findings::alarm::{Alarm, Pause};
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::revisions::Edits;
+use inquisitor_decision::numbers::Numbers;
+use inquisitor_decision::revisions::Edits;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Belief, ChartKind};
+use inquisitor_model::alarm::{Alarm, Pause};
+use inquisitor_model::finding::Finding;
 use inquisitor_values::{InquiryId, Timestamp};
 use serde::Serialize;
 

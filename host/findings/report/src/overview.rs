@@ -1,8 +1,8 @@
 //! A finding split into parts that a web page can lay out. The strings are plain text, so the page must
 //! escape them.
 
-use inquisitor_findings::finding::{Decision, Finding, RequirementFinding};
-use inquisitor_findings::format;
+use inquisitor_model::finding::{Decision, Finding, RequirementFinding};
+use inquisitor_model::format;
 
 use crate::console::plain_summary;
 use crate::key_figures::{self, KeyFigures};

@@ -1,6 +1,6 @@
 //! Wording for users of the sensor forms, who have never seen the manifest of their watch.
 
-use inquisitor_findings::finding::RequirementFinding;
+use inquisitor_model::finding::RequirementFinding;
 use inquisitor_values::{Parameter, Setting};
 
 /// The label of the field for a sensor's accuracy.
@@ -56,8 +56,8 @@ fn filled_field(setting: &Setting) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_findings::finding::Finding;
-    use inquisitor_findings::loss::Cause;
+    use inquisitor_model::cause::Cause;
+    use inquisitor_model::finding::Finding;
     use inquisitor_values::{Setting, TimeSpan};
     use serde::de::DeserializeOwned;
     use serde_json::Value;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use inquisitor_findings::files::FileRead;
+use inquisitor_model::files::FileRead;
 use serde::{Serialize, Serializer};
 
 /// How a step of the inquiry ended.

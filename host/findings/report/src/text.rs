@@ -2,8 +2,8 @@
 
 use std::borrow::Cow;
 
-use inquisitor_findings::finding::{Estimate, Finding};
-use inquisitor_findings::format;
+use inquisitor_model::finding::{Estimate, Finding};
+use inquisitor_model::format;
 
 /// Replaces characters that a terminal or a reader could take for something other than text. These are
 /// control characters, including the escape that starts terminal sequences, and marks that change the

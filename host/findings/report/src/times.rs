@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::files::Zone;
 use inquisitor_manifest::spec::time_zone_named;
+use inquisitor_model::files::Zone;
 use inquisitor_values::{TimeSpan, Timestamp};
 use jiff::ZonedDateTime;
 use jiff::tz::TimeZone;

@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use inquisitor_findings::finding::{
+use inquisitor_model::finding::{
     Decision, Finding, Reason, ReasonKind, RequirementFinding, ShortenedList, Verdict,
 };
 

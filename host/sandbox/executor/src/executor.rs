@@ -4,9 +4,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
-use inquisitor_findings::files::FileRead;
-use inquisitor_findings::loss::Loss;
-use inquisitor_findings::reading::Observation;
 use inquisitor_folder::confine::{FolderGrant, Refusal};
 use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::Propagation;
@@ -14,6 +11,9 @@ use inquisitor_journal::{AttemptStore, Inquiry, KeptState, StepRecord, StepResul
 use inquisitor_manifest::line_and_rest;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{FileGrant, Substrate};
+use inquisitor_model::files::FileRead;
+use inquisitor_model::loss::Loss;
+use inquisitor_model::reading::Observation;
 use inquisitor_net::Egress;
 use inquisitor_net::http::KeepAlive;
 use inquisitor_net::redact::Redactor;

@@ -1,7 +1,8 @@
 //! Collects the losses of an attempt for its record.
 
-use inquisitor_findings::loss::{Cause, Loss, Part};
-use inquisitor_findings::reading::{Observation, Reading, Value};
+use inquisitor_model::cause::Cause;
+use inquisitor_model::loss::{Loss, Part};
+use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_values::Timestamp;
 
 /// The attributes that mark a text reading as the report of a loss. `docs/reference/contract.md` describes

@@ -1,6 +1,6 @@
 //! Reads the list of values that a device offers, which a plugin gives for a step with the parameter `list`.
 
-use inquisitor_findings::reading::{Observation, Reading, Value};
+use inquisitor_model::reading::{Observation, Reading, Value};
 use serde::Serialize;
 
 /// The step parameter that asks a plugin for its list.

@@ -2,10 +2,10 @@
 //! large data in blobs.
 
 use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, encode_readings};
-use inquisitor_findings::reading::Observation;
 use inquisitor_journal::{
     Attached, AttemptStore, Inquiry, JournalError, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult,
 };
+use inquisitor_model::reading::Observation;
 use inquisitor_runtime::request::Report;
 use inquisitor_values::text::bounded;
 use inquisitor_values::{DataFormat, Failure, MAX_BLOB_BYTES, Timestamp};

@@ -3,12 +3,12 @@
 
 use std::sync::Arc;
 
-use inquisitor_findings::loss::Loss;
-use inquisitor_findings::reading::Observation;
 use inquisitor_journal::recording::SessionUse;
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::loss::Loss;
+use inquisitor_model::reading::Observation;
 use inquisitor_net::Grants;
 use inquisitor_net::redact::REDACTED;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};

@@ -4,13 +4,12 @@
 use std::sync::Arc;
 
 use inquisitor_folder::confine::{FolderGrant, Refusal, open_grant};
-use inquisitor_journal::LogLine;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{self, FileGrant, Parameters};
+use inquisitor_model::call::LogLine;
 use inquisitor_net::Grants;
-use inquisitor_net::http::ProxyUse;
-use inquisitor_net::http::{KEEP_ALIVE, KeepAlive};
+use inquisitor_net::http::{KEEP_ALIVE, KeepAlive, ProxyUse};
 use inquisitor_net::networks::named;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::ResolveError;

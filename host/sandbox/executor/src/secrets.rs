@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use inquisitor_findings::reading::{Observation, Value};
+use inquisitor_model::reading::{Observation, Value};
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::{MAX_SECRET_BYTES, MIN_SECRET_BYTES, ResolveError, Secrets};
 use inquisitor_runtime::request::Report;
@@ -117,8 +117,8 @@ fn redact_value(value: &mut Value, secrets: &Redactor) {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_findings::reading::Reading;
-    use inquisitor_journal::{LogLevel, LogLine, Transcript, Usage};
+    use inquisitor_model::call::{LogLevel, LogLine, Transcript, Usage};
+    use inquisitor_model::reading::Reading;
     use inquisitor_net::redact::REDACTED;
     use inquisitor_values::Failure;
 

@@ -1,7 +1,7 @@
 //! Checks that readings and metadata follow the plugin contract. Only their form is checked. A reading of a
 //! thousand degrees is well-formed, and its plausibility is judged later, when the finding is computed.
 
-use inquisitor_findings::reading::{Observation, Reading, Series, Value};
+use inquisitor_model::reading::{Observation, Reading, Series, Value};
 use inquisitor_values::Failure;
 use serde_json::Map;
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::reading::Value;
+use inquisitor_model::reading::Value;
 use serde::{Deserialize, Serialize};
 use serde_json::Map;
 

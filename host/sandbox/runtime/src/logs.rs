@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::{LogLevel, LogLine};
+use inquisitor_model::call::{LogLevel, LogLine};
 use inquisitor_values::text::escape;
 use parking_lot::{Mutex, MutexGuard};
 

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use inquisitor_findings::reading::Observation;
-use inquisitor_journal::{Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::call::{Transcript, Usage};
+use inquisitor_model::reading::Observation;
 use inquisitor_values::Failure;
 
 use crate::description::Description;

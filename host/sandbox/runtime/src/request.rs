@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_findings::reading::Observation;
-use inquisitor_journal::{LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::call::{LogLine, Transcript, Usage};
+use inquisitor_model::reading::Observation;
 use inquisitor_net::Grants;
 use inquisitor_substrate::batch::Source;
 use inquisitor_values::{Failure, InquiryId, Timestamp};

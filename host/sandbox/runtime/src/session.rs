@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use inquisitor_codec::packed::unpack_series;
-use inquisitor_findings::reading::{Observation, Value};
-use inquisitor_journal::{LogLevel, LogLine, Transcript, Usage};
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::call::{LogLevel, LogLine, Transcript, Usage};
+use inquisitor_model::reading::{Observation, Value};
 use inquisitor_values::{Failure, TimeSpan};
 use tokio::sync::OwnedSemaphorePermit;
 use wasmtime::Store;

@@ -1,7 +1,7 @@
 //! Alarms, and their acknowledgements.
 
-use inquisitor_findings::alarm::{self, AlarmCause};
 use inquisitor_journal::lineage::{Notice, StoredAlarm};
+use inquisitor_model::alarm::{self, AlarmCause};
 use inquisitor_report::wording;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};

@@ -2,9 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::finding::{Finding, State, SubjectState, Verdict};
-use inquisitor_journal::lineage::Takeover;
+pub use inquisitor_journal::Checkpoint as LedgerCheckpoint;
+use inquisitor_journal::lineage::{Succession, Takeover};
 use inquisitor_manifest::Diagnostic;
+pub use inquisitor_model::call::LogLine as LogItem;
+use inquisitor_model::finding::{Finding, State, SubjectState, Verdict};
+pub use inquisitor_policy::Origin as InquiryOrigin;
 use inquisitor_report::{StepOutcome, StepStatus};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -12,10 +15,6 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::time::Rfc3339;
 use crate::violation::{Remedy, Violation};
-
-pub use inquisitor_journal::Checkpoint as LedgerCheckpoint;
-pub use inquisitor_journal::LogLine as LogItem;
-pub use inquisitor_policy::Origin as InquiryOrigin;
 
 /// An inquiry as it appears in the list of inquiries.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -113,11 +112,19 @@ pub struct Predecessor {
     /// One line for each difference between the predecessor and its successor, as recorded in the ledger.
     #[schema(example = json!(["requirements.storage.max: 8 → 7"]))]
     pub changes: Vec<String>,
+    /// Whether the predecessor had already ended, so that the watch was not running for a while.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub resumed: bool,
 }
 
-impl From<Takeover> for Predecessor {
-    fn from(Takeover { predecessor, changes }: Takeover) -> Self {
-        Self { id: predecessor.to_string(), changes }
+impl From<Succession> for Predecessor {
+    fn from(succession: Succession) -> Self {
+        let Takeover { predecessor, changes } = succession.earlier().clone();
+        Self {
+            id: predecessor.to_string(),
+            changes,
+            resumed: matches!(succession, Succession::Resumption(_)),
+        }
     }
 }
 
@@ -336,7 +343,7 @@ pub struct StepDetails {
     /// How the step read each file of its source: columns, units, rows, period, time zone and skipped lines.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>)]
-    pub files: Vec<inquisitor_findings::files::FileRead>,
+    pub files: Vec<inquisitor_model::files::FileRead>,
     /// When the running attempt began, or the last attempt if none is running (RFC 3339).
     #[schema(value_type = Option<String>)]
     pub started: Option<Rfc3339>,

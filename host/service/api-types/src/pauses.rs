@@ -1,6 +1,6 @@
 //! Planned times without alarms.
 
-use inquisitor_findings::alarm;
+use inquisitor_model::alarm;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

@@ -1,7 +1,7 @@
 //! The periods and ranges of a continuous inquiry.
 
-use inquisitor_findings::finding::{Finding, Verdict};
 use inquisitor_journal::lineage;
+use inquisitor_model::finding::{Finding, Verdict};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 

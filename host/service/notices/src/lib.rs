@@ -16,6 +16,7 @@ mod message;
 mod outbox;
 mod queue;
 mod recipient;
+mod route_key;
 mod saved;
 mod scheduler;
 mod sender;

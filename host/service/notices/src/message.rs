@@ -3,9 +3,9 @@
 
 use std::collections::HashSet;
 
-use inquisitor_findings::alarm::RenewalCause;
-use inquisitor_findings::format::counted;
 use inquisitor_journal::lineage::Notice;
+use inquisitor_model::alarm::RenewalCause;
+use inquisitor_model::format::counted;
 use inquisitor_report::printable;
 use inquisitor_values::Timestamp;
 

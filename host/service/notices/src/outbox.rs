@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use inquisitor_conductor::{SummaryStage, Unsettled};
 use inquisitor_engine::outcomes;
-use inquisitor_findings::alarm::{AlarmCause, RenewalCause, Transition};
 use inquisitor_journal::lineage::{LineageChange, Notice};
 use inquisitor_journal::saved::{Saved, VerdictNotice};
 use inquisitor_journal::{
@@ -14,6 +13,7 @@ use inquisitor_journal::{
 };
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
+use inquisitor_model::alarm::{AlarmCause, RenewalCause, Transition};
 use inquisitor_report::failed_cleanups;
 use inquisitor_values::{InquiryId, TimeSpan};
 use serde_json::json;
@@ -207,10 +207,12 @@ impl Outbox {
             remind: inquiry.plan.monitoring.as_ref().map_or(DEFAULT_REMIND, |monitoring| monitoring.remind),
             is_running: conductor.outline(&inquiry.id).await?.is_some_and(|outline| outline.running),
             pauses: &conductor.pauses(&inquiry.id, now).await?,
+            instruments: &Vec::from_iter(inquiry.plan.instruments.keys().map(String::as_str)),
             now,
             ages: &self.ages,
         };
-        let recipients = Recipient::at(Recipient::of_alarms(conductor, inquiry)?, now);
+        let routes = Recipient::with_keys_of_routes(Recipient::of_alarms(conductor, inquiry)?);
+        let recipients = Recipient::at(routes, now);
         let queues = Vec::from_iter(
             recipients
                 .iter()

@@ -1,5 +1,6 @@
 //! Turns the receivers of a manifest or a tenant into recipients, and opens the channels that reach them.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use inquisitor_conductor::Conductor;
@@ -13,6 +14,7 @@ use inquisitor_net::{Trust, policy};
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde_json::json;
 
+use crate::route_key::RouteKey;
 use crate::saved::NamedReceiver;
 use crate::sender::Sender;
 use crate::services::{Channel, GREETING_TIMEOUT, Undelivered};
@@ -25,7 +27,7 @@ pub struct Recipient {
     /// A description for people. It contains no secrets.
     pub(crate) label: String,
     /// The key under which the replicated state records the deliveries to this recipient.
-    pub(super) key: String,
+    pub(super) key: RouteKey,
     pub(super) receiver: Receiver,
     /// How long an alarm must remain unacknowledged before it escalates to this recipient. See
     /// [`inquisitor_manifest::spec::Route::after`].
@@ -60,6 +62,21 @@ impl Recipient {
         Ok(all)
     }
 
+    /// Gives each route to one receiver a key of its own, so that a notice on one does not count for another.
+    pub(super) fn with_keys_of_routes(mut all: Vec<Self>) -> Vec<Self> {
+        // The routes are numbered by their settings, because an edit may reorder the list.
+        let settings = |one: &Self| (one.after, json!(one.receiver).to_string());
+        let mut routes: BTreeMap<RouteKey, BTreeSet<_>> = BTreeMap::new();
+        for one in &all {
+            routes.entry(one.key.clone()).or_default().insert(settings(one));
+        }
+        for one in &mut all {
+            let earlier_routes = routes[&one.key].range(..settings(one)).count();
+            one.key = one.key.after(earlier_routes);
+        }
+        all
+    }
+
     /// Applies the hours of duty at the time `now` to the recipients of one watch. If no person is on duty, everybody
     /// is. If only those of an escalation are, they move up to the first place.
     pub(super) fn at(mut all: Vec<Self>, now: Timestamp) -> Vec<Self> {
@@ -89,15 +106,9 @@ impl Recipient {
     fn each(tenant: &str, name: Option<&str>, receiver: &Receiver, source: &Source) -> Vec<Self> {
         let one = |at: usize| {
             let receiver = Receiver { to: Vec::from_iter(receiver.to.get(at).cloned()), ..receiver.clone() };
-            // The URL alone does not identify a recipient. The same URL may be listed twice, with an old and
-            // a new signing key, or with a different body template for each phone number.
-            let [secret, body] =
-                [&receiver.secret, &receiver.body].map(|text| text.as_deref().unwrap_or_default());
-            let identity = name.map_or_else(|| format!("{} {secret}{body}", receiver.url), str::to_owned)
-                + &receiver.to.concat();
+            let key = RouteKey::of_receiver(name, &receiver);
             let label =
                 name.map_or_else(|| in_words(&receiver), |name| format!("{name} ({})", in_words(&receiver)));
-            let key = digest(identity.as_bytes())[..16].to_owned();
             Self {
                 tenant: tenant.to_owned(),
                 label,
@@ -213,6 +224,27 @@ mod tests {
         let all = Recipient::at(routes.iter().map(recipient).collect(), Timestamp::from_secs(hour * 3600));
         let on_duty = all.into_iter().filter(|one| one.is_on_duty);
         on_duty.map(|one| (one.label, one.after.unwrap_or_default().as_millis() / 60_000)).collect()
+    }
+
+    #[test]
+    fn each_route_to_a_receiver_has_a_key_of_its_own_in_any_order() {
+        let keys = |minutes: [u64; 3]| {
+            let route = |minutes| {
+                let named = NamedReceiver { receiver: Receiver::default(), origin: None };
+                Recipient {
+                    after: Some(TimeSpan::from_mins(minutes)),
+                    ..Recipient::named("t", "pager", named).remove(0)
+                }
+            };
+            Vec::from_iter(
+                Recipient::with_keys_of_routes(minutes.map(route).into()).into_iter().map(|one| one.key),
+            )
+        };
+        let mut ascending = keys([0, 15, 45]);
+        assert_eq!(BTreeSet::from_iter(&ascending).len(), 3);
+        assert_eq!(keys([0, 20, 60]), ascending, "a new delay makes no new route");
+        ascending.reverse();
+        assert_eq!(keys([45, 15, 0]), ascending);
     }
 
     #[test]

@@ -3,9 +3,9 @@
 
 use inquisitor_api_types::receivers::FailingReceiver;
 use inquisitor_api_types::time::Rfc3339;
-use inquisitor_findings::alarm::{Alarm, AlarmCause};
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_manifest::spec::Receiver;
+use inquisitor_model::alarm::{Alarm, AlarmCause};
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 

@@ -79,8 +79,9 @@ async fn describe(conductor: &Conductor, id: &InquiryId) -> Result<Option<Watch>
     let calibrations_due = inquiry.plan.calibrations_due().into_iter();
     Ok(Some(Watch {
         id: id.clone(),
+        predecessor: link.replaced().cloned(),
         lineage: link.lineage,
-        predecessor: link.takeover.map(|takeover| takeover.predecessor),
+
         calibrations_due: calibrations_due
             .map(|(id, due)| (inquiry.plan.name_of(&id).to_owned(), due))
             .collect(),

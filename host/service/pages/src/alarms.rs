@@ -9,8 +9,8 @@ use inquisitor_app::admission::alarms as admission;
 use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::{alarms, inquiries};
 use inquisitor_conductor::Summary;
-use inquisitor_findings::channels::belongs_to;
 use inquisitor_journal::LineageStore as _;
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Path;
 use inquisitor_server::problem::{HttpError, Result};
@@ -41,21 +41,32 @@ struct One {
     watch: Summary,
 }
 
+/// A subject, among the instruments of its watch.
+#[derive(Clone, Copy)]
+pub(super) struct Sensor<'a> {
+    pub(super) subject: &'a str,
+    pub(super) instruments: &'a [&'a str],
+}
+
+impl Sensor<'_> {
+    /// An instrument has the alarms of its channels, and a channel has those of its instrument.
+    fn is_concerned_by(self, other: &str) -> bool {
+        self.instruments.is_part_of(self.subject, other) || self.instruments.is_part_of(other, self.subject)
+    }
+}
+
 /// Returns the alarms that are open or unacknowledged, followed by the most recent other alarms.
 pub(super) async fn of(
     app: &App,
     principal: &Principal,
     inquiry: Option<&str>,
-    subject: Option<&str>,
+    sensor: Option<Sensor<'_>>,
 ) -> Result<Vec<Alarm>> {
-    let is_wanted = |alarm: &Alarm| {
-        subject
-            .is_none_or(|subject| belongs_to(subject, &alarm.subject) || belongs_to(&alarm.subject, subject))
-    };
+    let is_wanted = |alarm: &Alarm| sensor.is_none_or(|sensor| sensor.is_concerned_by(&alarm.subject));
     let mut listed = Vec::from_iter(
         alarms::unsettled(app, principal, inquiry).await?.into_iter().filter(is_wanted).take(MAX_UNSETTLED),
     );
-    let limit = Some(subject.map_or(LATEST, |_| MAX_LIMIT));
+    let limit = Some(sensor.map_or(LATEST, |_| MAX_LIMIT));
     let query =
         ListQuery { inquiry: inquiry.map(str::to_owned), all: Some(true), limit, ..ListQuery::default() };
     let mut latest = Vec::from_iter(

@@ -6,7 +6,7 @@ use askama::filters::HtmlSafe;
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary};
 use inquisitor_app::queries::units::RunResult;
-use inquisitor_findings::finding::{Decision, State, Verdict};
+use inquisitor_model::finding::{Decision, State, Verdict};
 use inquisitor_report::wording;
 
 /// A label for a state. The label never contains user input, so it is rendered as HTML without escaping.

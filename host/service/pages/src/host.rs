@@ -85,7 +85,7 @@ impl Host {
     }
 
     fn uptime(&self) -> String {
-        inquisitor_findings::format::elapsed(TimeSpan::from_secs(self.status.uptime_seconds))
+        inquisitor_model::format::elapsed(TimeSpan::from_secs(self.status.uptime_seconds))
     }
 
     fn used(&self) -> u64 {

@@ -50,6 +50,6 @@ fn objects_have_their_own_units_and_flagged_ones_give_no_reading() {
     let units = Vec::from_iter(offers.iter().filter_map(|offer| offer["unit"].as_str()));
     assert!(offers.len() == 236 && units.len() > 70, "{listed:#}");
     for unit in units {
-        assert_eq!(inquisitor_findings::check_unit(unit), Ok(()));
+        assert_eq!(inquisitor_model::units::check_unit(unit), Ok(()));
     }
 }

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use inquisitor_findings::finding::RULES;
 use inquisitor_ledger::Signer;
+use inquisitor_model::finding::RULES;
 use inquisitor_tests::{fixture, run};
 use serde_json::Value;
 

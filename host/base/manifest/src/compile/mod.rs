@@ -142,6 +142,7 @@ impl Compiler<'_> {
             preflight: preflight.clone(),
             falsification: falsification.clone(),
             arbitration: arbitration.clone(),
+            earlier: Default::default(),
             requirements,
             derived: derived.clone(),
             belief: belief.clone(),

@@ -8,8 +8,8 @@ use std::process::ExitCode;
 use inquisitor_api_types::imports::{Imported, ImportedReading, MAX_READINGS, NewImport};
 use inquisitor_api_types::periods::range_name;
 use inquisitor_api_types::time::Rfc3339;
-use inquisitor_findings::format::counted;
-use inquisitor_findings::reading::Series;
+use inquisitor_model::format::counted;
+use inquisitor_model::reading::Series;
 use reqwest::Method;
 
 use self::target::Target;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use anyhow::bail;
-use inquisitor_findings::channels::Instruments as _;
-use inquisitor_findings::finding::{Finding, RequirementFinding};
+use inquisitor_model::finding::{Finding, RequirementFinding};
+use inquisitor_model::subject::Instruments as _;
 use itertools::Itertools as _;
 
 use crate::args::import::Import;

@@ -4,9 +4,9 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use inquisitor_executor::offers::{self, Offer};
-use inquisitor_findings::format::{plain, with_unit};
-use inquisitor_findings::reading::{Observation, Reading, Series, Value};
-use inquisitor_journal::{LogLine, Usage};
+use inquisitor_model::call::{LogLine, Usage};
+use inquisitor_model::format::{plain, with_unit};
+use inquisitor_model::reading::{Observation, Reading, Series, Value};
 use inquisitor_runtime::request::Report;
 use inquisitor_values::{Denial, Failure, Timestamp};
 use serde::Serialize;
@@ -174,7 +174,7 @@ fn series_line(series: &Series) -> String {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::Transcript;
+    use inquisitor_model::call::Transcript;
     use inquisitor_values::TimeSpan;
 
     use super::*;

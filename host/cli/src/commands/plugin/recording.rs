@@ -4,8 +4,8 @@ use std::fmt;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
-use inquisitor_findings::reading::Value as Measured;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::reading::Value as Measured;
 use inquisitor_net::conversation::secrets::Secrets;
 use inquisitor_net::conversation::{Conversation, Data};
 use inquisitor_runtime::request::Report;

@@ -16,7 +16,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use inquisitor_journal::lineage::{LineageChange, Takeover};
+use inquisitor_journal::lineage::{LineageChange, Succession, Takeover};
 use inquisitor_journal::saved::{ReceiverChange, SavedKind};
 use inquisitor_journal::{Command, InlineReports, Route};
 use inquisitor_ledger::Hash;
@@ -206,17 +206,43 @@ pub(crate) enum Change {
 }
 
 /// The fields that later data formats have appended to a submission. A submission that uses none of them ends
-/// before them, and one without inputs ends after `takeover`.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+/// before them, and any other ends after the last that it uses.
+#[derive(Debug, Clone, PartialEq, Default, Deserialize)]
 pub(crate) struct Additions {
     #[serde(deserialize_with = "default_at_end")]
     pub(crate) takeover: Option<Takeover>,
     /// The text of each input's value, by name. This field exists since data format 10.
-    #[serde(deserialize_with = "default_at_end", skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(deserialize_with = "default_at_end")]
     pub(crate) inputs: BTreeMap<String, String>,
+    /// Whether the inquiry in `takeover` has already ended. This field exists since data format 11.
+    #[serde(deserialize_with = "default_at_end")]
+    pub(crate) is_resumption: bool,
+}
+
+impl Serialize for Additions {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        // postcard writes a tuple as it writes a struct.
+        if self.is_resumption {
+            (&self.takeover, &self.inputs, self.is_resumption).serialize(serializer)
+        } else if self.inputs.is_empty() {
+            self.takeover.serialize(serializer)
+        } else {
+            (&self.takeover, &self.inputs).serialize(serializer)
+        }
+    }
 }
 
 impl Additions {
+    fn new(succession: Option<&Succession>, inputs: BTreeMap<String, String>) -> Self {
+        let takeover = succession.map(|succession| succession.earlier().clone());
+        Self { takeover, inputs, is_resumption: matches!(succession, Some(Succession::Resumption(_))) }
+    }
+
+    /// Returns the running inquiry that the submission ends.
+    pub(crate) fn replaced(&self) -> Option<&InquiryId> {
+        if self.is_resumption { None } else { Some(&self.takeover.as_ref()?.predecessor) }
+    }
+
     fn is_empty(&self) -> bool {
         self.takeover.is_none() && self.inputs.is_empty()
     }
@@ -289,7 +315,7 @@ impl Change {
                 bounds,
                 origin,
                 idempotency_key,
-                takeover,
+                succession,
                 at,
                 ..
             } => {
@@ -324,7 +350,7 @@ impl Change {
                     bounds,
                     origin,
                     at,
-                    additions: Additions { takeover, inputs },
+                    additions: Additions::new(succession.as_ref(), inputs),
                 }
             }
             Command::Lease { inquiry, step, round, attempt, executor, at } => {
@@ -506,18 +532,15 @@ mod tests {
             assert_eq!(Proposal::decode(&bytes).unwrap(), proposal);
             hex::encode(bytes)
         };
-        let takeover = Some(Takeover { predecessor: InquiryId::new("p"), changes: Vec::new() });
+        let earlier = Takeover { predecessor: InquiryId::new("p"), changes: Vec::new() };
+        let takeover = Succession::Takeover(earlier.clone());
         let inputs = BTreeMap::from([("a".to_owned(), "b".to_owned())]);
         let plain = encoded(Additions::default());
-        assert_eq!(
-            encoded(Additions { takeover: takeover.clone(), inputs: BTreeMap::new() }),
-            format!("{plain}01017000")
-        );
-        assert_eq!(
-            encoded(Additions { takeover: None, inputs: inputs.clone() }),
-            format!("{plain}000101610162")
-        );
-        assert_eq!(encoded(Additions { takeover, inputs }), format!("{plain}010170000101610162"));
+        assert_eq!(encoded(Additions::new(Some(&takeover), BTreeMap::new())), format!("{plain}01017000"));
+        assert_eq!(encoded(Additions::new(None, inputs.clone())), format!("{plain}000101610162"));
+        assert_eq!(encoded(Additions::new(Some(&takeover), inputs)), format!("{plain}010170000101610162"));
+        let resumption = Additions::new(Some(&Succession::Resumption(earlier)), BTreeMap::new());
+        assert_eq!(encoded(resumption), format!("{plain}010170000001"));
     }
 
     fn one_of_each() -> Vec<Change> {
@@ -688,10 +711,8 @@ mod tests {
 
     #[test]
     fn the_encoding_of_lineages_is_that_of_format_7() {
-        use inquisitor_findings::alarm::{
-            AlarmCause, Closing, Incident, Pause, Signature, Topic, Transition,
-        };
         use inquisitor_journal::lineage::{Chunk, ChunkData, Delivery};
+        use inquisitor_model::alarm::{AlarmCause, Closing, Incident, Pause, Signature, Topic, Transition};
 
         let topic = Topic { requirement: "r".into(), subject: "s".into(), cause: AlarmCause::Below };
         let quantity = "t".into();

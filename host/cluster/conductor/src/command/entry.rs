@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::alarm::{Signature, Transition};
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::sign_off::Covered;
 use inquisitor_ledger::{Entry, FORMAT, Hash, rfc3339};
+use inquisitor_model::alarm::{Signature, Transition};
 use inquisitor_policy::{Access, Role};
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde_json::{Map, Value, json};
@@ -19,6 +19,8 @@ use crate::command::facts::TenantFacts;
 pub(crate) enum Note {
     /// The ledger entry needs no extra information.
     None,
+    /// The submission was to resume a watch, but another inquiry has continued it first.
+    NotResumed,
     /// The number of a round whose records were removed to make room for a newer round.
     Pruned(u32),
     /// A summary of the entries for an inquiry's rounds that were collected since its previous summary. One
@@ -85,7 +87,12 @@ impl Change {
                 if !additions.inputs.is_empty() {
                     body["inputs"] = json!(additions.inputs);
                 }
-                if let Some(takeover) = &additions.takeover {
+                if let Some(takeover) = &additions.takeover
+                    && *note != Note::NotResumed
+                {
+                    if additions.is_resumption {
+                        body["resumed"] = json!(true);
+                    }
                     body["predecessor"] = json!(takeover.predecessor);
                     body["changes"] = json!(takeover.changes);
                 }

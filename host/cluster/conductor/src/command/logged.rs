@@ -114,10 +114,10 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
 
 /// Returns whether the proposing member must wait until it has applied the command to its own state. For most
 /// commands it must, because their result is then read from that state. It need not wait for pushed rows or
-/// for a submission without a takeover, since linearizable reads find those anyway.
+/// for a submission that continues no watch, since linearizable reads find those anyway.
 pub(crate) fn waits_until_applied(command: &Command) -> bool {
     match command {
-        Command::Submit { takeover: None, .. } | Command::Push { .. } => false,
+        Command::Submit { succession: None, .. } | Command::Push { .. } => false,
         Command::Authorized { change, .. } => waits_until_applied(change),
         _ => true,
     }

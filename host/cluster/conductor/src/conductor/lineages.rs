@@ -3,22 +3,21 @@
 use std::ops::Range;
 
 use async_trait::async_trait;
-use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use inquisitor_journal::lineage::{
     Chunk, Chunks, Lineage, Link, Period, PeriodFinding, Receipt, SeriesChunk, StoredAlarm, StoredReadings,
 };
 use inquisitor_journal::sign_off::SignOff;
 use inquisitor_journal::{Inquiry, JournalError, LineageStore, StepRecord};
+use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::Conductor;
 use crate::error::Result;
 use crate::state::lineages::{self, AlarmFilter, Unsettled};
 use crate::state::list::Page;
-use crate::state::read;
 use crate::state::rows::View;
-use crate::state::series;
 use crate::state::table::Table;
+use crate::state::{read, series};
 
 /// The number of attempts that are read in one batch. A round has at most ten attempts.
 const ATTEMPTS_AT_ONCE: usize = 256;
@@ -55,6 +54,13 @@ impl Conductor {
             lineages::all(view, Table::SignOffs, &lineages::link(view, id)?.lineage)
         })
         .await
+    }
+
+    /// Returns the last inquiry of a watch, running or not. Returns `None` if the watch has no readings, alarms or pauses.
+    pub async fn last_of_watch(&self, tenant: &str, manifest_id: &str) -> Result<Option<InquiryId>> {
+        let tenant = tenant.to_owned();
+        let manifest_id = manifest_id.to_owned();
+        self.read(move |store| lineages::last_of_watch(&View::new(store)?, &tenant, &manifest_id)).await
     }
 
     /// The alarms that may still send notices, oldest first.

@@ -124,9 +124,9 @@ fn apply_and_tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change
     }
     tell(rows, progress, change, &effect.note)?;
     if let Change::Submit { inquiry, additions, at, .. } = change
-        && let Some(takeover) = &additions.takeover
+        && let Some(replaced) = additions.replaced()
     {
-        let cancel = Change::Cancel { inquiry: takeover.predecessor.clone(), at: *at };
+        let cancel = Change::Cancel { inquiry: replaced.clone(), at: *at };
         apply_change(rows, progress, &cancel)?;
         let mut entry = cancel.ledger_entry(progress.ledger.size(), progress.term, &Note::None);
         entry.body.insert("successor".to_owned(), inquiry.as_str().into());

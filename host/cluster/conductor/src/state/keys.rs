@@ -1,8 +1,8 @@
 //! The keys of the applied state's rows. They are laid out to sort in the order that reads need. Numbers are
 //! big-endian. A text in a key is followed by a zero byte, which the text itself never contains.
 
-use inquisitor_findings::alarm::{Pause, Topic};
 use inquisitor_ledger::Hash;
+use inquisitor_model::alarm::{Pause, Topic};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::command::parts::RawDigest;

@@ -4,17 +4,17 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use inquisitor_journal::lineage::{
     Chunk, Delivery, Lineage, Link, Period, Receipt, SeriesChunk, StoredAlarm,
 };
+use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use serde::de::DeserializeOwned;
 
 use crate::error::{ConductorError, Result};
 use crate::state::keys::{number_of, numbered_key, prefix_end, text_key, timed_key, topic_key};
-use crate::state::list::{MAX_PAGE_SCAN, Page};
-use crate::state::record::{MadeRow, TopicRow};
+use crate::state::list::{MAX_PAGE_SCAN, Page, decode_id};
+use crate::state::record::{InquiryRow, MadeRow, TopicRow};
 use crate::state::rows::{ReadRows, View};
 use crate::state::table::{Row, Table};
 use crate::storage::encoding::decode;
@@ -53,6 +53,7 @@ pub(crate) fn link(rows: &impl ReadRows, inquiry: &InquiryId) -> Result<Link> {
         successor: None,
         batches: 0,
         archived: BTreeMap::new(),
+        is_resumption: false,
     };
     Ok(rows.row(Table::Links, inquiry.as_bytes())?.unwrap_or_else(alone))
 }
@@ -74,6 +75,23 @@ pub(crate) fn link_and_lineage(rows: &impl ReadRows, inquiry: &InquiryId) -> Res
     let link = link(rows, inquiry)?;
     let lineage = lineage(rows, &link.lineage)?;
     Ok((link, lineage))
+}
+
+/// Returns the last inquiry of a watch, if the watch has a record. Only such watches have links, so this reads no
+/// one-time inquiry.
+pub(crate) fn last_of_watch(view: &View, tenant: &str, manifest_id: &str) -> Result<Option<InquiryId>> {
+    let mut last = None;
+    for row in view.iter(Table::Links, &[])? {
+        let (id, link) = row?;
+        if decode::<Link>("a link", &link)?.successor.is_none()
+            && let Some(inquiry) = view.row::<InquiryRow>(Table::Inquiries, &id)?
+            && inquiry.tenant == tenant
+            && inquiry.manifest_id == manifest_id
+        {
+            last = last.max(Some((inquiry.sequence, id)));
+        }
+    }
+    last.map(|(_, id)| decode_id(id)).transpose()
 }
 
 fn decoded<T: DeserializeOwned>(table: Table, rows: Vec<Row>) -> Result<Vec<T>> {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::finding::Verdict;
+use inquisitor_model::finding::Verdict;
 use inquisitor_policy::Origin;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};

@@ -1,12 +1,10 @@
 //! Reading the applied state: an inquiry, and the ledger.
 
-use std::collections::BTreeMap;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
-use inquisitor_findings::finding::Finding;
 use inquisitor_journal::{
     BASIS, InlineReports, Inquiry, Interim, Outline, Status, StepRecord, StepState, Token,
 };
@@ -15,6 +13,7 @@ use inquisitor_ledger::{
     leaf_hash, node_hash, root_at,
 };
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::Finding;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use crate::error::{ConductorError, Result};

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use inquisitor_findings::alarm::{Standing, Topic};
 use inquisitor_journal::InlineReports;
 use inquisitor_journal::lineage::Delivery;
+use inquisitor_model::alarm::{Standing, Topic};
 use inquisitor_policy::{PluginRecord, Pulled};
 use inquisitor_values::{Digest, InquiryId, Timestamp, default_at_end};
 use serde::{Deserialize, Serialize};

@@ -2,13 +2,13 @@
 //! proofs.
 
 use inquisitor_conductor::{InquiryFilter, SummaryStage};
-use inquisitor_findings::reading::Value;
 use inquisitor_journal::{
     Abort, Attached, AttemptStore as _, Command, Journal, JournalError, Refusal, Status, StepResult, Token,
 };
 use inquisitor_ledger::{
     Checkpoint, Entry, Hash, leaf_hash, verify_consistency, verify_export, verify_inclusion,
 };
+use inquisitor_model::reading::Value;
 use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 
 use crate::support::*;

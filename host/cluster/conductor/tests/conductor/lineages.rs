@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use inquisitor_conductor::{AlarmFilter, Conductor, MIN_SWEEP_AGE};
-use inquisitor_findings::alarm::{AlarmCause, Closing, Incident, Progress, Signature, Topic, Transition};
-use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::lineage::{
-    Chunk, ChunkData, Chunks, ClosedPeriod, LineageChange, Period, PeriodFinding, Takeover,
+    Chunk, ChunkData, Chunks, ClosedPeriod, LineageChange, Period, PeriodFinding, Succession, Takeover,
 };
 use inquisitor_journal::{
     Abort, Applied, AttemptStore as _, Command, Journal as _, LineageStore as _, Refusal, StepRecord,
     StepResult, Token,
 };
+use inquisitor_model::alarm::{AlarmCause, Closing, Incident, Progress, Signature, Topic, Transition};
+use inquisitor_model::finding::Verdict;
 use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
 
 use crate::support::*;
@@ -19,9 +19,10 @@ use crate::support::*;
 async fn submission(conductor: &Conductor, inquiry: &str, predecessor: Option<&str>) -> Command {
     let component = conductor.put_blob(b"component".to_vec()).await.unwrap();
     let mut command = submit(inquiry, &manifest(conductor).await, continuous(10, &component));
-    if let Command::Submit { takeover, plan, .. } = &mut command {
-        *takeover =
-            predecessor.map(|id| Takeover { predecessor: id.into(), changes: vec!["name: changed".into()] });
+    if let Command::Submit { succession, plan, .. } = &mut command {
+        *succession = predecessor.map(|id| {
+            Succession::Takeover(Takeover { predecessor: id.into(), changes: vec!["name: changed".into()] })
+        });
         plan.manifest_digest = inquisitor_manifest::digest(inquiry.as_bytes());
     }
     command

@@ -1,9 +1,9 @@
 //! Tests of lists, subscriptions and counts.
 
 use inquisitor_conductor::{Conductor, InquiryFilter, InquiryState, MAX_PAGE_SCAN};
-use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal, Status};
 use inquisitor_ledger::{Entry, Hash};
+use inquisitor_model::finding::Verdict;
 use inquisitor_policy::Origin;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 

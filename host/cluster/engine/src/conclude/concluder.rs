@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use inquisitor_decision::numbers::Numbers;
+use inquisitor_decision::revisions::Edits;
 use inquisitor_executor::{Guarded, LocalExecutor};
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::revisions::Edits;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Journal, JournalError};
 use inquisitor_report::{AlarmLog, ReportInput};

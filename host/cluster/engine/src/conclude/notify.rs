@@ -3,9 +3,9 @@
 //! A crash never loses a verdict. The final verdict is queued before the inquiry concludes. When a host
 //! resumes a continuous inquiry, it queues the stored verdict again.
 
-use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::saved::VerdictNotice;
 use inquisitor_journal::{Applied, Command, Inquiry, Journal};
+use inquisitor_model::finding::Verdict;
 use inquisitor_values::Timestamp;
 use parking_lot::Mutex;
 

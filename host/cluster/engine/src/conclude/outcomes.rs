@@ -1,7 +1,7 @@
 //! Summarizes how each step of an inquiry ended.
 
-use inquisitor_findings::files::FileRead;
 use inquisitor_journal::{Inquiry, StepRecord, StepResult, StepState};
+use inquisitor_model::files::FileRead;
 use inquisitor_report::{StepOutcome, StepStatus};
 
 /// Returns how each step ended, for reports and for displays of the inquiry. For a repeated step, the outcome

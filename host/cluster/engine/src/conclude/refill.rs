@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_findings::{Carryover, Refill};
+use inquisitor_decision::{Carryover, Refill};
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_values::Timestamp;

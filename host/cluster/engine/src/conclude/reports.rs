@@ -1,7 +1,7 @@
 //! Renders the reports of a finding and stores them. The rendering thread sends the reports through a channel
 //! one at a time, because all reports together may not fit into the host's memory.
 
-use inquisitor_findings::numbers::Numbers;
+use inquisitor_decision::numbers::Numbers;
 use inquisitor_journal::{BASIS, InlineReports, Journal};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::ReportInput;

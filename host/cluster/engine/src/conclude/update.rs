@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use inquisitor_findings::Refill;
-use inquisitor_findings::alarm::Transition;
-use inquisitor_findings::finding::{Decision, Finding, Remark, State, SubjectState, Verdict};
+use inquisitor_decision::Refill;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Inquiry, JournalError, Present};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::alarm::Transition;
+use inquisitor_model::finding::{Decision, Finding, Remark, State, SubjectState, Verdict};
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio_util::sync::CancellationToken;
 
@@ -252,7 +252,7 @@ impl Concluder {
 
     async fn await_predecessor(&self, inquiry: &Inquiry) -> Result<(), EngineError> {
         while self.clock.now().abs_diff(inquiry.submitted) < PREDECESSOR.0
-            && let Some(predecessor) = self.journal.predecessor(&inquiry.id).await?
+            && let Some(predecessor) = self.journal.replaced(&inquiry.id).await?
             && self.journal.outline(&predecessor).await?.is_some_and(|one| one.running)
         {
             tokio::time::sleep(PREDECESSOR.1).await;

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use inquisitor_executor::{LONGEST_IDLE, Work};
-use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::Command;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::cause::SkipReason;
 use inquisitor_sources::{Leaving, keeps_listening};
 use inquisitor_values::Timestamp;
 

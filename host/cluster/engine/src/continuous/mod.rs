@@ -19,11 +19,11 @@ use tokio_util::sync::CancellationToken;
 pub(crate) use self::present::Inboxes;
 pub(crate) use self::succession::Successions;
 use self::updates::Updates;
+use crate::archiver::Archiver;
 use crate::conclude::{Concluder, Notices, Update};
 use crate::error::EngineError;
 use crate::periods::Keeper;
 use crate::run::{Progress, Run};
-use crate::series::Archiver;
 use crate::signals::Stop;
 
 /// Runs rounds until the inquiry is stopped, and then runs its final steps. Returns `None` if every step has

@@ -6,19 +6,19 @@ use std::time::Duration;
 
 use futures::{FutureExt as _, StreamExt as _};
 use inquisitor_executor::LONGEST_IDLE;
-use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::StepResult;
 use inquisitor_journal::events::Event;
 use inquisitor_journal::rounds::{Due, missed};
+use inquisitor_model::cause::SkipReason;
 use inquisitor_values::{Failure, TimeSpan, Timestamp};
 
 use super::ending::has_waiting_messages;
 use super::schedule::Schedule;
 use super::updates::Updates;
+use crate::archiver::Archiver;
 use crate::error::EngineError;
 use crate::history::Added;
 use crate::run::{Progress, ReadySteps, Recorded, Run, RunningSteps, broken, skip_reason};
-use crate::series::Archiver;
 use crate::signals::{Stop, past};
 
 /// The number of readings at which the recorded rounds get their ledger entry early. With fewer readings, the

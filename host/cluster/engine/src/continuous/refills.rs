@@ -2,7 +2,7 @@
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use inquisitor_findings::Refill;
+use inquisitor_decision::Refill;
 use inquisitor_journal::Inquiry;
 use tokio::time::Instant;
 

@@ -59,7 +59,7 @@ impl Successions {
         run: &mut Run<'_>,
         progress: &mut Progress,
     ) -> Result<(), EngineError> {
-        let Some(predecessor) = run.journal.predecessor(&run.inquiry.id).await? else {
+        let Some(predecessor) = run.journal.replaced(&run.inquiry.id).await? else {
             return Ok(());
         };
         let sender = self.0.lock().remove(&predecessor);

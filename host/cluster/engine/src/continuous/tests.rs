@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use inquisitor_executor::catalogue::Catalogue;
-use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::events::{Event, Observer, Silent};
 use inquisitor_journal::{Abort, Inquiry, Status, StepResult};
+use inquisitor_model::cause::SkipReason;
 use inquisitor_testing::{Heard, MemoryJournal, component, plan};
 use inquisitor_values::InquiryId;
 use tokio_util::sync::CancellationToken;

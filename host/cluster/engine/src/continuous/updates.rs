@@ -5,9 +5,9 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_findings::finding::{State, SubjectState};
 use inquisitor_journal::events::Event;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{State, SubjectState};
 use inquisitor_values::TimeSpan;
 use tokio_util::sync::CancellationToken;
 

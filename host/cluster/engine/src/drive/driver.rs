@@ -316,7 +316,7 @@ impl Driver {
             match checked {
                 Ok(Ok(())) => {}
                 // An edit must not end a watch. The instrument that has failed gets an alarm for its silence.
-                Ok(Err(message)) if run.journal.predecessor(&run.inquiry.id).await?.is_some() => {
+                Ok(Err(message)) if run.journal.replaced(&run.inquiry.id).await?.is_some() => {
                     tracing::warn!(message, "a preflight check has failed after an edit; the watch goes on");
                 }
                 Ok(Err(message)) => {

@@ -4,11 +4,11 @@
 use std::borrow::Cow;
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_findings::alarm::{Pause, Transition, Watch, mark_pauses};
-use inquisitor_findings::finding::{Finding, Verdict};
-use inquisitor_findings::watching::{Conditions, Outcome, Status, Summary, without_repeats};
-use inquisitor_findings::{Carryover, Clock, conclude_unless, summarize};
+use inquisitor_alarms::{Conditions, Outcome, Status, Summary, without_repeats};
+use inquisitor_decision::{Carryover, Clock, conclude_unless, summarize};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::alarm::{Pause, Transition, Watch, mark_pauses};
+use inquisitor_model::finding::{Finding, Verdict};
 use inquisitor_report::word;
 use inquisitor_values::{TimeSpan, Timestamp};
 use tokio::time::Instant;

@@ -5,8 +5,8 @@
 
 use std::num::NonZeroUsize;
 
-use inquisitor_findings::Carryover;
-use inquisitor_findings::watching::Summary;
+use inquisitor_alarms::Summary;
+use inquisitor_decision::Carryover;
 use inquisitor_journal::{Inquiry, Journal, Status};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::InquiryId;
@@ -91,7 +91,7 @@ impl Inheritances {
         let mut oldest = inquiry.id.clone();
         let mut inheritance = self.0.lock().get(&oldest).cloned();
         while inheritance.is_none()
-            && let Some(id) = journal.predecessor(&oldest).await?
+            && let Some(id) = journal.replaced(&oldest).await?
             && let Some(predecessor) = journal.inquiry(&id).await?
         {
             oldest = id;

@@ -3,8 +3,8 @@
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use inquisitor_findings::reading::Observed;
-use inquisitor_findings::watching::{Round, RoundsByStep};
+use inquisitor_alarms::{Round, RoundsByStep};
+use inquisitor_model::reading::Observed;
 use inquisitor_values::Timestamp;
 
 use crate::basis::JudgedRound;

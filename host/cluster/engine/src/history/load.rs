@@ -2,12 +2,13 @@
 //! memory.
 
 use inquisitor_codec::decode_readings;
-use inquisitor_findings::alarm::Watch;
-use inquisitor_findings::loss::{Cause, Loss, Part};
-use inquisitor_findings::reading::{Observation, Observed};
 use inquisitor_journal::{Inquiry, Journal, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::alarm::Watch;
+use inquisitor_model::cause::Cause;
+use inquisitor_model::loss::{Loss, Part};
+use inquisitor_model::reading::{Observation, Observed};
 use inquisitor_resources::shares::Shares;
 use inquisitor_sources::Sources;
 use inquisitor_values::{TimeSpan, Timestamp};

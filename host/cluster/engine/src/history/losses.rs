@@ -1,8 +1,8 @@
 //! Tracks the losses of one step from round to round, and decides when a later round has recovered the
 //! missing data.
 
-use inquisitor_findings::loss::{Loss, Part};
-use inquisitor_findings::reading::Observation;
+use inquisitor_model::loss::{Loss, Part};
+use inquisitor_model::reading::Observation;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::reread::Beginning;
@@ -146,7 +146,7 @@ fn is_read_again(page: &Loss, observation: &Observation, had_readings: bool) -> 
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_findings::loss::Cause;
+    use inquisitor_model::cause::Cause;
 
     use super::*;
 

@@ -13,25 +13,25 @@ mod tests;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use inquisitor_findings::alarm::Transition;
-use inquisitor_findings::loss::Losses;
-use inquisitor_findings::reading::Observed;
-use inquisitor_findings::{Carryover, Refill, StepFailure, watching};
+use inquisitor_alarms::{Status, Summary};
+use inquisitor_decision::{Carryover, Refill};
 use inquisitor_journal::StepRecord;
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::alarm::Transition;
+use inquisitor_model::loss::Losses;
+use inquisitor_model::reading::{Observed, StepFailure};
 use inquisitor_resources::shares::Share;
 use inquisitor_values::Timestamp;
-
-use kept::{Call, KeptRounds, MAX_KEPT, StepRounds};
-use losses::{Reported, StepLosses};
-use reread::{Beginning, is_read_again};
 use tokio::time::Instant;
 
 pub(crate) use self::draw::Occasion;
 pub(crate) use self::inheritance::Inheritances;
 pub(crate) use self::summaries::Summaries;
 use crate::basis::RoundsBasis;
+use kept::{Call, KeptRounds, MAX_KEPT, StepRounds};
+use losses::{Reported, StepLosses};
+use reread::{Beginning, is_read_again};
 
 /// The maximum memory, in bytes, of the new rounds that are held until the next finding. Beyond the limit,
 /// the next finding waits for memory and then reads the rounds from the journal.
@@ -74,7 +74,7 @@ pub(crate) struct History {
     /// For each step, the number of its last round plus one.
     next: BTreeMap<usize, u32>,
     /// The summary of the judge that decides states and alarms, or `None` before its first call.
-    judge: Option<watching::Summary>,
+    judge: Option<Summary>,
     /// When this process last advanced the judge.
     judged_at: Option<Instant>,
     /// Whether `judge` must be stored with the next record.
@@ -111,7 +111,7 @@ pub(crate) struct History {
 /// The last finding of a continuous inquiry. It is computed again only when the judge's status differs, or when the
 /// history's summary must be replaced.
 struct LastFinding {
-    status: watching::Status,
+    status: Status,
     /// When the summary must be replaced.
     until: Timestamp,
     /// The memory of the rounds since the finding, in bytes.

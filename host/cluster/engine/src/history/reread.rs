@@ -1,7 +1,7 @@
 //! Compares the data that two rounds read from a file, an API or a database, to detect whether the same data
 //! were read again.
 
-use inquisitor_findings::reading::{Observation, Series};
+use inquisitor_model::reading::{Observation, Series};
 use inquisitor_values::Timestamp;
 
 /// The minimum number of distinct values that a series needs before an exact repeat of it is treated as a

@@ -1,13 +1,14 @@
 //! The summaries that a driver stores with a record, so that the next driver can continue from them.
 
-use inquisitor_findings::{Carryover, watching};
+use inquisitor_alarms::Summary;
+use inquisitor_decision::Carryover;
 use inquisitor_journal::StepRecord;
 
 /// The summaries that the journal does not have yet.
 #[derive(Default)]
 pub(crate) struct Summaries {
     pub(super) of_verdict: Option<Box<Carryover>>,
-    pub(super) of_judge: Option<Box<watching::Summary>>,
+    pub(super) of_judge: Option<Box<Summary>>,
 }
 
 impl Summaries {

@@ -1,4 +1,4 @@
-use inquisitor_findings::reading::{Observation, Series};
+use inquisitor_model::reading::{Observation, Series};
 use inquisitor_values::TimeSpan;
 
 use super::*;

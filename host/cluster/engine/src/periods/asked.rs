@@ -2,11 +2,12 @@
 
 use std::ops::Range;
 
-use inquisitor_findings::finding::Remark;
-use inquisitor_findings::format::time;
-use inquisitor_findings::{CLOCK_TOLERANCE, lead_in};
+use inquisitor_decision::lead_in;
 use inquisitor_journal::Status;
 use inquisitor_journal::lineage::Chunks;
+use inquisitor_model::finding::Remark;
+use inquisitor_model::format::time;
+use inquisitor_model::reading::CLOCK_TOLERANCE;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio::sync::mpsc;
 

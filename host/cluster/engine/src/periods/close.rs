@@ -1,9 +1,9 @@
 //! Closes one period, and delivers the reports of closed periods.
 
-use inquisitor_findings::finding::Remark;
 use inquisitor_journal::lineage::{
     Chunks, ClosedPeriod, LineageChange, Period, PeriodFinding, StoredReadings,
 };
+use inquisitor_model::finding::Remark;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio::sync::mpsc;
 

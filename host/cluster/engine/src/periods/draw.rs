@@ -5,17 +5,16 @@ use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_codec::archive::Archive;
-use inquisitor_findings::alarm::AlarmCause;
-use inquisitor_findings::alarm::mark_pauses;
-use inquisitor_findings::finding::{Finding, Remark};
-use inquisitor_findings::format::counted;
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::reading::Observed;
-use inquisitor_findings::revisions::Combined;
-use inquisitor_findings::{CLOCK_TOLERANCE, Carryover};
+use inquisitor_decision::Carryover;
+use inquisitor_decision::numbers::Numbers;
+use inquisitor_decision::revisions::Combined;
 use inquisitor_journal::BASIS;
 use inquisitor_journal::lineage::Period;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::alarm::{AlarmCause, mark_pauses};
+use inquisitor_model::finding::{Finding, Remark};
+use inquisitor_model::format::counted;
+use inquisitor_model::reading::{CLOCK_TOLERANCE, Observed};
 use inquisitor_report::{AlarmLog, ReportInput, StepOutcome, StepStatus, word};
 use inquisitor_values::{Digest, Failure, InquiryId, TimeSpan, Timestamp};
 use tokio::sync::mpsc;
@@ -237,6 +236,7 @@ async fn of_rounds(concluder: &Concluder, span: &Span) -> Result<(Vec<StepOutcom
     let executor = &concluder.executor;
     let mut steps = Vec::<StepOutcome>::new();
     let mut unread = Carryover::default();
+    unread.losses = span.revisions.stops(journal).await?;
     for revision in span.revisions.iter().rev() {
         let inquiry = load(journal, &revision.id).await?;
         let memory = &executor.host().memory;

@@ -4,11 +4,11 @@ use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_codec::archive::Archive;
-use inquisitor_findings::reading::Observed;
-use inquisitor_findings::revisions::Combined;
-use inquisitor_findings::{Carryover, Draft, conclude_period, lead_in};
+use inquisitor_decision::revisions::Combined;
+use inquisitor_decision::{Carryover, Draft, conclude_period, lead_in};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
+use inquisitor_model::reading::Observed;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::series::observed_for;

@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-use inquisitor_findings::finding::Remark;
-
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_journal::{Inquiry, Status};
+use inquisitor_model::finding::Remark;
 use inquisitor_values::{TimeSpan, Timestamp};
 use tokio::time::Instant;
 
 use super::close::{close, deliver};
 use super::draw::max_readings;
+use crate::archiver::Archiver;
 use crate::conclude::Concluder;
 use crate::error::EngineError;
 use crate::series::spans::Span;
-use crate::series::{Archiver, Revisions, SeriesReader};
+use crate::series::{Revisions, SeriesReader};
 
 /// The longest time that the keeper sleeps. The limit is needed because the system clock may be adjusted
 /// while a timer runs.

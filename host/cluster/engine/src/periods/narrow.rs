@@ -3,9 +3,9 @@
 //! plan.
 
 use inquisitor_codec::archive::Archive;
-use inquisitor_findings::channels::belongs_to;
-use inquisitor_findings::revisions::Combined;
+use inquisitor_decision::revisions::Combined;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Subject};
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_report::AlarmLog;
 
 pub(super) fn narrow(
@@ -29,9 +29,13 @@ pub(super) fn narrow(
     (plan.belief, plan.analysis) = Default::default();
     let Some(id) = instrument else { return };
 
-    let is_it = |name: &str| {
-        name == id || question.renamed.iter().any(|(of, _, earlier)| of == id && earlier == name)
-    };
+    // This needs all instruments, to tell them from the channels of this one.
+    log.alarms.retain(|alarm| plan.is_part_of(&alarm.incident.topic.subject, id));
+    log.pauses.retain(|pause| {
+        pause.subjects.is_empty() || pause.subjects.iter().any(|one| plan.is_part_of(one, id))
+    });
+
+    let is_it = |name: &str| plan.earlier.instrument(name) == id;
     plan.instruments.retain(|name, _| is_it(name));
     plan.steps.retain(|step| step.action.instrument().is_some_and(is_it));
     plan.requirements.retain_mut(|asked| {
@@ -47,7 +51,4 @@ pub(super) fn narrow(
         is_own && held && if is_for_all { gives_it } else { !asked.instruments.is_empty() }
     });
     plan.arbitration.max_faulty = 0;
-    log.alarms.retain(|alarm| belongs_to(&alarm.incident.topic.subject, id));
-    log.pauses
-        .retain(|pause| pause.subjects.is_empty() || pause.subjects.iter().any(|one| belongs_to(one, id)));
 }

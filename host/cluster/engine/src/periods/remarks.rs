@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use inquisitor_codec::archive::{Archive, Shape};
-use inquisitor_findings::finding::{Editor, Finding, MovedLimit, Remark};
-use inquisitor_findings::legacy::changes::is_about;
 use inquisitor_journal::LineageStore;
-use inquisitor_journal::lineage::Takeover;
+use inquisitor_journal::lineage::{Succession, Takeover};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{Editor, Finding, MovedLimit, Remark};
+use inquisitor_model::legacy::changes::is_about;
 use inquisitor_policy::Origin;
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -31,8 +31,14 @@ pub(super) async fn edits(
     };
     for (number, inquiry) in span.revisions.iter().enumerate() {
         let (link, _) = store.lineage(&inquiry.id).await?;
-        if let Some(Takeover { predecessor, changes }) =
-            link.takeover.filter(|_| inquiry.submitted >= span.from)
+        let edit = match link.succession() {
+            Some(Succession::Takeover(edit)) => Some(edit),
+            // A resumption is an edit only if the span has the manifest before it, and that was another one.
+            Some(Succession::Resumption(edit)) if number > 0 && !edit.changes.is_empty() => Some(edit),
+            Some(Succession::Resumption(_)) | None => None,
+        };
+        if let Some(Takeover { predecessor, changes }) = edit
+            && inquiry.submitted >= span.from
             && (number == 0 || changes.is_empty() || changes.iter().any(concerns))
         {
             let editor = match &inquiry.origin {

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use inquisitor_executor::LeaseWorker;
-use inquisitor_findings::reading::Observation;
 use inquisitor_journal::events::{Event, Observer, Silent};
 use inquisitor_journal::execution::{
     Assignment, Executor, Executors as _, InstrumentMessage, Lost, Offer, OnMessage,
@@ -14,6 +13,7 @@ use inquisitor_journal::execution::{
 use inquisitor_journal::{
     Abort, Applied, Command, Inquiry, Journal as _, Refusal, Status, StepRecord, StepResult,
 };
+use inquisitor_model::reading::Observation;
 use inquisitor_testing::{EPOCH, Heard, MemoryJournal, plan};
 use inquisitor_values::Failure;
 use tokio::sync::Notify;

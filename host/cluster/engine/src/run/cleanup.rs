@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use inquisitor_executor::{Attempt, Devices, LONGEST_ENDING, LocalExecutor};
-use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::saved::{FailedCleanup, SavedKind};
 use inquisitor_journal::{Applied, Command, Inquiry, StepResult};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
+use inquisitor_model::cause::SkipReason;
 use inquisitor_values::Digest;
 use inquisitor_values::text::bounded;
 use tokio_util::sync::CancellationToken;
@@ -41,7 +41,7 @@ impl Run<'_> {
         let stored = load(self.journal, &inquiry.id).await?;
         let link = if self.continuous { Some(self.journal.lineage(&inquiry.id).await?.0) } else { None };
         // An edited watch inherits the devices in the state in which its predecessor left them.
-        let has_predecessor = link.as_ref().is_some_and(|link| link.takeover.is_some());
+        let has_predecessor = link.as_ref().is_some_and(|link| link.replaced().is_some());
         if !stored.has_begun() && !has_predecessor && !is_forced {
             return Ok(false);
         }

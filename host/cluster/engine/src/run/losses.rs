@@ -1,10 +1,11 @@
 //! Carries losses from one attempt of a round to the next. This is needed because findings read only a
 //! round's final record.
 
-use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_journal::{Inquiry, StepRecord, StepResult};
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::cause::Cause;
+use inquisitor_model::loss::{Loss, Part};
 use inquisitor_sources::keeps_listening;
 use inquisitor_values::Timestamp;
 

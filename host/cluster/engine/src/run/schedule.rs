@@ -5,9 +5,9 @@ use std::pin::Pin;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::{StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, PlannedStep};
+use inquisitor_model::cause::SkipReason;
 
 use super::context::Run;
 use super::progress::{Progress, Recorded};

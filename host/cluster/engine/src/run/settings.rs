@@ -6,9 +6,10 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_journal::{Inquiry, StepRecord};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
+use inquisitor_model::cause::Cause;
+use inquisitor_model::loss::{Loss, Part};
 use inquisitor_values::Timestamp;
 use parking_lot::Mutex;
 

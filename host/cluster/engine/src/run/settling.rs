@@ -3,10 +3,10 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use inquisitor_findings::format::significant;
-use inquisitor_findings::reading::Observation;
 use inquisitor_manifest::show_duration;
 use inquisitor_manifest::spec::Stable;
+use inquisitor_model::format::significant;
+use inquisitor_model::reading::Observation;
 use inquisitor_values::Failure;
 use tokio::time::Instant;
 
@@ -92,7 +92,7 @@ impl<'a> Settling<'a> {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_findings::reading::Series;
+    use inquisitor_model::reading::Series;
     use inquisitor_values::TimeSpan;
 
     use super::*;

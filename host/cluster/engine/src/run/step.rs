@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_executor::Attempt;
-use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::{Assignment, Executors as _, Lost, OnMessage, Scope};
 use inquisitor_journal::{
@@ -13,6 +12,7 @@ use inquisitor_journal::{
 };
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::cause::SkipReason;
 use inquisitor_sources::keeps_listening;
 use inquisitor_values::text::bounded;
 use inquisitor_values::{Digest, Failure, TimeSpan, Timestamp};

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use inquisitor_codec::archive::{Archive, Provenance};
-use inquisitor_findings::loss::SkipReason;
 use inquisitor_journal::lineage::{Chunk, ChunkData, Chunks, Lineage};
 use inquisitor_journal::{AttemptStore, Inquiry, Journal, StepResult};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::cause::SkipReason;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::text::bounded;
 use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
@@ -26,10 +26,10 @@ const MAX_INLINE_BYTES: usize = 32 << 10;
 const READINGS_AT_ONCE: usize = 1_000_000;
 
 /// The result of [`collect`]: the readings of rounds that are not archived yet.
-pub(super) struct Collected {
-    pub(super) archive: Archive,
+pub(crate) struct Collected {
+    pub(crate) archive: Archive,
     /// Whether all remaining rounds were collected.
-    pub(super) is_complete: bool,
+    pub(crate) is_complete: bool,
 }
 
 /// Collects the rounds that are not archived yet, for one instrument or for all. `archived` holds the last
@@ -38,7 +38,7 @@ pub(super) struct Collected {
 /// A file or a database returns the same rows in each round, so only the rows that the last round with rows
 /// lacked are taken. If that round is unknown, the rows since the instrument was first watched are taken, unless
 /// their period is closed. [`unstored`] removes the duplicates among those rows. A row that a sender has sent twice is taken once.
-pub(super) async fn collect(
+pub(crate) async fn collect(
     journal: &dyn Journal,
     inquiry: &Inquiry,
     instrument: Option<&str>,
@@ -155,13 +155,13 @@ impl StepRounds<'_> {
 }
 
 /// Returns whether a source of the plan can deliver a row a second time.
-pub(super) fn may_repeat(plan: &Plan) -> bool {
+pub(crate) fn may_repeat(plan: &Plan) -> bool {
     plan.sources().any(|source| source.is_read_again() || source.is_read_once())
 }
 
 /// Returns the entries of `new` that the series of this inquiry's watch does not have yet. `inspect` sees each
 /// chunk that is read for that.
-pub(super) async fn unstored(
+pub(crate) async fn unstored(
     journal: &dyn Journal,
     id: &InquiryId,
     mut new: Archive,

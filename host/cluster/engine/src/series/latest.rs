@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::reading::Observed;
-use inquisitor_findings::revisions::Combined;
+use inquisitor_decision::revisions::Combined;
 use inquisitor_journal::lineage::{Chunks, Link};
 use inquisitor_journal::{Journal, StepRecord};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::reading::Observed;
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::reader::{SeriesReader, observed_for};

@@ -2,8 +2,6 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `archiver` | copies rounds into chunks before the history drops them |
-//! | `commit` | the digests by which the ledger commits to a batch |
 //! | `import` | stores the history of an earlier system |
 //! | `spans` | where the next period begins and ends, and whose plans judge it |
 //! | `latest` | the last few rounds of each instrument, across edits |
@@ -12,9 +10,7 @@
 //! | `chunks` | turns rounds into chunks, and chunks into readings |
 //! | `rounds` | walks over the recorded rounds of a step |
 
-mod archiver;
 pub(crate) mod chunks;
-mod commit;
 mod import;
 mod latest;
 mod predecessors;
@@ -25,7 +21,6 @@ pub(crate) mod spans;
 
 use inquisitor_values::DataFormat;
 
-pub(crate) use self::archiver::Archiver;
 pub use self::chunks::read_chunk;
 pub use self::import::{ImportedChunk, imported_chunk};
 pub use self::latest::{Depth, LatestReadings};

@@ -1,7 +1,7 @@
 //! Finds out since when an instrument has been watched. A log that could not be read during an edit has rows from
 //! before that edit, and they belong to the series.
 
-use inquisitor_findings::revisions::reads_alike;
+use inquisitor_decision::revisions::reads_alike;
 use inquisitor_journal::{Inquiry, Journal, JournalError};
 use inquisitor_values::Timestamp;
 
@@ -48,7 +48,7 @@ impl<'a> Predecessors<'a> {
     ) -> Result<Option<&Inquiry>, JournalError> {
         if position == self.loaded.len() {
             let later = self.loaded.last().unwrap_or(self.inquiry);
-            if let Some(predecessor) = journal.predecessor(&later.id).await? {
+            if let Some(predecessor) = journal.replaced(&later.id).await? {
                 self.loaded.extend(journal.definition(&predecessor).await?);
             }
         }

@@ -4,10 +4,10 @@ use std::ops::Range;
 
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
 use inquisitor_codec::archive::Archive;
-use inquisitor_findings::reading::Observed;
-use inquisitor_findings::revisions::Combined;
+use inquisitor_decision::revisions::Combined;
 use inquisitor_journal::Journal;
 use inquisitor_journal::lineage::{Chunk, Chunks, StoredReadings};
+use inquisitor_model::reading::Observed;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::{TimeSpan, Timestamp};
 

@@ -3,13 +3,15 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use inquisitor_findings::revisions::Replaced;
-use inquisitor_journal::{Inquiry, LineageStore};
+use inquisitor_decision::revisions::Replaced;
+use inquisitor_journal::{Inquiry, LineageStore, Status};
+use inquisitor_model::cause::Cause;
+use inquisitor_model::loss::{Loss, Losses, Part};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::error::EngineError;
 
-/// A chain of inquiries in which each took over from the previous one. The states of their steps are not
+/// A chain of inquiries in which each follows the previous one. The states of their steps are not
 /// included.
 #[derive(Clone)]
 pub struct Revisions {
@@ -53,6 +55,24 @@ impl Revisions {
     /// Returns the inquiry that was running at `time`, or the oldest inquiry if none had started.
     pub fn at(&self, time: Timestamp) -> &Inquiry {
         self.iter().rfind(|one| one.submitted <= time).or(self.earlier.first()).unwrap_or(&self.newest)
+    }
+
+    /// Returns the times between the end of one inquiry and the start of the next as losses. A short stop may be
+    /// within `max_gap`, but a sensor that reports only changes may have sent one then.
+    pub(crate) async fn stops(&self, store: &dyn LineageStore) -> Result<Losses, EngineError> {
+        let mut losses = Losses::default();
+        for (before, after) in self.earlier.iter().zip(self.iter().skip(1)) {
+            let (Status::Concluded { at: ended, .. } | Status::Aborted { at: ended, .. }) = before.status
+            else {
+                continue;
+            };
+            if store.lineage(&after.id).await?.0.is_resumption {
+                for id in before.plan.instruments.keys() {
+                    losses.add(id, Loss::new(Part::Window, ended, after.submitted, Cause::WatchStopped));
+                }
+            }
+        }
+        Ok(losses)
     }
 
     /// Returns the plan of each earlier inquiry, with the time at which it was replaced.

@@ -88,7 +88,7 @@ impl Calendars {
             let Some(calendar) = inquiry.plan.calendar() else { break };
             calendars.insert(0, (inquiry.submitted, calendar.clone()));
             if last.as_ref().is_none_or(|(_, until)| *until < inquiry.submitted) {
-                next = journal.predecessor(&id).await?;
+                next = journal.replaced(&id).await?;
             }
         }
         calendars.dedup_by(|(_, later), (_, earlier)| later == earlier);

@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use inquisitor_conductor::Conductor;
-use inquisitor_findings::alarm::{Alarm, Pause, Watch};
 use inquisitor_journal::lineage::{
     Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings,
 };
 use inquisitor_journal::{
     Applied, AttemptStore, Checkpoint, Command, Inquiry, Journal, JournalError, LineageStore, StepRecord,
 };
+use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
 use tokio::runtime::Handle;
 

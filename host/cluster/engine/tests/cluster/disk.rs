@@ -8,12 +8,12 @@ use std::time::Duration;
 use async_trait::async_trait;
 use inquisitor_engine::{Drive, Engine};
 use inquisitor_executor::{ExecutorConfig, LocalExecutor};
-use inquisitor_findings::reading::{Observation, Reading, Value};
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
 use inquisitor_journal::{
     AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult,
 };
+use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
 use tokio::runtime::Handle;

@@ -12,16 +12,16 @@ use std::time::Duration;
 use async_trait::async_trait;
 use inquisitor_engine::{Drive, Engine, Purpose, Revisions, SeriesRange, read_chunk};
 use inquisitor_executor::{ExecutorConfig, LocalExecutor};
-use inquisitor_findings::alarm::AlarmCause;
-use inquisitor_findings::finding::{Finding, Verdict};
-use inquisitor_findings::reading::{Observation, Observed, Series};
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
-use inquisitor_journal::lineage::{Period, Takeover};
+use inquisitor_journal::lineage::{Period, Succession, Takeover};
 use inquisitor_journal::{
     AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult,
 };
 use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_model::alarm::AlarmCause;
+use inquisitor_model::finding::{Finding, Verdict};
+use inquisitor_model::reading::{Observation, Observed, Series};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
 use tokio::runtime::Handle;
@@ -184,9 +184,10 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
             let after = Duration::from_secs(hour * 3600) - Duration::from_millis(hour);
             let ending = Drive::continuous();
             let mut submission = submit(&hour.to_string(), &blob, plan.clone());
-            if let Command::Submit { at, takeover, .. } = &mut submission {
-                (*at, *takeover) =
-                    (START + after.into(), Some(Takeover { predecessor: id.clone(), changes: Vec::new() }));
+            if let Command::Submit { at, succession, .. } = &mut submission {
+                *at = START + after.into();
+                *succession =
+                    Some(Succession::Takeover(Takeover { predecessor: id.clone(), changes: Vec::new() }));
             }
             let replace = async {
                 tokio::time::sleep_until(start + after).await;
@@ -243,7 +244,7 @@ fn as_run(record: &[Observed], period: &Period) -> Finding {
     let mut plan = plan();
     (plan.requirements[0].from, plan.requirements[0].until) =
         (Some(period.from), Some(period.until - TimeSpan::NANOSECOND));
-    inquisitor_report::word(inquisitor_findings::conclude(&plan, record, &[]))
+    inquisitor_report::word(inquisitor_decision::conclude(&plan, record, &[]))
 }
 
 fn record(minutes: i64) -> Vec<Observed> {

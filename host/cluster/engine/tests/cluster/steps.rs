@@ -10,13 +10,13 @@ use inquisitor_conductor::Conductor;
 use inquisitor_engine::{Drive, Engine};
 use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_executor::{ExecutorConfig, LocalExecutor};
-use inquisitor_findings::reading::Observation;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::{
     Assignment, Declined, Executor, InstrumentMessage, Lost, Offer, OnMessage, Worker,
 };
 use inquisitor_journal::{Attached, AttemptStore as _, Inquiry, Status, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_model::reading::Observation;
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 use inquisitor_testing::thermometer;
 use inquisitor_values::{InquiryId, Timestamp};

@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 
 use inquisitor_conductor::{Conductor, MAX_PAGE};
-use inquisitor_findings::CLOCK_TOLERANCE;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Period;
 use inquisitor_journal::sign_off::SignOff;
 use inquisitor_ledger::{Entry, SignedCheckpoint, TlogProof};
+use inquisitor_model::reading::CLOCK_TOLERANCE;
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::error::{ExportError, Result};

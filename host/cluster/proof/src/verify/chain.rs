@@ -3,10 +3,10 @@
 //!
 //! A bundle has the numbers and the digest of each certificate, but not the file.
 
-use inquisitor_findings::format::date;
 use inquisitor_manifest::ReferenceStandard;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Calibration;
+use inquisitor_model::format::date;
 
 use super::audit::Audit;
 use super::auditor::HeldFile;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use inquisitor_codec::archive::Archive;
-use inquisitor_findings::format::{counted, elapsed};
+use inquisitor_model::format::{counted, elapsed};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::audit::{Audit, Result, compute};

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_decision::numbers::Numbers;
+use inquisitor_decision::revisions::Replaced;
 use inquisitor_engine::redraw::Redrawn;
-use inquisitor_findings::finding::RequirementFinding;
-use inquisitor_findings::format::{elapsed, time, whole_second};
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::revisions::Replaced;
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::{Stable, Subject};
+use inquisitor_model::finding::RequirementFinding;
+use inquisitor_model::format::{elapsed, time, whole_second};
 use inquisitor_report::changes::{changes, joined, parameters_in_words, plugin_in_words, ranges};
 use inquisitor_report::wording::{Scale, answer, rule};
 use inquisitor_report::{StepOutcome, Times};

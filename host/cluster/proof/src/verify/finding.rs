@@ -1,9 +1,9 @@
 //! Recomputes the finding, and compares it with the recorded one.
 
 use inquisitor_engine::redraw::{self, RedrawError, RoundsBasis};
-use inquisitor_findings::finding::{Decision, Finding, RULES, SAME_FIGURES_SINCE, Verdict};
 use inquisitor_journal::BASIS;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{Decision, Finding, RULES, SAME_FIGURES_SINCE, Verdict};
 use inquisitor_report::wording::{self, Reader, answer};
 use inquisitor_report::{Audience, Times};
 use serde::Deserialize;

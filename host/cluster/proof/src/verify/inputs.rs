@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_findings::format::counted;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::format::counted;
 
 use super::verification::Verification;
 

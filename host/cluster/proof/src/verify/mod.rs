@@ -26,7 +26,7 @@ mod steps;
 mod verification;
 
 use futures::future::BoxFuture;
-use inquisitor_findings::format::counted;
+use inquisitor_model::format::counted;
 use inquisitor_runtime::Runtime;
 
 use self::audit::{Audit, Result};

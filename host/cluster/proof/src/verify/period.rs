@@ -3,12 +3,12 @@
 use std::ops::Range;
 
 use inquisitor_codec::archive::Archive;
+use inquisitor_decision::revisions::Replaced;
 use inquisitor_engine::redraw::{self, PeriodBasis, Redrawn};
-use inquisitor_findings::format::counted;
-use inquisitor_findings::revisions::Replaced;
 use inquisitor_journal::BASIS;
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::format::counted;
 use inquisitor_report::changes::ranges;
 use inquisitor_values::Timestamp;
 

@@ -1,8 +1,8 @@
 //! Describes the parts of a procedure: its inputs, its points, and the steps that no replay can check.
 
-use inquisitor_findings::format::{counted, plain, with_unit};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Point;
+use inquisitor_model::format::{counted, plain, with_unit};
 
 use super::verification::Verification;
 

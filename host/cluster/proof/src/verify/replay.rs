@@ -5,13 +5,12 @@ use std::time::Duration;
 
 use inquisitor_codec::decompress;
 use inquisitor_executor::{Replay, Replayed};
-use inquisitor_findings::reading::Observation;
 use inquisitor_journal::recording::{KeptFile, MAX_TAPE_BYTES, Recording, SessionUse};
 use inquisitor_journal::{Attached, StepRecord, StepResult};
-use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::plan::{Action, PlannedStep};
+use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::reading::Observation;
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_runtime::Session;
 use inquisitor_substrate::batch::Source;

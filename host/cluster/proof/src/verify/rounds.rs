@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::format::counted;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::format::counted;
 
 use super::audit::Audit;
 use super::ledger::Entries;

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_codec::decode_readings;
 use inquisitor_engine::redraw::{FinalRecord, FinalRecords};
-use inquisitor_findings::format::counted;
-use inquisitor_findings::reading::Observation;
 use inquisitor_journal::recording::Recording;
 use inquisitor_journal::{StepRecord, StepResult};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::format::counted;
+use inquisitor_model::reading::Observation;
 use inquisitor_report::StepOutcome;
 
 use super::audit::{Audit, Result, parse, unreadable};

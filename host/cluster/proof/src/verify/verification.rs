@@ -1,7 +1,7 @@
 //! The result of verifying a bundle.
 
-use inquisitor_findings::finding::Verdict;
-use inquisitor_findings::format::counted;
+use inquisitor_model::finding::Verdict;
+use inquisitor_model::format::counted;
 use inquisitor_values::InquiryId;
 use serde::Serialize;
 

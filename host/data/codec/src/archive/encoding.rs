@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::reading::Value;
+use inquisitor_model::reading::Value;
 use inquisitor_values::{DataFormat, Timestamp};
 use serde::{Deserialize, Serialize};
 

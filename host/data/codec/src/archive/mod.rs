@@ -6,8 +6,7 @@ mod encoding;
 
 use std::collections::{BTreeMap, HashMap};
 
-use inquisitor_findings::reading::IMPORTED;
-use inquisitor_findings::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
+use inquisitor_model::reading::{IMPORTED, Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-use inquisitor_findings::reading::Observation;
+use inquisitor_model::reading::Observation;
 use inquisitor_values::{DataFormat, TimeSpan};
 use proptest::prelude::*;
 

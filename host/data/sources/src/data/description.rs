@@ -1,8 +1,8 @@
 //! Turns the parser's description of a file into the form that a step records.
 
 use inquisitor_columns::quantity_in;
-use inquisitor_findings::files::{ColumnRead, ColumnRole, FileRead, Label, Logger, Role, Zone};
-use inquisitor_findings::units;
+use inquisitor_model::files::{ColumnRead, ColumnRole, FileRead, Label, Logger, Role, Zone};
+use inquisitor_model::units;
 use inquisitor_substrate::description::{self, Description, ZoneOrigin};
 use inquisitor_substrate::roles;
 use inquisitor_values::Timestamp;

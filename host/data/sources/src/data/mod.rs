@@ -6,11 +6,11 @@ mod original;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_findings::files::FileRead;
-use inquisitor_findings::loss::Loss;
-use inquisitor_findings::reading::Observation;
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::recording::MAX_KEPT_FILE_BYTES;
+use inquisitor_model::files::FileRead;
+use inquisitor_model::loss::Loss;
+use inquisitor_model::reading::Observation;
 use inquisitor_net::redact::Redactor;
 use inquisitor_resources::shares::Share;
 use inquisitor_resources::threads::StopOnDrop;

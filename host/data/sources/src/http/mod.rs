@@ -24,13 +24,13 @@ use std::fs::File;
 use std::io::Seek as _;
 
 use async_trait::async_trait;
-use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_model::cause::Cause;
+use inquisitor_model::loss::{Loss, Part};
 use inquisitor_net::{Grants, HostHeaders};
 use inquisitor_substrate::batch::{MAX_BATCH_ROWS, Selection, SourceError};
-use inquisitor_substrate::file::Origin;
-use inquisitor_substrate::file::declare_nested_times;
+use inquisitor_substrate::file::{Origin, declare_nested_times};
 use inquisitor_substrate::table::Table;
 use inquisitor_values::{InquiryId, Timestamp};
 use url::Url;

@@ -6,8 +6,8 @@ use std::io::{self, Seek as _};
 
 use http::header::ETAG;
 use http::{HeaderValue, StatusCode};
-use inquisitor_findings::legacy::losses::of_failure;
-use inquisitor_findings::loss::{Cause, PagingProblem};
+use inquisitor_model::cause::{Cause, PagingProblem};
+use inquisitor_model::legacy::losses::of_failure;
 use inquisitor_values::Failure;
 use tokio::io::AsyncWriteExt as _;
 use tokio::time::{Instant, timeout_at};

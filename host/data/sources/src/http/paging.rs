@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use http::{HeaderName, HeaderValue, Response, StatusCode};
-use inquisitor_findings::loss::PagingProblem;
+use inquisitor_model::cause::PagingProblem;
 use inquisitor_net::redact::REDACTED;
 use url::Url;
 

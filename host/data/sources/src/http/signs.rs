@@ -1,7 +1,7 @@
 //! Detects indications that more pages exist, in the JSON around the rows and in the headers.
 
 use http::HeaderMap;
-use inquisitor_findings::loss::{MAX_SIMILAR, PagingProblem};
+use inquisitor_model::cause::{MAX_SIMILAR, PagingProblem};
 use inquisitor_substrate::parameters::nearest;
 use serde_json::value::RawValue;
 
@@ -392,7 +392,7 @@ fn plain(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_findings::legacy::losses::sentence;
+    use inquisitor_model::legacy::losses::sentence;
 
     use super::*;
 

@@ -9,8 +9,8 @@ mod values;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use inquisitor_findings::loss::Loss;
 use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_model::loss::Loss;
 use inquisitor_net::Grants;
 use inquisitor_substrate::batch::Source;
 use inquisitor_substrate::file::{Opened, Origin};

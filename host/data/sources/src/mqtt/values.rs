@@ -8,8 +8,8 @@
 //! keep their JSON type. In the row decoder, each column has one declared type, and a list is split before a
 //! pointer could lead into it.
 
-use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::cause::MessageProblem;
 use inquisitor_substrate::message::unpacked;
 use inquisitor_values::Timestamp;
 use serde::Deserialize;

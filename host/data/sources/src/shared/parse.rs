@@ -5,8 +5,8 @@ use std::fs::File;
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 
-use inquisitor_findings::legacy::steps::UNREADABLE_ROW;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::legacy::steps::UNREADABLE_ROW;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::Source;

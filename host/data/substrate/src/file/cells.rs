@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use inquisitor_findings::loss::{CellProblem, Excerpt, RowFault};
+use inquisitor_model::cause::{CellProblem, Excerpt, RowFault};
 use inquisitor_units::OVERLOAD;
 
 use super::dialect::Dialect;

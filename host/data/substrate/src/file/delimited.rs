@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use inquisitor_findings::loss::{Cause, DecimalComma, RowFault};
+use inquisitor_model::cause::{Cause, DecimalComma, RowFault};
 
 use super::content::Input;
 use super::fields::{Fields, Span, split_first_line};

@@ -3,7 +3,7 @@
 
 use std::io::{self, BufRead, BufReader, ErrorKind};
 
-use inquisitor_findings::explanation::Explanation;
+use inquisitor_model::explanation::Explanation;
 
 use super::content::Input;
 use super::limits::{BUFFER_BYTES, MAX_LINE_BYTES};

@@ -4,8 +4,8 @@
 use std::path::Path;
 
 use encoding_rs::Encoding;
-use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::explanation::Explanation;
 use inquisitor_values::{Parameter, Setting};
 use jiff::fmt::strtime;
 use jiff::tz::TimeZone;

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use inquisitor_findings::loss::{Cause, Excerpt, Place, RowFault};
+use inquisitor_model::cause::{Cause, Excerpt, Place, RowFault};
 
 use super::fields::{Fields, Span, split_first_line};
 

@@ -5,8 +5,8 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use inquisitor_findings::explanation::Explanation;
-use inquisitor_findings::loss::{Cause, Excerpt, UnreadableRow};
+use inquisitor_model::cause::{Cause, Excerpt, UnreadableRow};
+use inquisitor_model::explanation::Explanation;
 use inquisitor_units::OVERLOAD;
 use parking_lot::Mutex;
 
@@ -239,7 +239,7 @@ impl FileRecords {
                 column_states[column]
                     .first_unit
                     .clone()
-                    .filter(|unit| inquisitor_findings::units::check_unit(unit).is_ok())
+                    .filter(|unit| inquisitor_model::units::check_unit(unit).is_ok())
             };
             read.unit = read.unit.or_else(of_rows);
             description.columns_read.push(read);

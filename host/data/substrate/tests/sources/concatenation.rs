@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::common::{batches, log_of, open_text};
-use inquisitor_findings::loss::{Cause, Place};
+use inquisitor_model::cause::{Cause, Place};
 use inquisitor_substrate::batch::{Selection, Source};
 use inquisitor_substrate::{OpenError, concatenate};
 use serde_json::json;
+
+use crate::common::{batches, log_of, open_text};
 
 fn record(texts: &[&str]) -> Result<Arc<dyn Source>, OpenError> {
     let part = |(text, name): (&&str, &str)| (name.to_owned(), open_text(name, text, &json!({})).1.unwrap());

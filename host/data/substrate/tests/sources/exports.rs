@@ -3,11 +3,12 @@
 
 use std::fmt::Write as _;
 
-use crate::common::{export, log_of, open_text, rows};
-use inquisitor_findings::loss::{Cause, Excerpt, Place};
+use inquisitor_model::cause::{Cause, Excerpt, Place};
 use inquisitor_substrate::batch::{Scalar, Selection};
 use inquisitor_substrate::description::{ColumnRead, Skipped};
 use serde_json::json;
+
+use crate::common::{export, log_of, open_text, rows};
 
 const RECORD: [&str; 3] =
     ["2026-03-22T08:00:00Z 4.6", "2026-03-22T08:10:00Z -0.5", "2026-03-22T08:20:00Z 12"];

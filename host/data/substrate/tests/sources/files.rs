@@ -4,11 +4,12 @@ use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::Path;
 
-use crate::common::{batches, file, open_text, rows, table};
-use inquisitor_findings::legacy::losses::sentence;
+use inquisitor_model::legacy::losses::sentence;
 use inquisitor_substrate::batch::{Scalar, Selection, SourceError};
 use inquisitor_substrate::{OpenError, open};
 use serde_json::{Value, json};
+
+use crate::common::{batches, file, open_text, rows, table};
 
 fn text_of(name: &str, text: &str, parameters: &Value) -> String {
     let (_folder, source) = open_text(name, text, parameters);

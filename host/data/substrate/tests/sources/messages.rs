@@ -3,8 +3,8 @@
 
 use std::io::Write as _;
 
-use inquisitor_findings::legacy::losses::sentence;
-use inquisitor_findings::loss::{Cause, Excerpt, Place, PointProblem, RowFault};
+use inquisitor_model::cause::{Cause, Excerpt, Place, PointProblem, RowFault};
+use inquisitor_model::legacy::losses::sentence;
 use inquisitor_substrate::batch::{Scalar, Selection};
 use inquisitor_substrate::file::{Opened, Origin, TextFormat};
 use inquisitor_substrate::message::{Decoded, Decoder, MAX_BYTES, Message, Refused};

@@ -1,7 +1,7 @@
 //! A cell or row that cannot be read gets a marker with its time, and does not cause any other row to be
 //! lost.
 
-use inquisitor_findings::legacy::losses::sentence;
+use inquisitor_model::legacy::losses::sentence;
 use inquisitor_substrate::batch::{Scalar, Selection, Source};
 use serde_json::{Value, json};
 

@@ -4,11 +4,12 @@
 //! its E_n is at most 1 (M. G. Cox 2002, "The evaluation of key comparison data", Metrologia 39, 589–595; ISO
 //! 13528).
 
-use super::TestFigures;
-use crate::arbitration::Input;
-use crate::coverage::Uncertainty;
+use inquisitor_model::finding::{Contribution, TestConclusion, TestRefusal};
+use inquisitor_statistics::arbitration::Input;
+use inquisitor_statistics::coverage::Uncertainty;
+use inquisitor_statistics::hypothesis::TestFigures;
+
 use crate::estimate::Estimated;
-use crate::finding::{Contribution, TestConclusion, TestRefusal};
 
 /// Compares each instrument of an estimate with the estimate, or with the instrument `reference` if one is
 /// given. If `only` is not empty, only the instruments in it are compared.

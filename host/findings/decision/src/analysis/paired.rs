@@ -2,12 +2,12 @@
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{StatisticalTest, Term, TestKind};
+use inquisitor_model::finding::{PairedBy, Regressor, TestConclusion, TestRefusal, TestResult};
+use inquisitor_statistics::arithmetic::{self, Spread, Squared, count};
+use inquisitor_statistics::coverage::Uncertainty;
+use inquisitor_statistics::hypothesis::{TestFigures, correlation, regression};
 
 use super::parameters::TestParameters;
-use super::{TestFigures, correlation, regression};
-use crate::arithmetic::{self, Spread, Squared, count};
-use crate::coverage::Uncertainty;
-use crate::finding::{PairedBy, Regressor, TestConclusion, TestRefusal, TestResult};
 use crate::pairing::{Pairing, Place, Readings};
 
 /// The values of x and of y.
@@ -45,7 +45,7 @@ pub(super) fn of_calculated(
     };
     let Some((x, y)) = x.zip(given.text("quantity")?.or(default)) else { return Ok(None) };
     let is_calculated =
-        |name: &str| pairing.formulas.get(name).is_some() || crate::pairing::variable(plan, name).is_some();
+        |name: &str| pairing.formulas.get(name).is_some() || crate::formula::variable(plan, name).is_some();
     if !is_calculated(x) && !is_calculated(y) {
         return Ok(None);
     }

@@ -1,10 +1,10 @@
 //! Validates the parameters of a statistical test.
 
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::finding::TestParameterError;
 use serde_json::Value;
 
 use super::DEFAULT_ALPHA;
-use crate::finding::TestParameterError;
 
 fn unknown(test: &str, name: &str, known: &[&str]) -> TestParameterError {
     let known = known.iter().map(|name| (*name).to_owned()).collect();

@@ -8,11 +8,12 @@
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{Regressor, TestRefusal};
+use inquisitor_statistics::hypothesis::NamedValues;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::parameters::TestParameters;
-use super::{MAX_GROUPS, NamedValues, paired};
-use crate::finding::{Regressor, TestRefusal};
+use super::{MAX_GROUPS, paired};
 use crate::groups::{Group, Moments, by_instrument, mean_time, mean_value, of_quantity};
 use crate::pairing::Pairing;
 use crate::table::{Row, Table};
@@ -187,7 +188,7 @@ impl<'t, 'a> Samples<'t, 'a> {
             None | Some("time") => Ok(self.against_time(group)),
             Some("position") => {
                 let y = values(self.table, group);
-                let x = (0..y.len()).map(crate::arithmetic::count).collect();
+                let x = (0..y.len()).map(inquisitor_statistics::arithmetic::count).collect();
                 Ok((x, y, Regressor::Position))
             }
             Some(other) => Err(TestRefusal::UnknownRegressor { x: other.to_owned() }),
@@ -212,7 +213,8 @@ impl<'t, 'a> Samples<'t, 'a> {
         rows.sort_unstable();
         let mut x = Vec::with_capacity(rows.len());
         for row in &rows {
-            let value = self.table.attributes(*row).get(name).and_then(crate::reading::Value::as_f64);
+            let value =
+                self.table.attributes(*row).get(name).and_then(inquisitor_model::reading::Value::as_f64);
             x.push(value.filter(|value| value.is_finite()).ok_or_else(|| TestRefusal::MissingAttribute {
                 step: self.table.observed(*row).step.clone(),
                 attribute: name.to_owned(),

@@ -16,11 +16,11 @@
 //! distance, in the axiom's unit.
 
 use inquisitor_manifest::spec::Center;
+use inquisitor_statistics::arithmetic;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::comparable::comparable;
-use super::judged::Judged;
-use crate::arithmetic;
+use crate::exclusions::Judged;
 use crate::groups::{Group, Moments, by_instrument, mean_time, mean_value};
 use crate::table::{Row, Table};
 use crate::trace::INTERVALS_SEEN;

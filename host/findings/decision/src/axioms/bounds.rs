@@ -1,9 +1,10 @@
 //! Bounds: the value lies between a lower and an upper bound, both inclusive.
 
-use super::judged::Judged;
-use crate::finding::EvaluationError;
+use inquisitor_model::finding::EvaluationError;
+use inquisitor_model::units::Converters;
+
+use crate::exclusions::Judged;
 use crate::table::Table;
-use crate::units::Converters;
 
 /// A lower and an upper bound.
 #[derive(Debug, Clone, Copy, PartialEq)]

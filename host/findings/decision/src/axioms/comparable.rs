@@ -1,10 +1,11 @@
 //! Selects the readings that a rate axiom or an agreement axiom compares with each other.
 
-use super::judged::Judged;
-use crate::finding::EvaluationError;
+use inquisitor_model::finding::EvaluationError;
+use inquisitor_model::units::Converter;
+
+use crate::exclusions::Judged;
 use crate::groups::{Group, group};
 use crate::table::Table;
-use crate::units::Converter;
 
 /// Returns the numeric readings of a quantity that are not excluded yet, grouped by instrument. Also returns
 /// the converter from the quantity's unit to the axiom's unit. Readings that cannot be expressed in the

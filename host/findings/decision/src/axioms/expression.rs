@@ -13,15 +13,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use cel::common::types::{CelDouble, CelInt, CelNull, CelString};
 use cel::common::value::CowVal;
 use cel::context::VariableResolver;
+use inquisitor_model::finding::{EvaluationError, NotApplied, Rule};
+use inquisitor_model::reading::Value;
 use inquisitor_values::TimeSpan;
 use inquisitor_values::text::shorten;
 
-use super::judged::Judged;
 use super::language::{Compiled, with_stack};
 use super::metered::{MAX_STEPS, Unevaluated, stable_message};
-use crate::finding::{EvaluationError, NotApplied, Rule};
+use crate::exclusions::Judged;
 use crate::groups::{Group, Moments, by_instrument, group, mean_value, of_quantity};
-use crate::reading::Value;
 use crate::table::{Place, Row, Table};
 
 /// Longest error text that is kept.

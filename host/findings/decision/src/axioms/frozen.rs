@@ -5,7 +5,7 @@
 
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use super::judged::Judged;
+use crate::exclusions::Judged;
 use crate::groups::{by_channel, group};
 use crate::table::Table;
 

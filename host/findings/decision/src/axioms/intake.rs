@@ -4,14 +4,14 @@
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{EvaluationError, Rule};
+use inquisitor_model::units::check_unit;
 
-use super::judged::Judged;
 use super::nature;
 use crate::calibration::Calibrations;
 use crate::channels;
-use crate::finding::{EvaluationError, Rule};
+use crate::exclusions::Judged;
 use crate::table::{MAX_MAGNITUDE, Place, Row, Table};
-use crate::units::check_unit;
 
 /// Excludes malformed readings, and converts the other readings to the quantity's unit. A series for which
 /// [`is_final`] returns true is skipped, so any new check must also be added to that function.
@@ -29,7 +29,7 @@ pub(super) fn intake<'a>(
     let magnitude = judged.rule(None, Rule::FiniteValue { max_magnitude: MAX_MAGNITUDE });
     let uncertainty = judged.rule(None, Rule::ValidUncertainty);
     let confidence = judged.rule(None, Rule::ValidConfidence);
-    let mut converters = crate::units::Converters::new();
+    let mut converters = inquisitor_model::units::Converters::new();
     let mut wrong_units: BTreeMap<u32, EvaluationError> = BTreeMap::new();
     let mut possible: BTreeMap<(u32, u32), Option<nature::Range>> = BTreeMap::new();
     let is_continuous = plan.is_continuous();
@@ -50,7 +50,7 @@ pub(super) fn intake<'a>(
             judged.exclude(row, magnitude, None);
             return None;
         }
-        if crate::reading::is_overload(table.raw[i]) {
+        if inquisitor_model::reading::is_overload(table.raw[i]) {
             let rule = judged.rule(None, Rule::NoOverload);
             judged.exclude(row, rule, None);
             // A value that signals an overload is beyond the limits in any unit, so it needs no conversion.

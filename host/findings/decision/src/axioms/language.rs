@@ -36,10 +36,10 @@ use cel::common::ast::{EntryExpr, Expr, IdedExpr};
 use cel::common::value::CowVal;
 use cel::context::VariableResolver;
 use cel::{ExecutionError, Program, Value};
+use inquisitor_model::finding::ExpressionError;
 use inquisitor_values::text::shorten;
 
 use super::metered::{MAX_STEPS, Metered, Unevaluated};
-use crate::finding::ExpressionError;
 
 /// Longest expression in bytes.
 pub const MAX_EXPRESSION_BYTES: usize = 4 << 10;

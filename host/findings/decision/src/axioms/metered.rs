@@ -17,9 +17,8 @@ use cel::common::types::{self, CelBool, CelBytes, CelInt, CelList, CelMap, CelOp
 use cel::common::value::{CowVal, StaticVal, Val};
 use cel::context::VariableResolver;
 use cel::{Context, Env, ExecutionError, Value};
+use inquisitor_model::finding::ExpressionError;
 use regex::{Regex, RegexBuilder};
-
-use crate::finding::ExpressionError;
 
 /// The maximum number of steps that evaluating an expression may take for one reading.
 pub const MAX_STEPS: u64 = 20_000;

@@ -21,7 +21,6 @@ mod comparable;
 pub mod expression;
 pub mod frozen;
 mod intake;
-mod judged;
 pub mod language;
 pub mod metered;
 mod nature;
@@ -31,11 +30,11 @@ use std::sync::atomic::AtomicBool;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Axiom;
+use inquisitor_model::finding::{NotApplied, Rule};
 
 use self::intake::intake;
-pub(crate) use self::judged::Judged;
 use crate::calibration::Calibrations;
-use crate::finding::{NotApplied, Rule};
+use crate::exclusions::Judged;
 use crate::table::Table;
 
 /// Applies the axioms to all readings and returns the exclusions. Also fills in `table` with each reading's

@@ -1,9 +1,8 @@
 //! Physically impossible values, which are excluded regardless of the manifest. Devices report such values
 //! when a sensor is broken.
 
+use inquisitor_model::finding::Rule;
 use inquisitor_values::{TimeSpan, Timestamp};
-
-use crate::finding::Rule;
 
 /// How far a device's clock may be ahead of the host's clock. The limit is a day, because some devices are
 /// set to the wrong time zone.

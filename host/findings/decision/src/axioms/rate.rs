@@ -22,11 +22,11 @@
 //! single suspect whose value is their mean. The margin of an excluded reading is the excess over the allowed
 //! change from the anchor it was compared with, in the axiom's unit.
 
+use inquisitor_statistics::arithmetic::mean;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::comparable::comparable;
-use super::judged::Judged;
-use crate::arithmetic::mean;
+use crate::exclusions::Judged;
 use crate::groups::by_channel;
 use crate::table::{Row, Table};
 

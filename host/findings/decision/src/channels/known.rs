@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_model::finding::Unjudged;
+use inquisitor_model::reading::{CHANNEL_COUNT, MISSING, Value};
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::name::subject_name;
-use crate::finding::Unjudged;
-use crate::reading::{CHANNEL_COUNT, MISSING, Value};
+use crate::revisions::{name_after_edit, reads_alike};
 use crate::table::{Row, Table};
 
 /// The most channels of an inquiry, beside the first of each instrument. A finding has to fit into one log entry.
@@ -35,8 +36,7 @@ struct OfInstrument {
 
 impl OfInstrument {
     /// Adds the channel of a row, if it is within the limits. `room` counts down from [`MAX_CHANNELS`].
-    fn add(&mut self, instrument: &str, channel: &str, time: Timestamp, room: &mut usize) {
-        let subject = subject_name(instrument, channel);
+    fn add(&mut self, subject: String, channel: &str, time: Timestamp, room: &mut usize) {
         if self.subjects.contains_key(&subject) {
             return;
         }
@@ -77,7 +77,7 @@ impl Channels {
                 continue;
             }
             let own = self.0.entry(quantity.to_owned()).or_default().entry(id.to_owned()).or_default();
-            own.add(id, channel, table.heard(row), &mut room);
+            own.add(plan.channel_name(id, channel), channel, table.heard(row), &mut room);
             own.stated = own.stated.max(stated_count(table, row));
         }
         if !self.is_empty() {
@@ -126,10 +126,15 @@ impl Channels {
         instruments.filter(|(_, own)| !own.is_single()).map(|(id, _)| id.as_str()).collect()
     }
 
-    /// Forgets the channels of the instruments that `keeps` rejects.
-    pub(crate) fn retain(&mut self, keeps: impl Fn(&str) -> bool) {
+    /// Keeps the channels that go on after an edit, with the names that they have in the plan `after`.
+    pub(crate) fn hand_over(&mut self, before: &Plan, after: &Plan) {
         for instruments in self.0.values_mut() {
-            instruments.retain(|id, _| keeps(id));
+            instruments.retain(|id, _| reads_alike(before, after, id));
+            for own in instruments.values_mut() {
+                let subjects = own.subjects.iter();
+                own.subjects =
+                    subjects.map(|(name, since)| (name_after_edit(before, after, name), *since)).collect();
+            }
         }
     }
 
@@ -148,14 +153,14 @@ impl Channels {
     }
 
     /// Returns the subject of a row, or `None` if its channel exceeds a limit.
-    pub(crate) fn subject_of<'s>(&'s self, table: &Table<'s>, row: Row) -> Option<&'s str> {
+    pub(crate) fn subject_of<'s>(&'s self, plan: &Plan, table: &Table<'s>, row: Row) -> Option<&'s str> {
         let (quantity, id) = names(table, row);
         if let Some(own) = self.several(quantity, id)
             && let Some(channel) = table.channel(row)
         {
             return own
                 .subjects
-                .get_key_value(&subject_name(id, channel))
+                .get_key_value(&plan.channel_name(id, channel))
                 .map(|(subject, _)| subject.as_str());
         }
         Some(id)

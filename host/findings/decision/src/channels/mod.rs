@@ -1,13 +1,11 @@
 //! Channels: several sensors that one instrument reads under the same quantity.
 //!
-//! A requirement judges each channel as a subject of its own, named `INSTRUMENT@[CHANNEL]`. Otherwise each good reading
+//! A requirement judges each channel as a subject of its own, under its [name](inquisitor_model::subject). Otherwise each good reading
 //! of one freezer would end the excursion or the silence of another. A single channel goes by its instrument's id.
 
 mod edits;
 mod known;
-mod name;
 
 pub(crate) use self::edits::times_of_channels;
 pub(crate) use self::known::{Channels, is_missed_poll};
 pub use self::known::{MAX_CHANNELS, MAX_NAME_BYTES};
-pub use self::name::{Instruments, belongs_to, subject_name};

@@ -12,16 +12,16 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_model::finding::{Estimate, Moment, Source};
+use inquisitor_model::units::Converter;
+use inquisitor_statistics::arithmetic::{self, Spread, Squared, count};
+use inquisitor_statistics::coverage::Uncertainty;
 use inquisitor_values::TimeSpan;
 
-use crate::arithmetic::{self, Spread, Squared, count};
-use crate::coverage::Uncertainty;
 use crate::estimate::Estimated;
-use crate::finding::{Estimate, Moment, Source};
 use crate::groups::{Group, of_quantity};
 use crate::table::Table;
 use crate::trace;
-use crate::units::Converter;
 
 /// The minimum number of pairs of readings from which a correlation is computed.
 const MIN_PAIRS: usize = 3;

@@ -7,13 +7,14 @@
 //! the formula applied to the means. Such a formula is evaluated over the whole course for each value of the
 //! error.
 
-use super::formula::Formula;
+use inquisitor_model::finding::NoResult;
+use inquisitor_statistics::arithmetic::{self, Squared};
+use inquisitor_statistics::coverage::Uncertainty;
+use inquisitor_statistics::series::{self, TooShort};
+
 use super::together::Together;
-use crate::arithmetic::{self, Squared};
-use crate::coverage::Uncertainty;
-use crate::finding::NoResult;
+use crate::formula::Formula;
 use crate::over_time::{mean_over_time, timed, weights_over_time, widening};
-use crate::series::{self, TooShort};
 use crate::trace::LONGEST_GAP;
 
 /// The maximum number of cells (bins) into which the moments of a course are grouped.

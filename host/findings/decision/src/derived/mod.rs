@@ -8,8 +8,6 @@
 
 mod correlation;
 mod course;
-pub(crate) mod formula;
-mod formulas;
 mod monte_carlo;
 mod paired;
 mod together;
@@ -18,49 +16,29 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::{Derived, Term, WaveformFigure};
+use inquisitor_manifest::spec::Term;
+use inquisitor_model::finding::{
+    BudgetLine, BudgetSource, DerivedFinding, DerivedNote, DerivedResult, Estimate, MonteCarlo, NoResult,
+    Source,
+};
+use inquisitor_statistics::arithmetic;
+use inquisitor_statistics::budget::{budget_line, combining_to};
+use inquisitor_statistics::coverage::{Uncertainty, factor};
 use inquisitor_values::TimeSpan;
 
 use self::correlation::{Measured, correlations};
 use self::course::{Input, OverTime, Results};
-use self::formula::Formula;
-pub(crate) use self::formulas::Formulas;
 use self::monte_carlo::Correlated;
 use self::together::Together;
-use crate::arithmetic;
-use crate::coverage::{Uncertainty, factor};
 use crate::estimate::{Estimated, Meaning};
-use crate::finding::{
-    BudgetLine, BudgetSource, DerivedFinding, DerivedNote, DerivedResult, Estimate, FormulaError,
-    FormulaTerm, MonteCarlo, NoResult, Source,
-};
+use crate::formula::Formula;
+use crate::formula::measured::{Converted, Known, in_measured};
 use crate::groups::Group;
 use crate::requirements::Evidence;
 use crate::trace::traces;
 
 /// The fraction of its uncertainty by which a quantity is shifted to find a sensitivity coefficient.
 const STEP: f64 = 0.01;
-
-/// Parses a formula and returns the quantities that it uses.
-///
-/// # Errors
-/// If the text is not a valid formula.
-pub fn check_formula(text: &str) -> Result<Vec<String>, FormulaError> {
-    Formula::new(text).map(|formula| formula.names)
-}
-
-/// A quantity that formulas may use.
-#[derive(Clone)]
-struct Known<'a> {
-    name: String,
-    unit: &'a str,
-    value: f64,
-    /// The zero point of the quantity's scale in the base unit, such as 273.15 K for °C. It is 0 for a
-    /// temperature difference in any unit.
-    zero: f64,
-    /// A formula that computes this quantity from measured quantities only.
-    formula: Formula,
-}
 
 /// Calculates every derived quantity of the plan. A derived quantity may use the derived quantities listed
 /// before it. Stops early once `stop` is set.
@@ -125,90 +103,8 @@ fn of_single_instruments(evidence: &Evidence<'_, '_>) -> Vec<Estimated> {
     names.into_iter().filter_map(estimate).collect()
 }
 
-/// The quantities that a formula names.
-fn used<'a>(formula: &Formula, known: &[Known<'a>]) -> Result<Vec<Known<'a>>, NoResult> {
-    let find = |name: &String| {
-        let term = Term::parse(name);
-        let Some(base) = known.iter().find(|known| known.name == term.quantity) else {
-            return Err(NoResult::InputUndetermined { quantity: term.quantity.to_owned() });
-        };
-        Ok(match term.figure {
-            _ if term.is_plain() => base.clone(),
-            None | Some(WaveformFigure::Rms) => Known::new(name, base.unit, base.value),
-            Some(WaveformFigure::PeakToPeak) => Known { zero: 0.0, ..Known::new(name, base.unit, 1.0) },
-            Some(WaveformFigure::RiseTime) => Known::new(name, "s", 1.0),
-        })
-    };
-    formula.names.iter().map(find).collect()
-}
-
-impl<'a> Known<'a> {
-    fn new(name: &str, unit: &'a str, value: f64) -> Self {
-        let zero = formula::zero_point(unit);
-        Self { name: name.to_owned(), unit, value, zero, formula: Formula::quantity(name) }
-    }
-}
-
 fn without_interval(estimate: &Estimate) -> NoResult {
     NoResult::InputWithoutInterval { quantity: estimate.quantity.clone(), cause: estimate.no_interval_detail }
-}
-
-/// A formula rewritten in terms of measured quantities. Each input is in its own unit, and the result is in
-/// the declared unit.
-struct Converted {
-    formula: Formula,
-    /// Zero point of the result's scale.
-    zero: f64,
-    /// Remarks for the reader of the finding.
-    notes: Vec<DerivedNote>,
-}
-
-fn in_measured(derived: &Derived, known: &[Known<'_>]) -> Result<Converted, NoResult> {
-    let formula = Formula::new(&derived.expression)?;
-    let used = used(&formula, known)?;
-    let units: Vec<&str> = used.iter().map(|known| known.unit).collect();
-    let Some((scales, of_result)) = formula.scales(&units, &derived.unit) else {
-        let term =
-            |known: &Known<'_>| FormulaTerm { quantity: known.name.clone(), unit: known.unit.to_owned() };
-        let note = DerivedNote::PlainNumbers { terms: used.iter().map(term).collect() };
-        let parts: Vec<Formula> =
-            used.iter().map(|known| known.formula.clone().scaled(formula::angle(known.unit), 0.0)).collect();
-        let zero = formula::zero_point(&derived.unit);
-        return Ok(Converted { formula: formula.substitute(&parts)?, zero, notes: vec![note] });
-    };
-    // The formula is dimensionally consistent, so temperatures are measured from absolute zero.
-    let mut stack = Vec::new();
-    let mut result = |zero: f64, rise: f64| {
-        let value = |(known, scale): (&Known<'_>, &f64)| {
-            let rise = if known.zero == 0.0 { 0.0 } else { rise };
-            known.value * scale + zero * known.zero + rise
-        };
-        formula.evaluate(&used.iter().zip(&scales).map(value).collect::<Vec<_>>(), &mut stack)
-    };
-    // If the result is a temperature difference, it has no zero point. A difference is recognized because it
-    // stays the same when all input temperatures rise by the same amount.
-    let zero = match formula::zero_point(&derived.unit) {
-        zero if zero != 0.0 && result(1.0, 1.0) - result(1.0, 0.0) > 0.5 => zero,
-        _ => 0.0,
-    };
-    let mut notes = Vec::new();
-    let absolute = (result(1.0, 0.0) - zero) / of_result;
-    let plain = result(0.0, 0.0) / of_result;
-    if (absolute - plain).abs() > 1e-6 * absolute.abs().max(plain.abs()) {
-        notes.push(DerivedNote::AbsoluteTemperatures {
-            quantity: derived.quantity.clone(),
-            plain_value: plain,
-            unit: derived.unit.clone(),
-        });
-    }
-    if units.contains(&"%") {
-        notes.push(DerivedNote::PercentAsShare { quantity: derived.quantity.clone() });
-    }
-    let parts = used.iter().zip(&scales);
-    let parts: Vec<Formula> =
-        parts.map(|(known, scale)| known.formula.clone().scaled(*scale, known.zero)).collect();
-    let formula = formula.substitute(&parts)?.scaled(1.0 / of_result, -zero / of_result);
-    Ok(Converted { formula, zero, notes })
 }
 
 /// Calculates the formula's result from the estimates of its quantities. If all quantities have a time series
@@ -317,9 +213,9 @@ impl Propagation<'_> {
                 Source::Other
             };
             let part = Uncertainty { standard: part.abs(), ..input.uncertainty };
-            BudgetLine::new(BudgetSource::Quantity { quantity: name.clone() }, evaluation, part)
+            budget_line(BudgetSource::Quantity { quantity: name.clone() }, evaluation, part)
         });
-        let in_time = BudgetLine::new(BudgetSource::ChangesOverRecord, Source::Readings, scatter);
+        let in_time = budget_line(BudgetSource::ChangesOverRecord, Source::Readings, scatter);
         let lines: Vec<BudgetLine> = lines.chain([in_time]).collect();
         let result = if monte_carlo.agrees {
             DerivedResult {
@@ -329,7 +225,7 @@ impl Propagation<'_> {
                 coverage_factor: factor(uncertainty.degrees_of_freedom),
                 expanded_uncertainty: uncertainty.expanded(),
                 monte_carlo,
-                budget: BudgetLine::combining_to(uncertainty.standard, lines, BudgetSource::Correlation),
+                budget: combining_to(uncertainty.standard, lines, BudgetSource::Correlation),
                 notes: Vec::new(),
                 notes_details: notes,
             }
@@ -345,11 +241,7 @@ impl Propagation<'_> {
                 coverage_factor: drawn.expanded / drawn.standard,
                 expanded_uncertainty: drawn.expanded,
                 monte_carlo,
-                budget: BudgetLine::combining_to(
-                    drawn.standard,
-                    lines,
-                    BudgetSource::CurvatureAndCorrelation,
-                ),
+                budget: combining_to(drawn.standard, lines, BudgetSource::CurvatureAndCorrelation),
                 notes: Vec::new(),
                 notes_details: notes,
             }

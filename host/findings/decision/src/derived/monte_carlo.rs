@@ -5,13 +5,13 @@
 //! together, from the joint distribution of the same kind (6.4.8). Trials are made in blocks until mean,
 //! standard deviation and both ends of the interval are stable to a hundredth of the uncertainty (7.9.4).
 
+use inquisitor_model::finding::MonteCarlo;
+use inquisitor_statistics::arithmetic::{Spread, Squared, count};
+use inquisitor_statistics::coverage::{LEVEL, Uncertainty};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::course::{Input, Results};
-use crate::arithmetic::{Spread, Squared, count};
-use crate::coverage::{LEVEL, Uncertainty};
-use crate::finding::MonteCarlo;
 
 /// The number of trials in a block.
 const BLOCK: usize = 10_000;
@@ -184,7 +184,7 @@ impl Random {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::derived::formula::Formula;
+    use crate::formula::Formula;
 
     fn known(value: f64, standard: f64) -> Input {
         Input { value, uncertainty: Uncertainty::known(standard) }

@@ -3,13 +3,14 @@
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Derived;
+use inquisitor_model::finding::{DerivedNote, DerivedResult, NoInterval, NoResult, PairedBy};
+use inquisitor_statistics::coverage::Uncertainty;
 
 use super::course::{Input, OverTime};
-use super::{Converted, Propagation, seed};
-use crate::coverage::Uncertainty;
-use crate::finding::{DerivedNote, DerivedResult, NoInterval, NoResult, PairedBy};
+use super::{Propagation, seed};
+use crate::combination::Value;
+use crate::formula::measured::Converted;
 use crate::pairing::Pairing;
-use crate::requirements::Value;
 
 /// Returns `None` if the inputs pair by time or by row, so that their estimates give the result.
 pub(super) fn calculate(

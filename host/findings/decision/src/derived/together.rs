@@ -5,11 +5,11 @@
 //! means would be larger than the real difference ever was. A formula over time series is therefore
 //! calculated only at the moments that all of them share.
 
+use inquisitor_model::finding::{Moment, NoResult};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::correlation::{Measured, at_the_moments_of};
 use crate::estimate::MIN_COURSE;
-use crate::finding::{Moment, NoResult};
 use crate::over_time::{mean_over_time, timed};
 use crate::trace::{self, INTERVALS_SEEN, LONGEST_GAP};
 

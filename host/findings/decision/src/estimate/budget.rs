@@ -1,10 +1,12 @@
 //! The breakdown of an estimate: the contribution of each instrument, and the uncertainty budget.
 
+use inquisitor_model::finding::{BudgetLine, BudgetSource, Contribution, Source};
+use inquisitor_statistics::arbitration::{self, Combined, Input};
+use inquisitor_statistics::arithmetic::{self, Squared};
+use inquisitor_statistics::budget::budget_line;
+use inquisitor_statistics::coverage::Uncertainty;
+
 use super::estimator::{Errors, Estimator};
-use crate::arbitration::{self, Combined, Input};
-use crate::arithmetic::{self, Squared};
-use crate::coverage::Uncertainty;
-use crate::finding::{BudgetLine, BudgetSource, Contribution, Source};
 use crate::trace::Trace;
 
 /// The maximum number of instruments that an uncertainty budget lists individually.
@@ -57,7 +59,7 @@ impl Estimator<'_, '_> {
         for (((trace, errors), input), weight) in traces.iter().zip(errors).zip(inputs).zip(weights) {
             let id = self.table.instruments[trace.instrument as usize];
             let stated = errors.stated.unwrap_or(0.0);
-            lines.push(BudgetLine::new(
+            lines.push(budget_line(
                 BudgetSource::Accuracy { instrument: id.to_owned() },
                 Source::Other,
                 Uncertainty::known(weight * stated),
@@ -70,14 +72,14 @@ impl Estimator<'_, '_> {
                 let degrees_of_freedom = own.degrees_of_freedom * share.squared().squared();
                 let scatter = Uncertainty { standard: weight * scatter, degrees_of_freedom };
                 let source = BudgetSource::Scatter { instrument: id.to_owned() };
-                lines.push(BudgetLine::new(source, Source::Readings, scatter));
+                lines.push(budget_line(source, Source::Readings, scatter));
             }
         }
         if lines.len() > 2 * MAX_BUDGET {
             let others =
                 lines.drain(2 * MAX_BUDGET..).map(|line| Uncertainty::known(line.standard_uncertainty));
             let others = Uncertainty::combined(others);
-            lines.push(BudgetLine::new(BudgetSource::OtherInstruments, Source::Other, others));
+            lines.push(budget_line(BudgetSource::OtherInstruments, Source::Other, others));
         }
         let of_instruments = lines.len();
         for (reference, name) in (0..).zip(&self.calibrations.references) {
@@ -86,7 +88,7 @@ impl Estimator<'_, '_> {
             });
             let part = Uncertainty::known(arithmetic::sum(part));
             let source = BudgetSource::Reference { name: (*name).to_owned() };
-            lines.push(BudgetLine::new(source, Source::Other, part));
+            lines.push(budget_line(source, Source::Other, part));
         }
         let unexplained = |lines: &[BudgetLine]| {
             combined.uncertainty.standard.squared()
@@ -100,12 +102,12 @@ impl Estimator<'_, '_> {
         let rest = unexplained(&lines).max(0.0).sqrt();
         if rest > 1e-6 * combined.uncertainty.standard && inputs.len() > 1 {
             let rest = Uncertainty { standard: rest, ..combined.uncertainty };
-            lines.push(BudgetLine::new(BudgetSource::DifferencesBetweenInstruments, Source::Readings, rest));
+            lines.push(budget_line(BudgetSource::DifferencesBetweenInstruments, Source::Readings, rest));
         }
         let rounded = with_rounding(combined.uncertainty, rounding).standard;
         if rounded > combined.uncertainty.standard {
             let rest = (rounded.squared() - combined.uncertainty.standard.squared()).sqrt();
-            lines.push(BudgetLine::new(BudgetSource::DisplayStep, Source::Other, Uncertainty::known(rest)));
+            lines.push(budget_line(BudgetSource::DisplayStep, Source::Other, Uncertainty::known(rest)));
         }
         lines
     }

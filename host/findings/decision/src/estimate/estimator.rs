@@ -1,12 +1,12 @@
 //! The inputs that all estimates of a finding share, and the errors that each instrument states.
 
 use inquisitor_manifest::spec::Arbitration;
+use inquisitor_statistics::arbitration::Input;
+use inquisitor_statistics::arithmetic::mean_of;
+use inquisitor_statistics::column::Column;
+use inquisitor_statistics::coverage::Uncertainty;
 
-use crate::arbitration::Input;
-use crate::arithmetic::mean_of;
 use crate::calibration::Calibrations;
-use crate::column::Column;
-use crate::coverage::Uncertainty;
 use crate::table::{Row, Table};
 use crate::trace::Trace;
 

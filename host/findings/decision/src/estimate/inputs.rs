@@ -1,14 +1,14 @@
 //! Reduces the readings of each instrument to one input of the arbitration: a value with its uncertainty.
 
+use inquisitor_statistics::arbitration::Input;
+use inquisitor_statistics::arithmetic::{self, Squared, count, mean};
+use inquisitor_statistics::column::Column;
+use inquisitor_statistics::coverage::Uncertainty;
+use inquisitor_statistics::series::{self, TooShort};
 use inquisitor_values::TimeSpan;
 
 use super::estimator::Errors;
-use crate::arbitration::Input;
-use crate::arithmetic::{self, Squared, count, mean};
-use crate::column::Column;
-use crate::coverage::Uncertainty;
 use crate::over_time::{mean_over_time, widening};
-use crate::series::{self, TooShort};
 use crate::trace::{Aligned, Trace};
 
 /// The maximum number of iterations in [`common_course`]. Each iteration removes only part of the remaining

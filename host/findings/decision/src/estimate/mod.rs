@@ -3,7 +3,7 @@
 //!
 //! An instrument's own value is the mean of its readings. The accuracy from the instrument or from its
 //! certificate is an error that all its readings share: more readings do not reduce it (GUM 5.2.2, note 1).
-//! Scatter does shrink with more readings, to the extent that they are independent ([`crate::series`]).
+//! Scatter does shrink with more readings, to the extent that they are independent ([`inquisitor_statistics::series`]).
 //!
 //! # Readings over time
 //! Instruments that measure the same changing quantity all see the same changes. These changes are not
@@ -28,6 +28,11 @@ mod moments;
 
 use std::collections::BTreeMap;
 
+use inquisitor_model::finding::{BudgetSource, Estimate, Moment, NoInterval, Refusal, Source, Spot};
+use inquisitor_statistics::arbitration::{self, Combined, Input, Quorum};
+use inquisitor_statistics::budget::{budget_line, with_shares};
+use inquisitor_statistics::course::Course;
+use inquisitor_statistics::coverage::{self, Uncertainty};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use self::budget::with_rounding;
@@ -35,10 +40,6 @@ pub(crate) use self::estimator::{Errors, Estimator};
 pub use self::inputs::MIN_COURSE;
 pub(crate) use self::inputs::Meaning;
 use self::inputs::{distances, repeated};
-use crate::arbitration::{self, Combined, Input, Quorum};
-use crate::course::Course;
-use crate::coverage::{self, Uncertainty};
-use crate::finding::{BudgetLine, BudgetSource, Estimate, Moment, NoInterval, Refusal, Source, Spot};
 use crate::over_time::{mean_over_time, timed};
 use crate::trace::{self, Aligned, Trace};
 
@@ -141,7 +142,7 @@ impl Estimator<'_, '_> {
             _ => None,
         };
         if uncertainty != Some(combined.uncertainty) {
-            let changes = |part| BudgetLine::new(BudgetSource::ChangesOverRecord, Source::Readings, part);
+            let changes = |part| budget_line(BudgetSource::ChangesOverRecord, Source::Readings, part);
             budget.extend(in_time.map(changes));
         }
         let seen = |of_course: bool| {
@@ -202,7 +203,7 @@ impl Estimator<'_, '_> {
                 &combined.weights,
                 quorum,
             ),
-            budget: BudgetLine::with_shares(budget),
+            budget: with_shares(budget),
             since: None,
             course: course.thin(MAX_COURSE),
         };

@@ -1,16 +1,16 @@
 //! Arbitrates the instruments of a quantity at each moment.
 
+use inquisitor_model::finding::Moment;
+use inquisitor_statistics::arbitration::{self, Input, Quorum};
+use inquisitor_statistics::arithmetic::{self, Squared, count};
+use inquisitor_statistics::column::Column;
+use inquisitor_statistics::course::Course;
+use inquisitor_statistics::coverage::Uncertainty;
+use inquisitor_statistics::series;
 use inquisitor_values::Timestamp;
 
 use super::estimator::{Errors, Estimator};
-use crate::arbitration::{self, Input, Quorum};
-use crate::arithmetic::{self, Squared, count};
-use crate::column::Column;
-use crate::course::Course;
-use crate::coverage::Uncertainty;
-use crate::finding::Moment;
 use crate::points::Point;
-use crate::series;
 use crate::trace::{Aligned, Trace};
 
 impl Estimator<'_, '_> {

@@ -26,17 +26,17 @@ use std::sync::OnceLock;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Term, Variable};
+use inquisitor_model::finding::PairedBy;
+use inquisitor_model::reading::{SAMPLE_INTERVAL, StepFailure};
 use inquisitor_values::Timestamp;
 
 pub use self::pairs::{PairedSeries, Pairs, pairs};
 pub(crate) use self::set::{Place, Readings, Set};
 use self::steps::Steps;
 pub(crate) use self::steps::Unset;
-use crate::axioms::Judged;
 use crate::calibration::Calibrations;
-use crate::derived::Formulas;
-use crate::finding::PairedBy;
-use crate::reading::{SAMPLE_INTERVAL, StepFailure};
+use crate::exclusions::Judged;
+use crate::formula::{Formulas, variable};
 use crate::table::{Row, Table};
 use crate::witnesses::measuring;
 
@@ -312,12 +312,6 @@ impl<'t> Pairing<'t> {
         let common = first.iter().filter(|id| several().all(|ids| ids.contains(id)));
         common.map(|id| version(Some(id))).collect()
     }
-}
-
-/// Returns the variable of `for_each` with this name, with its first value.
-pub(crate) fn variable<'p>(plan: &'p Plan, name: &str) -> Option<&'p Variable> {
-    let phases = plan.points.chunk_by(|one, other| one.phase == other.phase);
-    phases.flat_map(|points| &points[0].variables).find(|variable| variable.name == name)
 }
 
 /// Gives each term that a point does not measure the latest earlier step outside any point, such as a zero

@@ -4,15 +4,14 @@ use std::sync::atomic::AtomicBool;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Term;
+use inquisitor_model::finding::PairedBy;
+use inquisitor_model::reading::Observed;
 
 use super::set::NotPaired;
 use super::{Pairing, Set};
 use crate::calibration::Calibrations;
-use crate::derived::Formulas;
-use crate::derived::formula::Formula;
-use crate::finding::PairedBy;
-use crate::reading::Observed;
-use crate::requirements::{Carryover, Part, calculate};
+use crate::combination::{Part, calculate};
+use crate::formula::{Formula, Formulas};
 use crate::table::Table;
 use crate::{axioms, quantity_units};
 
@@ -43,7 +42,7 @@ pub fn pairs(plan: &Plan, observed: &[Observed], x: &str, y: &str) -> Option<Pai
     let units = quantity_units::choose(plan, &table, |_| None);
     let calibrations = Calibrations::new(plan, &table, &units);
     let judged = axioms::judge(plan, &mut table, &units, &calibrations, &AtomicBool::new(false));
-    let formulas = Formulas::new(plan, &table, &units, &Carryover::default());
+    let formulas = Formulas::new(plan, &table, &units, std::iter::empty());
     let pairing = Pairing::new(plan, &table, &judged, &units, &calibrations, &formulas, &[]);
     let of_x = pairing.axis(x, None)?;
     let of_y = pairing.axis(y, None)?;

@@ -3,12 +3,12 @@
 use std::ops::Range;
 
 use inquisitor_manifest::spec::{Term, WaveformFigure};
+use inquisitor_model::finding::Unjudged;
+use inquisitor_model::reading::{self, SAMPLE_INTERVAL};
 use inquisitor_values::Timestamp;
 
 use super::{Pairing, Selection, waveform};
-use crate::finding::Unjudged;
-use crate::reading::{self, SAMPLE_INTERVAL};
-use crate::requirements::{Part, Value};
+use crate::combination::{Part, Value};
 use crate::table::{self, Row};
 
 /// The attribute of a column that lacks some rows of its table. It is equal if the same rows are missing.
@@ -257,7 +257,9 @@ impl Pairing<'_> {
         let seconds: Vec<f64> = match self.table.attributes(first).get(SAMPLE_INTERVAL) {
             Some(interval) => {
                 let interval = interval.as_f64()?;
-                (0..rows.len()).map(|index| interval * crate::arithmetic::count(index)).collect()
+                (0..rows.len())
+                    .map(|index| interval * inquisitor_statistics::arithmetic::count(index))
+                    .collect()
             }
             None => {
                 let start = self.table.time[first as usize];

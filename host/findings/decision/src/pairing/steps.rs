@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_model::reading::StepFailure;
 
-use crate::reading::StepFailure;
 use crate::table::Table;
 
 /// What is known about each step. The lists have the plan's order.

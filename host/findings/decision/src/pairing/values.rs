@@ -1,12 +1,12 @@
 //! The measured and the derived values at each point of a sweep.
 
 use inquisitor_manifest::spec::{Derived, Term};
+use inquisitor_model::finding::{PointCheck, PointFinding, PointValue};
+use inquisitor_statistics::arithmetic::{self, Spread};
 
 use super::{Pairing, Place, Readings, Set};
-use crate::arithmetic::{self, Spread};
-use crate::derived::formula::Formula;
-use crate::finding::{PointCheck, PointFinding, PointValue};
-use crate::requirements::calculate;
+use crate::combination::calculate;
+use crate::formula::Formula;
 
 impl Pairing<'_> {
     /// Returns the results at each point. `checks` has the decisions, each with the index of its point.

@@ -5,9 +5,9 @@
 
 use std::ops::RangeInclusive;
 
-use crate::arithmetic::{self, Squared, count};
-use crate::finding::rise_time::{BINS, FLAT, NUDGE, SETTLED};
-use crate::series::noise;
+use inquisitor_model::finding::rise_time::{BINS, FLAT, NUDGE, SETTLED};
+use inquisitor_statistics::arithmetic::{self, Squared, count};
+use inquisitor_statistics::series::noise;
 
 /// The errors of the two peaks may have opposite signs, as an error of gain has, so they add up.
 pub(super) fn peak_to_peak(values: &[f64], uncertainties: &[f64]) -> (f64, f64) {

@@ -4,6 +4,9 @@ use std::collections::BTreeSet;
 use std::mem::discriminant;
 
 use inquisitor_manifest::spec::Axiom;
+use inquisitor_model::finding::{Decision, Remedy};
+use inquisitor_model::loss::Span;
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::TimeSpan;
 
 use super::decision::{Cause, decide};
@@ -12,9 +15,6 @@ use super::limits::Limits;
 use super::reasons::side_of;
 use super::record::Record;
 use super::subject::Judged;
-use crate::channels::Instruments as _;
-use crate::finding::{Decision, Remedy};
-use crate::loss::Span;
 
 /// The maximum number of distinct cell texts that are suggested for `null_values`. If the unreadable cells
 /// have more distinct texts, these are unlikely to be a logger's codes for a missing reading.
@@ -275,7 +275,7 @@ fn to_digits(value: f64, digits: usize) -> f64 {
 /// Returns a rounded-up `max_loss` that would tolerate the loss. Returns `None` if the data may still arrive,
 /// if the loss has no known start, or if a device was not set. A longer `max_loss` would not mend that device.
 pub(crate) fn max_loss_for(span: &Span) -> Option<TimeSpan> {
-    let is_unset = matches!(span.loss.cause, crate::loss::Cause::SettingFailed { .. });
+    let is_unset = matches!(span.loss.cause, inquisitor_model::cause::Cause::SettingFailed { .. });
     if span.loss.is_recoverable || span.lost_data().is_open() || is_unset {
         return None;
     }
@@ -285,7 +285,7 @@ pub(crate) fn max_loss_for(span: &Span) -> Option<TimeSpan> {
 
 /// Returns the largest number with two significant digits that is strictly below `value`.
 fn rounded_down(value: f64) -> f64 {
-    let step = crate::arithmetic::power_of_ten(libm::log10(value).floor() - 1.0);
+    let step = inquisitor_model::format::power_of_ten(libm::log10(value).floor() - 1.0);
     libm::fma((value / step).ceil(), step, -step)
 }
 

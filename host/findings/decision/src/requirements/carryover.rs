@@ -4,6 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{RequirementFinding, Unjudged};
+use inquisitor_model::loss::Losses;
+use inquisitor_model::subject::Instruments as _;
+use inquisitor_statistics::belief::Departures;
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -12,13 +16,10 @@ use super::limits::Limits;
 use super::sample::Sample;
 use super::side::Side;
 use super::tally::Tally;
-use crate::axioms::Judged;
-use crate::belief::Departures;
-use crate::channels::{Channels, Instruments as _};
+use crate::channels::Channels;
 use crate::dissent::Dissenters;
-use crate::finding::{RequirementFinding, Unjudged};
-use crate::loss::Losses;
-use crate::revisions::{Stints, Terms, id_of, is_calibrated_alike, reads_alike};
+use crate::exclusions::Judged;
+use crate::revisions::{Stints, Terms, is_calibrated_alike, name_after_edit, reads_alike};
 use crate::table::Table;
 
 /// The start time and the current time of a running inquiry.
@@ -154,17 +155,13 @@ impl Carryover {
     }
 
     /// Returns the last value in the summary of a subject, and for each limit the excursion that was in progress then.
-    pub(crate) fn end_of_course(
-        &self,
-        requirement: &str,
-        subject: &str,
-    ) -> Option<(Sample, Vec<Option<Episode>>)> {
+    pub fn end_of_course(&self, requirement: &str, subject: &str) -> Option<(Sample, Vec<Option<Episode>>)> {
         let tally = self.courses.get(requirement)?.get(subject)?;
         Some((tally.last?, tally.sides.iter().map(Side::episode).collect()))
     }
 
     /// Takes the losses of `other`, with their times converted by `convert`.
-    pub(crate) fn take_unread(&mut self, other: &Self, convert: impl Fn(Timestamp) -> Timestamp) {
+    pub fn take_unread(&mut self, other: &Self, convert: impl Fn(Timestamp) -> Timestamp) {
         self.lost.clone_from(&other.lost);
         self.behind.clone_from(&other.behind);
         self.losses = other.losses.with_times(&convert);
@@ -181,7 +178,7 @@ impl Carryover {
         next.heard.retain(|id, _| reads_alike(before, after, id));
         next.clocks_ahead.retain(|id, _| reads_alike(before, after, id));
         next.channels.clone_from(&self.channels);
-        next.channels.retain(|id| reads_alike(before, after, id));
+        next.channels.hand_over(before, after);
         next.witnesses.clone_from(&self.witnesses);
         next.witnesses.values_mut().for_each(|ids| ids.retain(|id| reads_alike(before, after, id)));
 
@@ -213,7 +210,7 @@ impl Carryover {
                 let is_unchanged = has_same_terms && is_calibrated_alike(before, after, instrument);
                 if let Some(tally) = tally.handed_over(&old_limits, &limits, is_unchanged).filter(|_| goes_on)
                 {
-                    courses.insert(subject.clone(), tally);
+                    courses.insert(name_after_edit(before, after, subject), tally);
                     next.units.extend(derived.is_none().then(|| (asked.quantity.clone(), unit.to_owned())));
                 }
             }
@@ -225,11 +222,12 @@ impl Carryover {
     /// requirement into consecutive parts, which `plan` lists newest first. `judged` is the result of the
     /// finished part, and `used` holds its summaries.
     pub(crate) fn take_part(&mut self, plan: &Plan, judged: &RequirementFinding, used: &Self) {
+        let id = plan.earlier.requirement(&judged.id);
         let mut parts = plan
             .requirements
             .iter()
             .rev()
-            .filter(|part| id_of(&part.id) == id_of(&judged.id) && part.quantity == judged.quantity)
+            .filter(|part| plan.earlier.requirement(&part.id) == id && part.quantity == judged.quantity)
             .skip_while(|part| part.id != judged.id);
         let (Some(old), Some(new)) = (parts.next(), parts.next()) else { return };
         if let [Ok(before), Ok(after)] =
@@ -247,8 +245,8 @@ impl Carryover {
 
     /// Notes that `subject` had to give readings at `time`, if it is a channel. A period may have none of its readings.
     pub fn expect_channel(&mut self, plan: &Plan, quantity: &str, subject: &str, time: Timestamp) {
-        if let (id, Some(_)) = plan.split_subject(subject) {
-            self.channels.expect(quantity, id, subject, time);
+        if plan.is_channel(subject) {
+            self.channels.expect(quantity, plan.instrument_of(subject), subject, time);
         }
     }
 

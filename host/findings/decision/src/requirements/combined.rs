@@ -4,19 +4,18 @@
 //! The course has a value at each time at which one of the records has a reading. The other records are
 //! linearly interpolated at that time.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use inquisitor_model::finding::Combination;
 use inquisitor_values::Timestamp;
 
 use super::limits::Limits;
-use super::record::{Record, Value};
+use super::record::Record;
 use super::sample::Sample;
 use super::tally::{Period, Tallies};
-use crate::arithmetic::Squared;
-use crate::derived::formula::Formula;
+use crate::combination::{Part, Value, at_once};
 use crate::dissent::{self, Dissent};
-use crate::finding::Combination;
+use crate::formula::Formula;
 use crate::points::Points;
 
 /// The instruments that should measure one quantity.
@@ -85,56 +84,11 @@ pub(super) fn follow(
     }
 }
 
-/// Returns the value at one moment, with its standard uncertainty. `parts` has the values of the instruments for
-/// each input, and `needed` says how many each input must have. Without a formula, the value is the consensus of
-/// the only input.
-pub(super) fn at_once(
-    formula: Option<&Formula>,
-    parts: &mut [Vec<Part<'_>>],
-    needed: &[usize],
-    is_median: bool,
-) -> Option<(f64, f64)> {
-    let mut values = Vec::with_capacity(parts.len());
-    for (parts, needed) in parts.iter_mut().zip(needed) {
-        let spare = parts.len().checked_sub(*needed)?;
-        values.push(combine(parts, spare, is_median)?);
-    }
-    let value = match formula {
-        Some(formula) => evaluate(formula, values, parts)?,
-        None => *values.first()?,
-    };
-    Some((value, uncertainty(parts.iter().flatten())))
-}
-
-/// Like [`at_once`], for a formula whose inputs each have one instrument.
-pub(crate) fn calculate(formula: &Formula, parts: &mut [Vec<Part<'_>>]) -> Option<(f64, f64)> {
-    let needed = vec![1; parts.len()];
-    at_once(Some(formula), parts, &needed, true)
-}
-
 /// A position in a record, between the last reading that was consumed and the remaining readings.
 struct Cursor<'r, 't, 'a> {
     record: &'r Record<'t, 'a>,
     last: Option<Value>,
     rest: Points<'r>,
-}
-
-/// One instrument's contribution to the combined value at one time.
-pub(crate) struct Part<'a> {
-    id: &'a str,
-    pub(crate) reference: Option<u32>,
-    pub(crate) value: Value,
-    /// The two readings that `value` was interpolated between.
-    between: [Value; 2],
-    /// The sensitivity coefficient: how much the combined result changes for each unit of change in this
-    /// value.
-    weight: f64,
-}
-
-impl<'a> Part<'a> {
-    pub(crate) fn new(id: &'a str, reference: Option<u32>, value: Value) -> Self {
-        Self { id, reference, value, between: [value; 2], weight: 0.0 }
-    }
 }
 
 impl<'t> Cursor<'_, 't, '_> {
@@ -177,60 +131,6 @@ impl<'t> Cursor<'_, 't, '_> {
         let between = if between[1].time == time { [value; 2] } else { between };
         Some(Part { id: self.record.subject, reference: self.record.reference, value, between, weight: 0.0 })
     }
-}
-
-/// Sets the weights of `parts`, and returns their weighted mean. The `spare` highest values and the `spare`
-/// lowest values get no weight. If `is_median` is set, only the middle one or two values get weight, so the
-/// result is the median.
-fn combine(parts: &mut [Part<'_>], spare: usize, is_median: bool) -> Option<f64> {
-    parts.sort_by(|a, b| a.value.value.total_cmp(&b.value.value).then(a.value.own.total_cmp(&b.value.own)));
-    let most = parts.len().checked_sub(1)? / 2;
-    let dropped = if is_median { most } else { spare.min(most) };
-    let end = parts.len() - dropped;
-    let kept = &mut parts[dropped..end];
-    let is_weighted = !is_median && kept.iter().all(|part| part.value.own > 0.0);
-    // Compute the weights relative to the smallest uncertainty, so that the squares neither overflow nor
-    // underflow.
-    let smallest = kept.iter().map(|part| part.value.own).fold(f64::INFINITY, f64::min);
-    let weight = |part: &Part<'_>| if is_weighted { (smallest / part.value.own).squared() } else { 1.0 };
-    let total: f64 = kept.iter().map(weight).sum();
-    kept.iter_mut().for_each(|part| part.weight = weight(part) / total);
-    let least = kept[0].value.value;
-    Some(least + kept.iter().map(|part| part.weight * (part.value.value - least)).sum::<f64>())
-}
-
-/// Evaluates a formula, and returns `None` if it has no result. Also multiplies the weight of each part by
-/// the formula's sensitivity to the part's quantity (GUM 5.1.3).
-fn evaluate(formula: &Formula, mut values: Vec<f64>, parts: &mut [Vec<Part<'_>>]) -> Option<f64> {
-    let mut stack = Vec::new();
-    for (at, parts) in parts.iter_mut().enumerate() {
-        let value = values[at];
-        let step = uncertainty(parts.iter());
-        if step > 0.0 {
-            let [below, above] = [value - step, value + step].map(|moved| {
-                values[at] = moved;
-                formula.evaluate(&values, &mut stack)
-            });
-            values[at] = value;
-            let sensitivity = Some((above - below) / (2.0 * step)).filter(|slope| slope.is_finite())?;
-            parts.iter_mut().for_each(|part| part.weight *= sensitivity);
-        }
-    }
-    Some(formula.evaluate(&values, &mut stack)).filter(|result| result.abs() <= crate::MAX_MAGNITUDE)
-}
-
-/// Returns the standard uncertainty of the weighted sum, or NaN if a part with a nonzero weight states no
-/// uncertainty. Errors that come from a shared reference add up linearly.
-fn uncertainty<'p, 'a: 'p>(parts: impl Iterator<Item = &'p Part<'a>>) -> f64 {
-    let mut variance = 0.0;
-    let mut shared = BTreeMap::new();
-    for part in parts.filter(|part| part.weight != 0.0) {
-        variance += (part.weight * part.value.own).squared();
-        if let Some(reference) = part.reference {
-            *shared.entry(reference).or_insert(0.0) += part.weight * part.value.shared;
-        }
-    }
-    (variance + shared.values().map(|part: &f64| part.squared()).sum::<f64>()).sqrt()
 }
 
 /// Returns whether at least `needed` instruments are consistent with the combined `value`. Instruments that

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Center, Requirement};
 
 use super::sample::Sample;
@@ -13,14 +14,17 @@ use crate::trace::INTERVALS_SEEN;
 
 /// A reading, and whether it is too far from the values of the other instruments.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Comparison {
-    pub(crate) sample: Sample,
-    pub(crate) disagrees: bool,
+pub struct Comparison {
+    /// The reading.
+    pub sample: Sample,
+    /// Whether it is too far from the others.
+    pub disagrees: bool,
 }
 
 /// Returns the comparisons of each instrument or channel, in the order of their times. A reading is left out if no other instrument
 /// has readings around its time. Readings that an axiom has excluded take part, because a disagreement may be why.
 pub(super) fn compare(
+    plan: &Plan,
     table: &Table<'_>,
     channels: &Channels,
     asked: &Requirement,
@@ -43,7 +47,7 @@ pub(super) fn compare(
 
     let mut all = BTreeMap::new();
     for own in &groups {
-        let Some(subject) = channels.subject_of(table, own.rows[0]) else { continue };
+        let Some(subject) = channels.subject_of(plan, table, own.rows[0]) else { continue };
         let mut comparisons = Vec::new();
         for row in &own.rows {
             let time = table.time[*row as usize];

@@ -10,22 +10,23 @@ use super::sample::Sample;
 
 /// The values of one requirement.
 #[derive(Default)]
-pub(crate) struct Courses {
+pub struct Courses {
     /// `None` if the limits cannot be compared with the readings.
-    pub(crate) limits: Option<Limits>,
+    pub limits: Option<Limits>,
     /// The subjects that were judged, in the order of the requirement's finding.
-    pub(crate) subjects: Vec<SubjectCourse>,
+    pub subjects: Vec<SubjectCourse>,
     /// The comparisons of each instrument, if the requirement's alarm asks for agreement.
-    pub(crate) comparisons: BTreeMap<String, Vec<Comparison>>,
+    pub comparisons: BTreeMap<String, Vec<Comparison>>,
     /// The instruments and channels that have to agree with each other, silent ones included.
-    pub(crate) peers: Vec<String>,
+    pub peers: Vec<String>,
 }
 
 /// The values of one subject, after calibration and axioms.
-pub(crate) struct SubjectCourse {
+pub struct SubjectCourse {
     /// All values in the order of their times, including those before the period and those that were judged before.
-    pub(crate) samples: Vec<Sample>,
-    pub(crate) max_gap: TimeSpan,
+    pub samples: Vec<Sample>,
+    /// The longest time between two values that is no gap.
+    pub max_gap: TimeSpan,
     /// The instruments whose readings give the values.
-    pub(crate) instruments: Vec<String>,
+    pub instruments: Vec<String>,
 }

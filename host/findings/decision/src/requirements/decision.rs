@@ -1,13 +1,13 @@
 //! The decision rule. It lists the causes that count against conformity, and the worst cause determines the
 //! decision.
 
+use inquisitor_model::finding::{AllowanceUse, Decision, Unjudged};
+use inquisitor_model::loss::Span;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::limits::Limits;
 use super::sample::{BETTER, Sample, WORSE};
 use super::tally::Tally;
-use crate::finding::{AllowanceUse, Decision, Unjudged};
-use crate::loss::Span;
 
 /// One cause that counts against conformity. The fields `side`, `allowance` and `bound` are indexes into the
 /// lists in [`Limits`].

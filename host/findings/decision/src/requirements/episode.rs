@@ -8,19 +8,20 @@ use serde::{Deserialize, Serialize};
 use super::limits::{Limits, SideLimits};
 use super::sample::Sample;
 
+/// An excursion that is in progress.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Episode {
+pub struct Episode {
     /// When the values first crossed the limit.
-    pub(crate) since: Timestamp,
+    pub since: Timestamp,
     /// The value that was farthest beyond the limit.
-    pub(crate) peak: f64,
+    pub peak: f64,
 }
 
 impl Episode {
     /// Returns the episode that is in progress after `sample`, if any. `before` is the episode that was in
     /// progress before it. `previous` is the preceding sample, and is set only if values can be interpolated
     /// between the two samples.
-    pub(crate) fn after(
+    pub fn after(
         before: Option<Self>,
         limits: &Limits,
         side: &SideLimits,

@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::Unjudged;
+use inquisitor_model::loss::Losses;
+use inquisitor_model::reading::StepFailure;
 use inquisitor_values::Timestamp;
 
 use super::carryover::{Carryover, Clock};
-use crate::axioms;
 use crate::channels::Channels;
 use crate::estimate::Estimator;
-use crate::finding::Unjudged;
-use crate::loss::Losses;
+use crate::exclusions::Judged;
 use crate::pairing::Pairing;
-use crate::reading::StepFailure;
 use crate::table::Table;
 
 #[derive(Clone, Copy)]
@@ -21,7 +21,7 @@ pub(crate) struct Evidence<'t, 'a> {
     pub(crate) plan: &'t Plan,
     pub(crate) table: &'t Table<'a>,
     pub(crate) channels: &'t Channels,
-    pub(crate) judged: &'t axioms::Judged,
+    pub(crate) judged: &'t Judged,
     pub(crate) units: &'t [Option<&'a str>],
     pub(crate) estimator: &'t Estimator<'t, 'a>,
     pub(crate) pairing: &'t Pairing<'t>,

@@ -1,5 +1,7 @@
 //! Computes the numbers in a subject's finding.
 
+use inquisitor_model::finding::{BudgetLine, Extreme, Mean, SubjectFinding};
+use inquisitor_statistics::coverage;
 use inquisitor_values::TimeSpan;
 
 use super::decision::{decide, used};
@@ -8,8 +10,6 @@ use super::limits::{Limits, kinetic_temperature};
 use super::sample::{MEASURED, Sample};
 use super::subject::Judged;
 use super::tally::Period;
-use crate::coverage;
-use crate::finding::{BudgetLine, Extreme, Mean, SubjectFinding};
 
 /// The finding of a subject without its reasons. `whole` is the requirement's period.
 pub(super) fn of(

@@ -2,9 +2,11 @@
 //!
 //! All readings of a set count as one moment, so there are no gaps and no durations.
 
+use inquisitor_model::finding::{Combination, Unjudged};
+use inquisitor_model::reading::is_overload;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use super::combined::{at_once, is_agreed};
+use super::combined::is_agreed;
 use super::decision::{self, Cause, decide};
 use super::evidence::Evidence;
 use super::limits::Limits;
@@ -12,11 +14,10 @@ use super::record::Excluded;
 use super::sample::Sample;
 use super::subject::Judged;
 use super::tally::{Period, Tallies, Tally};
-use crate::derived::formula::Formula;
+use crate::combination::at_once;
 use crate::dissent::{self, Dissent};
-use crate::finding::{Combination, Unjudged};
+use crate::formula::Formula;
 use crate::pairing::{Readings, Set};
-use crate::reading::is_overload;
 
 /// The moment of every set.
 const NOW: Timestamp = Timestamp::EPOCH;

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::subject::Instruments as _;
 
 use super::record::Record;
-use crate::channels::Instruments as _;
 
 /// A measured quantity that a requirement uses, with its instruments and their records.
 pub(super) struct Input<'t, 'a> {

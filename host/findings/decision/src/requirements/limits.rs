@@ -5,22 +5,25 @@ use std::ops::RangeInclusive;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Allowance, DecisionRule, Requirement};
+use inquisitor_model::finding::Permitted;
+use inquisitor_model::units::{Converter, UnitError};
+use inquisitor_statistics::coverage;
 use inquisitor_values::TimeSpan;
 
 use super::sample::Sample;
-use crate::coverage;
-use crate::finding::Permitted;
-use crate::units::{Converter, UnitError};
 
+/// The limits of a requirement, in the unit of its quantity.
 #[derive(Debug)]
-pub(crate) struct Limits {
-    pub(crate) min: Option<f64>,
-    pub(crate) max: Option<f64>,
+pub struct Limits {
+    /// The lower limit.
+    pub min: Option<f64>,
+    /// The upper limit.
+    pub max: Option<f64>,
     pub(crate) max_mkt: Option<f64>,
     /// The range of values that raise no warning.
     pub(crate) calm: RangeInclusive<f64>,
     /// The limits of the upper and the lower side. A side without a limit has no entry.
-    pub(crate) sides: Vec<SideLimits>,
+    pub sides: Vec<SideLimits>,
     /// The allowances, in the manifest's order.
     pub(crate) allowances: Vec<Permitted>,
     pub(crate) kinetic: Vec<KineticLimit>,
@@ -32,7 +35,7 @@ pub(crate) struct Limits {
     /// The width of the guard band, as a multiple of the standard uncertainty.
     pub(crate) guard: f64,
     /// How far a value must be back within a limit to close an alarm, if the requirement sets this.
-    pub(crate) hysteresis: Option<f64>,
+    pub hysteresis: Option<f64>,
     /// How far an instrument may be from the others without an alarm, if the requirement sets this.
     pub(crate) agree_within: Option<f64>,
 }
@@ -40,26 +43,28 @@ pub(crate) struct Limits {
 /// The limits on the upper or the lower side. On the lower side all values are negated, so that a larger
 /// value is always worse.
 #[derive(Debug)]
-pub(crate) struct SideLimits {
-    pub(crate) is_upper: bool,
+pub struct SideLimits {
+    /// Whether this is the upper side.
+    pub is_upper: bool,
     /// Largest value that conforms.
-    pub(crate) limit: f64,
+    pub limit: f64,
     /// Largest value that an allowance covers. It may be infinite.
-    pub(crate) ceiling: f64,
+    pub ceiling: f64,
     /// The limit as the requirement states it: not negated, and without the margin for rounding errors.
     pub(crate) stated_limit: f64,
     /// The ceiling as the requirement states it: not negated, and without the margin for rounding errors.
     pub(crate) stated_ceiling: f64,
     /// The allowances that limit a duration, sorted by threshold, with the one nearest to the limit first.
-    pub(crate) spells: Vec<SpellLimit>,
+    pub spells: Vec<SpellLimit>,
 }
 
+/// An allowance that limits a duration.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct SpellLimit {
+pub struct SpellLimit {
     /// Position in [`Limits::allowances`].
     pub(crate) allowance: usize,
     /// The threshold. Time spent beyond it counts against the allowance.
-    pub(crate) beyond: f64,
+    pub beyond: f64,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -72,7 +77,7 @@ pub(crate) struct KineticLimit {
     pub(crate) window: TimeSpan,
 }
 
-/// ΔH/R in kelvin, for [`ACTIVATION_ENERGY`](crate::finding::ACTIVATION_ENERGY).
+/// ΔH/R in kelvin, for [`ACTIVATION_ENERGY`](inquisitor_model::finding::ACTIVATION_ENERGY).
 const ACTIVATION: f64 = 10_000.0;
 
 impl Limits {
@@ -142,18 +147,18 @@ impl Limits {
     }
 
     /// The guard band of a sample.
-    pub(crate) fn band(&self, sample: &Sample) -> f64 {
+    pub fn band(&self, sample: &Sample) -> f64 {
         self.guard * sample.uncertainty
     }
 
     /// Returns the side whose limit `value` exceeds, or `None` if the value is within the limits.
-    pub(crate) fn beyond(&self, value: f64) -> Option<&SideLimits> {
+    pub fn beyond(&self, value: f64) -> Option<&SideLimits> {
         self.sides.iter().find(|side| side.turned(value) > side.limit)
     }
 
     /// Returns how long an excursion to `value` may last. This is the `per_excursion` of the allowance that
     /// covers the value and whose range ends nearest to the limit.
-    pub(crate) fn permitted_time(&self, side: &SideLimits, value: f64) -> TimeSpan {
+    pub fn permitted_time(&self, side: &SideLimits, value: f64) -> TimeSpan {
         let begun = || side.spells.iter().filter(|spell| spell.beyond < side.turned(value));
         let level =
             begun().map(|spell| spell.beyond).reduce(f64::max).filter(|_| side.turned(value) <= side.ceiling);
@@ -164,7 +169,7 @@ impl Limits {
     }
 
     /// Whether a sample is far enough within a limit to close an alarm.
-    pub(crate) fn is_back(&self, side: &SideLimits, sample: &Sample) -> bool {
+    pub fn is_back(&self, side: &SideLimits, sample: &Sample) -> bool {
         side.turned(sample.value) - side.limit + self.hysteresis.unwrap_or_else(|| self.band(sample)) <= 0.0
     }
 
@@ -214,7 +219,7 @@ pub(crate) fn kinetic_temperature(activity: f64, unit: &str) -> Option<f64> {
 
 impl SideLimits {
     /// Returns whichever of the two values lies farther out on this side.
-    pub(crate) fn worse(&self, a: f64, b: f64) -> f64 {
+    pub fn worse(&self, a: f64, b: f64) -> f64 {
         if self.is_upper { a.max(b) } else { a.min(b) }
     }
 
@@ -253,7 +258,8 @@ impl SideLimits {
         }
     }
 
-    pub(crate) fn turned(&self, value: f64) -> f64 {
+    /// Returns a value as this side sees it, so that a larger one is worse.
+    pub fn turned(&self, value: f64) -> f64 {
         if self.is_upper { value } else { -value }
     }
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use inquisitor_manifest::spec::Requirement;
+use inquisitor_model::finding::{Decision, Gap};
+use inquisitor_model::loss::{Losses, Span};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::decision::{Cause, decide};
 use super::side::Worst;
 use super::tally::Tally;
-use crate::finding::{Decision, Gap};
-use crate::loss::{Losses, Span};
 
 /// Returns the losses of an instrument that the requirement does not tolerate.
 ///

@@ -11,7 +11,7 @@
 //! | `lost` | which losses count against a requirement |
 //! | `tally`, `side`, `sums`, `kinetic` | summarize a course in bounded memory |
 //! | `decision` | the rule |
-//! | `courses`, `episode`, `comparison` | the values, excursions and disagreements that the [judge of a watch](crate::watching) needs |
+//! | `courses`, `episode`, `comparison` | the values, excursions and disagreements that the judge of a watch needs |
 //! | `figures`, `reasons`, `advice`, `remarks` | put the result into the finding |
 //! | `carryover`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
 //!
@@ -49,35 +49,32 @@ mod untimely;
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::spec::{Method, Requirement, Subject, Term};
+use inquisitor_model::finding::{
+    Combination, Decision, PointCheck, Present, RecordFinding, Remark, RequirementFinding, State,
+    SubjectFinding, SubjectReason, Unjudged,
+};
+use inquisitor_model::subject::Instruments as _;
+use inquisitor_statistics::arbitration;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 pub(crate) use self::advice::max_loss_for;
 pub use self::carryover::{Carryover, Clock, ClockSet};
-pub(crate) use self::combined::{Part, calculate};
-pub(crate) use self::comparison::Comparison;
-pub(crate) use self::courses::{Courses, SubjectCourse};
+pub use self::comparison::Comparison;
+pub use self::courses::{Courses, SubjectCourse};
 use self::decision::Cause;
-pub(crate) use self::episode::Episode;
+pub use self::episode::Episode;
 pub(crate) use self::evidence::Evidence;
 use self::input::{Input, subjects_of_formula};
-pub use self::limits::lead_in;
-pub(crate) use self::limits::{Limits, SideLimits};
+pub use self::limits::{Limits, SideLimits, SpellLimit, lead_in};
 use self::paired::Paired;
 use self::reasons::SubjectReasons;
-pub(crate) use self::record::Value;
 use self::record::{Kind, Record};
 pub use self::remarks::ERROR_CODES;
-pub(crate) use self::sample::Sample;
+pub use self::sample::Sample;
 use self::subject::{Judge, Judged};
 use self::tally::{Period, Tally};
-use crate::arbitration;
-use crate::channels::{Instruments as _, times_of_channels};
-use crate::derived::formula::Formula;
-use crate::finding::{
-    Combination, Decision, PointCheck, Present, RecordFinding, Remark, RequirementFinding, State,
-    SubjectFinding, SubjectReason, Unjudged,
-};
-use crate::revisions::id_of;
+use crate::channels::times_of_channels;
+use crate::formula::Formula;
 use crate::table::Table;
 use crate::witnesses::measuring;
 
@@ -251,8 +248,10 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
                 .for_each(|record| record.drop_unset(&all.unset));
         }
         let is_input = |id: &str| inputs.iter().any(|input| input.with_channels.contains(id));
-        let edits_of = |id: &str| carryover.channel_edits.get(id_of(id)).filter(|_| is_input(id));
-        let channel_times = &times_of_channels(self.channels, self.table, &asked.quantity, edits_of);
+        let edits_of =
+            |id: &str| carryover.channel_edits.get(self.plan.earlier.instrument(id)).filter(|_| is_input(id));
+        let channel_times =
+            &times_of_channels(self.plan, self.channels, self.table, &asked.quantity, edits_of);
         let mut judge = Judge {
             evidence: self,
             carryover,
@@ -315,7 +314,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         if let Some(within) = limits.agree_within
             && self.earliest_unseen.is_some()
         {
-            values.comparisons = comparison::compare(self.table, self.channels, asked, within);
+            values.comparisons = comparison::compare(self.plan, self.table, self.channels, asked, within);
             let shared = inputs.iter().filter(|input| input.ids.len() > 1);
             values.peers = shared.flat_map(|input| &input.ids).map(|id| (*id).to_owned()).collect();
         }

@@ -4,6 +4,12 @@
 use std::collections::BTreeSet;
 
 use inquisitor_manifest::spec::{Requirement, Subject, Term, Within};
+use inquisitor_model::finding::{
+    Combination, Decision, NoReadingCause, NoResult, PairedBy, PointCheck, RecordFinding, Remedy,
+    RequirementFinding, SilentInput, SubjectFinding, SubjectReason, Unjudged,
+};
+use inquisitor_model::units::{Converter, UnitError};
+use inquisitor_statistics::arbitration;
 
 use super::decision::{Cause, decide};
 use super::evidence::Evidence;
@@ -15,14 +21,8 @@ use super::subject::Judged;
 use super::summary::{Outcome, summarize};
 use super::tally::Tally;
 use super::{CONSENSUS, copies, figures, lost, unanswered};
-use crate::arbitration;
-use crate::derived::formula::Formula;
-use crate::finding::{
-    Combination, Decision, NoReadingCause, NoResult, PairedBy, PointCheck, RecordFinding, Remedy,
-    RequirementFinding, SilentInput, SubjectFinding, SubjectReason, Unjudged,
-};
+use crate::formula::Formula;
 use crate::pairing::{Place, Selection, Set};
-use crate::units::{Converter, UnitError};
 
 pub(super) struct Paired<'r, 't, 'a> {
     pub(super) evidence: &'r Evidence<'t, 'a>,

@@ -5,9 +5,11 @@
 //! of two quiet readings, it is quiet too, and cannot be a new extreme. For such a reading, the fast path
 //! updates only the sums of the summary. The result is bit for bit the same as with [`Tallies::push`].
 
-use super::record::{Record, Value};
+use inquisitor_model::finding::State;
+
+use super::record::Record;
 use super::tally::Tallies;
-use crate::finding::State;
+use crate::combination::Value;
 use crate::points::Points;
 
 /// The range of values (least and greatest) of the latest quiet readings, and their own and shared

@@ -2,6 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_model::finding::{
+    Counted, Decision, Exceedance, ExcludedBy, InstrumentReading, JudgedReading, NoReadingCause,
+    NumberedAxiom, Overload, Rule, Side, SubjectReason, Unjudged,
+};
+use inquisitor_model::loss::{Span, unreadable};
+use inquisitor_model::reading::is_overload;
 use inquisitor_values::Timestamp;
 
 use super::decision::{Cause, decide};
@@ -10,12 +16,6 @@ use super::limits::{Limits, SideLimits, kinetic_temperature};
 use super::record::Kind;
 use super::sample::{MEASURED, Sample};
 use super::subject::Judged;
-use crate::finding::{
-    Counted, Decision, Exceedance, ExcludedBy, InstrumentReading, JudgedReading, NoReadingCause,
-    NumberedAxiom, Overload, Rule, Side, SubjectReason, Unjudged,
-};
-use crate::loss::{self, Span, unreadable};
-use crate::reading::is_overload;
 
 /// The maximum number of instruments that a reason lists as contradicting the consensus.
 const MAX_DISSENTERS: usize = 3;
@@ -202,7 +202,7 @@ impl SubjectReasons<'_, '_, '_> {
     /// Returns the reason for the longest loss. If that loss consists of unreadable rows, the reason counts
     /// all unreadable rows of the subject.
     fn lost(&self, longest: &Span) -> SubjectReason {
-        if let loss::Cause::SettingFailed { step } = &longest.loss.cause {
+        if let inquisitor_model::cause::Cause::SettingFailed { step } = &longest.loss.cause {
             return SubjectReason::Unjudged { cause: Unjudged::SettingFailed { step: step.clone() } };
         }
         match unreadable(self.judged.lost.iter().copied()) {

@@ -1,20 +1,19 @@
 //! The readings of one quantity from one instrument or channel, in the form that the decision rule uses.
 
 use inquisitor_manifest::spec::{Axiom, Requirement, Substrate};
+use inquisitor_model::reading::{self, HOLDS};
+use inquisitor_model::units::Converter;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::evidence::Evidence;
 use super::limits::Limits;
 use super::sample::Sample;
 use super::tally::Period;
-use crate::arithmetic::mean_of;
+use crate::combination::Value;
 use crate::pairing::Unset;
 use crate::points::{Point, PointList, Points};
-use crate::reading;
-use crate::reading::HOLDS;
 use crate::table::{Place, Row, Table};
 use crate::trace::{INTERVALS_SEEN, LONGEST_GAP, SAME_MOMENT, Trace, traces_by};
-use crate::units::Converter;
 
 pub(super) struct Record<'t, 'a> {
     pub(super) table: &'t Table<'a>,
@@ -50,53 +49,7 @@ pub(super) enum Kind {
     Untimed,
 }
 
-/// A reading, or the mean of the readings of one moment.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Value {
-    pub(super) time: Timestamp,
-    pub(crate) value: f64,
-    /// The least and the greatest of the readings that `value` is the mean of.
-    pub(super) extremes: [f64; 2],
-    /// The instrument's own standard uncertainty; NaN if none is stated.
-    pub(crate) own: f64,
-    /// The standard uncertainty of the instrument's calibration reference.
-    pub(crate) shared: f64,
-}
-
 impl Value {
-    /// Creates a value whose time does not matter.
-    pub(crate) fn new(value: f64, own: f64, shared: f64) -> Self {
-        Self { time: Timestamp::EPOCH, value, extremes: [value; 2], own, shared }
-    }
-
-    /// Returns the mean of the values that are numbers.
-    pub(crate) fn mean(values: &[Self]) -> Option<Self> {
-        if let [only] = values {
-            return Some(*only).filter(|only| !only.value.is_nan());
-        }
-        let usable: Vec<Self> = values.iter().copied().filter(|one| !one.value.is_nan()).collect();
-        (!usable.is_empty()).then(|| Self::mean_of(usable[0], &usable.iter().copied()))
-    }
-
-    /// Returns the mean of `values`, which begin with `first`.
-    fn mean_of(first: Self, values: &(impl ExactSizeIterator<Item = Self> + Clone)) -> Self {
-        let mean = |part: fn(Self) -> f64| mean_of(values.clone().map(part)).unwrap_or(f64::NAN);
-        let least = values.clone().map(|one| one.value).fold(first.value, f64::min);
-        let greatest = values.clone().map(|one| one.value).fold(first.value, f64::max);
-        Self {
-            value: mean(|one| one.value).clamp(least, greatest),
-            extremes: [least, greatest],
-            own: mean(|one| one.own),
-            shared: mean(|one| one.shared),
-            ..first
-        }
-    }
-
-    /// Returns the standard uncertainty, or NaN if none is stated.
-    pub(crate) fn uncertainty(&self) -> f64 {
-        if self.shared > 0.0 { libm::hypot(self.own, self.shared) } else { self.own }
-    }
-
     pub(super) fn sample(&self) -> Sample {
         // `max` turns NaN into zero.
         Sample { time: self.time, value: self.value, uncertainty: self.uncertainty().max(0.0) }
@@ -166,7 +119,7 @@ impl<'t, 'a> Record<'t, 'a> {
     pub(super) fn all(evidence: &Evidence<'t, 'a>, asked: &Requirement, quantity: &str) -> Vec<Self> {
         let Evidence { plan, table, channels, judged, clock, .. } = *evidence;
         let Some(quantity) = table.quantity_named(quantity) else { return Vec::new() };
-        let traces = traces_by(table, judged, quantity, |row| channels.subject_of(table, row));
+        let traces = traces_by(table, judged, quantity, |row| channels.subject_of(evidence.plan, table, row));
         // The fallback for an instrument that was read only once, and so has no sampling interval of its own.
         let shortest = traces.iter().filter_map(|(_, trace)| trace.sampling_interval).min();
         let record = |(subject, trace): (&'t str, Trace<'t>)| {
@@ -365,7 +318,7 @@ impl<'t, 'a> Record<'t, 'a> {
     ) -> impl Iterator<Item = (Row, Option<usize>)> {
         let is_its = |row: Row| {
             (self.table.instrument(row), self.table.quantity[row as usize]) == self.of
-                && evidence.channels.subject_of(self.table, row) == Some(self.subject)
+                && evidence.channels.subject_of(evidence.plan, self.table, row) == Some(self.subject)
         };
         evidence.judged.excluded().filter(move |(row, _)| is_its(*row))
     }

@@ -2,16 +2,15 @@
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
+use inquisitor_model::finding::{MAX_OF_ONE_KIND, RecordEnd, Remark, RequirementFinding};
+use inquisitor_model::subject::{Instruments as _, Subject};
+use inquisitor_model::units::Converter;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::evidence::Evidence;
 use super::record::{Kind, Record};
 use super::tally::Period;
-use crate::channels::Instruments as _;
-use crate::finding::{MAX_OF_ONE_KIND, RecordEnd, Remark, RequirementFinding};
 use crate::points::Point;
-use crate::revisions::id_of;
-use crate::units::Converter;
 
 /// The minimum number of equal readings that counts as suspicious. Shorter runs often occur by chance.
 const MIN_EQUAL: usize = 20;
@@ -197,9 +196,9 @@ fn short_records(plan: &Plan, asked: &RequirementFinding) -> impl Iterator<Item 
 }
 
 /// Returns the id and the channel of a subject, which are the same before and after an edit.
-fn sensor_of<'s>(plan: &Plan, subject: &'s str) -> (&'s str, Option<&'s str>) {
-    let (instrument, channel) = plan.split_subject(subject);
-    (id_of(instrument), channel)
+fn sensor_of<'s>(plan: &'s Plan, subject: &'s str) -> Subject<'s> {
+    let subject = plan.subject(subject);
+    Subject { instrument: plan.earlier.instrument(subject.instrument), ..subject }
 }
 
 /// Returns a remark about the longest time between the subjects' records that none of them covers.

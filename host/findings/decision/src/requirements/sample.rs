@@ -5,13 +5,15 @@
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
+/// One value of a subject.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Sample {
+pub struct Sample {
     /// The time of the reading.
-    pub(crate) time: Timestamp,
-    pub(crate) value: f64,
+    pub time: Timestamp,
+    /// The value, after calibration.
+    pub value: f64,
     /// Standard uncertainty; zero if none is stated.
-    pub(crate) uncertainty: f64,
+    pub uncertainty: f64,
 }
 
 impl Sample {

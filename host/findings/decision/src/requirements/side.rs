@@ -1,13 +1,13 @@
 //! The part of a subject's summary that concerns one limit. These types are part of the stored data, like the
 //! types in `tally`.
 
+use inquisitor_model::finding::{Excursion, MAX_STRETCHES};
 use inquisitor_values::TimeSpan;
 use serde::{Deserialize, Serialize};
 
 use super::episode::Episode;
 use super::limits::{Limits, SideLimits};
 use super::sample::{SHIFTS, Sample, WORSE, part};
-use crate::finding::{Excursion, MAX_STRETCHES};
 
 /// A bounded list of the worst time intervals, such as gaps or excursions. `count` counts all intervals,
 /// including those that were not kept.

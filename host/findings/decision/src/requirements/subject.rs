@@ -4,6 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use inquisitor_manifest::spec::{Extent, Requirement, Term};
+use inquisitor_model::finding::{Combination, Decision, SilentInput, Spot, Unjudged};
+use inquisitor_model::loss::Span;
+use inquisitor_model::reading::{CLOCK_TOLERANCE, is_overload};
+use inquisitor_model::subject::Instruments as _;
+use inquisitor_statistics::course::Thinning;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::carryover::Carryover;
@@ -18,15 +23,8 @@ use super::record::{Excluded, Kind, Record};
 use super::sample::Sample;
 use super::tally::{Period, Tallies, Tally};
 use super::untimely::Judging;
-use crate::channels::Instruments as _;
-use crate::course::Thinning;
-use crate::derived::formula::Formula;
 use crate::dissent::{self, Dissent};
-use crate::finding::{Combination, Decision, SilentInput, Spot, Unjudged};
-use crate::loss::Span;
-use crate::reading::CLOCK_TOLERANCE;
-use crate::reading::is_overload;
-use crate::revisions::id_of;
+use crate::formula::Formula;
 
 /// The context for judging one requirement.
 pub(super) struct Judge<'r, 't, 'a> {
@@ -351,7 +349,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             tallies.watched = Some(Vec::new());
             tallies.lead_from = Timestamp::MIN;
         }
-        if let Some(before) = stint.and(self.courses.get(&plan.renamed(name, id_of))) {
+        if let Some(before) = stint.and(self.courses.get(&self.declared_name(name))) {
             tallies.go_on_after_edit(before);
         }
         tallies
@@ -418,6 +416,12 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         self.evidence.plan.instrument_of(subject)
     }
 
+    /// Returns the name that a subject has in all revisions of the manifest.
+    fn declared_name(&self, subject: &str) -> String {
+        let plan = self.evidence.plan;
+        plan.renamed(subject, |id| plan.earlier.instrument(id))
+    }
+
     fn lost(&self, subject: &str) -> Vec<&'t Span> {
         lost::counting(self.evidence.losses, self.asked, self.instrument_of(subject))
     }
@@ -473,8 +477,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let Tallies { period, kept, all: tally, watched, max_gap, .. } = tallies;
         let instruments = || records.iter().map(|record| record.id.to_owned()).collect();
         let values = watched.map(|samples| SubjectCourse { samples, max_gap, instruments: instruments() });
-        self.courses
-            .extend(used.unwrap_or(Some(kept)).map(|kept| (self.evidence.plan.renamed(name, id_of), kept)));
+        if let Some(kept) = used.unwrap_or(Some(kept)) {
+            self.courses.insert(self.declared_name(name), kept);
+        }
         let of_period = excluded.iter().filter(|one| (period.from..=period.until).contains(&one.time));
         let causes = decision::causes(self.limits, &tally);
         Judged {

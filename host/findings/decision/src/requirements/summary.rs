@@ -3,9 +3,11 @@
 use std::cmp::Reverse;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{
+    Decision, Extreme, PointCheck, Remedy, SubjectFinding, SubjectReason, Unjudged,
+};
 use inquisitor_values::Timestamp;
 
-use crate::finding::{Decision, Extreme, PointCheck, Remedy, SubjectFinding, SubjectReason, Unjudged};
 use crate::pairing::Place;
 
 /// The maximum number of sets that a subject's reasons name. The rest are only counted.

@@ -13,6 +13,7 @@
 //! Continuous inquiries store these types, and cluster members of different versions read them. So a new
 //! field needs a default, and an old field that has no default must still be written.
 
+use inquisitor_model::finding::{Gap, Present, State};
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +24,6 @@ use super::sample::{MEASURED, Sample};
 use super::side::{Side, Worst};
 use super::sums::Sums;
 use crate::dissent::Dissenters;
-use crate::finding::{Gap, Present, State};
 
 /// The period that is judged, from `from` to `until`. In a running inquiry, the carryover from the previous
 /// finding covers the time up to `known_until`. The carryover for the next finding will cover the time up to

@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::finding::Gap;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::limits::Limits;
 use super::record::{Excluded, Record};
 use super::tally::{Period, Tallies};
-use crate::finding::Gap;
 use crate::points::{Point, Points};
 
 /// One instrument's readings under one requirement.

@@ -6,12 +6,12 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::calibration_of;
-use inquisitor_findings::coverage::{self, Uncertainty};
-use inquisitor_findings::finding::{Finding, PointFinding, PointValue};
-use inquisitor_findings::units::Converter;
+use inquisitor_decision::calibration_of;
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::{Calibration, Variable};
+use inquisitor_model::finding::{Finding, PointFinding, PointValue};
+use inquisitor_model::units::Converter;
+use inquisitor_statistics::coverage::{self, Uncertainty};
 
 use super::obstacle::{self, Obstacle};
 use super::options::Options;

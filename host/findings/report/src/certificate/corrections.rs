@@ -3,10 +3,10 @@
 //! A correction depends only on the indication. A sweep may visit one value several times, for example on the
 //! way up and on the way down. Such points become one correction, whose uncertainty includes their spread.
 
-use inquisitor_findings::coverage::Uncertainty;
-use inquisitor_findings::format;
-use inquisitor_findings::units::convert;
 use inquisitor_manifest::spec::CalibrationPoint;
+use inquisitor_model::format;
+use inquisitor_model::units::convert;
+use inquisitor_statistics::coverage::Uncertainty;
 
 use super::comparison::Compared;
 

@@ -9,11 +9,13 @@ use std::io::{self, Read, Write as _};
 use flate2::Compression;
 use flate2::bufread::ZlibDecoder;
 use flate2::write::ZlibEncoder;
-use inquisitor_findings::{check_unit, coverage, format};
 use inquisitor_manifest::spec::{Calibration, CalibrationPoint, MAX_POINTS};
 use inquisitor_manifest::{
     CertificateError, CertificateOrigin, MAX_CERTIFICATE_MIB, ReferenceStandard, digest,
 };
+use inquisitor_model::format;
+use inquisitor_model::units::check_unit;
+use inquisitor_statistics::coverage;
 use inquisitor_values::Timestamp;
 use memchr::memmem::{find, find_iter, rfind};
 use serde::{Deserialize, Serialize};

@@ -14,11 +14,11 @@ mod pages;
 #[cfg(test)]
 mod tests;
 
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::numbers::Numbers;
+use inquisitor_decision::numbers::Numbers;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Artifact, ArtifactKind, Manifest};
+use inquisitor_model::finding::Finding;
 
 use self::comparison::Comparison;
 pub use self::data::read;

@@ -1,9 +1,9 @@
 //! The reasons for issuing no certificate. Validation finds those that the manifest shows.
 
-use inquisitor_findings::calibration_of;
-use inquisitor_findings::format;
-use inquisitor_findings::units::is_comparable;
+use inquisitor_decision::calibration_of;
 use inquisitor_manifest::spec::{Calibration, Manifest};
+use inquisitor_model::format;
+use inquisitor_model::units::is_comparable;
 use inquisitor_values::Timestamp;
 
 use super::options::{Options, SERIAL};

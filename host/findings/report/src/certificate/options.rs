@@ -1,9 +1,9 @@
 //! The parameters of a calibration certificate.
 
-use inquisitor_findings::check_unit;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Parameters, time_zone_named};
+use inquisitor_model::units::check_unit;
 use jiff::tz::TimeZone;
 use serde_json::Value;
 

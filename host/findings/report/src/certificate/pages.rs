@@ -1,12 +1,12 @@
 //! The content of a certificate, as ISO/IEC 17025:2017 lists it in 7.8.2 and 7.8.4.
 
-use inquisitor_findings::coverage::Uncertainty;
-use inquisitor_findings::format::{self, counted, whole_second};
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::reading::Observed;
-use inquisitor_findings::units::convert;
+use inquisitor_decision::numbers::Numbers;
 use inquisitor_manifest::ReferenceStandard;
 use inquisitor_manifest::spec::{Calibration, CalibrationPoint, Variable};
+use inquisitor_model::format::{self, counted, whole_second};
+use inquisitor_model::reading::Observed;
+use inquisitor_model::units::convert;
+use inquisitor_statistics::coverage::Uncertainty;
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::comparison::{Compared, Comparison};

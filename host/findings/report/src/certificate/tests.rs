@@ -8,13 +8,13 @@ use std::sync::atomic::AtomicBool;
 use flate2::Compression;
 use flate2::bufread::ZlibDecoder;
 use flate2::write::ZlibEncoder;
-use inquisitor_findings::reading::{Observation, Observed, Series};
-use inquisitor_findings::revisions::Edits;
-use inquisitor_findings::{Correction, conclude};
+use inquisitor_decision::revisions::Edits;
+use inquisitor_decision::{Correction, conclude};
 use inquisitor_manifest::{
     Catalogue, CertificateError, ParameterOwner, PluginInfo, PluginReference, Quantity, ResolveError,
     Validated, digest, parse, validate_parsed,
 };
+use inquisitor_model::reading::{Observation, Observed, Series};
 use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 use memchr::memmem::{find, rfind};
 use proptest::prelude::*;

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::format::{counted, counted_as};
-use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_model::finding::Finding;
+use inquisitor_model::format::{counted, counted_as};
+use inquisitor_model::reading::Observed;
 
 use super::plugins::parameters_in_words;
 use super::runs::{Extremes, runs};

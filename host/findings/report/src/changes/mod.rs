@@ -7,10 +7,10 @@ mod runs;
 mod unjudged;
 mod values;
 
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::revisions::{Edits, id_of};
+use inquisitor_decision::numbers::Numbers;
+use inquisitor_decision::revisions::Edits;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::Finding;
 
 pub use self::plugins::{parameters_in_words, plugin_in_words, release_of};
 pub use self::runs::ranges;
@@ -54,7 +54,7 @@ fn in_all_revisions(
     let own = statements(plan);
     let is_new = |(id, text): &(String, String)| {
         plan.instruments.contains_key(id)
-            && !own.iter().any(|(part, known)| id_of(part) == id && known == text)
+            && !own.iter().any(|(part, known)| plan.earlier.instrument(part) == id && known == text)
     };
     let earlier = edits.replaced.iter().flat_map(|earlier| statements(&earlier.plan)).filter(is_new);
     let earlier = earlier.map(|(id, text)| (id, format!("before an edit, {text}"))).collect();

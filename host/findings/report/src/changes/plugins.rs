@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::format::counted;
-use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::secret::is_sensitive;
+use inquisitor_model::format::counted;
+use inquisitor_model::reading::Observed;
 use serde_json::Value;
 
 use super::runs::runs;

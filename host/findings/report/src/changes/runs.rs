@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use inquisitor_findings::format;
-use inquisitor_findings::reading::{Observed, Value, is_overload};
+use inquisitor_model::format;
+use inquisitor_model::reading::{Observed, Value, is_overload};
 
 /// The number of significant digits shown. More would only show rounding errors.
 const DIGITS: u8 = 8;

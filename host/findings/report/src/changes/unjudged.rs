@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use inquisitor_findings::finding::{Finding, has_times};
-use inquisitor_findings::format::counted;
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::revisions::{Stints, id_of};
+use inquisitor_decision::numbers::Numbers;
+use inquisitor_decision::revisions::Stints;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
+use inquisitor_model::finding::{Finding, has_times};
+use inquisitor_model::format::counted;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::runs::{Extremes, runs};
@@ -127,7 +127,7 @@ fn judged_times<'p>(plan: &'p Plan, stints: &Stints, id: &str, limited: Option<&
         let (requirement, period) = match stints.get(&asked.id) {
             None => (asked.id.as_str(), Some(from..=until)),
             Some(held) => (
-                id_of(&asked.id),
+                plan.earlier.requirement(&asked.id),
                 held.get(id).map(|stint| from.max(stint.start)..=until.min(stint.end - TimeSpan::NANOSECOND)),
             ),
         };

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::calibration_of;
-use inquisitor_findings::format::plain;
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::reading::{Observed, Value};
+use inquisitor_decision::calibration_of;
+use inquisitor_decision::numbers::Numbers;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Calibration, Substrate};
+use inquisitor_model::format::plain;
+use inquisitor_model::reading::{Observed, Value};
 
 use super::runs::{Extremes, Run, extremes, runs};
 

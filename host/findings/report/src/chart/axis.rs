@@ -1,6 +1,6 @@
 //! Axes: the positions of values, and their labels.
 
-use inquisitor_findings::format;
+use inquisitor_model::format;
 use inquisitor_values::Timestamp;
 use jiff::civil::{DateTime, Time};
 use jiff::{Span, Unit, ZonedDateTime};

@@ -2,8 +2,8 @@
 
 use std::cmp::Reverse;
 
-use inquisitor_findings::finding::{Decision, Finding, PointCheck, PointFinding, RequirementFinding};
-use inquisitor_findings::format::counted;
+use inquisitor_model::finding::{Decision, Finding, PointCheck, PointFinding, RequirementFinding};
+use inquisitor_model::format::counted;
 
 use super::axis::{padded, range};
 use super::frame::{Frame, Key, LABEL, with_unit};

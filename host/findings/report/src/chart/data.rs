@@ -4,11 +4,10 @@ use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::ops::RangeInclusive;
 
-use inquisitor_findings::channels::Instruments as _;
-use inquisitor_findings::finding::{Decision, Estimate, Finding, Gap, PairedBy, RequirementFinding};
-use inquisitor_findings::numbers::{Number, Numbers};
-use inquisitor_findings::revisions::id_of;
-use inquisitor_findings::units::Converter;
+use inquisitor_decision::numbers::{Number, Numbers};
+use inquisitor_model::finding::{Decision, Estimate, Finding, Gap, PairedBy, RequirementFinding};
+use inquisitor_model::subject::Instruments as _;
+use inquisitor_model::units::Converter;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::MAX_SERIES;
@@ -130,7 +129,9 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
 
     /// Returns the selected parts of this requirement. There are several only if edits have split it.
     pub(super) fn parts_of(&self, asked: &RequirementFinding) -> Vec<&'a RequirementFinding> {
-        self.requirements.iter().copied().filter(|other| id_of(&other.id) == id_of(&asked.id)).collect()
+        let earlier = self.numbers.earlier();
+        let id = earlier.requirement(&asked.id);
+        self.requirements.iter().copied().filter(|other| earlier.requirement(&other.id) == id).collect()
     }
 
     /// Returns the parts of the first requirement, whose curves and gaps the chart shows.

@@ -2,8 +2,8 @@
 //! instrument's difference from the consensus above or below a line at zero, with the expanded uncertainty of
 //! that difference.
 
-use inquisitor_findings::finding::Contribution;
-use inquisitor_findings::format::counted;
+use inquisitor_model::finding::Contribution;
+use inquisitor_model::format::counted;
 
 use super::axis::{padded, range};
 use super::data::Selection;

@@ -1,7 +1,7 @@
 //! The parts that all charts share: the title, the axes and the legend.
 
-use inquisitor_findings::finding::Decision;
-use inquisitor_findings::format;
+use inquisitor_model::finding::Decision;
+use inquisitor_model::format;
 
 use super::axis::{Axis, Tick};
 use super::data::Records;

@@ -1,6 +1,6 @@
 //! Draws a requirement onto a chart over time: its limits, guard bands, excursions, gaps and extremes.
 
-use inquisitor_findings::finding::{Decision, Extreme, RequirementFinding, SubjectFinding};
+use inquisitor_model::finding::{Decision, Extreme, RequirementFinding, SubjectFinding};
 use inquisitor_values::Timestamp;
 
 use super::axis::TimeAxis;

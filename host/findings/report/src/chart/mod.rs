@@ -16,10 +16,10 @@ mod plot;
 mod reduced;
 mod sweep_axis;
 
-use inquisitor_findings::finding::{Finding, RequirementFinding};
-use inquisitor_findings::numbers::Numbers;
+use inquisitor_decision::numbers::Numbers;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{ChartKind, Visualization};
+use inquisitor_model::finding::{Finding, RequirementFinding};
 
 pub(crate) use self::by_point::draw_points;
 use self::data::Selection;
@@ -131,7 +131,7 @@ pub(crate) fn draw(
         (ChartKind::TimeSeries, _) => over_time::draw(&title, &y_name, &selection, Mark::Lines, times),
         (ChartKind::ScatterPlot, None) => over_time::draw(&title, &y_name, &selection, Mark::Dots, times),
         (ChartKind::ScatterPlot, Some((x, y))) => {
-            match inquisitor_findings::pairs(input.plan, numbers.observed(), x, y) {
+            match inquisitor_decision::pairs(input.plan, numbers.observed(), x, y) {
                 Some(paired) => pairs::draw_paired(&title, (x, y), &paired, instruments, finding),
                 None => pairs::draw_by_time(&title, &select(Some(x)), &select(Some(y))),
             }

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::coverage::factor;
-use inquisitor_findings::finding::{Estimate, Moment, RequirementFinding};
-use inquisitor_findings::format::counted;
+use inquisitor_model::finding::{Estimate, Moment, RequirementFinding};
+use inquisitor_model::format::counted;
+use inquisitor_statistics::coverage::factor;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::axis::{Axis, TimeAxis, padded, range};

@@ -3,10 +3,10 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::format::counted;
-use inquisitor_findings::numbers::Number;
-use inquisitor_findings::{PairedSeries, Pairs};
+use inquisitor_decision::numbers::Number;
+use inquisitor_decision::{PairedSeries, Pairs};
+use inquisitor_model::finding::Finding;
+use inquisitor_model::format::counted;
 use inquisitor_values::Timestamp;
 
 use super::axis::{Axis, padded, range};

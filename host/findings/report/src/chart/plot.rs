@@ -2,9 +2,9 @@
 
 use std::ops::RangeInclusive;
 
-use inquisitor_findings::finding::{Decision, Finding};
-use inquisitor_findings::format;
-use inquisitor_findings::numbers::Numbers;
+use inquisitor_decision::numbers::Numbers;
+use inquisitor_model::finding::{Decision, Finding};
+use inquisitor_model::format;
 use inquisitor_values::Timestamp;
 use serde::Serialize;
 

@@ -1,8 +1,8 @@
 //! The horizontal axis of a sweep: which variable it shows, and on which scale.
 
-use inquisitor_findings::finding::PointFinding;
-use inquisitor_findings::format;
 use inquisitor_manifest::spec::Variable;
+use inquisitor_model::finding::PointFinding;
+use inquisitor_model::format;
 
 use super::axis::{Axis, Tick, range};
 use super::frame::with_unit;

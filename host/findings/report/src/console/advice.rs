@@ -1,7 +1,7 @@
 //! Advice on how to make an undecided requirement decidable. Each suggestion is a manifest line or an option
 //! of `check`.
 
-use inquisitor_findings::finding::Finding;
+use inquisitor_model::finding::Finding;
 
 use super::page::{BOLD, INDENT, MAX_LINES, Page, name, plain};
 use crate::text::printable;

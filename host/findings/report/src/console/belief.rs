@@ -1,8 +1,8 @@
 //! The summary's section on the belief, which estimates the system's state over time.
 
 use anstyle::Style;
-use inquisitor_findings::finding::BeliefFinding;
-use inquisitor_findings::format;
+use inquisitor_model::finding::BeliefFinding;
+use inquisitor_model::format;
 use inquisitor_values::TimeSpan;
 
 use super::page::{BAD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, Page, name, plain};

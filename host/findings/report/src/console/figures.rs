@@ -1,7 +1,7 @@
 //! The results: estimates, derived quantities, tests, and readings that are not numbers.
 
-use inquisitor_findings::finding::{Categorical, Contribution, DerivedFinding, Estimate, Finding};
-use inquisitor_findings::format;
+use inquisitor_model::finding::{Categorical, Contribution, DerivedFinding, Estimate, Finding};
+use inquisitor_model::format;
 
 use super::page::{BOLD, DIM, DOUBTFUL, INDENT, MAX_LINES, PLAIN, Page, Piece, name, plain};
 use crate::points::other_derived;

@@ -9,8 +9,8 @@ mod points;
 mod requirements;
 mod troubles;
 
-use inquisitor_findings::finding::{Finding, Verdict};
-use inquisitor_findings::format::counted_as;
+use inquisitor_model::finding::{Finding, Verdict};
+use inquisitor_model::format::counted_as;
 use unicode_width::UnicodeWidthStr;
 
 use self::page::{BAD, BOLD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, PLAIN, Page, plain};

@@ -2,8 +2,8 @@
 
 use std::cmp::Reverse;
 
-use inquisitor_findings::finding::{Decision, Finding, PointFinding};
-use inquisitor_findings::format::counted;
+use inquisitor_model::finding::{Decision, Finding, PointFinding};
+use inquisitor_model::format::counted;
 use unicode_width::UnicodeWidthStr;
 
 use super::page::{BAD, DIM, DOUBTFUL, GOOD, INDENT, PLAIN, Page, Piece, name, plain};

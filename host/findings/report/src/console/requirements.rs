@@ -1,16 +1,15 @@
 //! The figures of each requirement.
 
-use inquisitor_findings::finding::{Decision, Finding, RequirementFinding, SubjectFinding};
-use inquisitor_findings::format;
+use inquisitor_model::finding::{Decision, Finding, RequirementFinding, SubjectFinding};
+use inquisitor_model::format;
 
 use super::page::{BAD, DIM, DOUBTFUL, GOOD, INDENT, MAX_LINES, Page, Piece, name, plain};
-use crate::Audience;
 use crate::key_figures::{self, KeyFigures};
-use crate::points;
 use crate::text::printable;
 use crate::times::Times;
 use crate::verdict::worst_first;
 use crate::wording::{self, Reader, Scale, answer};
+use crate::{Audience, points};
 
 /// The maximum number of reasons shown for one requirement. The reports have them all.
 const MAX_REASONS: usize = 5;

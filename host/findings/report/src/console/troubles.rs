@@ -1,9 +1,9 @@
 //! The summary's sections on data that the finding lacks: unreadable rows, excluded readings and failed
 //! steps.
 
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::format::{counted, counted_as};
-use inquisitor_findings::legacy::steps::without_outcome;
+use inquisitor_model::finding::Finding;
+use inquisitor_model::format::{counted, counted_as};
+use inquisitor_model::legacy::steps::without_outcome;
 
 use super::page::{BAD, DIM, INDENT, MAX_LINES, Page, name, plain};
 use crate::losses::{self, Unreadable};

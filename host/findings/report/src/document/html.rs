@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Write as _};
 
-use inquisitor_findings::finding::Decision;
+use inquisitor_model::finding::Decision;
 
 use super::{Block, Document, SIGNED, Table, tone};
 use crate::text::escape_html;

@@ -7,7 +7,7 @@ mod pdf;
 #[cfg(test)]
 mod tests;
 
-use inquisitor_findings::finding::{Decision, Verdict};
+use inquisitor_model::finding::{Decision, Verdict};
 
 pub(crate) use self::pdf::{Attachment, PAGE_TREE, Properties};
 use crate::drawing::Drawing;

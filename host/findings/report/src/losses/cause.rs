@@ -1,8 +1,8 @@
 //! Describes the cause of a data loss in words.
 
-use inquisitor_findings::explanation::{Explanation, Piece};
-use inquisitor_findings::legacy;
-use inquisitor_findings::loss::{Cause, MAX_WHY, MessageProblem};
+use inquisitor_model::cause::{Cause, MAX_WHY, MessageProblem};
+use inquisitor_model::explanation::{self, Explanation, Piece};
+use inquisitor_model::legacy;
 use inquisitor_values::text::escape;
 
 use super::words::Words;
@@ -30,7 +30,7 @@ impl Audience {
     /// Rephrases the advice in `stored` for this audience. `stored` is a sentence that an earlier version
     /// saved as plain text, without structured fields.
     pub fn words(self, stored: &str) -> String {
-        self.explain(&legacy::advice::parse(stored))
+        self.explain(&explanation::legacy::parse(stored))
     }
 }
 
@@ -73,6 +73,7 @@ fn words(cause: &Cause, audience: Audience) -> Words {
         Cause::Reported { message: text } | Cause::Sentence { text } => Words::fact(audience.words(text)),
         Cause::DriverChanged => Words::fact("the host stopped, or the cluster's leader changed"),
         Cause::StoppedWhileListening => Words::fact("a host stopped while it listened"),
+        Cause::WatchStopped => Words::fact("the watch was not running"),
         Cause::InstrumentFailed => Words::fact("the instrument failed on them"),
         Cause::SettingFailed { step } => Words::advised(
             format!("the step {step} failed to set a device"),

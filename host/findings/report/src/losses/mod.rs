@@ -8,7 +8,7 @@ mod rows;
 mod tests;
 mod words;
 
-use inquisitor_findings::finding::{Finding, has_times};
+use inquisitor_model::finding::{Finding, has_times};
 
 pub use self::cause::cause;
 pub(crate) use self::cause::fact;

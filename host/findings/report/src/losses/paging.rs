@@ -1,7 +1,7 @@
 //! Explains why pages of an API response may be missing. The advice is for manifest authors, because only a
 //! manifest can use an API as a source.
 
-use inquisitor_findings::loss::{Excerpt, PagingProblem};
+use inquisitor_model::cause::{Excerpt, PagingProblem};
 
 use super::words::Words;
 

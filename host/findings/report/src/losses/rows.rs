@@ -1,6 +1,6 @@
 //! Describes a row that could not be read.
 
-use inquisitor_findings::loss::{
+use inquisitor_model::cause::{
     CellProblem, Channel, DecimalComma, Place, PointProblem, RowFault, UnreadableRow,
 };
 use inquisitor_values::{Parameter, Setting};

@@ -1,7 +1,7 @@
 //! Tests the wording of every cause for every audience.
 
-use inquisitor_findings::legacy::losses::stored_sentence;
-use inquisitor_findings::loss::Cause;
+use inquisitor_model::cause::Cause;
+use inquisitor_model::legacy::losses::stored_sentence;
 use serde_json::{Value, json};
 
 use super::cause;
@@ -54,7 +54,7 @@ fn all_causes() -> Vec<Cause> {
     }
 
     let mut causes = variants(
-        "unreadable_row failed reported driver_changed stopped_while_listening instrument_failed setting_failed no_room queue_full burst \
+        "unreadable_row failed reported driver_changed watch_stopped stopped_while_listening instrument_failed setting_failed no_room queue_full burst \
          kept_by_broker expired sentence",
         json!({
             "file": text("file"), "channel": { "code": "broker", "topic": excerpt("topic") },

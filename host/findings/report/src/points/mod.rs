@@ -3,10 +3,10 @@
 pub(crate) mod numbers;
 mod table;
 
-use inquisitor_findings::finding::{
+use inquisitor_model::finding::{
     Decision, DerivedFinding, Finding, PointCheck, PointFinding, RequirementFinding,
 };
-use inquisitor_findings::format;
+use inquisitor_model::format;
 
 pub use self::table::{PointColumn, PointRow, PointTable};
 

@@ -2,9 +2,9 @@
 
 use std::cmp::Ordering;
 
-use inquisitor_findings::coverage::factor;
-use inquisitor_findings::finding::PointCheck;
-use inquisitor_findings::format;
+use inquisitor_model::finding::PointCheck;
+use inquisitor_model::format;
+use inquisitor_statistics::coverage::factor;
 
 use crate::wording::Scale;
 

@@ -1,9 +1,9 @@
 //! The table of points: for each point its variables, its values, its limits and its result.
 
-use inquisitor_findings::finding::{
+use inquisitor_model::finding::{
     Decision, Finding, PointCheck, PointFinding, PointValue, RequirementFinding,
 };
-use inquisitor_findings::format;
+use inquisitor_model::format;
 use unicode_width::UnicodeWidthStr;
 
 use super::{check_at, distinct, numbers, phases};

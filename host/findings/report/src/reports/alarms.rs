@@ -1,7 +1,7 @@
 //! The alarms with their acknowledgements, and the planned pauses.
 
-use inquisitor_findings::alarm::{Alarm, Pause, Signature};
-use inquisitor_findings::format::{counted, counted_as, whole_second};
+use inquisitor_model::alarm::{Alarm, Pause, Signature};
+use inquisitor_model::format::{counted, counted_as, whole_second};
 use inquisitor_values::Timestamp;
 
 use super::Report;

@@ -1,8 +1,8 @@
 //! The report's section on the belief, a model that gives the probability of each state of a system over
 //! time. The section states the question and its answer.
 
-use inquisitor_findings::format;
 use inquisitor_manifest::spec::StateRange;
+use inquisitor_model::format;
 use inquisitor_values::TimeSpan;
 
 use super::Report;

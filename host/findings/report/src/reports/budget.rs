@@ -1,7 +1,7 @@
 //! The uncertainty budgets of the readings behind requirements, of estimates, and of derived quantities.
 
-use inquisitor_findings::finding::{BudgetLine, Finding, Source};
-use inquisitor_findings::format;
+use inquisitor_model::finding::{BudgetLine, Finding, Source};
+use inquisitor_model::format;
 
 use super::Report;
 use crate::text;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_findings::format::{counted_as, whole_second};
 use inquisitor_manifest::spec::{NamedFile, Substrate};
+use inquisitor_model::format::{counted_as, whole_second};
 
 use super::{Report, fact};
 use crate::changes::plugin_in_words;

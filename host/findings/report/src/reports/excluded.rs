@@ -1,10 +1,10 @@
 //! The axioms, and the readings that they excluded.
 
-use inquisitor_findings::channels::belongs_to;
-use inquisitor_findings::finding::Exclusion;
-use inquisitor_findings::format::{counted, counted_as};
-use inquisitor_findings::{format, units};
 use inquisitor_manifest::spec::Axiom;
+use inquisitor_model::finding::Exclusion;
+use inquisitor_model::format::{self, counted, counted_as};
+use inquisitor_model::subject::Instruments as _;
+use inquisitor_model::units;
 
 use super::Report;
 use crate::document::Block;
@@ -104,7 +104,10 @@ impl Report<'_, '_> {
             let excluded = self.numbers.of(&asked.quantity).filter(|one| {
                 one.is_excluded
                     && (!has_times(asked) || (asked.from..=asked.until).contains(&one.time))
-                    && asked.records.iter().any(|record| belongs_to(&record.instrument, one.instrument))
+                    && asked
+                        .records
+                        .iter()
+                        .any(|record| self.input.plan.is_part_of(&record.instrument, one.instrument))
             });
             let is_beyond = |value: f64| {
                 asked.max.is_some_and(|max| value > max) || asked.min.is_some_and(|min| value < min)

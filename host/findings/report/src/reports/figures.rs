@@ -1,7 +1,7 @@
 //! The results that no requirement covers: estimates, derived quantities, charts and tests.
 
-use inquisitor_findings::finding::{DerivedFinding, Estimate, Finding};
-use inquisitor_findings::format;
+use inquisitor_model::finding::{DerivedFinding, Estimate, Finding};
+use inquisitor_model::format;
 
 use super::Report;
 use crate::document::Block;

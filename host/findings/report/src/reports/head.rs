@@ -1,8 +1,8 @@
 //! The beginning and the end of a report: the verdict, advice for undecided requirements, and the statement
 //! that people sign.
 
-use inquisitor_findings::finding::Verdict;
-use inquisitor_findings::format::{self, counted_as};
+use inquisitor_model::finding::Verdict;
+use inquisitor_model::format::{self, counted_as};
 
 use super::{Report, fact};
 use crate::changes::changes;

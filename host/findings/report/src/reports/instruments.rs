@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::channels::belongs_to;
-use inquisitor_findings::finding::Decision;
-use inquisitor_findings::format;
-use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::spec::Calibration;
+use inquisitor_model::finding::Decision;
+use inquisitor_model::format;
+use inquisitor_model::reading::Observed;
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::Timestamp;
 
 use super::Report;
@@ -25,7 +25,7 @@ impl Report<'_, '_> {
             let summary = finding.instruments.iter().find(|summary| summary.instrument == *id);
             let records = finding.requirements.iter().flat_map(|asked| &asked.records);
             let alone = records
-                .filter(|record| belongs_to(&record.instrument, id))
+                .filter(|record| self.input.plan.is_part_of(&record.instrument, id))
                 .filter_map(|record| record.alone)
                 .max();
             let statuses =

@@ -14,9 +14,9 @@ mod stretches;
 mod subject;
 mod unreadable;
 
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::numbers::Numbers;
+use inquisitor_decision::numbers::Numbers;
 use inquisitor_manifest::spec::ArtifactKind;
+use inquisitor_model::finding::Finding;
 
 use crate::document::{Block, Cell, Document, Table};
 use crate::parameters::ArtifactOptions;

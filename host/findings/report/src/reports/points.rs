@@ -1,6 +1,6 @@
 //! The report's sections on a sweep: the plot of a requirement, and the table of points.
 
-use inquisitor_findings::finding::RequirementFinding;
+use inquisitor_model::finding::RequirementFinding;
 
 use super::{Report, fact};
 use crate::chart;

@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 
-use inquisitor_findings::finding::{Decision, Extreme, Finding, PairedBy, RequirementFinding};
-use inquisitor_findings::format;
-use inquisitor_findings::revisions::id_of;
+use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{Decision, Extreme, Finding, PairedBy, RequirementFinding};
+use inquisitor_model::format;
 use inquisitor_values::TimeSpan;
 
 use super::{Report, fact};
@@ -20,11 +20,12 @@ const MAX_CHARTS: usize = 10;
 
 /// Returns the parts into which edits have split each requirement, in the order of their times. The requirements with
 /// the worst answers come first.
-fn with_their_parts(finding: &Finding) -> Vec<Vec<&RequirementFinding>> {
+fn with_their_parts<'f>(plan: &Plan, finding: &'f Finding) -> Vec<Vec<&'f RequirementFinding>> {
     let mut positions: HashMap<(&str, &str), usize> = HashMap::new();
     let mut all: Vec<Vec<&RequirementFinding>> = Vec::new();
     for asked in worst_first(finding) {
-        let position = *positions.entry((id_of(&asked.id), &asked.quantity)).or_insert(all.len());
+        let position =
+            *positions.entry((plan.earlier.requirement(&asked.id), &asked.quantity)).or_insert(all.len());
         if position == all.len() {
             all.push(Vec::new());
         }
@@ -40,7 +41,7 @@ impl Report<'_, '_> {
     pub(super) fn requirements(&mut self, with_charts: bool) {
         let finding = self.finding;
         let mut waveforms = Vec::new();
-        let all = with_their_parts(finding);
+        let all = with_their_parts(self.input.plan, finding);
         for (position, parts) in all.iter().enumerate() {
             let has_chart = position < MAX_CHARTS;
             if let [asked] = parts[..] {
@@ -67,7 +68,11 @@ impl Report<'_, '_> {
     /// Adds one chart for all parts of an edited requirement, and then the terms and figures of each part.
     fn edited_requirement(&mut self, parts: &[&RequirementFinding], has_chart: bool) {
         let worst = parts.iter().map(|part| part.decision).max().unwrap_or_default();
-        self.heading(&format!("Requirement {}: {}", id_of(&parts[0].id), worst.name()));
+        self.heading(&format!(
+            "Requirement {}: {}",
+            self.input.plan.earlier.requirement(&parts[0].id),
+            worst.name()
+        ));
         if has_chart {
             let (title, drawing) =
                 chart::draw_requirement(parts, self.finding, self.numbers, self.times, false);
@@ -76,7 +81,7 @@ impl Report<'_, '_> {
         for part in parts {
             self.heading(&format!(
                 "{} from {}: {}",
-                id_of(&part.id),
+                self.input.plan.earlier.requirement(&part.id),
                 self.times.at(part.from),
                 part.decision.name()
             ));

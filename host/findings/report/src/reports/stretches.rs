@@ -1,17 +1,17 @@
 //! The sections that explain a requirement's decision: excursions, the use of allowances, gaps, and the
 //! reasons for each instrument.
 
-use inquisitor_findings::finding::{RequirementFinding, SubjectFinding};
-use inquisitor_findings::format;
+use inquisitor_model::finding::{RequirementFinding, SubjectFinding};
+use inquisitor_model::format;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::Report;
 use crate::document::Block;
 use crate::key_figures::has_times;
 use crate::points::is_judged_by_point;
+use crate::text;
 use crate::verdict::worst_first;
-use crate::wording::Scale;
-use crate::{text, wording};
+use crate::wording::{self, Scale};
 
 /// The maximum number of a requirement's excursions, gaps or reasons that are listed. The others are only
 /// counted.

@@ -1,11 +1,11 @@
 //! The section that an inspector reads first: who ran the check, what was checked, and which loggers were
 //! used.
 
-use inquisitor_findings::channels::belongs_to;
-use inquisitor_findings::files::Logger;
-use inquisitor_findings::{format, units};
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Calibration;
+use inquisitor_model::files::Logger;
+use inquisitor_model::subject::Instruments as _;
+use inquisitor_model::{format, units};
 
 use super::instruments::{day, unit};
 use super::{Report, fact};
@@ -79,10 +79,9 @@ impl Report<'_, '_> {
         /// unit conversion.
         const DIGITS: u8 = 6;
         let mut requirements = self.finding.requirements.iter().filter(|asked| asked.expression.is_none());
-        let scale = Scale::of(
-            requirements
-                .find(|asked| asked.records.iter().any(|record| belongs_to(&record.instrument, id)))?,
-        );
+        let scale = Scale::of(requirements.find(|asked| {
+            asked.records.iter().any(|record| self.input.plan.is_part_of(&record.instrument, id))
+        })?);
         let none = Calibration::default();
         let from = unit(self.numbers.observed(), id, &none);
         let accuracy = units::convert_uncertainty(

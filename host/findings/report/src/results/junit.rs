@@ -2,11 +2,9 @@
 
 use std::fmt::{self, Write as _};
 
-use inquisitor_findings::finding::{
-    Decision, Finding, PointCheck, PointFinding, RequirementFinding, Verdict,
-};
-use inquisitor_findings::format;
 use inquisitor_manifest::spec::InputValue;
+use inquisitor_model::finding::{Decision, Finding, PointCheck, PointFinding, RequirementFinding, Verdict};
+use inquisitor_model::format;
 use inquisitor_values::{InquiryId, TimeSpan};
 
 use crate::points::{self, numbers};

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use inquisitor_findings::finding::{Finding, PointCheck, PointFinding, PointValue, RequirementFinding};
+use inquisitor_model::finding::{Finding, PointCheck, PointFinding, PointValue, RequirementFinding};
 use inquisitor_values::InquiryId;
 
 use super::{Sheet, optional_number};

@@ -3,9 +3,9 @@
 use std::collections::HashMap;
 use std::io::{self, Write};
 
-use inquisitor_findings::numbers::{Number, Numbers};
-use inquisitor_findings::reading::{Observed, Value};
+use inquisitor_decision::numbers::{Number, Numbers};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::reading::{Observed, Value};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::{Sheet, optional_number};

@@ -1,7 +1,7 @@
 //! Short descriptions of alarms.
 
-use inquisitor_findings::alarm::{Alarm, AlarmCause, Incident, Progress, RenewalCause};
-use inquisitor_findings::format;
+use inquisitor_model::alarm::{Alarm, AlarmCause, Incident, Progress, RenewalCause};
+use inquisitor_model::format;
 
 /// Describes the incident that raised an alarm, such as `temperature 9.4 °C, above 8 °C`. The peak and the
 /// current value are appended if they differ from the reading that raised the alarm.

@@ -1,8 +1,8 @@
 //! The answer to a requirement in words: a short verdict, and a sentence that can be quoted.
 
-use inquisitor_findings::finding::{Decision, Excursion, RequirementFinding, SubjectFinding};
-use inquisitor_findings::format::{counted, elapsed, plain, significant, with_unit};
 use inquisitor_manifest::spec::Within;
+use inquisitor_model::finding::{Decision, Excursion, RequirementFinding, SubjectFinding};
+use inquisitor_model::format::{counted, elapsed, plain, significant, with_unit};
 use inquisitor_values::Timestamp;
 
 use super::reader::Reader;

@@ -1,7 +1,7 @@
 //! The sentences that state the result of a belief.
 
-use inquisitor_findings::finding::{BeliefFinding, Finding};
-use inquisitor_findings::format::{counted, elapsed, plain, probability_in_words, significant, with_unit};
+use inquisitor_model::finding::{BeliefFinding, Finding};
+use inquisitor_model::format::{counted, elapsed, plain, probability_in_words, significant, with_unit};
 use inquisitor_values::TimeSpan;
 
 use super::reader::Reader;

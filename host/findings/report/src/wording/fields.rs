@@ -2,7 +2,7 @@
 //! missing. Each text is worded for the reader from the matching `_detail` field. If that field is `None`,
 //! the stored text is used.
 
-use inquisitor_findings::finding::{DerivedFinding, Estimate, Rule, Undetermined};
+use inquisitor_model::finding::{DerivedFinding, Estimate, Rule, Undetermined};
 
 use super::figures;
 use super::reader::Reader;

@@ -1,7 +1,8 @@
 //! The phrases that describe data that were not read.
 
-use inquisitor_findings::format::{counted_as, elapsed};
-use inquisitor_findings::loss::{Cause, Loss, LostData, MAX_WHY, Part};
+use inquisitor_model::cause::{Cause, MAX_WHY};
+use inquisitor_model::format::{counted_as, elapsed};
+use inquisitor_model::loss::{Loss, LostData, Part};
 use inquisitor_values::text::escape;
 
 use super::reader::Reader;

@@ -31,8 +31,8 @@ pub(crate) mod subject;
 mod tests;
 pub(crate) mod unjudged;
 
-use inquisitor_findings::Draft;
-use inquisitor_findings::finding::{Finding, Verdict};
+use inquisitor_decision::Draft;
+use inquisitor_model::finding::{Finding, Verdict};
 
 pub use self::reader::Reader;
 pub use self::reason::reasons;

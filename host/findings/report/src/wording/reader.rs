@@ -1,6 +1,6 @@
 //! The reader of a sentence, which determines how times and settings are formatted.
 
-use inquisitor_findings::{format, legacy};
+use inquisitor_model::{finding, format};
 use inquisitor_values::{Parameter, Setting, Timestamp};
 
 use crate::audience::Audience;
@@ -46,6 +46,6 @@ impl<'a> Reader<'a> {
         if self.times.is_none() {
             return sentence.to_owned();
         }
-        self.audience.words(&legacy::findings::replace_times(sentence, |time| self.time(time)))
+        self.audience.words(&finding::legacy::replace_times(sentence, |time| self.time(time)))
     }
 }

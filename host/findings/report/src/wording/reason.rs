@@ -1,9 +1,7 @@
 //! The reasons for a verdict.
 
-use inquisitor_findings::finding::{
-    DerivedFinding, Estimate, Finding, MAX_OF_ONE_KIND, Reason, ShortenedList,
-};
-use inquisitor_findings::format::{self, counted, elapsed, significant, with_unit};
+use inquisitor_model::finding::{DerivedFinding, Estimate, Finding, MAX_OF_ONE_KIND, Reason, ShortenedList};
+use inquisitor_model::format::{self, counted, elapsed, significant, with_unit};
 
 use super::reader::Reader;
 use super::{answer, belief, fields, figures, remark, remedy};

@@ -1,9 +1,10 @@
 //! The remarks of a finding.
 
-use inquisitor_findings::finding::{Editor, Finding, MovedLimit, RecordEnd, Remark};
-use inquisitor_findings::format::{counted, counted_as, elapsed, plain, with_unit};
-use inquisitor_findings::legacy::changes::is_about;
-use inquisitor_findings::loss::{Cause, LostData};
+use inquisitor_model::cause::Cause;
+use inquisitor_model::finding::{Editor, Finding, MovedLimit, RecordEnd, Remark};
+use inquisitor_model::format::{counted, counted_as, elapsed, plain, with_unit};
+use inquisitor_model::legacy::changes::is_about;
+use inquisitor_model::loss::LostData;
 use inquisitor_values::{Parameter, Setting, TimeSpan};
 
 use super::reader::Reader;

@@ -1,8 +1,8 @@
 //! Advice on undecided requirements: the setting that would allow a decision, and the condition under which
 //! that setting is appropriate.
 
-use inquisitor_findings::finding::{Advice, Finding, Remedy, RequirementFinding, Side};
-use inquisitor_findings::format::elapsed;
+use inquisitor_model::finding::{Advice, Finding, Remedy, RequirementFinding, Side};
+use inquisitor_model::format::elapsed;
 use inquisitor_values::Setting;
 
 use super::reader::Reader;

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::coverage;
-use inquisitor_findings::finding::{
+use inquisitor_manifest::spec::WaveformFigure;
+use inquisitor_model::finding::{
     ACTIVATION_ENERGY, Combination, PairedBy, Permitted, RequirementFinding, rise_time,
 };
-use inquisitor_findings::format::{elapsed_in_full, plain, significant, with_unit};
-use inquisitor_manifest::spec::WaveformFigure;
+use inquisitor_model::format::{elapsed_in_full, plain, significant, with_unit};
+use inquisitor_statistics::coverage;
 use inquisitor_values::TimeSpan;
 
 use super::answer::{limits, names};

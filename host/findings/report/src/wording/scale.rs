@@ -1,9 +1,9 @@
 //! Formats the figures of a requirement for people. Values are shown in the unit in which the limits were
 //! written, rounded to the digits that matter.
 
-use inquisitor_findings::finding::{Extreme, RequirementFinding};
-use inquisitor_findings::format::{significant, with_uncertainty, with_unit};
-use inquisitor_findings::units::Converter;
+use inquisitor_model::finding::{Extreme, RequirementFinding};
+use inquisitor_model::format::{significant, with_uncertainty, with_unit};
+use inquisitor_model::units::Converter;
 
 /// The number of significant digits that reproduces a limit as it was written. Further digits would be
 /// rounding noise from unit conversion.

@@ -1,12 +1,12 @@
 //! The sentences that explain a requirement's decision for one subject.
 
-use inquisitor_findings::finding::{
+use inquisitor_manifest::spec::Variable;
+use inquisitor_model::finding::{
     Counted, Decision, Exceedance, ExcludedBy, InstrumentReading, JudgedReading, NoReadingCause, Overload,
     Side, SilentInput, SubjectFinding, SubjectReason,
 };
-use inquisitor_findings::format::{counted, elapsed, elapsed_beside, elapsed_in_full, plain, with_unit};
-use inquisitor_findings::units::UnitError;
-use inquisitor_manifest::spec::Variable;
+use inquisitor_model::format::{counted, elapsed, elapsed_beside, elapsed_in_full, plain, with_unit};
+use inquisitor_model::units::UnitError;
 use inquisitor_values::{Parameter, Setting, TimeSpan, Timestamp};
 
 use super::reader::Reader;

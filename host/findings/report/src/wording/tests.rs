@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 use std::fmt::{Debug, Write as _};
 
-use inquisitor_findings::finding::{Finding, Reason, Remark, Remedy, SubjectFinding, SubjectReason};
-use inquisitor_findings::loss::LostData;
 use inquisitor_manifest::spec::time_zone_named;
+use inquisitor_model::finding::{Finding, Reason, Remark, Remedy, SubjectFinding, SubjectReason};
+use inquisitor_model::loss::LostData;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;

@@ -1,8 +1,8 @@
 //! The sentences about data that were not evaluated.
 
-use inquisitor_findings::channels::{MAX_CHANNELS, MAX_NAME_BYTES};
-use inquisitor_findings::finding::Unjudged;
-use inquisitor_findings::format::elapsed;
+use inquisitor_decision::channels::{MAX_CHANNELS, MAX_NAME_BYTES};
+use inquisitor_model::finding::Unjudged;
+use inquisitor_model::format::elapsed;
 use inquisitor_values::Parameter;
 
 use super::reader::Reader;

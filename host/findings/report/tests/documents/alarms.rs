@@ -1,7 +1,7 @@
 //! Alarms, acknowledgements and pauses in the reports.
 
-use inquisitor_findings::alarm::{Alarm, AlarmCause, Closing, Incident, Pause, Progress, Signature, Topic};
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
+use inquisitor_model::alarm::{Alarm, AlarmCause, Closing, Incident, Pause, Progress, Signature, Topic};
 use inquisitor_report::{AlarmLog, ReportInput, render, wording};
 use inquisitor_values::{TimeSpan, Timestamp};
 

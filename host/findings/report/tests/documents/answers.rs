@@ -1,7 +1,7 @@
 //! Tests how the answer to a requirement is worded: its digits, its unit, and the order of its facts.
 
-use inquisitor_findings::alarm::{Pause, Signature, mark_pauses};
 use inquisitor_manifest::spec::{Allowance, DecisionRule, Subject};
+use inquisitor_model::alarm::{Pause, Signature, mark_pauses};
 use inquisitor_report::wording::{Reader, answer, rule};
 use inquisitor_values::TimeSpan;
 

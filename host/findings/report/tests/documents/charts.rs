@@ -1,9 +1,9 @@
 //! Charts as SVG.
 
-use inquisitor_findings::conclude;
-use inquisitor_findings::reading::{Observation, Value};
+use inquisitor_decision::conclude;
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::spec::{ArtifactFormat, ArtifactKind, Axiom, ChartKind, Parameters};
+use inquisitor_model::reading::{Observation, Value};
 use inquisitor_report::{ReportError, chart, check_chart, word};
 use inquisitor_values::TimeSpan;
 

@@ -1,7 +1,7 @@
 //! The parts of a finding that a page shows.
 
-use inquisitor_findings::conclude;
-use inquisitor_findings::files::Zone;
+use inquisitor_decision::conclude;
+use inquisitor_model::files::Zone;
 use inquisitor_report::{Audience, Overview, Plot, Times, word};
 use inquisitor_values::Timestamp;
 

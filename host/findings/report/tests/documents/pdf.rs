@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::io::Read as _;
 
 use flate2::read::ZlibDecoder;
-use inquisitor_findings::files::Zone;
-use inquisitor_findings::finding::Finding;
 use inquisitor_manifest::spec::{ArtifactFormat, ArtifactKind, Axiom};
+use inquisitor_model::files::Zone;
+use inquisitor_model::finding::Finding;
 
 use crate::common::{Case, fridge, hello_world, logger};
 

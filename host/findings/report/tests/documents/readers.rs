@@ -1,8 +1,8 @@
 //! Tests that a finding is worded for each audience, whether or not it was stored with structured details.
 
-use inquisitor_findings::files::Zone;
-use inquisitor_findings::finding::Finding;
 use inquisitor_manifest::spec::{ArtifactFormat, ArtifactKind, time_zone_named};
+use inquisitor_model::files::Zone;
+use inquisitor_model::finding::Finding;
 use inquisitor_report::wording::{self, Reader};
 use inquisitor_report::{Audience, Overview, Times};
 

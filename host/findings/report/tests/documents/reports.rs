@@ -1,7 +1,7 @@
 //! Whole reports.
 
-use inquisitor_findings::files::Zone;
 use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind, Calibration};
+use inquisitor_model::files::Zone;
 use inquisitor_report::{ReportError, check_artifact, render};
 use inquisitor_values::TimeSpan;
 use pulldown_cmark::{Event, Options, Parser, Tag};

@@ -1,7 +1,7 @@
 //! The results of a run as CSV and as JUnit XML.
 
-use inquisitor_findings::finding::{Decision, Finding, Verdict};
 use inquisitor_manifest::spec::InputValue;
+use inquisitor_model::finding::{Decision, Finding, Verdict};
 use inquisitor_report::{Junit, write_points, write_readings};
 use inquisitor_values::TimeSpan;
 

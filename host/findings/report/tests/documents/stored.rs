@@ -3,9 +3,10 @@
 //! These tests are not in the `findings` crate, because that crate is compiled with optimizations even for
 //! tests, and the code that deserializes a finding is slow to optimize.
 
-use inquisitor_findings::finding::{Finding, Reason, ReasonKind, Remedy};
-use inquisitor_findings::legacy::findings::replace_times;
-use inquisitor_findings::loss::{Cause, Loss, Part};
+use inquisitor_model::cause::Cause;
+use inquisitor_model::finding::legacy::replace_times;
+use inquisitor_model::finding::{Finding, Reason, ReasonKind, Remedy};
+use inquisitor_model::loss::{Loss, Part};
 use inquisitor_values::{Setting, Timestamp};
 use serde_json::{Value, json};
 

@@ -103,19 +103,19 @@ impl inquisitor_manifest::Catalogue for View {
     }
 
     fn check_unit(&self, code: &str) -> Result<(), String> {
-        inquisitor_findings::check_unit(code).map_err(|error| error.to_string())
+        inquisitor_model::units::check_unit(code).map_err(|error| error.to_string())
     }
 
     fn check_conversion(&self, from: &str, to: &str) -> Result<(), String> {
-        inquisitor_findings::check_conversion(from, to).map_err(|error| error.to_string())
+        inquisitor_model::units::check_conversion(from, to).map_err(|error| error.to_string())
     }
 
     fn check_formula(&self, text: &str) -> Result<Vec<String>, String> {
-        inquisitor_findings::check_formula(text).map_err(|error| error.to_string())
+        inquisitor_decision::check_formula(text).map_err(|error| error.to_string())
     }
 
     fn check_expression(&self, text: &str) -> Result<(), String> {
-        inquisitor_findings::check_expression(text).map_err(|error| error.to_string())
+        inquisitor_decision::check_expression(text).map_err(|error| error.to_string())
     }
 
     fn check_parameters(&self, manifest: &Manifest) -> Vec<(ParameterOwner, ParameterProblem)> {
@@ -126,7 +126,7 @@ impl inquisitor_manifest::Catalogue for View {
             inquisitor_sources::check_parameters(source).into_iter().map(move |problem| (owner, problem))
         });
         let tests = manifest.analysis.statistical.iter().enumerate().flat_map(|(index, test)| {
-            let problems = inquisitor_findings::analysis::check_parameters(test);
+            let problems = inquisitor_decision::analysis::check_parameters(test);
             problems.into_iter().map(move |problem| (ParameterOwner::Test(index), problem))
         });
         let charts = manifest.analysis.visualizations.iter().enumerate().flat_map(|(index, chart)| {

@@ -7,9 +7,9 @@ mod small_first;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use inquisitor_journal::Usage;
 use inquisitor_journal::recording::SessionUse;
 use inquisitor_journal::rounds::Rounds;
+use inquisitor_model::call::Usage;
 use inquisitor_net::HANDOVER;
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use inquisitor_folder::confine::FolderGrant;
-use inquisitor_journal::LogLevel;
+use inquisitor_model::call::LogLevel;
 use wasmtime::component::Resource;
 use wasmtime_wasi::filesystem::{Descriptor, Dir, OpenMode};
 use wasmtime_wasi::p2::bindings::cli::{environment, exit, stderr, stdin, stdout};

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::reading::{Observation, Reading, Series, Value};
+use inquisitor_model::reading::{Observation, Reading, Series, Value};
 use inquisitor_values::text::escape;
 use inquisitor_values::{Failure, TimeSpan, Timestamp};
 

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use inquisitor_journal::LogLevel;
+use inquisitor_model::call::LogLevel;
 use inquisitor_values::Timestamp;
 
 use super::bindings::inquisitor::instrument::{context, state, types};

@@ -9,7 +9,7 @@ mod large;
 mod reader;
 mod substrate;
 
-use inquisitor_findings::reading::Observation;
+use inquisitor_model::reading::Observation;
 use inquisitor_values::Failure;
 use wasmtime::Store;
 use wasmtime::component::{HasSelf, InstancePre, Linker, ResourceAny};

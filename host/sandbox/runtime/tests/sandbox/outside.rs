@@ -3,11 +3,10 @@
 
 use inquisitor_folder::Folder;
 use inquisitor_folder::confine::FolderGrant;
-use inquisitor_journal::LogLevel;
+use inquisitor_model::call::LogLevel;
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::SessionRequest;
-use inquisitor_values::Denial;
-use inquisitor_values::Failure;
+use inquisitor_values::{Denial, Failure};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use inquisitor_findings::reading::Value;
-use inquisitor_journal::LogLevel;
+use inquisitor_model::call::LogLevel;
+use inquisitor_model::reading::Value;
 use inquisitor_runtime::request::SessionRequest;
 use inquisitor_values::{Failure, TimeSpan, Timestamp};
 use serde_json::json;

@@ -2,11 +2,12 @@
 
 use inquisitor_api_types::alarms::{Alarm, NewAcknowledgement};
 use inquisitor_api_types::pauses::{NewPause, Pause};
-use inquisitor_findings::alarm::{self, DEFAULT_COVER, Signature};
-use inquisitor_findings::channels::{Instruments as _, MAX_NAME_BYTES};
+use inquisitor_decision::channels::MAX_NAME_BYTES;
 use inquisitor_journal::lineage::{LineageChange, StoredAlarm};
 use inquisitor_journal::{Command, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::alarm::{self, DEFAULT_COVER, Signature};
+use inquisitor_model::subject::{Instruments as _, Subject};
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 use crate::error::{AppError, Result, shortened};
@@ -133,9 +134,10 @@ fn check_subjects(plan: &Plan, subjects: &[String]) -> Result<()> {
         )));
     }
     let is_known = |subject: &String| {
-        let (id, channel) = plan.split_subject(subject);
+        let Subject { instrument, channel } = plan.subject(subject);
         subject == "consensus"
-            || (plan.instruments.contains_key(id) && channel.is_none_or(|name| name.len() <= MAX_NAME_BYTES))
+            || (plan.instruments.contains_key(instrument)
+                && channel.is_none_or(|name| name.len() <= MAX_NAME_BYTES))
             || plan.derived.iter().any(|one| one.quantity == *subject)
     };
     match subjects.iter().find(|subject| !is_known(subject)) {

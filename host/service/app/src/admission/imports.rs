@@ -1,12 +1,14 @@
 //! Adds the history of an earlier system to a watch.
 
 use inquisitor_api_types::imports::{Imported, MAX_READINGS, NewImport};
+use inquisitor_decision::MAX_MAGNITUDE;
 use inquisitor_engine::{ImportedChunk, Revisions, imported_chunk};
-use inquisitor_findings::reading::{Observation, Observed, Series};
-use inquisitor_findings::{MAX_MAGNITUDE, check_conversion, check_unit, format};
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, LineageStore as _};
 use inquisitor_manifest::plan::{Action as StepAction, Plan};
+use inquisitor_model::format;
+use inquisitor_model::reading::{Observation, Observed, Series};
+use inquisitor_model::units::{check_conversion, check_unit};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::admit_bytes;

@@ -15,12 +15,12 @@ pub mod procedures;
 pub mod receivers;
 pub mod sign_offs;
 mod submit;
-mod takeover;
+mod succession;
 mod validate;
 
 pub use authorize::{admit_addresses, admit_bytes};
 pub use files::SentFiles;
 pub use inputs::Inputs;
-pub use submit::{Submitted, cancel, report, submit, until_ended};
-pub use takeover::Replaces;
+pub use submit::{Submitted, cancel, report, submit};
+pub use succession::{Replaces, until_ended};
 pub use validate::{Draft, Validation, validate};

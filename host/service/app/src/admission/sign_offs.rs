@@ -2,11 +2,11 @@
 //!
 //! Signing takes two steps. The first fixes the digests of the reports, so that a person signs what they were shown.
 
-use inquisitor_findings::alarm::Signature;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::sign_off::{Covered, Meaning, SignOff, SignedReport};
 use inquisitor_journal::{AttemptStore as _, Command, LineageStore as _};
+use inquisitor_model::alarm::Signature;
 use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::error::{AppError, Result};

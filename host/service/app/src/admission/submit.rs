@@ -1,13 +1,12 @@
 //! Submits a validated manifest, or reports what a submission would do. Also cancels inquiries.
 
 use std::path::Path;
-use std::time::Duration;
 
 use futures::future::BoxFuture;
 use inquisitor_api_types::inquiries::{BroughtFile, InquirySummary, Predecessor, ValidationReport};
 use inquisitor_api_types::time::Rfc3339;
-use inquisitor_conductor::SummaryStage;
 use inquisitor_engine::Submission;
+use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::{AttemptStore as _, Command};
 use inquisitor_manifest::spec::InputValue;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
@@ -15,7 +14,7 @@ use inquisitor_policy::Origin;
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::authorize::{admit, review};
-use super::takeover::{Replaces, takeover};
+use super::succession::{Replaces, succession};
 use super::validate::Validation;
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Permit, Principal};
@@ -26,7 +25,7 @@ use crate::state::App;
 
 /// The result of a submission.
 pub enum Submitted {
-    /// The new inquiry, and its predecessor if it took over from another inquiry.
+    /// The new inquiry, and its predecessor if it continues a watch.
     Created(Box<InquirySummary>, Option<Predecessor>),
     /// An earlier submission with the same idempotency key created this inquiry.
     Earlier(InquiryId),
@@ -40,16 +39,6 @@ impl Submitted {
             Self::Earlier(id) => id,
         }
     }
-}
-
-/// Waits until a newly submitted inquiry has ended, but no longer than `patience`.
-pub async fn until_ended(app: &App, id: &InquiryId, patience: Duration) {
-    let mut ledger = app.conductor.subscribe();
-    let has_ended = async || matches!(app.conductor.summary(id).await, Ok(Some(one)) if one.stage != SummaryStage::Running);
-    let _ = tokio::time::timeout(patience, async {
-        while !has_ended().await && ledger.changed().await.is_ok() {}
-    })
-    .await;
 }
 
 /// Commits the inquiry. The leader then finds the inquiry in the ledger and runs it. If the idempotency key
@@ -86,12 +75,12 @@ pub fn submit<'a>(
             return repeat(app, earlier, &files, &inputs).await;
         }
         let (permit, bounds) = admit(app, principal, &tenant, &plan, bytes).await?;
-        let takeover = takeover(app, &tenant, &plan, replaces).await?;
+        let succession = succession(app, &tenant, &plan, replaces).await?;
         // The history of a declared file is kept where the file comes from.
-        if takeover.is_some() && !matches!(origin, Origin::Declared { .. }) {
+        if matches!(succession, Some(Succession::Takeover(_))) && !matches!(origin, Origin::Declared { .. }) {
             app.gate.require_reason(&permit)?;
         }
-        let predecessor = takeover.clone().map(Predecessor::from);
+        let predecessor = succession.clone().map(Predecessor::from);
         let mut inquiry = inquiries::new_inquiry(&plan, &tenant, origin.clone());
         for blob in blobs {
             app.conductor.put_blob(blob).await?;
@@ -99,7 +88,7 @@ pub fn submit<'a>(
         let base_dir = app.config.base_dir().map(Path::to_owned);
         let access = Some(permit.into_access());
         let submission =
-            Submission { plan, manifest, base_dir, bounds, origin, idempotency_key, takeover, access };
+            Submission { plan, manifest, base_dir, bounds, origin, idempotency_key, succession, access };
         let submitted = app.execution.engine.submit(submission).await?;
         if submitted.earlier {
             return repeat(app, submitted.inquiry, &files, &inputs).await;

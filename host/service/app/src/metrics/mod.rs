@@ -19,8 +19,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_executor::catalogue::{Installed, Source};
-use inquisitor_journal::Usage;
 use inquisitor_journal::events::{Event, Observer};
+use inquisitor_model::call::Usage;
 use inquisitor_values::InquiryId;
 use prometheus::{
     Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry, TextEncoder,
@@ -28,12 +28,11 @@ use prometheus::{
 use strum::VariantArray as _;
 
 use families::Families;
+pub use families::gauge;
 use gauges::Gauges;
+pub use http::{Http, PendingRequest};
 use labels::PluginLabels;
 use leases::Leases;
-
-pub use families::gauge;
-pub use http::{Http, PendingRequest};
 pub use worker::WorkerMetrics;
 
 /// The ways in which an inquiry can end: first the verdicts, then the reasons for ending without a finding.

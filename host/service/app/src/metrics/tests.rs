@@ -1,8 +1,8 @@
 use std::process::{Command, Stdio};
 
-use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::Abort;
 use inquisitor_journal::events::Ending;
+use inquisitor_model::finding::Verdict;
 use inquisitor_values::{InquiryId, TimeSpan};
 
 use super::*;

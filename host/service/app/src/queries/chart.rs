@@ -1,12 +1,11 @@
 //! Loads the readings and the finding for the chart of an inquiry or of one of its periods.
 
+use inquisitor_decision::numbers::Numbers;
 use inquisitor_engine::Depth;
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::numbers::Numbers;
+use inquisitor_model::finding::Finding;
 use inquisitor_values::InquiryId;
 
-use super::recent;
-use super::{inquiries, periods};
+use super::{inquiries, periods, recent};
 use crate::error::{AppError, Result};
 use crate::gate::Principal;
 use crate::state::{App, off_thread};

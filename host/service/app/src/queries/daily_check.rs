@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::finding::{Decision, RequirementFinding, SubjectFinding};
-use inquisitor_findings::format;
 use inquisitor_journal::sign_off::Meaning;
 use inquisitor_ledger::rfc3339;
+use inquisitor_model::finding::{Decision, RequirementFinding, SubjectFinding};
+use inquisitor_model::format;
 use inquisitor_report::csv::cell;
 use inquisitor_report::wording::{Scale, answer};
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};

@@ -5,15 +5,15 @@ use std::fmt::Write as _;
 use futures::future::BoxFuture;
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::periods::{ListQuery, Period, PeriodDetails};
+use inquisitor_decision::revisions::Combined;
 use inquisitor_engine::{
     DrawnPeriod, PeriodWithReport, Purpose, Revisions, SeriesReader, observed_for, read_chunk,
 };
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::reading::Observed;
-use inquisitor_findings::revisions::Combined;
 use inquisitor_journal::lineage::{self, Chunk, Chunks};
 use inquisitor_journal::{AttemptStore as _, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::Finding;
+use inquisitor_model::reading::Observed;
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::range::{self, is_range};

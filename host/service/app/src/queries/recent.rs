@@ -2,10 +2,10 @@
 
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_decision::numbers::Numbers;
 use inquisitor_engine::{Depth, LatestReadings};
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::reading::Observed;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::reading::Observed;
 use inquisitor_resources::shares::Share;
 use inquisitor_values::InquiryId;
 

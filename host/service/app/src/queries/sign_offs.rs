@@ -106,7 +106,7 @@ pub async fn unsigned(app: &App, principal: &Principal) -> Result<Vec<Unsigned>>
     all.sort_by_key(|Unsigned { period, .. }| {
         (
             Reverse(period.alarms > 0),
-            period.verdict == inquisitor_findings::finding::Verdict::Verified,
+            period.verdict == inquisitor_model::finding::Verdict::Verified,
             period.until,
         )
     });

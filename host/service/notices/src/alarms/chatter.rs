@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use inquisitor_conductor::Unsettled;
-use inquisitor_findings::alarm::{AlarmCause, Topic};
 use inquisitor_journal::lineage::Notice;
+use inquisitor_model::alarm::{AlarmCause, Topic};
 use inquisitor_values::{InquiryId, TimeSpan};
 use tokio::time::Instant;
 

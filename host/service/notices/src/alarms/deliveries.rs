@@ -6,6 +6,8 @@
 use inquisitor_conductor::Unsettled;
 use inquisitor_journal::lineage::Delivery;
 
+use crate::route_key::RouteKey;
+
 /// The latest notice that a recipient has accepted.
 #[derive(Clone, Copy)]
 pub(crate) struct Told {
@@ -19,16 +21,16 @@ pub(crate) fn round(one: &Unsettled) -> usize {
 }
 
 /// Returns the key of a recipient's record for one round.
-pub(crate) fn key(recipient: &str, round: usize) -> String {
-    if round == 0 { recipient.to_owned() } else { format!("{recipient}/{round}") }
+pub(crate) fn key(recipient: &RouteKey, round: usize) -> String {
+    if round == 0 { recipient.to_string() } else { format!("{recipient}/{round}") }
 }
 
 /// Returns the key of the record that a pager knows of the acknowledgement.
-pub(crate) fn acknowledgement_key(recipient: &str, round: usize) -> String {
+pub(crate) fn acknowledgement_key(recipient: &RouteKey, round: usize) -> String {
     format!("{recipient}/{round}/acknowledged")
 }
 
-pub(crate) fn told(one: &Unsettled, recipient: &str) -> Option<Told> {
+pub(crate) fn told(one: &Unsettled, recipient: &RouteKey) -> Option<Told> {
     let of_round = |round| Some(Told { round, delivery: *one.deliveries.get(&key(recipient, round))? });
     (0..=round(one)).rev().find_map(of_round)
 }

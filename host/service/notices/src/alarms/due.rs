@@ -1,9 +1,9 @@
 //! Decides which notices of an alarm still have to be sent to a receiver. This module does no I/O.
 
 use inquisitor_conductor::Unsettled;
-use inquisitor_findings::alarm::{AlarmCause, Pause};
 use inquisitor_journal::lineage::Notice;
 use inquisitor_manifest::spec::ReceiverKind;
+use inquisitor_model::alarm::{AlarmCause, Pause};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::ages::Ages;
@@ -25,6 +25,8 @@ pub(crate) struct Situation<'a> {
     /// Whether the lineage's newest inquiry is running.
     pub(crate) is_running: bool,
     pub(crate) pauses: &'a [Pause],
+    /// The ids of the watch's instruments, which tell whom a pause covers.
+    pub(crate) instruments: &'a [&'a str],
     pub(crate) now: Timestamp,
     pub(crate) ages: &'a Ages,
 }
@@ -71,7 +73,10 @@ impl Situation<'_> {
 
     fn is_time(&self, one: &Unsettled, since: Timestamp, wait: TimeSpan) -> bool {
         let subject = &one.stored.alarm.incident.topic.subject;
-        let is_paused = self.pauses.iter().any(|pause| pause.lasts_at(self.now) && pause.covers(subject));
+        let is_paused = self
+            .pauses
+            .iter()
+            .any(|pause| pause.lasts_at(self.now) && pause.covers(subject, self.instruments));
         self.ages.of(since, self.now) >= wait && !is_paused
     }
 
@@ -130,10 +135,10 @@ impl Situation<'_> {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_findings::alarm::RenewalCause;
-    use inquisitor_findings::alarm::{Alarm, Closing, Incident, Signature, Topic};
     use inquisitor_journal::lineage::{Delivery, StoredAlarm};
     use inquisitor_manifest::spec::Receiver;
+    use inquisitor_model::alarm::RenewalCause;
+    use inquisitor_model::alarm::{Alarm, Closing, Incident, Signature, Topic};
 
     use super::Notice::{Closed, Opened, Reminder};
     use super::*;
@@ -177,7 +182,7 @@ mod tests {
             closing,
             acknowledgement: None,
         };
-        let key = recipient(ReceiverKind::Webhook).key;
+        let key = recipient(ReceiverKind::Webhook).key.to_string();
         Unsettled {
             stored: StoredAlarm { tenant: "t".into(), lineage: "q".into(), manifest_id: "m".into(), alarm },
             deliveries: told_closed
@@ -194,7 +199,14 @@ mod tests {
 
     fn to(now: Timestamp, to: Recipient, pauses: &[Pause], one: &Unsettled) -> (Vec<Notice>, bool) {
         let ages = &Ages::new();
-        let situation = Situation { remind: TimeSpan::from_nanos(100), is_running: true, pauses, now, ages };
+        let situation = Situation {
+            remind: TimeSpan::from_nanos(100),
+            is_running: true,
+            pauses,
+            instruments: &[],
+            now,
+            ages,
+        };
         (situation.due(one, &to), situation.is_settled(one, &[to]))
     }
 

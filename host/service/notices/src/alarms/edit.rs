@@ -1,11 +1,11 @@
 //! Finds the edit that has ended an alarm. Such an end is no all-clear, because the readings may be as before.
 
 use inquisitor_conductor::Conductor;
-use inquisitor_findings::alarm::{Alarm, AlarmCause};
-use inquisitor_findings::channels::Instruments as _;
 use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_journal::{Inquiry, JournalError, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::alarm::{Alarm, AlarmCause};
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_policy::Origin;
 use inquisitor_values::Timestamp;
 use serde_json::{Value, json};
@@ -95,6 +95,7 @@ pub async fn ending_edit(conductor: &Conductor, stored: &StoredAlarm) -> Result<
     {
         // The closing reading may have been taken a moment before the edit under which it was judged.
         if summary.submitted <= closing.until + inquisitor_values::TimeSpan::MINUTE
+            && conductor.replaced(&id).await?.is_some()
             && let Some(after) = conductor.definition(&id).await?
             && let Some(before) = conductor.definition(&predecessor).await?
             && has_ended(alarm, &before.plan, &after.plan)

@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use inquisitor_conductor::Unsettled;
-use inquisitor_findings::alarm::{Alarm, AlarmCause, Closing, Incident, RenewalCause};
-use inquisitor_findings::channels::Instruments as _;
-use inquisitor_findings::format::{elapsed, plain, with_unit};
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::Notice;
 use inquisitor_manifest::spec::Requirement;
-use inquisitor_report::printable;
-use inquisitor_report::wording;
+use inquisitor_model::alarm::{Alarm, AlarmCause, Closing, Incident, RenewalCause};
+use inquisitor_model::format::{elapsed, plain, with_unit};
+use inquisitor_model::subject::Instruments as _;
+use inquisitor_report::{printable, wording};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::deliveries::{self, Told};

@@ -4,11 +4,13 @@
 use std::collections::HashMap;
 
 use inquisitor_conductor::Conductor;
-use inquisitor_findings::alarm::{AlarmCause, Incident};
-use inquisitor_findings::channels::{Instruments as _, subject_name};
-use inquisitor_findings::finding::Remark;
-use inquisitor_findings::reading::{Value, channel_in};
-use inquisitor_journal::{Attached, Inquiry, LogLevel, StepRecord, StepResult};
+use inquisitor_journal::{Attached, Inquiry, StepRecord, StepResult};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_model::alarm::{AlarmCause, Incident};
+use inquisitor_model::call::LogLevel;
+use inquisitor_model::finding::Remark;
+use inquisitor_model::reading::{Value, channel_in};
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::text::cut;
 use inquisitor_values::{InquiryId, TimeSpan};
 use serde::Deserialize;
@@ -49,7 +51,7 @@ pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item]) -> Vec<It
         if !by_instrument.contains_key(&key) {
             by_instrument.insert(key.clone(), latest_rounds(conductor, &item.inquiry, instrument).await);
         }
-        item.failure = last_failure(&by_instrument[&key], instrument, &item.alarm().incident);
+        item.failure = last_failure(&by_instrument[&key], &item.inquiry.plan, &item.alarm().incident);
     }
     items
 }
@@ -81,23 +83,24 @@ async fn latest_rounds(conductor: &Conductor, inquiry: &Inquiry, instrument: &st
 }
 
 /// Returns the latest error of the silent subject, from the rounds of its instrument.
-fn last_failure(rounds: &[StepRecord], instrument: &str, incident: &Incident) -> Option<String> {
+fn last_failure(rounds: &[StepRecord], plan: &Plan, incident: &Incident) -> Option<String> {
     let mut of_silence = rounds.iter().filter(|record| record.started > incident.since);
-    let failure = of_silence.find_map(|record| failure_in(record, instrument, incident))?;
+    let failure = of_silence.find_map(|record| failure_in(record, plan, incident))?;
     Some(cut(&failure, MAX_FAILURE))
 }
 
 /// Returns why a round failed. If it did not, returns the text that the subject's channel gave in place of a value, or
 /// the instrument's first warning.
-fn failure_in(record: &StepRecord, id: &str, incident: &Incident) -> Option<String> {
+fn failure_in(record: &StepRecord, plan: &Plan, incident: &Incident) -> Option<String> {
     let subject = &incident.topic.subject;
+    let id = plan.instrument_of(subject);
     match (&record.result, &record.logs) {
         (StepResult::Failed(failure), _) => Some(failure.to_string()),
         (StepResult::Inline(observation), _) if id != subject => {
             observation.readings.iter().find_map(|reading| {
                 let Value::Text(why) = &reading.value else { return None };
                 let is_own = reading.quantity == incident.quantity
-                    && subject_name(id, channel_in(&reading.attributes)?) == *subject;
+                    && plan.channel_name(id, channel_in(&reading.attributes)?) == *subject;
                 if is_own { Some(why.clone()) } else { None }
             })
         }

@@ -78,7 +78,7 @@ impl Board {
     /// Notes that a recipient has accepted a bulletin.
     pub(crate) fn note(&self, to: &Recipient, bulletin: &Bulletin) {
         let mut told = self.told.lock();
-        let known = told.entry((to.tenant.clone(), to.key.clone())).or_default();
+        let known = told.entry((to.tenant.clone(), to.key.to_string())).or_default();
         if bulletin.is_over {
             known.0.remove(&bulletin.id);
         } else {
@@ -116,7 +116,7 @@ impl Board {
 
     fn is_due(&self, condition: &Condition<'_>, to: &Recipient) -> bool {
         let told = self.told.lock();
-        let known = told.get(&(to.tenant.clone(), to.key.clone()));
+        let known = told.get(&(to.tenant.clone(), to.key.to_string()));
         let knows = known.is_some_and(|known| known.0.contains(&condition.bulletin.id));
         if condition.bulletin.is_over { knows } else { !knows && condition.concerns(to) }
     }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use inquisitor_check::{Export, Files, Input, Options, Purpose, Question, Record};
-use inquisitor_findings::format;
 use inquisitor_manifest::spec::time_zone_named;
+use inquisitor_model::format;
 use inquisitor_report::{Audience, Times};
 use inquisitor_substrate::description::Zone;
 use inquisitor_values::Timestamp;

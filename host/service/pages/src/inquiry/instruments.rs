@@ -4,8 +4,8 @@ use std::collections::HashMap;
 
 use inquisitor_api_types::inquiries::{InquiryDetails, InquiryInstrument};
 use inquisitor_app::queries::board::overdue;
-use inquisitor_findings::finding::{Finding, InstrumentSummary};
-use inquisitor_findings::format;
+use inquisitor_model::finding::{Finding, InstrumentSummary};
+use inquisitor_model::format;
 use inquisitor_report::reading_in_words;
 use inquisitor_values::text::cut;
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use inquisitor_findings::finding::Spot;
+use inquisitor_model::finding::Spot;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 /// The width of the drawing in SVG units. The page scales the drawing to fit the tile.

@@ -4,7 +4,7 @@ use askama::Template;
 use axum::response::Response;
 use inquisitor_api_types::units::{CheckStatistics, UnitsQuery};
 use inquisitor_app::queries::units::{self, Run, Units};
-use inquisitor_findings::format::{significant, with_unit};
+use inquisitor_model::format::{significant, with_unit};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::{Path, Query};
 use inquisitor_server::problem::Result;

@@ -11,9 +11,9 @@ use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::{plugins, watches};
 use inquisitor_app::saved::{Sample, SensorDraft};
 use inquisitor_app::{App, samples};
-use inquisitor_findings::format::{unit, with_unit};
 use inquisitor_journal::saved::Saved;
 use inquisitor_manifest::digest;
+use inquisitor_model::format::{unit, with_unit};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Path;
 use inquisitor_server::problem::{HttpError, Result};
@@ -372,7 +372,7 @@ pub(super) fn check_value<S: Borrow<Sensor>>(
 /// monitored without a break.
 fn take_over(sensor: &mut Sensor, mut old: serde_json::Value) -> Result<()> {
     let [before, after] = [&old, &sensor.requirement].map(|asked| text(&asked["unit"]));
-    if !before.is_empty() && !inquisitor_findings::units::is_comparable(&before, &after) {
+    if !before.is_empty() && !inquisitor_model::units::is_comparable(&before, &after) {
         return Err(HttpError::bad_request(format!(
             "the limits are in {}, and this value is in {}",
             unit(&before),

@@ -2,14 +2,13 @@
 
 use axum::response::Response;
 use inquisitor_api_types::pauses::NewPause;
-use inquisitor_app::App;
 use inquisitor_app::admission::{self, alarms};
 use inquisitor_app::error::shortened;
 use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::{board, inquiries};
-use inquisitor_app::samples;
-use inquisitor_findings::format::unit;
+use inquisitor_app::{App, samples};
 use inquisitor_ledger::rfc3339;
+use inquisitor_model::format::unit;
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::problem::{HttpError, Result};
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use axum::response::Response;
 use inquisitor_app::gate::Action;
-use inquisitor_findings::format::{counted, unit};
+use inquisitor_model::format::{counted, unit};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::{HttpError, Result};
 

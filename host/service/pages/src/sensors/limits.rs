@@ -4,8 +4,8 @@
 //! made to the manifest's text.
 
 use inquisitor_check::NamedLimits;
-use inquisitor_findings::units::Converter;
 use inquisitor_manifest::show_duration;
+use inquisitor_model::units::Converter;
 use inquisitor_report::sensor_form;
 use inquisitor_server::problem::{HttpError, Result};
 use serde_json::{Value, json};

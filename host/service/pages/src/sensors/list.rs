@@ -6,9 +6,9 @@ use inquisitor_app::gate::Action;
 use inquisitor_app::queries::plan::from_plan;
 use inquisitor_app::queries::sensors::{self, Column, Sensor};
 use inquisitor_app::queries::{receivers, watches};
-use inquisitor_findings::format::elapsed;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Route;
+use inquisitor_model::format::elapsed;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::Result;
 

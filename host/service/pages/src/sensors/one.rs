@@ -14,11 +14,11 @@ use inquisitor_app::queries::board::{self, Gauge};
 use inquisitor_app::queries::plan::from_plan;
 use inquisitor_app::queries::{chart, inquiries, pauses, range, watches};
 use inquisitor_app::samples;
-use inquisitor_findings::channels::Instruments as _;
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::format::with_unit;
-use inquisitor_findings::numbers::Numbers;
+use inquisitor_decision::numbers::Numbers;
 use inquisitor_manifest::spec::Calibration;
+use inquisitor_model::finding::Finding;
+use inquisitor_model::format::with_unit;
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_report::{Plot, reading_in_words};
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::problem::Result;
@@ -91,6 +91,7 @@ pub(crate) async fn page(
     let planned = from_plan(&app, id, move |mut plan| {
         let name = plan.instrument_of(&own);
         (
+            Vec::from_iter(plan.instruments.keys().cloned()),
             name.to_owned(),
             plan.instruments.remove(name),
             plan.time_zone(),
@@ -98,7 +99,7 @@ pub(crate) async fn page(
             told(&plan),
         )
     });
-    let (mut name, mut instrument, time_zone, zone, told) =
+    let (ids, mut name, mut instrument, time_zone, zone, told) =
         planned.await?.ok_or_else(|| inquiries::missing(id))?;
     let is_retired = instrument.is_none() || !watches::is_watching(&watch.inquiry);
     if instrument.is_none() {
@@ -119,6 +120,9 @@ pub(crate) async fn page(
     };
     let gauge = shown_gauge(gauges, subject, form.filled("quantity"));
     let subject = gauge.as_ref().map_or(subject, |gauge| &gauge.subject).to_owned();
+    let instruments = Vec::from_iter(ids.iter().chain([&name]).map(String::as_str));
+    let sensor = alarms::Sensor { subject: &subject, instruments: &instruments };
+    let alarms = alarms::of(&app, &principal, Some(id), Some(sensor)).await?;
     let from = form.all("from").next().unwrap_or(if is_retired { "" } else { DAY }).to_owned();
     let range = range_name(&from, form.get("until"), &name);
     let quantity = match gauge.as_ref().map(|gauge| gauge.quantity.as_str()).or(form.filled("quantity")) {
@@ -160,7 +164,7 @@ pub(crate) async fn page(
             inquiries::details(&app, watch.inquiry.clone(), None, failure).await?
         },
         range: range::find(&app, id, &range).await.map(|_| range),
-        alarms: alarms::of(&app, &principal, Some(id), Some(&subject)).await?,
+        alarms,
         pauses: pauses.into_iter().rev().take(MAX_PAUSES).collect(),
         calibrations: instrument.calibrations,
         zone: zone.unwrap_or_else(|| "UTC".to_owned()),

@@ -31,7 +31,7 @@ async fn an_inquiry_runs_although_its_handler_ended_with_the_commit() {
         bounds: Box::new(model.bounds),
         origin: model.origin,
         idempotency_key: None,
-        takeover: None,
+        succession: None,
         at: Timestamp::now(),
     };
     assert_eq!(host.conductor.propose(command).await.unwrap(), Applied::Done);

@@ -6,11 +6,12 @@ use inquisitor_manifest::plan::memory_of;
 use inquisitor_policy::DEFAULT_TENANT;
 use inquisitor_values::InquiryId;
 
-use super::effect::{Effect, already_done, done, refused};
+use super::effect::{Effect, already_done, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
 use super::lineages;
 use super::progress::Progress;
 use crate::command::change::{Additions, Change, Proposal};
+use crate::command::entry::Note;
 use crate::command::facts::PlanFacts;
 use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
@@ -42,7 +43,7 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
     else {
         return Err(ConductorError::damaged("a command in the log", "it is no submission"));
     };
-    let Additions { takeover, inputs } = additions;
+    let Additions { takeover, inputs, is_resumption } = additions;
     if let Some(there) = inquiry_row(rows, id)? {
         // Compare only the content hash, because a repeated submission may have a later time.
         return if there.content == facts.content { already_done() } else { refused(Refusal::IdTaken) };
@@ -53,7 +54,7 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
     if let Some(answer) = made_before(rows, facts)? {
         return Ok(answer);
     }
-    let predecessor = takeover.as_ref().map(|takeover| &takeover.predecessor);
+    let predecessor = additions.replaced();
     if let Some(predecessor) = predecessor
         && !lineages::may_take_over(rows, predecessor, &facts.tenant)?
     {
@@ -73,6 +74,13 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
             let id = facts.manifest_id.clone();
             return refused(Refusal::ManifestIdInUse { id, inquiry: running.inquiry });
         }
+    }
+    let mut note = Note::None;
+    if let Some(takeover) = takeover
+        && *is_resumption
+        && !lineages::may_resume(rows, &takeover.predecessor, facts)?
+    {
+        note = Note::NotResumed;
     }
     if let Some(limit) = tenant.limit
         && tenant.unfinished >= u64::from(limit) + u64::from(predecessor.is_some())
@@ -132,12 +140,14 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
         rows.put(Table::Idempotency, key, &made)?;
         rows.put(Table::Idempotency, id.as_bytes(), key)?;
     }
-    if let Some(takeover) = takeover {
-        lineages::take_over(rows, id, takeover)?;
+    if let Some(takeover) = takeover
+        && note != Note::NotResumed
+    {
+        lineages::append(rows, id, takeover, *is_resumption)?;
     }
     tenant.unfinished += 1;
     rows.put_row(Table::TenantUse, row.tenant.as_bytes(), &tenant)?;
-    done()
+    Ok(Effect { applied: Applied::Done, changed: true, note })
 }
 
 /// Stores a manifest's text, one copy for all inquiries with this manifest. The text is removed with the last

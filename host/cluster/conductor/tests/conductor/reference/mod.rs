@@ -4,9 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_findings::finding::Verdict;
 use inquisitor_journal::{Applied, Command, Inquiry, Interim, Refusal, Status, StepRecord, StepState, Token};
 use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_model::finding::Verdict;
 use inquisitor_policy::{Bounds, DEFAULT_TENANT, KeyRecord, PluginRecord, Tenant};
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 

@@ -5,16 +5,17 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use inquisitor_conductor::{Conductor, ConductorConfig, InquiryFilter, InquiryState};
-use inquisitor_findings::finding::{Finding, Reason, Verdict};
-use inquisitor_findings::reading::{Observation, Reading, Value};
 use inquisitor_journal::{
-    Abort, Applied, AttemptStore as _, Command, Journal, Refusal, StepRecord, StepResult, Token, Usage,
+    Abort, Applied, AttemptStore as _, Command, Journal, Refusal, StepRecord, StepResult, Token,
 };
 use inquisitor_ledger::Entry;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{
     Analysis, Arbitration, Capabilities, Execution, Falsification, Limits, Reporting,
 };
+use inquisitor_model::call::Usage;
+use inquisitor_model::finding::{Finding, Reason, Verdict};
+use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_policy::{
     Access, Bounds, DEFAULT_TENANT, KeyRecord, Origin, PluginRecord, Policy, Role, Tenant,
 };
@@ -52,6 +53,7 @@ pub fn plan(name: &str, steps: usize) -> Plan {
         preflight: Vec::new(),
         falsification: Falsification::default(),
         arbitration: Arbitration::default(),
+        earlier: Default::default(),
         requirements: Vec::new(),
         derived: Vec::new(),
         belief: None,
@@ -76,7 +78,7 @@ pub fn submit(inquiry: &str, manifest: &str, plan: Plan) -> Command {
         bounds: Box::new(Bounds::of_host()),
         origin: Origin::Local,
         idempotency_key: None,
-        takeover: None,
+        succession: None,
         at: Timestamp::from_nanos(1_000_000_001),
     }
 }
@@ -92,7 +94,7 @@ pub fn submit_as(tenant: &str, inquiry: &str, manifest: &str, plan: Plan, key: O
         bounds: Box::new(Bounds { tenant: tenant.into(), ..Bounds::of_host() }),
         origin: Origin::Key { key: "k".into() },
         idempotency_key: key.map(str::to_owned),
-        takeover: None,
+        succession: None,
         at: Timestamp::from_nanos(1_000_000_001),
     }
 }

@@ -5,13 +5,12 @@ use std::sync::{Arc, Mutex, Weak};
 
 use inquisitor_engine::{Drive, Engine, ImportedChunk, Revisions, SeriesReader, imported_chunk};
 use inquisitor_executor::{ExecutorConfig, LocalExecutor};
-use inquisitor_findings::alarm::{Alarm, AlarmCause, Pause, Signature};
-use inquisitor_findings::finding::{Finding, Verdict};
-use inquisitor_findings::reading;
-use inquisitor_findings::reading::channel_in;
 use inquisitor_journal::execution::{Executors as _, Offer};
-use inquisitor_journal::lineage::{Chunks, LineageChange, Takeover};
+use inquisitor_journal::lineage::{Chunks, LineageChange, Succession, Takeover};
 use inquisitor_journal::{AttemptStore as _, Command, Journal as _, LineageStore as _, PresentSource as _};
+use inquisitor_model::alarm::{Alarm, AlarmCause, Pause, Signature};
+use inquisitor_model::finding::{Finding, Verdict};
+use inquisitor_model::reading::{self, channel_in};
 use inquisitor_runtime::Runtime;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use tempfile::TempDir;
@@ -68,9 +67,10 @@ impl Host {
         let edits = world.events.iter().filter(|(at, event)| *at <= time && *event == Event::Edit).count();
         let id = format!("{}-{time}", self.surroundings.plan.manifest_id);
         let mut submission = submit(&id, &self.blob, plan(world, &self.blob, edits));
-        if let Command::Submit { at, takeover, .. } = &mut submission {
+        if let Command::Submit { at, succession, .. } = &mut submission {
             *at = self.surroundings.calendar();
-            *takeover = predecessor.map(|id| Takeover { predecessor: id.clone(), changes: Vec::new() });
+            *succession = predecessor
+                .map(|id| Succession::Takeover(Takeover { predecessor: id.clone(), changes: Vec::new() }));
         }
         self.journal.propose(submission).await.unwrap();
         *self.surroundings.newest.lock().unwrap() = InquiryId::new(&id);

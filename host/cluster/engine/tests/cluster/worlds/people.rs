@@ -4,10 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use inquisitor_engine::Engine;
-use inquisitor_findings::alarm::Signature;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Journal as _, LineageStore as _};
 use inquisitor_manifest::spec::{Receiver, ReceiverKind};
+use inquisitor_model::alarm::Signature;
 use inquisitor_notices::{LeaderNotices, Member, MemberNotices, NamedReceiver, PagesAddress, Sender};
 use inquisitor_policy::{DEFAULT_TENANT, Tenant};
 use inquisitor_values::{TimeSpan, Timestamp};

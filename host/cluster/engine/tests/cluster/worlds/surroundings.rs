@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use inquisitor_executor::LocalExecutor;
-use inquisitor_findings::finding::{Finding, State, SubjectFinding};
-use inquisitor_findings::reading::{CHANNEL, Observation, Series, Value};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::{Assignment, Executor, Lost, OnMessage};
 use inquisitor_journal::{
     Applied, AttemptStore as _, Command, Journal as _, LineageStore as _, Route, StepRecord, StepResult,
 };
 use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_model::finding::{Finding, State, SubjectFinding};
+use inquisitor_model::reading::{CHANNEL, Observation, Series, Value};
 use inquisitor_values::{Failure, InquiryId, Timestamp};
 use tokio::sync::Notify;
 use tokio::time::Instant;

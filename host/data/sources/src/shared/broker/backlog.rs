@@ -9,7 +9,8 @@
 //! limit of unacknowledged messages. All unacknowledged messages arrive between a ping and its answer. So if
 //! fewer messages than that limit arrive in this time, the queue was empty.
 
-use inquisitor_findings::loss::{Cause, Loss, Part};
+use inquisitor_model::cause::Cause;
+use inquisitor_model::loss::{Loss, Part};
 use inquisitor_values::Timestamp;
 
 use super::message::Delivery;

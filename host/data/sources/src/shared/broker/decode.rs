@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::cause::MessageProblem;
 use inquisitor_substrate::message::{self, Decoder};
 use inquisitor_values::Timestamp;
 use serde_json::Value;

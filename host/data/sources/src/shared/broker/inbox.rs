@@ -3,8 +3,9 @@
 
 use std::sync::Arc;
 
-use inquisitor_findings::loss::{Cause, Loss, Part};
 use inquisitor_journal::{StepRecord, StepState};
+use inquisitor_model::cause::Cause;
+use inquisitor_model::loss::{Loss, Part};
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_values::{TimeSpan, Timestamp};
 

@@ -5,10 +5,10 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::sync::Arc;
 
-use inquisitor_findings::legacy::losses::sentence;
-use inquisitor_findings::loss::Loss;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::legacy::losses::sentence;
+use inquisitor_model::loss::Loss;
 use inquisitor_substrate::message::ExpectedUnit;
 use inquisitor_values::Failure;
 

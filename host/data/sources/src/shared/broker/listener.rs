@@ -9,9 +9,9 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::sync::Arc;
 
-use inquisitor_findings::legacy::losses::of_failure;
-use inquisitor_findings::loss::Loss;
 use inquisitor_journal::Inquiry;
+use inquisitor_model::legacy::losses::of_failure;
+use inquisitor_model::loss::Loss;
 use inquisitor_values::{Failure, InquiryId, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;

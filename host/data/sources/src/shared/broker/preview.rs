@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use inquisitor_findings::loss::MessageProblem;
 use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_model::cause::MessageProblem;
 use inquisitor_net::{Grants, Trust};
 use inquisitor_values::{Failure, Timestamp};
 use tokio::sync::mpsc;

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_findings::loss::{Cause, Loss, Part};
+use inquisitor_model::cause::Cause;
+use inquisitor_model::loss::{Loss, Part};
 use inquisitor_values::{Failure, Timestamp};
 use tokio::time::{Instant, timeout, timeout_at};
 

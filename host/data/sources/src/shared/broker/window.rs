@@ -4,8 +4,8 @@
 use std::fs::File;
 use std::time::Duration;
 
-use inquisitor_findings::legacy::losses::of_failure;
-use inquisitor_findings::loss::{Loss, Part};
+use inquisitor_model::legacy::losses::of_failure;
+use inquisitor_model::loss::{Loss, Part};
 use inquisitor_values::{Failure, Timestamp};
 use tokio::time::{Instant, sleep, timeout_at};
 

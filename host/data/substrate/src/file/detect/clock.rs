@@ -1,8 +1,8 @@
 //! Determines the time zone and the start time of a file's times from the options, the header or the
 //! preamble.
 
-use inquisitor_findings::explanation::Explanation;
-use inquisitor_findings::loss::{Cause, RowFault};
+use inquisitor_model::cause::{Cause, RowFault};
+use inquisitor_model::explanation::Explanation;
 use inquisitor_values::Setting;
 
 use super::layout::spaced;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use inquisitor_columns::quantity_in;
-use inquisitor_findings::explanation::Explanation;
+use inquisitor_model::explanation::Explanation;
 use inquisitor_values::Parameter;
 use serde_json::Value as Json;
 

@@ -7,7 +7,7 @@
 use std::ops::Range;
 
 use inquisitor_columns::{is_counter, quantity_in};
-use inquisitor_findings::explanation::Explanation;
+use inquisitor_model::explanation::Explanation;
 use inquisitor_values::Setting;
 
 use super::names;

@@ -1,6 +1,6 @@
 //! Infers the order of day, month and year from the dates in the file.
 
-use inquisitor_findings::explanation::Explanation;
+use inquisitor_model::explanation::Explanation;
 use inquisitor_values::Setting;
 
 use super::refusal::Refusal;

@@ -1,7 +1,7 @@
 //! Errors from detecting the options of a file from its content.
 
-use inquisitor_findings::explanation::Explanation;
 use inquisitor_manifest::ParameterProblem;
+use inquisitor_model::explanation::Explanation;
 use inquisitor_values::Setting;
 
 use crate::batch::SourceError;

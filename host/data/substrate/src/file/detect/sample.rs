@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_findings::loss::{Cause, UnreadableRow};
+use inquisitor_model::cause::{Cause, UnreadableRow};
 
 use super::refusal::Refusal;
 use crate::batch::SourceError;

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::ops::Range;
 
-use inquisitor_findings::explanation::Explanation;
+use inquisitor_model::explanation::Explanation;
 use inquisitor_values::{Parameter, Setting, Timestamp};
 use jiff::fmt::strtime;
 

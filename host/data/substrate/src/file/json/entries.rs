@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_findings::loss::RowFault;
+use inquisitor_model::cause::RowFault;
 
 use super::Walk;
 use crate::file::members::Members;

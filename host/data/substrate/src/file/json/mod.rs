@@ -8,8 +8,8 @@ use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
-use inquisitor_findings::legacy;
-use inquisitor_findings::loss::{Excerpt, RowFault};
+use inquisitor_model::cause::{Excerpt, RowFault};
+use inquisitor_model::legacy;
 use serde::Deserialize;
 use serde::de::{Deserializer as _, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use inquisitor_findings::loss::{Cause, CellProblem, Channel, Excerpt, RowFault, UnreadableRow};
+use inquisitor_model::cause::{Cause, CellProblem, Channel, Excerpt, RowFault, UnreadableRow};
 use serde_json::{Map, Value as Json};
 
 use super::schema::{Declared, RECEIVED, Schema, TOPIC};

@@ -16,9 +16,9 @@ use std::io::Read as _;
 use std::sync::Arc;
 
 use flate2::read::MultiGzDecoder;
-use inquisitor_findings::loss::{Cause, Excerpt, MessageProblem, RowFault};
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::cause::{Cause, Excerpt, MessageProblem, RowFault};
 
 use self::collector::{Collector, Reading};
 use self::schema::{Declared, Schema};

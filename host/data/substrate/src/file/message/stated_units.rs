@@ -2,8 +2,8 @@
 //! declare those fields, so the value would otherwise be taken in the instrument's unit.
 
 use inquisitor_columns::quantity_in;
-use inquisitor_findings::loss::{CellProblem, Excerpt};
 use inquisitor_manifest::plan::PlannedInstrument;
+use inquisitor_model::cause::{CellProblem, Excerpt};
 use serde_json::Value as Json;
 
 use super::conditions::Conditions;

@@ -10,7 +10,7 @@ mod syntax;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use inquisitor_findings::loss::{Excerpt, PointProblem, RowFault};
+use inquisitor_model::cause::{Excerpt, PointProblem, RowFault};
 use inquisitor_values::Timestamp;
 
 use self::syntax::{Kind, Point, names_of_strings, possible_names};

@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use inquisitor_findings::loss::{Excerpt, PointProblem};
+use inquisitor_model::cause::{Excerpt, PointProblem};
 
 use crate::file::limits::MAX_COLUMNS;
 use crate::file::members::Members;

@@ -7,7 +7,7 @@ pub(super) mod zone;
 
 use std::ops::Range;
 
-use inquisitor_findings::loss::CellProblem;
+use inquisitor_model::cause::CellProblem;
 use jiff::Timestamp;
 use jiff::fmt::strtime;
 use jiff::fmt::temporal::DateTimeParser;

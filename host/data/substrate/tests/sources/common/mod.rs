@@ -6,8 +6,8 @@ mod text;
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_findings::legacy::losses::sentence;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::legacy::losses::sentence;
 use inquisitor_substrate::batch::{ColumnType, Selection, Source};
 use inquisitor_substrate::description::Description;
 use inquisitor_substrate::{OpenError, open};

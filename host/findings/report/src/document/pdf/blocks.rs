@@ -1,6 +1,6 @@
 //! How each block looks on paper.
 
-use inquisitor_findings::finding::Decision;
+use inquisitor_model::finding::Decision;
 use unicode_width::UnicodeWidthStr;
 
 use super::columns::{Column, WIDTH, set, words};

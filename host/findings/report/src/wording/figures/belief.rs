@@ -1,7 +1,7 @@
 //! The sentences that explain why a belief could not be computed or reached no decision.
 
-use inquisitor_findings::finding::{DissentingReading, InvalidBelief, Withheld};
-use inquisitor_findings::format::{significant, with_unit};
+use inquisitor_model::finding::{DissentingReading, InvalidBelief, Withheld};
+use inquisitor_model::format::{significant, with_unit};
 use inquisitor_values::{Parameter, Setting};
 
 use super::estimate::too_few_instruments;

@@ -1,7 +1,7 @@
 //! The sentences about derived quantities: why there is no result, and notes on a result.
 
-use inquisitor_findings::finding::{DerivedNote, NoInterval, NoResult};
-use inquisitor_findings::format::{elapsed, significant, with_unit};
+use inquisitor_model::finding::{DerivedNote, NoInterval, NoResult};
+use inquisitor_model::format::{elapsed, significant, with_unit};
 
 use super::estimate::no_interval;
 use crate::wording::reader::Reader;

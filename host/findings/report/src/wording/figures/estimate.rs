@@ -1,16 +1,16 @@
 //! The sentences about estimates: why an estimate or its interval is missing, and the components of an
 //! uncertainty.
 
-use inquisitor_findings::arbitration::method_name;
-use inquisitor_findings::finding::{
+use inquisitor_model::finding::{
     BudgetSource, NoEstimate, NoInterval, Refusal, TauSquaredBy, TooFewInstruments,
 };
+use inquisitor_statistics::arbitration::method_name;
 use inquisitor_values::Parameter;
 
 use super::parameters::{calibration, max_faulty_is};
 use crate::wording::reader::Reader;
 
-/// Describes the convention by which [`differences`](inquisitor_findings::arbitration::differences) computes
+/// Describes the convention by which [`differences`](inquisitor_statistics::arbitration::differences) computes
 /// uncertainties.
 pub const EQUIVALENCE: &str =
     "U(d) at 95 % from the instruments' own uncertainties, without τ, after Cox 2002";

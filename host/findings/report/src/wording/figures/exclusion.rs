@@ -1,8 +1,8 @@
 //! The wording of the rules that exclude readings, and of remarks on axioms and calibrations.
 
-use inquisitor_findings::finding::{EvaluationError, NotApplied, OverdueCalibration, Rule};
-use inquisitor_findings::format::{self, duration, plain};
 use inquisitor_manifest::spec::{Axiom, Center};
+use inquisitor_model::finding::{EvaluationError, NotApplied, OverdueCalibration, Rule};
+use inquisitor_model::format::{self, duration, plain};
 use inquisitor_values::{Parameter, Setting};
 
 use crate::audience::Audience;

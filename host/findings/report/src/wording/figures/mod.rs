@@ -7,7 +7,7 @@ mod exclusion;
 mod parameters;
 mod statistics;
 
-use inquisitor_findings::finding::{BudgetLine, DerivedFinding, Estimate, Finding, TestResult};
+use inquisitor_model::finding::{BudgetLine, DerivedFinding, Estimate, Finding, TestResult};
 
 pub use self::belief::{invalid_belief, withheld};
 pub use self::derived::{derived_note, no_result};

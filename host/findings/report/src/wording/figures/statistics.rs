@@ -1,10 +1,10 @@
 //! The sentences about statistical tests. Only a manifest can request a test, so the wording is the same for
 //! all readers.
 
-use inquisitor_findings::finding::{
+use inquisitor_model::finding::{
     FittedLine, Regressor, TestConclusion, TestRefusal, TestedMean, TestedValues,
 };
-use inquisitor_findings::format::{self, significant};
+use inquisitor_model::format::{self, significant};
 
 use super::estimate::EQUIVALENCE;
 

@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 use std::fmt::{Debug, Write as _};
 
-use inquisitor_findings::finding::{
+use inquisitor_model::finding::{
     BudgetSource, ExpressionError, FormulaError, NoInterval, OverdueCalibration, Source, TauSquaredBy,
     TestParameterError, TestRefusal,
 };
-use inquisitor_findings::units::UnitError;
+use inquisitor_model::units::UnitError;
 use inquisitor_values::Timestamp;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

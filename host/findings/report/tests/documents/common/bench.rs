@@ -1,7 +1,7 @@
 //! Procedures on a bench: a sweep of a supply, and a waveform.
 
-use inquisitor_findings::reading::SAMPLE_INTERVAL;
 use inquisitor_manifest::spec::{InputValue, Point, Variable};
+use inquisitor_model::reading::SAMPLE_INTERVAL;
 
 use super::*;
 

@@ -7,20 +7,19 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_findings::files::{FileRead, Logger, Zone};
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::reading::{Observation, Observed, Reading, Series, Value};
-use inquisitor_findings::revisions::Edits;
-use inquisitor_findings::{Carryover, Clock, StepFailure, conclude, conclude_running};
+use inquisitor_decision::numbers::Numbers;
+use inquisitor_decision::revisions::Edits;
+use inquisitor_decision::{Carryover, Clock, conclude, conclude_running};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{
-    Allowance, Analysis, Arbitration, Axiom, Belief, Calibration, CalibrationPoint, Capabilities, ChartKind,
-    DEFAULT_RISK, DEFAULT_TRANSITION_TIME, DecisionRule, Derived, Execution, Falsification, KineticBound,
-    Limits, Method, Parameters, Reporting, Requirement, StateRange, StatisticalTest, Subject, Substrate,
-    TestKind, Visualization,
+    Allowance, Analysis, Arbitration, Artifact, ArtifactFormat, ArtifactKind, Axiom, Belief, Calibration,
+    CalibrationPoint, Capabilities, ChartKind, DEFAULT_RISK, DEFAULT_TRANSITION_TIME, DecisionRule, Derived,
+    Execution, Falsification, KineticBound, Limits, Method, Parameters, Reporting, Requirement, StateRange,
+    StatisticalTest, Subject, Substrate, TestKind, Visualization,
 };
-use inquisitor_manifest::spec::{Artifact, ArtifactFormat, ArtifactKind};
+use inquisitor_model::files::{FileRead, Logger, Zone};
+use inquisitor_model::finding::Finding;
+use inquisitor_model::reading::{Observation, Observed, Reading, Series, StepFailure, Value};
 use inquisitor_report::{ReportInput, SOFTWARE, StepOutcome, StepStatus, render, word};
 use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 
@@ -150,6 +149,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         preflight: Vec::new(),
         falsification: Falsification::default(),
         arbitration: Arbitration::default(),
+        earlier: Default::default(),
         requirements: Vec::new(),
         derived: Vec::new(),
         belief: None,

@@ -7,9 +7,9 @@ use std::path::PathBuf;
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
-use inquisitor_findings::reading::{Observation, Value};
-use inquisitor_journal::LogLine;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::call::LogLine;
+use inquisitor_model::reading::{Observation, Value};
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::{Facts, Limits, Listener, Report, SessionRequest};
 use inquisitor_runtime::{CompilerCommand, Plugin, Runtime, RuntimeConfig, Tape, compile_child_if_requested};

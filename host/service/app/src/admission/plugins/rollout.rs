@@ -12,7 +12,7 @@ use inquisitor_values::InquiryId;
 
 use crate::admission::inputs::Inputs;
 use crate::admission::submit::submit;
-use crate::admission::takeover::Replaces;
+use crate::admission::succession::Replaces;
 use crate::admission::validate::{Draft, validate};
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Principal};

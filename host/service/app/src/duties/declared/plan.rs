@@ -9,8 +9,9 @@
 //!   itself.
 //! - If the text changes, the inquiry of the old text is ended. The new text is submitted after that inquiry
 //!   has ended.
-//! - If the new text has alarms or periods, its inquiry instead takes over from a continuous inquiry of the
+//! - If the new text is continuous, its inquiry instead takes over from a continuous inquiry of the
 //!   old text.
+//! - A watch belongs to its tenant and its id. If its file is renamed, the new file takes over from the old one.
 //! - If the file is removed, its inquiry is ended.
 //! - If the file cannot be used, its inquiry continues.
 //! - Within a tenant, a manifest id belongs to one file. That is the file whose inquiry is running, or else
@@ -133,9 +134,14 @@ pub fn plan(
     let mut owners: BTreeMap<(&str, &str), &str> = BTreeMap::new();
     let mut kept: BTreeMap<&str, &Live> = BTreeMap::new();
     let mut unwanted: Vec<&Live> = Vec::new();
-    // Skip a predecessor that is still ending: its file already belongs to the successor.
-    let has_successor =
-        |position: usize| live[position + 1..].iter().any(|later| later.file == live[position].file);
+    // Skip a predecessor that is still ending: its file or its id already belongs to the successor.
+    let has_successor = |position: usize| {
+        let own = &live[position];
+        let mut later = live[position + 1..].iter();
+        later.any(|later| {
+            later.file == own.file || (later.tenant == own.tenant && later.manifest_id == own.manifest_id)
+        })
+    };
     for (_, inquiry) in
         live.iter().enumerate().filter(|(position, one)| !(one.stopping && has_successor(*position)))
     {
@@ -166,7 +172,7 @@ pub fn plan(
             None => FileState::Broken(kept.get(file.as_str()).map(|live| live.inquiry.clone())),
             Some(wanted) => match owners.get(&id(&wanted.tenant, &wanted.manifest_id)) {
                 Some(owner) if owner != file => FileState::Duplicate { of: (*owner).to_owned() },
-                _ => match take_predecessor(file, wanted, &mut unwanted, &kept) {
+                _ => match take_predecessor(file, wanted, &mut unwanted, &kept, &owners) {
                     Some(_) if held.contains(file) => FileState::Held,
                     Some(predecessor) => FileState::Replacing(predecessor.inquiry.clone()),
                     None => file_state(
@@ -205,14 +211,18 @@ fn take_predecessor<'l>(
     wanted: &Wanted,
     unwanted: &mut Vec<&'l Live>,
     kept: &BTreeMap<&str, &Live>,
+    owners: &BTreeMap<(&str, &str), &str>,
 ) -> Option<&'l Live> {
-    let is_predecessor =
-        |live: &&Live| live.file == file && live.tenant == wanted.tenant && live.continuous && !live.stopping;
     if !wanted.takes_over || kept.contains_key(file) {
         return None;
     }
-    let position = unwanted.iter().position(is_predecessor)?;
-    Some(unwanted.remove(position))
+    let goes_on = |live: &Live| live.tenant == wanted.tenant && live.continuous && !live.stopping;
+    let of_same_id = unwanted.iter().position(|live| goes_on(live) && live.manifest_id == wanted.manifest_id);
+    // An edit may give a watch another id, unless the old id has moved to another file.
+    let of_same_file = unwanted.iter().position(|live| {
+        goes_on(live) && live.file == file && !owners.contains_key(&id(&live.tenant, &live.manifest_id))
+    });
+    Some(unwanted.remove(of_same_id.or(of_same_file)?))
 }
 
 /// Returns the state of a usable file whose manifest id is not taken by another file.

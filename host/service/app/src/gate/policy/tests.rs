@@ -52,6 +52,7 @@ fn plan() -> Plan {
         preflight: Vec::new(),
         falsification: Falsification::default(),
         arbitration: Arbitration::default(),
+        earlier: Default::default(),
         requirements: Vec::new(),
         derived: Vec::new(),
         belief: None,

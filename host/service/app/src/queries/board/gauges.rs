@@ -4,13 +4,13 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
-use inquisitor_findings::channels::Instruments as _;
-use inquisitor_findings::finding::{
+use inquisitor_decision::numbers::Numbers;
+use inquisitor_model::finding::{
     Finding, InstrumentSummary, Remark, RequirementFinding, Spot, State, SubjectFinding,
 };
-use inquisitor_findings::format;
-use inquisitor_findings::numbers::Numbers;
-use inquisitor_findings::units::Converter;
+use inquisitor_model::format;
+use inquisitor_model::subject::Instruments as _;
+use inquisitor_model::units::Converter;
 use inquisitor_report::reading_in_words;
 use inquisitor_report::wording::{Scale, answer};
 use inquisitor_values::{TimeSpan, Timestamp};

@@ -11,22 +11,20 @@ use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
 use inquisitor_engine::Depth;
-use inquisitor_findings::channels::Instruments as _;
-use inquisitor_findings::finding::{Finding, Silence, State};
 use inquisitor_journal::LineageStore as _;
+use inquisitor_model::finding::{Finding, Silence, State};
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_notices::CALIBRATION_NOTICE;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
+pub use self::gauges::Gauge;
 pub(super) use self::planned::Planned;
-use super::inquiries;
-use super::recent;
+pub(crate) use self::waiting::Waiting;
 use super::search::{Search, natural_order};
+use super::{inquiries, recent};
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Principal};
 use crate::state::{App, off_thread};
-
-pub use self::gauges::Gauge;
-pub(crate) use self::waiting::Waiting;
 
 /// The number of gauges on one page.
 pub const GAUGES_ON_A_PAGE: usize = 48;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use inquisitor_findings::channels::Instruments as _;
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{InquiryId, Timestamp};
 
 use crate::error::Result;

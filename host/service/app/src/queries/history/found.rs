@@ -6,11 +6,11 @@ use std::sync::Arc;
 use inquisitor_codec::archive::{Archive, Entry};
 use inquisitor_conductor::Summary;
 use inquisitor_engine::{Revisions, SeriesReader};
-use inquisitor_findings::channels::subject_name;
-use inquisitor_findings::finding::Finding;
-use inquisitor_findings::reading::channel_in;
-use inquisitor_findings::units::Converter;
 use inquisitor_journal::lineage::Chunks;
+use inquisitor_model::finding::Finding;
+use inquisitor_model::reading::channel_in;
+use inquisitor_model::subject::Instruments as _;
+use inquisitor_model::units::Converter;
 use inquisitor_values::TimeSpan;
 
 use super::held;
@@ -126,7 +126,8 @@ impl Found {
             let shape = run[0].shape;
             self.add_run(watch, shape.instrument.clone(), run)?;
             if let Some(channel) = channel_in(&shape.attributes) {
-                self.add_run(watch, subject_name(&shape.instrument, channel), run)?;
+                let name = watch.revisions.newest.plan.channel_name(&shape.instrument, channel);
+                self.add_run(watch, name, run)?;
             }
         }
         Ok(())

@@ -13,8 +13,9 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::{
     Attempted, InquiryFilter, InquiryState, Removed, StoredFinding, Summary, SummaryStage,
 };
-use inquisitor_journal::{Attached, AttemptStore as _, LineageStore as _, LogLine};
+use inquisitor_journal::{Attached, AttemptStore as _, LineageStore as _};
 use inquisitor_ledger::Hash;
+use inquisitor_model::call::LogLine;
 use inquisitor_report::media_type;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
@@ -24,7 +25,6 @@ use super::plan::{from_plan, room_for_plan};
 use crate::error::{AppError, Result, shortened};
 use crate::gate::{Action, Permit, Principal};
 use crate::state::App;
-
 pub use named::resolve;
 pub use view::summary;
 pub(crate) use view::{new_inquiry, outcome, plan_summary};
@@ -201,7 +201,7 @@ pub async fn details<T: Send + 'static>(
         let queue = view::Queue { before: queued_before, waits_for };
         let details = view::details(&engine, view::summary(summary), inquiry, removed.as_ref(), queue, leads);
         render(&InquiryDetails {
-            predecessor: link.takeover.map(Into::into),
+            predecessor: link.succession().map(Into::into),
             successor: link.successor.map(String::from),
             ..details
         })

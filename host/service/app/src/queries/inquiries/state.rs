@@ -1,6 +1,6 @@
 //! The present state of a continuous inquiry, as clients see it.
 
-use inquisitor_findings::finding::{Present, State};
+use inquisitor_model::finding::{Present, State};
 use inquisitor_values::InquiryId;
 use serde::Deserialize;
 

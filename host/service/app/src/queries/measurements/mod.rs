@@ -99,7 +99,7 @@ fn choose(recent: Vec<Summary>) -> Vec<Shown> {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_findings::finding::Verdict;
+    use inquisitor_model::finding::Verdict;
     use inquisitor_policy::Origin;
     use inquisitor_values::Digest;
     use inquisitor_values::InquiryId;

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use inquisitor_conductor::{StoredFinding, Summary, SummaryStage, Usage};
-use inquisitor_findings::channels::Instruments as _;
-use inquisitor_findings::finding::{
+use inquisitor_journal::lineage::StoredAlarm;
+use inquisitor_manifest::plan::Plan;
+use inquisitor_model::finding::{
     Decision, Estimate, Finding, InstrumentSummary, LatestReading, RequirementFinding, SubjectFinding,
     Verdict,
 };
-use inquisitor_journal::lineage::StoredAlarm;
-use inquisitor_manifest::plan::Plan;
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_policy::Quota;
 use inquisitor_values::{TimeSpan, Timestamp};
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};

@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use inquisitor_findings::Correction;
+use inquisitor_decision::Correction;
 use inquisitor_manifest::plan::Plan;
 
 /// Remembers the numeric quantities of each instrument, because some calibrations apply only if the instrument reports

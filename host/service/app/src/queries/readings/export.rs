@@ -68,7 +68,7 @@ impl Stored {
             let window = self.read(&sheet.app, &sheet.principal, times, &mut sheet.corrections).await?;
             let entries: Box<dyn Iterator<Item = Entry<'_>> + Send> = Box::new(window.readings().entries());
             for entry in entries {
-                let item = item_of(&entry);
+                let item = item_of(&entry, &self.revisions);
                 if let Some(cells) = line(entry.provenance, &item) {
                     sheet.add(cells, &item, &self.revisions.at(entry.time).plan).await?;
                 }
@@ -134,11 +134,14 @@ impl Export {
     }
 }
 
-fn item_of(Entry { shape, time, provenance, value, uncertainty }: &Entry<'_>) -> ReadingItem {
+fn item_of(
+    Entry { shape, time, provenance, value, uncertainty }: &Entry<'_>,
+    revisions: &Revisions,
+) -> ReadingItem {
     let (value, value_type) = json(value);
     ReadingItem {
         step: shape.step.clone(),
-        instrument: instrument_of(shape).into_owned(),
+        instrument: instrument_of(shape, revisions).into_owned(),
         round: provenance.round,
         index: provenance.index as usize,
         quantity: shape.quantity.clone(),

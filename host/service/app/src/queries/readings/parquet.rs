@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use inquisitor_codec::archive::Archive;
 use inquisitor_engine::Revisions;
-use inquisitor_findings::reading::channel_in;
+use inquisitor_model::reading::channel_in;
 use inquisitor_resources::shares::Share;
 use parquet::basic::Compression;
 use parquet::data_type::{ByteArray, ByteArrayType, DataType, DoubleType, Int64Type};
@@ -103,7 +103,7 @@ fn add_group(
     });
     let mut group = file.next_row_group()?;
     add_column::<Int64Type>(&mut group, all().map(|one| Some(one.time.as_nanos().div_euclid(1000))))?;
-    add_column::<ByteArrayType>(&mut group, all().map(|one| text(&instrument_of(one.shape))))?;
+    add_column::<ByteArrayType>(&mut group, all().map(|one| text(&instrument_of(one.shape, revisions))))?;
     add_column::<ByteArrayType>(&mut group, all().map(|one| text(&one.shape.quantity)))?;
     add_column::<DoubleType>(&mut group, all().map(|one| one.value.as_f64()))?;
     add_column::<ByteArrayType>(&mut group, texts)?;

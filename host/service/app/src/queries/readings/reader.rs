@@ -8,10 +8,10 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_codec::{MAX_JSON_READINGS, decode_readings};
 use inquisitor_conductor::StoredFinding;
 use inquisitor_engine::RecordedRounds;
-use inquisitor_findings::finding::{Exclusion, Finding};
-use inquisitor_findings::reading::{Observation, Value};
 use inquisitor_journal::{AttemptStore as _, StepResult};
 use inquisitor_manifest::plan::{Action, Plan};
+use inquisitor_model::finding::{Exclusion, Finding};
+use inquisitor_model::reading::{Observation, Value};
 use inquisitor_resources::shares::Share;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 
@@ -318,7 +318,7 @@ fn keyed(exclusion: &Exclusion) -> ((String, usize, Timestamp), ReadingExclusion
 
 #[cfg(test)]
 pub(super) mod tests {
-    use inquisitor_findings::reading::{Reading, Series};
+    use inquisitor_model::reading::{Reading, Series};
 
     use super::*;
 

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::ops::Range;
 
 use inquisitor_codec::archive::{Archive, Entry, Shape};
+use inquisitor_decision::revisions::Revision;
 use inquisitor_engine::{Revisions, SeriesReader};
-use inquisitor_findings::revisions::imported;
 use inquisitor_resources::shares::Share;
 use inquisitor_values::Timestamp;
 
@@ -59,8 +59,12 @@ impl Stored {
 }
 
 /// Returns the name of an instrument in an export, which tells imported readings from the host's own.
-pub(super) fn instrument_of(shape: &Shape) -> Cow<'_, str> {
-    if shape.is_imported() { imported(&shape.instrument).into() } else { shape.instrument.as_str().into() }
+pub(super) fn instrument_of<'s>(shape: &'s Shape, revisions: &Revisions) -> Cow<'s, str> {
+    if !shape.is_imported() {
+        return shape.instrument.as_str().into();
+    }
+    let is_declared = |name: &str| revisions.iter().any(|one| one.plan.instruments.contains_key(name));
+    Revision::Imported.name(&shape.instrument, is_declared).into()
 }
 
 /// Returns a reading's value after calibration, or `None` if it is no number.
@@ -70,7 +74,11 @@ pub(in crate::queries) fn corrected(
     corrections: &Corrections,
 ) -> Option<f64> {
     let Shape { quantity, unit, .. } = entry.shape;
-    let correction =
-        corrections.of(&revisions.at(entry.time).plan, &instrument_of(entry.shape), quantity, unit);
+    let correction = corrections.of(
+        &revisions.at(entry.time).plan,
+        &instrument_of(entry.shape, revisions),
+        quantity,
+        unit,
+    );
     Some(correction.apply(entry.value.as_f64()?))
 }

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_findings::format::{plain, with_unit};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::{Difference, Shown, differences};
+use inquisitor_model::format::{plain, with_unit};
 use inquisitor_values::InquiryId;
 
 use super::Event;

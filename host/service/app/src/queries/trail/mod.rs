@@ -4,8 +4,8 @@ mod edits;
 mod events;
 
 use inquisitor_conductor::MAX_PAGE;
-use inquisitor_findings::channels::belongs_to;
 use inquisitor_ledger::Entry;
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::Timestamp;
 
 use super::ledger::Owners;
@@ -57,7 +57,7 @@ impl Filter {
         let concerns_all = !self.watch.is_empty() && event.sensors.is_empty();
         if !self.sensor.is_empty() && !concerns_all {
             let wanted = self.sensor.to_lowercase();
-            let is_wanted = |subject: &str| belongs_to(&subject.to_lowercase(), &wanted);
+            let is_wanted = |subject: &str| [wanted.as_str()].is_part_of(&subject.to_lowercase(), &wanted);
             event.sensors.retain(|(id, name)| is_wanted(id) || is_wanted(name));
             event.sensors.first()?;
         }

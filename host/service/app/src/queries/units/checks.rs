@@ -3,8 +3,8 @@
 use std::collections::{HashMap, HashSet};
 
 use inquisitor_api_types::units::CheckStatistics;
-use inquisitor_findings::finding::{Decision, Extreme, PointFinding};
-use inquisitor_findings::format::{plain, with_unit};
+use inquisitor_model::finding::{Decision, Extreme, PointFinding};
+use inquisitor_model::format::{plain, with_unit};
 use serde::Deserialize;
 
 /// The maximum number of distinct checks.

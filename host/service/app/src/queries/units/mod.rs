@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use inquisitor_api_types::units::{UnitsQuery, YieldReport};
 use inquisitor_conductor::{Summary, SummaryStage};
-use inquisitor_findings::finding::Verdict;
+use inquisitor_model::finding::Verdict;
 
 use self::checks::{Checks, Outcome};
 use super::procedures::{self, Procedure};

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_api_types::units::YieldReport;
-use inquisitor_findings::format::plain;
+use inquisitor_model::format::plain;
 use inquisitor_report::csv::cell;
 
 use super::{Run, Units};

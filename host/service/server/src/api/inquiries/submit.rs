@@ -125,7 +125,7 @@ pub(super) async fn submit(
             Submitted::Created(inquiry, predecessor) => (StatusCode::CREATED, None, *inquiry, predecessor),
             Submitted::Earlier(id) => {
                 let summary = app.conductor.summary(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
-                let predecessor = app.conductor.lineage(&id).await?.0.takeover.map(Into::into);
+                let predecessor = app.conductor.lineage(&id).await?.0.succession().map(Into::into);
                 let replayed = Some([("idempotent-replayed", "true")]);
                 (StatusCode::OK, replayed, inquiries::summary(summary), predecessor)
             }

@@ -1,8 +1,8 @@
 //! Opens, closes and acknowledges alarms, and plans pauses.
 
-use inquisitor_findings::alarm::{Alarm, Closing, Pause, Progress, Signature, Standing, Transition};
 use inquisitor_journal::lineage::{Delivery, Link, MAX_PAUSES, Receipt, StoredAlarm};
 use inquisitor_journal::{Applied, Refusal};
+use inquisitor_model::alarm::{Alarm, Closing, Pause, Progress, Signature, Standing, Transition};
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 use crate::command::entry::Note;

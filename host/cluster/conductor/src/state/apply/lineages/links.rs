@@ -4,6 +4,7 @@ use inquisitor_journal::lineage::{Link, Takeover};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::{alarms, periods};
+use crate::command::facts::PlanFacts;
 use crate::error::Result;
 use crate::state::apply::effect::{Effect, already_done, done};
 use crate::state::apply::inquiries::inquiry_row;
@@ -38,10 +39,26 @@ pub(in crate::state::apply) fn may_take_over(
     }))
 }
 
-pub(in crate::state::apply) fn take_over(
+/// Returns whether a submission may resume `predecessor`, which must be the last inquiry of the same watch and
+/// must have ended.
+pub(in crate::state::apply) fn may_resume(
+    rows: &impl ReadRows,
+    predecessor: &InquiryId,
+    facts: &PlanFacts,
+) -> Result<bool> {
+    let Some(row) = inquiry_row(rows, predecessor)? else { return Ok(false) };
+    let is_same_watch = row.tenant == facts.tenant && row.manifest_id == facts.manifest_id;
+    Ok(is_same_watch
+        && row.stage != InquiryStage::Running
+        && lineages::link(rows, predecessor)?.successor.is_none())
+}
+
+/// Makes `inquiry` the newest of its predecessor's lineage.
+pub(in crate::state::apply) fn append(
     rows: &mut RowWriter,
     inquiry: &InquiryId,
     takeover: &Takeover,
+    is_resumption: bool,
 ) -> Result<()> {
     let (mut before, mut lineage) = lineages::link_and_lineage(rows, &takeover.predecessor)?;
     before.successor = Some(inquiry.to_owned());
@@ -49,6 +66,7 @@ pub(in crate::state::apply) fn take_over(
     let link = Link {
         lineage: before.lineage.clone(),
         takeover: Some(takeover.clone()),
+        is_resumption,
         ..lineages::link(rows, inquiry)?
     };
     rows.put_row(Table::Links, takeover.predecessor.as_bytes(), &before)?;

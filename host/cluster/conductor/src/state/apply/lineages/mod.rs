@@ -18,7 +18,7 @@ use inquisitor_values::{InquiryId, Timestamp};
 
 pub(super) use self::alarms::left_open;
 use self::links::stored_link;
-pub(super) use self::links::{may_take_over, remove, remove_readings, take_over};
+pub(super) use self::links::{append, may_resume, may_take_over, remove, remove_readings};
 use super::effect::{Effect, already_done, done, no_such_inquiry, refused};
 use super::gathered;
 use super::inquiries::inquiry_row;

@@ -100,7 +100,27 @@ fn a_text_that_changed_waits_for_the_end_of_the_one_before() {
 }
 
 #[test]
-fn a_renamed_file_waits_for_the_end_of_the_old_name() {
+fn a_watch_follows_its_id_to_another_file() {
+    let watch = |id: &str| Some(Wanted { takes_over: true, ..wanted(id, id, true) });
+    let running = [live("i", "a.yaml", "x", "x"), live("j", "b.yaml", "y", "y")];
+
+    let renamed = BTreeMap::from([("b.yaml".to_owned(), watch("y")), ("c.yaml".to_owned(), watch("x"))]);
+    let plan = simple(&renamed, &running, &BTreeMap::new());
+    assert_eq!((&plan.files["c.yaml"], plan.cancel.len()), (&FileState::Replacing("i".into()), 0));
+
+    let swapped = BTreeMap::from([("a.yaml".to_owned(), watch("y")), ("b.yaml".to_owned(), watch("x"))]);
+    let plan = simple(&swapped, &running, &BTreeMap::new());
+    assert_eq!(plan.files["a.yaml"], FileState::Replacing("j".into()));
+    assert_eq!(plan.files["b.yaml"], FileState::Replacing("i".into()));
+
+    let reused = BTreeMap::from([("a.yaml".to_owned(), watch("z")), ("c.yaml".to_owned(), watch("x"))]);
+    let plan = simple(&reused, &running[..1], &BTreeMap::new());
+    assert_eq!(plan.files["a.yaml"], FileState::Waiting("i".into()));
+    assert_eq!(plan.files["c.yaml"], FileState::Replacing("i".into()));
+}
+
+#[test]
+fn a_renamed_file_that_cannot_take_over_waits_for_the_end_of_the_old_name() {
     let plan = simple(
         &one("b.yaml", Some(wanted("1", "x", true))),
         &[live("i", "a.yaml", "1", "x")],

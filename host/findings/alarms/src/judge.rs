@@ -1,0 +1,261 @@
+//! The judge's summary, and one call of the judge.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use inquisitor_decision::requirements::{Carryover, Clock, ClockSet};
+use inquisitor_decision::revisions::{name_after_edit, reads_alike};
+use inquisitor_decision::{Followed, follow};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_model::alarm::{Closing, Transition, Watch};
+use inquisitor_model::subject::Instruments as _;
+use inquisitor_values::{TimeSpan, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use super::disagreement::Disagreement;
+use super::known_rows::KnownRows;
+use super::pauses::BegunPauses;
+use super::rounds::{Cursors, RoundsByStep};
+use super::status::Status;
+use super::subject::{Context, Subject};
+use super::timeline::{Skew, Timeline};
+use super::unwatched::{first_of_channels, unwatched};
+use super::window::Window;
+
+/// All that the judge remembers between its calls. It is stored with the records of the inquiry.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Summary {
+    timeline: Timeline,
+    cursors: Cursors,
+    /// The subjects' courses in the watch's time. They determine the states.
+    courses: Carryover,
+    /// By requirement, and then by subject.
+    subjects: BTreeMap<String, BTreeMap<String, Subject>>,
+    /// By requirement, and then by instrument.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    disagreements: BTreeMap<String, BTreeMap<String, Disagreement>>,
+    #[serde(default, skip_serializing_if = "BegunPauses::is_empty")]
+    pauses: BegunPauses,
+    #[serde(default, skip_serializing_if = "KnownRows::is_empty")]
+    known_rows: KnownRows,
+}
+
+/// The inputs of one call of the judge, beside the rounds.
+#[derive(Clone, Copy)]
+pub struct Conditions<'a> {
+    /// The host's calendar.
+    pub now: Timestamp,
+    /// The time since the call that made the summary, by a clock that is never set. `None` if it is not
+    /// known, as after a restart.
+    pub elapsed: Option<TimeSpan>,
+    /// The alarms and pauses, or `None` if the inquiry has no alarms.
+    pub watch: Option<&'a Watch>,
+    /// The summary of the verdict. The judge reads only its losses.
+    pub unread: &'a Carryover,
+}
+
+/// The result of one call of the judge.
+pub struct Outcome {
+    /// The summary for the next call. It assumes that the transitions are committed.
+    pub summary: Summary,
+    /// The present states.
+    pub status: Status,
+    /// The changes of the alarms. Those of one topic are adjacent, and in their order.
+    pub transitions: Vec<Transition>,
+    /// The step, if the host's clock was set since the last call.
+    pub clock_set: Option<ClockSet>,
+}
+
+impl Summary {
+    /// Returns the summary of an inquiry that began at `since`. `carryover` is the summary of its verdict. It is
+    /// empty, unless an earlier release has driven the inquiry.
+    pub fn new(since: Timestamp, carryover: &Carryover) -> Self {
+        Self {
+            timeline: Timeline::new(since),
+            cursors: Cursors::default(),
+            courses: carryover.clone(),
+            subjects: BTreeMap::new(),
+            disagreements: BTreeMap::new(),
+            pauses: BegunPauses::default(),
+            known_rows: KnownRows::default(),
+        }
+    }
+
+    /// Returns the calendar time at which the summary was made.
+    pub fn time(&self) -> Timestamp {
+        self.timeline.skew.to_calendar(self.timeline.now)
+    }
+
+    /// Returns whether this summary was made after `other`.
+    pub fn is_later_than(&self, other: &Self) -> bool {
+        self.timeline.now > other.timeline.now
+    }
+
+    /// Judges the rounds that are new since the summary was made. `rounds` is the inquiry's history.
+    /// Returns `None` if `stop` was set.
+    pub fn advance(
+        &self,
+        plan: &Plan,
+        rounds: &RoundsByStep<'_>,
+        conditions: Conditions<'_>,
+        stop: &AtomicBool,
+    ) -> Option<Outcome> {
+        let outcome = self.judge(plan, rounds, conditions, TimeSpan::ZERO, stop);
+        if stop.load(Ordering::Relaxed) { None } else { Some(outcome) }
+    }
+
+    /// Returns the summary for the inquiry with the plan `after`, which takes over at the calendar time `at`.
+    #[must_use]
+    pub fn handed_over(
+        &self,
+        (before, after): (&Plan, &Plan),
+        at: Timestamp,
+        rounds: &RoundsByStep<'_>,
+        conditions: Conditions<'_>,
+    ) -> Self {
+        // The successor cannot read these rounds, so the courses must summarize all of them.
+        let mut next =
+            self.judge(before, rounds, conditions, before.settling(), &AtomicBool::new(false)).summary;
+        next.timeline = next.timeline.handed_over(at);
+        next.courses = next.courses.handed_over(before, after);
+        next.subjects.retain(|id, subjects| {
+            *subjects = going_on(before, after, std::mem::take(subjects));
+            let [Some(old), Some(new)] =
+                [before, after].map(|plan| plan.requirements.iter().find(|asked| asked.id == *id))
+            else {
+                return false;
+            };
+            if (&old.unit, old.min, old.max) != (&new.unit, new.min, new.max) {
+                subjects.values_mut().for_each(Subject::note_new_limits);
+            }
+            (&old.quantity, old.from) == (&new.quantity, new.from) && before.derived == after.derived
+        });
+        next.known_rows.hand_over(before, after);
+        next.disagreements.retain(|id, instruments| {
+            *instruments = going_on(before, after, std::mem::take(instruments));
+            after.requirements.iter().any(|asked| asked.id == *id && asked.agree_within().is_some())
+        });
+        next
+    }
+
+    /// `settling` moves the end of the courses beyond the present.
+    fn judge(
+        &self,
+        plan: &Plan,
+        rounds: &RoundsByStep<'_>,
+        conditions: Conditions<'_>,
+        settling: TimeSpan,
+        stop: &AtomicBool,
+    ) -> Outcome {
+        let mut next = self.clone();
+
+        let clock_set = next.timeline.advance(
+            conditions.now,
+            conditions.elapsed,
+            plan.longest_interval(),
+            rounds,
+            &self.cursors,
+        );
+        let Timeline { since, now, skew, .. } = next.timeline;
+        next.known_rows.advance(plan, rounds, &self.cursors);
+        let window = Window::new(
+            plan,
+            rounds,
+            &self.cursors,
+            &next.timeline,
+            self.courses.settled(),
+            &next.known_rows,
+        );
+        next.cursors.advance(rounds);
+
+        let plan = in_own_time(plan, skew);
+        next.courses.take_unread(conditions.unread, |time| skew.to_own(time));
+        let clock = Clock { since, now: now + settling, has_ended: false };
+        let Followed { mut requirements, courses, mut silent, next: summarized } =
+            follow(stop, &plan, &window.rounds, window.earliest_unseen(), clock, &next.courses);
+        next.courses = summarized;
+        for (instrument, ahead) in &window.clocks {
+            match ahead {
+                Some(ahead) => next.courses.clocks_ahead.insert(instrument.clone(), *ahead),
+                None => next.courses.clocks_ahead.remove(instrument),
+            };
+        }
+
+        let no_alarms = Watch::default();
+        let watch = &*next.pauses.follow(conditions.watch.unwrap_or(&no_alarms), &next.timeline);
+        let mut transitions = Vec::new();
+        let mut stale = BTreeMap::new();
+        for ((asked, finding), course) in plan.requirements.iter().zip(&mut requirements).zip(&courses) {
+            let mut shown = std::mem::take(&mut finding.subjects);
+            let limits = course.limits.as_ref();
+            let context = Context {
+                plan: &plan,
+                asked,
+                finding,
+                limits,
+                watch,
+                window: &window,
+                settled: self.courses.settled(),
+                timeline: &next.timeline,
+            };
+            let subjects = next.subjects.entry(asked.id.clone()).or_default();
+            for (index, one) in shown.iter_mut().enumerate() {
+                let name = one.subject.clone();
+                let subject = subjects
+                    .entry(name.clone())
+                    .or_insert_with(|| Subject::after(&self.courses, &context, &name));
+                let judged = subject.judge(&context, &name, course.subjects.get(index));
+                judged.show_in(one, &context);
+                stale.extend(judged.age.map(|age| (name, age)));
+                transitions.extend(judged.transitions);
+            }
+            for (instrument, comparisons) in &course.comparisons {
+                let known = next.disagreements.entry(asked.id.clone()).or_default();
+                let disagreement = known.entry(instrument.clone()).or_default();
+                transitions.extend(disagreement.judge(&context, instrument, comparisons, plan.settling()));
+            }
+            finding.subjects = shown;
+        }
+        for topic in unwatched(&plan, &requirements, &courses, watch, now) {
+            let closing =
+                Closing { until: conditions.now, value: first_of_channels(&plan, &requirements, topic) };
+            transitions.push(Transition::Close(topic.clone(), closing));
+        }
+        if conditions.watch.is_none() {
+            transitions.clear();
+        }
+
+        for silence in &mut silent {
+            silence.since = silence.since.map(|since| skew.to_calendar(since));
+        }
+        let status = Status { requirements, silent, clocks_ahead: next.courses.clocks_ahead.clone(), stale };
+        Outcome { summary: next, status, transitions, clock_set }
+    }
+}
+
+/// Returns the states of the subjects that go on after an edit, by the names that they have then.
+fn going_on<T>(before: &Plan, after: &Plan, states: BTreeMap<String, T>) -> BTreeMap<String, T> {
+    let mut kept = BTreeMap::new();
+    for (name, state) in states {
+        let id = before.instrument_of(&name);
+        if !before.has_instrument(id) || reads_alike(before, after, id) {
+            kept.insert(name_after_edit(before, after, &name), state);
+        }
+    }
+    kept
+}
+
+/// Returns the plan with the periods of its requirements in the watch's time.
+fn in_own_time(plan: &Plan, skew: Skew) -> Cow<'_, Plan> {
+    let has_times = plan.requirements.iter().any(|asked| asked.from.or(asked.until).is_some());
+    if skew == Skew::default() || !has_times {
+        return Cow::Borrowed(plan);
+    }
+    let mut own = plan.clone();
+    for asked in &mut own.requirements {
+        asked.from = asked.from.map(|time| skew.to_own(time));
+        asked.until = asked.until.map(|time| skew.to_own(time));
+    }
+    Cow::Owned(own)
+}

@@ -1,0 +1,71 @@
+//! The rounds that the judge gets, and how far it has judged them.
+
+use std::collections::BTreeMap;
+
+use inquisitor_model::reading::{CLOCK_TOLERANCE, Observed};
+use inquisitor_values::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// One completed call of an instrument.
+#[derive(Debug, Clone, Copy)]
+pub struct Round<'r> {
+    /// The readings.
+    pub observed: &'r Observed,
+    /// The calendar time at which the call began. Unlike [`Observed::time`], it is never the date of a file.
+    pub started: Timestamp,
+    /// The calendar time at which the call ended.
+    pub ended: Timestamp,
+}
+
+impl Round<'_> {
+    pub(super) fn has_rows(&self) -> bool {
+        !self.observed.observation.is_empty()
+    }
+
+    /// Returns whether a row with this date comes from a clock that is ahead of the host's.
+    pub(super) fn is_ahead(&self, date: Timestamp) -> bool {
+        date > self.ended + CLOCK_TOLERANCE
+    }
+}
+
+/// The rounds of each step of the plan in the order of their arrival, by the name of the step.
+pub type RoundsByStep<'r> = BTreeMap<&'r str, Vec<Round<'r>>>;
+
+/// For each step, the start of the last round with rows that the judge has seen.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(super) struct Cursors(BTreeMap<String, Timestamp>);
+
+impl Cursors {
+    fn position(&self, step: &str, rounds: &[Round<'_>]) -> Option<usize> {
+        let cursor = self.0.get(step)?;
+        rounds.iter().rposition(|round| round.started == *cursor)
+    }
+
+    /// Returns the index of the step's first round that the judge has not seen.
+    pub(super) fn unjudged(&self, step: &str, rounds: &[Round<'_>]) -> usize {
+        self.position(step, rounds).map_or(0, |judged| judged + 1)
+    }
+
+    /// Returns the index of the first round whose rows have certainly just arrived.
+    ///
+    /// If the last judged round is not among `rounds`, the first delivery may hold rows from before the watch began, or
+    /// rows that the source has delivered before. A source that is read once does not deliver the latter.
+    pub(super) fn first_with_news(&self, step: &str, rounds: &[Round<'_>], is_read_once: bool) -> usize {
+        if let Some(judged) = self.position(step, rounds) {
+            return judged + 1;
+        }
+        if is_read_once && self.0.contains_key(step) {
+            return 0;
+        }
+        rounds.iter().position(Round::has_rows).map_or(0, |first| first + 1)
+    }
+
+    pub(super) fn advance(&mut self, rounds: &RoundsByStep<'_>) {
+        for (step, own) in rounds {
+            if let Some(last) = own.iter().rfind(|round| round.has_rows()) {
+                self.0.insert((*step).to_owned(), last.started);
+            }
+        }
+    }
+}

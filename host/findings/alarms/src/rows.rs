@@ -1,0 +1,147 @@
+//! Lists, drops and dates anew the rows of an observation.
+
+use std::collections::{BTreeMap, HashSet};
+
+use inquisitor_model::reading::{Observation, Observed, Reading, Series, Value, channel_in};
+use inquisitor_values::Timestamp;
+
+/// The bits of a number, or a hash of any other value.
+pub(super) type ValueBits = u64;
+
+/// Tells apart the sensors of one instrument.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Sensor<'r> {
+    quantity: &'r str,
+    /// Empty if the row names no channel.
+    channel: &'r str,
+}
+
+impl<'r> Sensor<'r> {
+    fn of(quantity: &'r str, attributes: &'r BTreeMap<String, Value>) -> Self {
+        Self { quantity, channel: channel_in(attributes).unwrap_or_default() }
+    }
+}
+
+/// The sensor, the date and the value of a row.
+pub(super) type DatedRow<'r> = (Sensor<'r>, Timestamp, ValueBits);
+
+/// Returns the FNV hash, which is the same on every machine.
+fn hash<'b>(bytes: impl IntoIterator<Item = &'b u8>) -> u64 {
+    bytes
+        .into_iter()
+        .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3))
+}
+
+/// Returns a short hash of a row, which may be stored.
+pub(super) fn fingerprint((sensor, date, value): DatedRow<'_>) -> u32 {
+    let date = date.as_nanos().to_le_bytes();
+    let value = value.to_le_bytes();
+    let long =
+        hash(sensor.quantity.as_bytes().iter().chain(&date).chain(&value).chain(sensor.channel.as_bytes()));
+    (long ^ (long >> 32)) as u32
+}
+
+fn bits_of(reading: &Reading) -> ValueBits {
+    match &reading.value {
+        Value::Number(number) => number.to_bits(),
+        Value::Integer(integer) => integer.cast_unsigned(),
+        Value::Boolean(truth) => u64::from(*truth),
+        Value::Text(text) => hash(text.as_bytes()),
+        Value::Bytes(bytes) => hash(bytes),
+    }
+}
+
+/// Returns each row that has a date of its own.
+pub(super) fn dated_rows(round: &Observed) -> impl Iterator<Item = DatedRow<'_>> {
+    let Observation { readings, series } = &round.observation;
+    let single = readings
+        .iter()
+        .filter_map(|one| Some((Sensor::of(&one.quantity, &one.attributes), one.time?, bits_of(one))));
+    let of_series = series.iter().flat_map(|one| {
+        let sensor = Sensor::of(&one.quantity, &one.attributes);
+        one.times.iter().zip(&one.values).map(move |(date, value)| (sensor, *date, value.to_bits()))
+    });
+    single.chain(of_series)
+}
+
+/// Gives each dated row the date that `new_date` returns for it, and drops the row if that is `None`.
+pub(super) fn map_rows<'o>(
+    observation: &'o Observation,
+    new_date: impl Fn(Sensor<'o>, Timestamp, ValueBits) -> Option<Timestamp>,
+) -> Observation {
+    let mut mapped = Observation::default();
+    for reading in &observation.readings {
+        let sensor = Sensor::of(&reading.quantity, &reading.attributes);
+        let time = reading.time.map(|date| new_date(sensor, date, bits_of(reading)));
+        if time != Some(None) {
+            mapped.readings.push(Reading { time: time.flatten(), ..reading.clone() });
+        }
+    }
+    for series in &observation.series {
+        if series.times.len() < series.values.len() {
+            mapped.series.push(series.clone());
+            continue;
+        }
+        let is_uncertain_by_row = series.uncertainties.len() > 1;
+        let mut kept = Series {
+            quantity: series.quantity.clone(),
+            unit: series.unit.clone(),
+            times: Vec::new(),
+            values: Vec::new(),
+            uncertainties: if is_uncertain_by_row { Vec::new() } else { series.uncertainties.clone() },
+            confidence: series.confidence,
+            attributes: series.attributes.clone(),
+        };
+        let sensor = Sensor::of(&series.quantity, &series.attributes);
+        for (row, (date, value)) in series.times.iter().zip(&series.values).enumerate() {
+            let Some(time) = new_date(sensor, *date, value.to_bits()) else { continue };
+            kept.times.push(time);
+            kept.values.push(*value);
+            if is_uncertain_by_row {
+                kept.uncertainties.extend(series.uncertainties.get(row));
+            }
+        }
+        if !kept.values.is_empty() {
+            mapped.series.push(kept);
+        }
+    }
+    mapped
+}
+
+/// Returns the round with other rows.
+pub(super) fn with_rows(round: &Observed, observation: Observation) -> Observed {
+    Observed { instrument: round.instrument.clone(), step: round.step.clone(), time: round.time, observation }
+}
+
+/// Returns the round without the rows that are among `delivered`.
+pub(super) fn first_time<'r>(round: &'r Observed, delivered: &HashSet<DatedRow<'r>>) -> Observed {
+    let new = map_rows(&round.observation, |sensor, date, value| {
+        if delivered.contains(&(sensor, date, value)) { None } else { Some(date) }
+    });
+    with_rows(round, new)
+}
+
+/// Splits a round into the dated rows that `is_known` accepts, and all other rows.
+pub(super) fn split_known(round: &Observed, is_known: impl Fn(DatedRow<'_>) -> bool) -> (Observed, Observed) {
+    let part = |wanted: bool| {
+        map_rows(&round.observation, |sensor, date, value| {
+            if is_known((sensor, date, value)) == wanted { Some(date) } else { None }
+        })
+    };
+    let mut known = part(true);
+    known.readings.retain(|reading| reading.time.is_some());
+    known.series.retain(|series| series.times.len() == series.values.len());
+    (with_rows(round, known), with_rows(round, part(false)))
+}
+
+/// Returns whether a round has a date that is not later than all dates of the earlier rounds.
+pub(super) fn dates_overlap<'r>(rounds: impl IntoIterator<Item = &'r Observed>) -> bool {
+    let mut latest = None;
+    for round in rounds {
+        if round.times().any(|date| Some(date) <= latest) {
+            return true;
+        }
+        latest = latest.max(round.times().max());
+    }
+    false
+}

@@ -1,0 +1,62 @@
+//! The present states of a watch, as the judge has decided them.
+
+use std::collections::BTreeMap;
+
+use inquisitor_decision::Draft;
+use inquisitor_model::finding::{Decision, MAX_OF_ONE_KIND, Remark, RequirementFinding, Silence, State};
+use inquisitor_values::TimeSpan;
+
+/// The states of all subjects and instruments. All times are those of the calendar.
+#[derive(Debug, Clone, Default)]
+pub struct Status {
+    pub(super) requirements: Vec<RequirementFinding>,
+    pub(super) silent: Vec<Silence>,
+    pub(super) clocks_ahead: BTreeMap<String, TimeSpan>,
+    /// For each subject whose values arrive but are never fresh, how old they get.
+    pub(super) stale: BTreeMap<String, TimeSpan>,
+}
+
+impl Status {
+    /// Returns whether a finding would show the same decisions, states and remarks for both.
+    pub fn shows_the_same_as(&self, other: &Self) -> bool {
+        self.subjects().eq(other.subjects())
+            && self
+                .silent
+                .iter()
+                .map(|one| &one.instrument)
+                .eq(other.silent.iter().map(|one| &one.instrument))
+            && self.clocks_ahead.keys().eq(other.clocks_ahead.keys())
+            && self.stale.keys().eq(other.stale.keys())
+    }
+
+    fn subjects(&self) -> impl Iterator<Item = (Decision, Option<State>)> {
+        let subjects = self.requirements.iter().flat_map(|asked| &asked.subjects);
+        subjects.map(|one| (one.decision, one.present.map(|present| present.state)))
+    }
+
+    /// Writes the states into the finding of a running inquiry.
+    pub fn show_in(&self, draft: &mut Draft) {
+        for (asked, judged) in draft.finding_mut().requirements.iter_mut().zip(&self.requirements) {
+            let judged: BTreeMap<&str, _> =
+                judged.subjects.iter().map(|one| (one.subject.as_str(), one)).collect();
+            for subject in &mut asked.subjects {
+                let Some(own) = judged.get(subject.subject.as_str()) else { continue };
+                subject.present = own.present;
+                subject.latest = own.latest;
+                subject.latest_time = own.latest_time;
+            }
+        }
+        draft.finding_mut().silent.clone_from(&self.silent);
+        for summary in &mut draft.finding_mut().instruments {
+            summary.clock_ahead = self.clocks_ahead.get(&summary.instrument).copied();
+        }
+        let mut remarks = Vec::new();
+        for (instrument, ahead) in &self.clocks_ahead {
+            remarks.push(Remark::ClockAhead { instrument: instrument.clone(), ahead: *ahead });
+        }
+        for (subject, age) in self.stale.iter().take(MAX_OF_ONE_KIND) {
+            remarks.push(Remark::StaleReadings { subject: subject.clone(), age: *age });
+        }
+        draft.prepend_remarks(remarks);
+    }
+}

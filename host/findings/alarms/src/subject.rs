@@ -1,0 +1,274 @@
+//! What the judge remembers of one subject, and how new values change that.
+
+use std::collections::BTreeMap;
+
+use inquisitor_decision::INTERVALS_SEEN;
+use inquisitor_decision::requirements::{Carryover, Limits, Sample, SideLimits, SubjectCourse};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Requirement;
+use inquisitor_model::alarm::{AlarmCause, Standing, Topic, Transition, Watch};
+use inquisitor_model::finding::{Present, RequirementFinding, State, SubjectFinding};
+use inquisitor_model::subject::Instruments as _;
+use inquisitor_values::{TimeSpan, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use super::excursions::{Excursions, Limit};
+use super::news::News;
+use super::severity::Severity;
+use super::silence;
+use super::timeline::Timeline;
+use super::topic::TopicAlarms;
+use super::window::{Novelty, Window};
+
+/// One requirement in one call of the judge.
+pub(super) struct Context<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) asked: &'a Requirement,
+    pub(super) finding: &'a RequirementFinding,
+    /// `None` if the limits cannot be compared with the readings.
+    pub(super) limits: Option<&'a Limits>,
+    pub(super) watch: &'a Watch,
+    pub(super) window: &'a Window,
+    /// The time before which the earlier calls have judged all readings for good.
+    pub(super) settled: Option<Timestamp>,
+    pub(super) timeline: &'a Timeline,
+}
+
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Subject {
+    /// The value with the latest time.
+    latest: Option<Sample>,
+    /// Since when the subject has been watched, as long as it has had no value. An edit does not restart its silence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    watched_since: Option<Timestamp>,
+    #[serde(skip_serializing_if = "Excursions::is_empty")]
+    above: Excursions,
+    #[serde(skip_serializing_if = "Excursions::is_empty")]
+    below: Excursions,
+    /// The last value that arrived, if no fresh value came with it or after it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stale: Option<Stale>,
+    /// Whether the sender has sent all rows that it had from before the period. Any later row with such a date comes
+    /// from a clock that was set back.
+    has_caught_up: bool,
+    /// Whether an edit has changed the limits since the judge's last call.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_new_limits: bool,
+    /// How bad the excursion of each open alarm is.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    severities: BTreeMap<AlarmCause, Severity>,
+    /// The calendar time of each topic's last transition.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    transitions: BTreeMap<AlarmCause, Timestamp>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+struct Stale {
+    sample: Sample,
+    arrived: Timestamp,
+    /// When the first of the stale values arrived.
+    since: Timestamp,
+    /// The age that the values reach before the next ones arrive.
+    age: TimeSpan,
+}
+
+/// The result of judging one subject.
+#[derive(Default)]
+pub(super) struct Judged {
+    pub(super) transitions: Vec<Transition>,
+    /// The state and the value to show, if they come from a stale value that is beyond a limit.
+    bad_news: Option<(Present, Stale)>,
+    /// The calendar time at which each open alarm was raised.
+    open: BTreeMap<AlarmCause, Timestamp>,
+    /// How old the subject's values get, if values arrive but none is fresh.
+    pub(super) age: Option<TimeSpan>,
+}
+
+fn cause_of(side: &SideLimits) -> AlarmCause {
+    if side.is_upper { AlarmCause::Above } else { AlarmCause::Below }
+}
+
+impl Subject {
+    /// Continues from the summary of a subject's course. The judge has no memory of its own after an edit of the
+    /// requirement's start, or if an earlier release has watched the subject.
+    pub(super) fn after(courses: &Carryover, context: &Context<'_>, name: &str) -> Self {
+        let mut subject = Self::default();
+        let Some((last, episodes)) = courses.end_of_course(&context.asked.id, name) else { return subject };
+        subject.latest = Some(last);
+        subject.has_caught_up = context.asked.from.is_none_or(|from| from <= last.time);
+        for (side, episode) in context.limits.iter().flat_map(|limits| &limits.sides).zip(episodes) {
+            if let Some(episode) = episode {
+                *subject.excursions(side) = Excursions::during(episode, last);
+            }
+        }
+        subject
+    }
+
+    pub(super) fn note_new_limits(&mut self) {
+        self.has_new_limits = true;
+    }
+
+    fn excursions(&mut self, side: &SideLimits) -> &mut Excursions {
+        if side.is_upper { &mut self.above } else { &mut self.below }
+    }
+
+    /// Judges the new values in `course`. A subject that could not be judged has no course, and counts as silent.
+    pub(super) fn judge(
+        &mut self,
+        context: &Context<'_>,
+        name: &str,
+        course: Option<&SubjectCourse>,
+    ) -> Judged {
+        let news = self.news(context, name, course);
+        let delay = context.asked.alarm.and_then(|rule| rule.delay);
+        let mut judged = Judged::default();
+
+        let mut alarms = self.alarms(context, name, AlarmCause::NoData);
+        let is_watched = context.asked.until.is_none_or(|until| until >= news.now);
+        silence::judge(&news, delay.unwrap_or(TimeSpan::ZERO).max(news.max_age), is_watched, &mut alarms);
+        self.record(AlarmCause::NoData, alarms, &mut judged);
+        if let Some(limits) = context.limits {
+            for side in &limits.sides {
+                let mut alarms = self.alarms(context, name, cause_of(side));
+                let limit = Limit { limits, side, delay };
+                if self.has_new_limits {
+                    self.excursions(side).keep_unfinished(&news, &limit);
+                }
+                self.excursions(side).judge(&news, &limit, &mut alarms);
+                let before = self.severities.remove(&cause_of(side));
+                if let Some(severity) = Severity::follow(before, &news, &limit, &mut alarms) {
+                    self.severities.insert(cause_of(side), severity);
+                }
+                self.record(cause_of(side), alarms, &mut judged);
+            }
+        }
+
+        self.has_new_limits &= context.limits.is_none();
+        self.latest = news.latest();
+        if news.is_fresh() && !news.in_order().is_empty() {
+            self.stale = None;
+        } else if let Some(&sample) = news.samples.last() {
+            let replaced = news.previous.filter(|_| self.stale.is_some() && news.is_in_order(&sample));
+            self.stale = Some(Stale {
+                sample,
+                arrived: news.now,
+                since: self.stale.map_or(news.now, |stale| stale.since),
+                age: news.now.since(replaced.unwrap_or(sample).time),
+            });
+        }
+        if !news.is_fresh() {
+            judged.age = self.stale.map(|stale| stale.age);
+        }
+        judged.bad_news = self.bad_news(context, &news);
+        judged
+    }
+
+    fn news(&mut self, context: &Context<'_>, name: &str, course: Option<&SubjectCourse>) -> News {
+        let id = context.plan.instrument_of(name);
+        let own_interval = context.plan.instruments.get(id).and_then(|planned| planned.probe_interval);
+        let interval = own_interval.unwrap_or_else(|| context.plan.longest_interval());
+        let max_gap = course.map_or(TimeSpan::ZERO, |course| course.max_gap);
+        let mut news = News {
+            samples: Vec::new(),
+            previous: self.latest,
+            stale: self.stale.map(|stale| stale.sample),
+            began: context.timeline.began,
+            from: context.finding.from,
+            expected_since: Timestamp::MIN,
+            now: context.timeline.now,
+            max_gap,
+            max_age: max_gap.max(interval * INTERVALS_SEEN),
+        };
+        if self.latest.is_some() {
+            self.watched_since = None;
+        } else {
+            if context.plan.is_channel(name) {
+                news.expected_since = *self.watched_since.get_or_insert(news.now);
+            }
+            if context.asked.from.is_none() {
+                news.from = news.from.min(*self.watched_since.get_or_insert(news.from));
+            }
+        }
+        let Some(course) = course else { return news };
+        // An edit does not begin the watch anew, so rows from just before it are still in order.
+        if let Some(previous) = self.latest
+            && context.asked.from.is_none()
+        {
+            news.from = news.from.min(previous.time);
+        }
+        let is_new = |sample: &&Sample| match context.window.novelty(&course.instruments, sample.time) {
+            Some(Novelty::New) => true,
+            Some(Novelty::FirstDelivery) => news.is_in_order(sample),
+            // Until a reading has settled, an axiom may still accept it.
+            None => news.is_in_order(sample) && Some(sample.time) > context.settled,
+        };
+        news.samples = course.samples.iter().filter(is_new).copied().collect();
+        if !self.has_caught_up {
+            let has_current = !news.in_order().is_empty();
+            let backlog = news.samples.partition_point(|sample| sample.time < news.from);
+            self.has_caught_up = has_current && backlog == 0 && self.latest.is_some();
+            // A first backlog raises no alarm, unless such dates keep arriving as the newest.
+            let has_just_begun = self.stale.is_none() && news.now < news.from + interval * INTERVALS_SEEN;
+            if has_current || has_just_begun || news.now < news.from {
+                news.samples.drain(..backlog);
+            } else if backlog > 0 {
+                self.has_caught_up = true;
+            }
+        }
+        news
+    }
+
+    fn alarms<'a>(&self, context: &Context<'a>, name: &str, cause: AlarmCause) -> TopicAlarms<'a> {
+        let topic = Topic { requirement: context.asked.id.clone(), subject: name.to_owned(), cause };
+        let known = self.transitions.get(&cause).copied();
+        let Timeline { skew, now, .. } = *context.timeline;
+        TopicAlarms::new(context.plan, context.finding, topic, context.watch, known, skew, now)
+    }
+
+    fn record(&mut self, cause: AlarmCause, alarms: TopicAlarms<'_>, judged: &mut Judged) {
+        let (transitions, Standing { is_open, at }) = alarms.end();
+        judged.transitions.extend(transitions);
+        if at > Timestamp::MIN {
+            self.transitions.insert(cause, at);
+        }
+        if is_open {
+            judged.open.insert(cause, at);
+        }
+    }
+
+    /// Returns the state of a stale value that has just arrived, if it is beyond a limit.
+    fn bad_news(&mut self, context: &Context<'_>, news: &News) -> Option<(Present, Stale)> {
+        let stale = self.stale.filter(|stale| news.now.since(stale.arrived) <= news.max_age)?;
+        let side = context.limits?.beyond(stale.sample.value)?;
+        let is_told = self.excursions(side).is_told_at(stale.sample)?;
+        let state = if is_told { State::Alarm } else { State::Warning };
+        Some((Present { state, since: stale.since }, stale))
+    }
+}
+
+impl Judged {
+    /// Completes the state that a subject has according to its course, and converts its times to the calendar.
+    pub(super) fn show_in(&self, subject: &mut SubjectFinding, context: &Context<'_>) {
+        if let Some((present, stale)) = self.bad_news {
+            subject.present = Some(present);
+            subject.latest = Some(stale.sample.value);
+            subject.latest_time = Some(stale.arrived);
+        }
+        let skew = context.timeline.skew;
+        subject.latest_time = subject.latest_time.map(|time| skew.to_calendar(time));
+        let Some(present) = &mut subject.present else { return };
+        present.since = skew.to_calendar(present.since);
+
+        // A gap restarts an excursion's allowance, but must not calm the state while its alarm is open. An alarm with
+        // a delay of its own opens independently of the allowance, so it does not affect the state.
+        let has_own_delay = context.asked.alarm.is_some_and(|rule| rule.delay.is_some());
+        if present.state == State::Warning
+            && !has_own_delay
+            && let Some(side) = subject.latest.and_then(|value| context.limits?.beyond(value))
+            && let Some(raised) = self.open.get(&cause_of(side))
+        {
+            *present = Present { state: State::Alarm, since: *raised };
+        }
+    }
+}

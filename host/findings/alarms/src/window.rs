@@ -1,0 +1,237 @@
+//! Selects the rounds that the judge reads, and converts their dates to the watch's time.
+//!
+//! A row arrives once. If a later round delivers the same sensor, date and value again, the judge leaves it out.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::{Subject, Substrate};
+use inquisitor_model::reading::{CLOCK_TOLERANCE, Observed};
+use inquisitor_values::{TimeSpan, Timestamp};
+
+use super::known_rows::KnownRows;
+use super::rounds::{Cursors, Round, RoundsByStep};
+use super::rows::{Sensor, dated_rows, dates_overlap, first_time, map_rows, split_known, with_rows};
+use super::timeline::{Skew, Timeline};
+
+/// The number of deliveries before the window with which axioms compare its first readings.
+const COMPARED_DELIVERIES: usize = 8;
+
+/// The readings that one call of the judge works on. All times are the watch's own.
+#[derive(Default)]
+pub(super) struct Window {
+    /// The new rounds, and the earlier ones that axioms and other instruments compare them with.
+    pub(super) rounds: Vec<Observed>,
+    /// For each instrument, the times of the rows that the judge has not seen before.
+    unseen: BTreeMap<String, BTreeMap<Timestamp, Novelty>>,
+    /// For each instrument in the window, how far ahead its clock was in its latest round, if at all.
+    pub(super) clocks: BTreeMap<String, Option<TimeSpan>>,
+}
+
+/// What a row that the judge has not seen before may mean.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Novelty {
+    /// The row is part of a first delivery, and may be old. It counts only if it is later than all judged rows.
+    FirstDelivery,
+    /// The row has just arrived, so it counts whatever its date.
+    New,
+}
+
+/// A round without the rows that earlier rounds have delivered.
+struct Delivery<'r> {
+    rows: Cow<'r, Observed>,
+    round: Round<'r>,
+    /// `None` if the judge has seen the round.
+    novelty: Option<Novelty>,
+    /// Whether the round may have rows that arrived long before it.
+    has_backlog: bool,
+    skew: Skew,
+}
+
+impl Delivery<'_> {
+    /// Returns the watch's time of a row with this date. A row that is dated ahead counts at its arrival.
+    fn time_of(&self, date: Timestamp) -> Timestamp {
+        self.skew.to_own(if self.round.is_ahead(date) { self.round.started } else { date })
+    }
+
+    fn times(&self) -> impl Iterator<Item = Timestamp> {
+        self.rows.times().map(|date| self.time_of(date))
+    }
+
+    /// Returns the rows in the watch's time. Rows that are dated ahead keep their order, one nanosecond apart.
+    fn in_own_time(&self) -> Observed {
+        let mut ahead: Vec<Timestamp> = self.rows.times().filter(|date| self.round.is_ahead(*date)).collect();
+        ahead.sort_unstable();
+        let observation = map_rows(&self.rows.observation, |_, date, _| {
+            let later = ahead.len() - ahead.partition_point(|other| *other <= date);
+            match (self.round.is_ahead(date), later) {
+                (false, _) | (true, 0) => Some(self.time_of(date)),
+                (true, _) if self.has_backlog => None,
+                (true, _) => Some(self.time_of(date) - TimeSpan::from_nanos(later as u64)),
+            }
+        });
+        Observed { time: self.skew.to_own(self.rows.time), ..with_rows(&self.rows, observation) }
+    }
+}
+
+impl Window {
+    /// Selects the rounds. `settled` is the time up to which the judge has summarized the readings.
+    pub(super) fn new(
+        plan: &Plan,
+        rounds: &RoundsByStep<'_>,
+        cursors: &Cursors,
+        timeline: &Timeline,
+        settled: Option<Timestamp>,
+        known: &KnownRows,
+    ) -> Self {
+        let compares_readings = !plan.falsification.axioms.is_empty()
+            || plan.requirements.iter().any(|asked| asked.agree_within().is_some());
+        let lead = if compares_readings { plan.settling() } else { TimeSpan::ZERO };
+        let compared = if compares_readings { COMPARED_DELIVERIES } else { 1 };
+        // Returns a step's deliveries that may have rows from the time `from` on, and those with which they are compared.
+        let deliveries_from = |step: &str, own, from: Timestamp| {
+            let from = timeline.skew.to_calendar(from - lead);
+            let own = if timeline.has_steps() { own } else { latest_rounds(own, from, compared) };
+            deliveries(plan, step, own, cursors, timeline, known)
+        };
+
+        // Each step is read from the settled time on, or from its earliest new row.
+        let settled = settled.unwrap_or(Timestamp::MIN);
+        let mut steps = Vec::new();
+        for (step, own) in rounds {
+            let new_dates =
+                own[cursors.unjudged(step, own)..].iter().flat_map(|round| round.observed.times());
+            let earliest_date = new_dates.map(|date| timeline.skew.to_own(date)).fold(settled, Ord::min);
+            let deliveries = deliveries_from(step, own.as_slice(), earliest_date);
+            let unseen = deliveries.iter().filter(|one| one.novelty.is_some()).flat_map(Delivery::times);
+            steps.push((unseen.fold(settled, Ord::min), deliveries));
+        }
+        let earliest = steps.iter().map(|(from, _)| *from).fold(settled, Ord::min);
+        let compares_instruments = compares_readings
+            || !plan.derived.is_empty()
+            || plan.requirements.iter().any(|asked| asked.of == Some(Subject::Consensus));
+
+        let mut window = Self::default();
+        for ((step, own), (mut from, mut deliveries)) in rounds.iter().zip(steps) {
+            if compares_instruments && earliest < from {
+                from = earliest;
+                deliveries = deliveries_from(step, own.as_slice(), from);
+            }
+            let mut selected = Vec::new();
+            let mut earlier = 0;
+            for one in deliveries.iter().rev() {
+                let is_needed = one.times().any(|time| time >= from - lead);
+                // A course continues from the last readings before the window.
+                earlier += usize::from(!is_needed);
+                if is_needed || earlier <= compared {
+                    selected.push(one);
+                }
+            }
+            selected.reverse();
+            window.add_step(&selected);
+        }
+        window
+    }
+
+    fn add_step(&mut self, deliveries: &[&Delivery<'_>]) {
+        let Some(last) = deliveries.last() else { return };
+        let instrument = &last.rows.instrument;
+        let latest = last.rows.times().max().filter(|date| last.round.is_ahead(*date));
+        self.clocks.insert(instrument.clone(), latest.map(|date| date.abs_diff(last.round.started)));
+
+        let mut rounds: Vec<Observed> = deliveries.iter().map(|one| one.in_own_time()).collect();
+        let unseen = self.unseen.entry(instrument.clone()).or_default();
+        for (round, delivery) in rounds.iter().zip(deliveries) {
+            if let Some(novelty) = delivery.novelty {
+                unseen.extend(round.times().map(|time| (time, novelty)));
+            }
+        }
+        // A new row replaces an older row of the same date. Their mean could hide that the new row is beyond a limit.
+        let (older, new) =
+            rounds.split_at_mut(deliveries.partition_point(|one| one.novelty < Some(Novelty::New)));
+        for round in older.iter_mut().filter(|round| round.times().any(|time| unseen.contains_key(&time))) {
+            let replacing: BTreeSet<(Sensor<'_>, Timestamp)> =
+                new.iter().flat_map(dated_rows).map(|(sensor, time, _)| (sensor, time)).collect();
+            round.observation = map_rows(&round.observation, |sensor, time, _| {
+                if replacing.contains(&(sensor, time)) { None } else { Some(time) }
+            });
+        }
+        self.rounds.extend(rounds);
+    }
+
+    /// Returns whether one of the instruments has a row at this time that the judge has not seen, and of which kind.
+    pub(super) fn novelty(&self, instruments: &[String], time: Timestamp) -> Option<Novelty> {
+        instruments.iter().filter_map(|id| self.unseen.get(id)?.get(&time).copied()).max()
+    }
+
+    /// Returns the earliest time of a row that the judge has not seen.
+    pub(super) fn earliest_unseen(&self) -> Timestamp {
+        self.unseen.values().filter_map(|times| times.keys().next().copied()).fold(Timestamp::MAX, Ord::min)
+    }
+}
+
+/// Returns the rounds that may have rows from the calendar time `from` on, and the `compared` deliveries before
+/// them. This keeps the work for an ordinary reading independent of the length of the history. If rounds repeat rows,
+/// all are returned, because any of them may have delivered a row first.
+fn latest_rounds<'s, 'r>(rounds: &'s [Round<'r>], from: Timestamp, compared: usize) -> &'s [Round<'r>] {
+    let is_before = |round: &Round<'_>| round.ended + CLOCK_TOLERANCE < from && round.has_rows();
+    let mut before = (0..rounds.len()).rev().filter(|index| is_before(&rounds[*index]));
+    // Take one more, to see whether the first of them repeats its rows.
+    let latest = &rounds[before.nth(compared).unwrap_or(0)..];
+    if dates_overlap(latest.iter().map(|round| round.observed)) { rounds } else { latest }
+}
+
+/// Returns the rounds of a step that have delivered rows for the first time.
+fn deliveries<'r>(
+    plan: &Plan,
+    step: &str,
+    rounds: &[Round<'r>],
+    cursors: &Cursors,
+    timeline: &Timeline,
+    known: &KnownRows,
+) -> Vec<Delivery<'r>> {
+    let Some(first) = rounds.first() else { return Vec::new() };
+    let source = plan.source_of_id(&first.observed.instrument);
+    let unjudged = cursors.unjudged(step, rounds);
+    let is_read_again = source.is_some_and(Substrate::is_read_again);
+    let first_with_news = cursors.first_with_news(step, rounds, source.is_some_and(Substrate::is_read_once));
+    let first_with_rows = rounds.iter().position(Round::has_rows);
+    let may_repeat = dates_overlap(rounds.iter().map(|round| round.observed));
+    let mut delivered = HashSet::new();
+    let mut deliveries = Vec::new();
+    for (index, (&round, skew)) in rounds.iter().zip(timeline.skews(step, rounds)).enumerate() {
+        let mut rows = Cow::Borrowed(round.observed);
+        if may_repeat {
+            rows = Cow::Owned(first_time(round.observed, &delivered));
+            delivered.extend(dated_rows(round.observed));
+        }
+        let novelty = if index >= first_with_news {
+            Some(Novelty::New)
+        } else if index >= unjudged {
+            Some(Novelty::FirstDelivery)
+        } else {
+            None
+        };
+        let has_backlog = is_read_again && Some(index) == first_with_rows;
+        let Some(known) = known.before_history(step).filter(|_| has_backlog) else {
+            deliveries.push(Delivery { rows, round, novelty, has_backlog, skew });
+            continue;
+        };
+        let (old, new) = split_known(&rows, |row| known.contains(row));
+        // The courses continue from the old rows. If a clock was wrong, their dates do not say when they counted.
+        if !known.was_ahead && skew == Skew::default() {
+            deliveries.push(Delivery { rows: Cow::Owned(old), round, novelty, has_backlog, skew });
+        }
+        let novelty = novelty.and(Some(Novelty::New));
+        deliveries.push(Delivery {
+            rows: Cow::Owned(new),
+            round,
+            novelty,
+            has_backlog: novelty.is_none(),
+            skew,
+        });
+    }
+    deliveries.retain(|one| !one.rows.observation.is_empty());
+    deliveries
+}

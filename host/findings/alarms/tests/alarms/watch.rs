@@ -1,0 +1,179 @@
+//! A watch in simulated time.
+
+use std::sync::atomic::AtomicBool;
+
+use inquisitor_alarms::{Conditions, Round, RoundsByStep, Summary};
+use inquisitor_decision::{Carryover, Clock, Draft, conclude_running};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::{AlarmRule, Requirement};
+use inquisitor_model::alarm::{
+    AlarmCause, Incident, Pause, RenewalCause, Signature, Standing, Transition, Watch,
+};
+use inquisitor_model::finding::State;
+use inquisitor_model::reading::{Observed, Series};
+use inquisitor_values::{TimeSpan, Timestamp};
+
+use crate::common::{MINUTE, START, fridge, of_series, plan, temperatures};
+
+pub(crate) const HISTORY: usize = 20;
+
+/// A simulated logger that is read every minute. Its old rounds are dropped from the history.
+pub(crate) struct Fridge {
+    pub(crate) plan: Plan,
+    pub(crate) memory: Carryover,
+    pub(crate) judge: Summary,
+    /// The rounds, each with the time of its call.
+    pub(crate) kept: Vec<(Timestamp, Observed)>,
+    /// The date that the logger's file always shows, if it is not kept up to date.
+    pub(crate) file_date: Option<Timestamp>,
+    pub(crate) watch: Watch,
+    /// For each alarm: its cause, the minute at which it was raised, and the minute at which it closed.
+    pub(crate) alarms: Vec<(AlarmCause, i64, Option<i64>)>,
+    pub(crate) incidents: Vec<Incident>,
+    pub(crate) renewals: Vec<RenewalCause>,
+    pub(crate) since: Timestamp,
+    pub(crate) finding: Option<Draft>,
+}
+
+impl Fridge {
+    pub(crate) fn new(asked: Requirement) -> Self {
+        let mut plan = plan(&["a"]);
+        plan.requirements = vec![asked];
+        plan.instruments.values_mut().for_each(|one| one.probe_interval = Some(MINUTE));
+        Self {
+            plan,
+            memory: Carryover::default(),
+            judge: Summary::new(START, &Carryover::default()),
+            kept: Vec::new(),
+            file_date: None,
+            watch: Watch::default(),
+            alarms: Vec::new(),
+            incidents: Vec::new(),
+            renewals: Vec::new(),
+            since: START,
+            finding: None,
+        }
+    }
+
+    /// Runs a round at `minute` that delivers `readings`. Each reading is a pair of its own minute and its
+    /// value.
+    pub(crate) fn round(&mut self, minute: u64, readings: &[(u64, f64)]) {
+        let now = START + minute * MINUTE;
+        let (times, values): (_, Vec<f64>) =
+            readings.iter().map(|(minute, value)| (START + *minute * MINUTE, *value)).unzip();
+        if !values.is_empty() {
+            let observed = of_series("a", Series { times, ..temperatures(&values, 0.1) });
+            self.kept.push((now, Observed { time: self.file_date.unwrap_or(now), ..observed }));
+        }
+        self.kept.retain(|(called, _)| *called > now - HISTORY as u64 * MINUTE);
+        let conditions = Conditions { now, elapsed: None, watch: Some(&self.watch), unread: &self.memory };
+        let judged =
+            self.judge.advance(&self.plan, &self.rounds(), conditions, &AtomicBool::new(false)).unwrap();
+        let (mut finding, next) = conclude_running(
+            &self.plan,
+            &self.observed(),
+            &[],
+            Clock { since: self.since, now, has_ended: false },
+            &self.memory,
+        );
+        judged.status.show_in(&mut finding);
+        self.finding = Some(finding);
+        self.judge = serde_json::from_str(&serde_json::to_string(&judged.summary).unwrap()).unwrap();
+        judged.transitions.iter().for_each(|transition| self.apply(transition));
+        self.memory = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
+    }
+
+    pub(crate) fn rounds(&self) -> RoundsByStep<'_> {
+        let mut by_step = RoundsByStep::new();
+        for (called, observed) in &self.kept {
+            by_step.entry(&observed.step).or_default().push(Round {
+                observed,
+                started: *called,
+                ended: *called,
+            });
+        }
+        by_step
+    }
+
+    pub(crate) fn observed(&self) -> Vec<Observed> {
+        self.kept.iter().map(|(_, observed)| observed.clone()).collect()
+    }
+
+    pub(crate) fn apply(&mut self, transition: &Transition) {
+        match transition {
+            Transition::Open(incident) => {
+                self.watch
+                    .standings
+                    .insert(incident.topic.clone(), Standing { is_open: true, at: incident.raised });
+                self.alarms.push((
+                    incident.topic.cause,
+                    (incident.raised.as_secs() - START.as_secs()) / 60,
+                    None,
+                ));
+                self.incidents.push(incident.clone());
+            }
+            Transition::GoOn(topic, seen, _) => {
+                let known = self.watch.progress.entry(topic.clone()).or_insert(*seen);
+                *known = known.followed_by(*seen, topic.cause);
+            }
+            Transition::Renew(_, cause) => self.renewals.push(cause.clone()),
+            Transition::Close(topic, closing) => {
+                self.watch.standings.insert(topic.clone(), Standing { is_open: false, at: closing.until });
+                let open =
+                    self.alarms.iter_mut().find(|(cause, _, until)| *cause == topic.cause && until.is_none());
+                open.unwrap().2 = Some((closing.until.as_secs() - START.as_secs()) / 60);
+            }
+        }
+    }
+
+    /// Lets the watch begin at this minute, so that readings can be dated before it.
+    pub(crate) fn beginning_at(mut self, minute: u64) -> Self {
+        self.since = START + minute * MINUTE;
+        self.judge = Summary::new(self.since, &Carryover::default());
+        self
+    }
+
+    pub(crate) fn state(&self) -> (State, Option<f64>) {
+        let subject = self.finding.as_ref().unwrap().states().next().unwrap();
+        (subject.present.state, subject.value)
+    }
+
+    /// Replaces the requirement just before `minute`, and then continues with one of `values` each minute.
+    pub(crate) fn edited(mut self, minute: u64, asked: Requirement, values: &[f64]) -> Self {
+        let after = Plan { requirements: vec![asked], ..self.plan.clone() };
+        let at = START + minute * MINUTE - TimeSpan::NANOSECOND;
+        let clock = Clock { since: self.since, now: at + self.plan.settling(), has_ended: false };
+        let conditions =
+            Conditions { now: at, elapsed: None, watch: Some(&self.watch), unread: &self.memory };
+        self.judge = self.judge.handed_over((&self.plan, &after), at, &self.rounds(), conditions);
+        self.memory = conclude_running(&self.plan, &self.observed(), &[], clock, &self.memory)
+            .1
+            .handed_over(&self.plan, &after);
+        (self.plan, self.since, self.kept) = (after, at, Vec::new());
+        for (minute, value) in (minute..).zip(values) {
+            self.round(minute, &Vec::from_iter((!value.is_nan()).then_some((minute, *value))));
+        }
+        self
+    }
+
+    /// Runs one round a minute, each with the next of `values`. NaN means a missing reading.
+    pub(crate) fn reads(mut self, values: &[f64]) -> Self {
+        for (minute, value) in (0..).zip(values) {
+            self.round(minute, &Vec::from_iter((!value.is_nan()).then_some((minute, *value))));
+        }
+        self
+    }
+}
+
+pub(crate) fn delayed(minutes: u64) -> Requirement {
+    Requirement {
+        alarm: Some(AlarmRule { delay: Some(minutes * MINUTE), ..AlarmRule::default() }),
+        ..fridge()
+    }
+}
+
+pub(crate) fn pause(from: u64, until: u64, subjects: &[&str]) -> Pause {
+    let signature = Signature { key: "k".into(), name: "Ada".into(), reason: "cleaning".into(), at: START };
+    let subjects = subjects.iter().map(|subject| (*subject).to_owned()).collect();
+    Pause { id: 1, from: START + from * MINUTE, until: START + until * MINUTE, subjects, signature }
+}

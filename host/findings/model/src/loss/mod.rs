@@ -1,0 +1,7 @@
+//! Losses: data that existed and were not read. `docs/reference/loss.md` says how they affect a verdict.
+
+mod all;
+mod one;
+
+pub use self::all::{InstrumentLoss, Losses, LostData, Span, unreadable};
+pub use self::one::{Loss, MAX_LOSSES, Part};

@@ -1,0 +1,151 @@
+//! Finds the inquiry that a submission follows. A watch is its tenant and its id, however often it is edited or stopped.
+
+use std::time::Duration;
+
+use inquisitor_conductor::SummaryStage;
+use inquisitor_journal::lineage::{Succession, Takeover};
+use inquisitor_journal::{AttemptStore as _, JournalError};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_policy::Origin;
+use inquisitor_values::{DataFormat, InquiryId};
+
+use crate::error::{AppError, Result};
+use crate::queries::inquiries::missing;
+use crate::queries::plan::from_plan;
+use crate::state::App;
+
+/// How long a submission waits for the end of its watch's cancelled inquiry.
+const ENDING_TIMEOUT: Duration = Duration::from_secs(20);
+/// The number of running inquiries with one id that are looked at.
+const MAX_RUNNING: usize = 16;
+
+/// Which inquiry a submission takes over from.
+pub enum Replaces {
+    /// The submission replaces no inquiry. It resumes its watch, if that has ended. If the plan has monitoring and an inquiry with the same manifest
+    /// id is running, the submission is refused. Otherwise the new inquiry would receive the rows that are
+    /// pushed to the running inquiry.
+    Nothing,
+    /// The running inquiry with the same manifest id.
+    Running {
+        /// If set, the submission is refused unless this is that inquiry.
+        expected: Option<InquiryId>,
+    },
+    /// The given inquiry, whose declared file has changed or whose manifest was edited.
+    Inquiry(InquiryId),
+}
+
+pub(super) async fn succession(
+    app: &App,
+    tenant: &str,
+    plan: &Plan,
+    replaces: Replaces,
+) -> Result<Option<Succession>> {
+    let predecessor = match replaces {
+        Replaces::Nothing => {
+            refuse_twin(app, tenant, plan).await?;
+            return resumption(app, tenant, plan).await;
+        }
+        Replaces::Inquiry(inquiry) => inquiry,
+        Replaces::Running { expected } => {
+            let running = running(app, tenant, plan).await?;
+            if expected.is_some_and(|expected| expected != running) {
+                return Err(AppError::Outdated(format!(
+                    "the running inquiry is now {running}; read its manifest, and make the change again"
+                )));
+            }
+            running
+        }
+    };
+    Ok(Some(Succession::Takeover(changes_since(app, predecessor, plan).await?)))
+}
+
+async fn changes_since(app: &App, predecessor: InquiryId, plan: &Plan) -> Result<Takeover> {
+    let after = plan.clone();
+    let changes =
+        from_plan(app, &predecessor, move |before| inquisitor_manifest::changes(&before, &after)).await?;
+    Ok(Takeover { changes: changes.ok_or_else(|| missing(&predecessor))?, predecessor })
+}
+
+/// Returns `None` if the watch is new, or if another inquiry with its id goes on running.
+async fn resumption(app: &App, tenant: &str, plan: &Plan) -> Result<Option<Succession>> {
+    if !plan.is_continuous() {
+        return Ok(None);
+    }
+    // Another member may have accepted or cancelled the last inquiry a moment ago.
+    app.conductor.linearize().await?;
+    let running = app.conductor.all_running_of(tenant, &plan.manifest_id, MAX_RUNNING)?;
+    for id in &running {
+        if app.conductor.summary(id).await?.is_some_and(|one| one.cancel_requested.is_none()) {
+            return Ok(None);
+        }
+    }
+    // An inquiry closes its last period as it ends, and the next period can only begin after that.
+    for id in &running {
+        if !until_ended(app, id, ENDING_TIMEOUT).await {
+            return Err(AppError::conflict(format!(
+                "inquiry {id} of the watch `{}` is still ending; submit again when `inquisitor inquiry show {id}` says that it has ended",
+                plan.manifest_id
+            )));
+        }
+    }
+    let Some(last) = app.conductor.last_of_watch(tenant, &plan.manifest_id).await? else { return Ok(None) };
+    match app.conductor.use_format(DataFormat::V11).await {
+        // A watch must be able to start during a rolling upgrade.
+        Err(JournalError::TooEarly(why)) => {
+            tracing::warn!(
+                why,
+                inquiry = last.as_str(),
+                "the watch begins anew, and its earlier readings stay with this inquiry"
+            );
+            return Ok(None);
+        }
+        switched => switched?,
+    }
+    Ok(Some(Succession::Resumption(changes_since(app, last, plan).await?)))
+}
+
+/// Waits until an inquiry has ended, but no longer than `timeout`. Returns whether it has.
+pub async fn until_ended(app: &App, id: &InquiryId, timeout: Duration) -> bool {
+    let mut ledger = app.conductor.subscribe();
+    let has_ended = async || matches!(app.conductor.summary(id).await, Ok(Some(one)) if one.stage != SummaryStage::Running);
+    let ended = tokio::time::timeout(timeout, async {
+        while !has_ended().await && ledger.changed().await.is_ok() {}
+    });
+    ended.await.is_ok()
+}
+
+async fn refuse_twin(app: &App, tenant: &str, plan: &Plan) -> Result<()> {
+    if plan.monitoring.is_some()
+        && let Some(inquiry) = app.conductor.running_of(tenant, &plan.manifest_id)?
+        && app.conductor.summary(&inquiry).await?.is_some_and(|summary| summary.cancel_requested.is_none())
+    {
+        return Err(AppError::conflict(format!(
+            "inquiry {inquiry} already runs with the manifest id `{}`; take over from it with --replace, or choose another `id`",
+            plan.manifest_id
+        )));
+    }
+    Ok(())
+}
+
+async fn running(app: &App, tenant: &str, plan: &Plan) -> Result<InquiryId> {
+    if !plan.is_continuous() {
+        return Err(AppError::conflict(
+            "only a continuous inquiry can take over, and no instrument of this one has a probeInterval",
+        ));
+    }
+    // Catch up with the cluster first, because another member may have accepted the predecessor a moment ago.
+    app.conductor.linearize().await?;
+    let Some(inquiry) = app.conductor.running_of(tenant, &plan.manifest_id)? else {
+        return Err(AppError::conflict(format!(
+            "no inquiry with the manifest id `{}` is running, so there is nothing to replace; keep the `id` of the running manifest, or \
+             submit this one without --replace",
+            plan.manifest_id
+        )));
+    };
+    match app.conductor.summary(&inquiry).await?.map(|summary| summary.origin) {
+        Some(Origin::Declared { file }) => Err(AppError::conflict(format!(
+            "inquiry {inquiry} is declared in `{file}`; change that file instead"
+        ))),
+        _ => Ok(inquiry),
+    }
+}
