@@ -3,7 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::toolchain::SYSTEM_PACKAGES;
+/// Debian packages with a linker and a toolchain that has the sources of its standard library.
+const SYSTEM_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld-19"];
 
 /// Why no component could be built.
 #[derive(Debug, thiserror::Error)]

@@ -10,9 +10,6 @@ use std::time::{Duration, Instant, SystemTime};
 
 use crate::Error;
 
-/// Debian packages with a linker and a toolchain that has the sources of its standard library.
-pub(crate) const SYSTEM_PACKAGES: [&str; 4] = ["rustc-web", "cargo-web", "rust-web-src", "lld-19"];
-
 /// How long rustup may take to download some 20 MB. Without a network it fails at once.
 const RUSTUP_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long a failure of rustup is remembered, so that builds without a network do not wait for it every time.

@@ -3,8 +3,6 @@
 //! This crate reads no file. The caller of [`crate::Parsed::with_certificates`] reads each certificate, and
 //! the compiler copies its numbers into the plan.
 
-use serde::{Deserialize, Serialize};
-
 use crate::placeholder;
 use crate::plan::Plan;
 use crate::spec::{ArtifactKind, Calibration};
@@ -13,39 +11,6 @@ use crate::spec::{ArtifactKind, Calibration};
 pub const MAX_CERTIFICATES: usize = 100;
 /// The maximum size of a certificate's file, in MiB. It leaves room for an attached bundle.
 pub const MAX_CERTIFICATE_MIB: u64 = 64;
-
-/// The file that a calibration was read from, and the references that the file names.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CertificateOrigin {
-    /// The SHA-256 of the file, in lower-case hex.
-    pub sha256: String,
-    /// The description of the calibrated item.
-    pub item: String,
-    /// The laboratory that issued the certificate.
-    pub laboratory: String,
-    /// The reference of the calibration, then the reference of that reference, and so on.
-    pub references: Vec<ReferenceStandard>,
-}
-
-/// One link in a chain of calibrations: a reference with its own certificate.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReferenceStandard {
-    /// The description of the reference.
-    pub name: String,
-    /// The serial number of the reference.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub serial: Option<String>,
-    /// The number of the reference's certificate.
-    pub certificate: String,
-    /// The day of the reference's calibration, such as `2026-03-11`.
-    pub date: String,
-    /// The laboratory that issued the reference's certificate.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub laboratory: Option<String>,
-    /// The SHA-256 of the reference's certificate, if the calibration read it from a file.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub sha256: Option<String>,
-}
 
 /// Why a file gives no calibration. Each message continues a sentence that begins with the file's name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

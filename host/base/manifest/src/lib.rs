@@ -48,9 +48,7 @@ pub use catalogue::{
     Catalogue, ParameterOwner, PluginInfo, PluginReference, Quantity, ReferenceError, ResolveError, Selector,
     WantedCapability, resolve_among,
 };
-pub use certificate::{
-    CertificateError, CertificateOrigin, MAX_CERTIFICATE_MIB, MAX_CERTIFICATES, ReferenceStandard,
-};
+pub use certificate::{CertificateError, MAX_CERTIFICATE_MIB, MAX_CERTIFICATES};
 pub use changes::{Difference, Shown, changes, differences};
 pub use compile::compiler::MAX_EDGES;
 pub use compile::{Validated, compile, validate, validate_parsed};
@@ -64,6 +62,8 @@ pub use rules::MAX_REPORTS;
 pub use schema::schema;
 pub use script::{Script, line_and_rest};
 pub use source::{Position, Span};
-pub use spec::{MAX_INSTRUMENTS, MAX_STEPS, MIN_PROBE_INTERVAL, header_fault};
+pub use spec::{
+    CertificateOrigin, MAX_INSTRUMENTS, MAX_STEPS, MIN_PROBE_INTERVAL, ReferenceStandard, header_fault,
+};
 pub use units::{duration, show_duration, show_size, size};
 pub use yaml::{MAX_DEPTH, MAX_MANIFEST_BYTES, MAX_NODES};

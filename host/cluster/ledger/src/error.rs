@@ -1,16 +1,13 @@
 //! What can be wrong with a ledger, an entry or a proof.
 
-use crate::Hash;
+use crate::hash::{Hash, ParseHashError};
 
 /// An error in a ledger, an entry or a proof, with its location.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LedgerError {
     /// A text is not a valid hash.
-    #[error("`{text}` is not a hash: 64 lower-case hexadecimal digits are needed")]
-    HashText {
-        /// The start of the text.
-        text: String,
-    },
+    #[error(transparent)]
+    HashText(#[from] ParseHashError),
     /// A text is not a valid checkpoint.
     #[error(
         "not a checkpoint: {problem}; the form is three lines, `inquisitor ledger 1`, the size, the root"

@@ -7,8 +7,6 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sha2::{Digest, Sha256};
 
-use crate::LedgerError;
-
 /// A SHA-256 value; text and JSON form are 64 lower-case hexadecimal digits.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Hash(pub [u8; 32]);
@@ -33,11 +31,19 @@ impl fmt::Debug for Hash {
     }
 }
 
-impl FromStr for Hash {
-    type Err = LedgerError;
+/// The error for a text that is not a valid hash.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("`{text}` is not a hash: 64 lower-case hexadecimal digits are needed")]
+pub struct ParseHashError {
+    /// The start of the text.
+    text: String,
+}
 
-    fn from_str(text: &str) -> Result<Self, LedgerError> {
-        let wrong = || LedgerError::HashText { text: text.chars().take(80).collect() };
+impl FromStr for Hash {
+    type Err = ParseHashError;
+
+    fn from_str(text: &str) -> Result<Self, ParseHashError> {
+        let wrong = || ParseHashError { text: text.chars().take(80).collect() };
         // Accept only lower case. If one hash had two text forms, one tree would have two different
         // checkpoints.
         if text.bytes().any(|byte| byte.is_ascii_uppercase()) {

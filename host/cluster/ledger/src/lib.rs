@@ -38,7 +38,7 @@ pub use checkpoint::Checkpoint;
 pub use entry::{Entry, FORMAT};
 pub use error::LedgerError;
 pub use frontier::{Frontier, Node};
-pub use hash::{Hash, empty_root, leaf_hash, node_hash};
+pub use hash::{Hash, ParseHashError, empty_root, leaf_hash, node_hash};
 pub use note::{NoteError, Signer, VerifierKey};
 pub use proof::{NodeReader, ProofError, consistency_proof, inclusion_proof, root_at};
 pub use signed::{SignedCheckpoint, TlogProof};

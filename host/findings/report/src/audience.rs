@@ -5,10 +5,10 @@ use inquisitor_model::finding::{Finding, RequirementFinding};
 use inquisitor_model::format;
 use inquisitor_values::{Parameter, Setting};
 
+use crate::scale::Scale;
 use crate::sensor_form;
 use crate::text::shell_word;
 use crate::times::Times;
-use crate::wording::scale::Scale;
 
 /// How the reader of a finding asked the question.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

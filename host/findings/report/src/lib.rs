@@ -16,6 +16,7 @@
 //! | `reports`, `json`, `console`, `overview` | say what each report, the terminal and a page contain |
 //! | [`wording`] | puts the reasons, remarks and advice of a finding into sentences |
 //! | `verdict`, `key_figures`, `files`, `times`, `text` | the other wording that all of them share |
+//! | `scale` | formats values in the unit of a requirement |
 //! | `points`, `cleanup` | the table of a sweep, and the warning about a failed cleanup |
 //! | `results` | writes a run as CSV and as JUnit XML |
 //! | `changes` | lists what changed, made or left out a value |
@@ -45,6 +46,7 @@ mod parameters;
 mod points;
 mod reports;
 mod results;
+mod scale;
 pub mod sensor_form;
 pub mod signed_copy;
 mod step_outcome;

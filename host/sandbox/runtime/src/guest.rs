@@ -16,7 +16,7 @@ use crate::limiter::Limiter;
 use crate::logs::Logs;
 use crate::request::{Facts, Limits, Listener, SessionRequest};
 use crate::tape::Tape;
-use crate::wasi::state::Wasi;
+use crate::wasi_state::Wasi;
 
 /// The maximum number of handles in the guest's own resource tables. The limit is needed because handles use
 /// the host's memory.

@@ -21,6 +21,7 @@
 //! | `kept` | what is kept of an instrument between two steps |
 //! | `tape`, `linking` | the answers of the host, recorded or replayed; linking a function through them |
 //! | `wasi` | all of WASI 0.2, interface by interface: granted, denied, recorded |
+//! | `wasi_state` | a session's WASI state, and the checks of its requests and sockets |
 //! | `world_v1` | everything that depends on `inquisitor:instrument@1`; another world gets its own module |
 //! | `contract` | whether readings and metadata are what the contract allows |
 
@@ -58,6 +59,7 @@ mod tape;
 mod ticker;
 mod version;
 mod wasi;
+mod wasi_state;
 mod world_v1;
 
 pub use budget::open_files;

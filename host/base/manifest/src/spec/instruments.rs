@@ -7,7 +7,6 @@ use super::Parameters;
 use super::access::Capabilities;
 use super::grants::Network;
 use super::sources::{Substrate, source};
-use crate::certificate::CertificateOrigin;
 use crate::declare::{
     Declared, TextRule, ValueKind, converted, date, declared, drift, duration_at_least, list, not_negative,
     one_or_many, positive,
@@ -121,6 +120,39 @@ pub struct Calibration {
     #[field(skip)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<CertificateOrigin>,
+}
+
+/// The file that a calibration was read from, and the references that the file names.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CertificateOrigin {
+    /// The SHA-256 of the file, in lower-case hex.
+    pub sha256: String,
+    /// The description of the calibrated item.
+    pub item: String,
+    /// The laboratory that issued the certificate.
+    pub laboratory: String,
+    /// The reference of the calibration, then the reference of that reference, and so on.
+    pub references: Vec<ReferenceStandard>,
+}
+
+/// One link in a chain of calibrations: a reference with its own certificate.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReferenceStandard {
+    /// The description of the reference.
+    pub name: String,
+    /// The serial number of the reference.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub serial: Option<String>,
+    /// The number of the reference's certificate.
+    pub certificate: String,
+    /// The day of the reference's calibration, such as `2026-03-11`.
+    pub date: String,
+    /// The laboratory that issued the reference's certificate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub laboratory: Option<String>,
+    /// The SHA-256 of the reference's certificate, if the calibration read it from a file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sha256: Option<String>,
 }
 
 /// One line of a calibration certificate.

@@ -6,8 +6,8 @@ use inquisitor_model::format::{counted, elapsed, plain, significant, with_unit};
 use inquisitor_values::Timestamp;
 
 use super::reader::Reader;
-use super::scale::{Scale, difference_unit};
 use super::subject;
+use crate::scale::{Scale, difference_unit};
 
 /// The maximum number of subjects that a sentence names. The rest are only counted.
 const MAX_NAMED: usize = 5;

@@ -12,7 +12,7 @@
 //! | `lost`, `unjudged` | data that were not read, or not judged |
 //! | [`figures`], `fields` | estimates, derived quantities, exclusions and statistical tests |
 //! | [`alarm`] | alarms |
-//! | `reader`, `scale` | times and settings in the reader's terms; values in the unit of a requirement |
+//! | `reader` | times and settings in the reader's terms |
 
 pub mod alarm;
 pub mod answer;
@@ -25,7 +25,6 @@ mod reason;
 mod remark;
 mod remedy;
 pub mod rule;
-pub(crate) mod scale;
 pub(crate) mod subject;
 #[cfg(test)]
 mod tests;
@@ -38,8 +37,8 @@ pub use self::reader::Reader;
 pub use self::reason::reasons;
 pub use self::remark::remarks;
 pub use self::remedy::advice;
-pub use self::scale::{Scale, difference_unit};
 pub use self::subject::point;
+pub use crate::scale::{Scale, difference_unit};
 
 /// Completes a finding with its sentences, worded for the author of a manifest.
 pub fn word(draft: Draft) -> Finding {

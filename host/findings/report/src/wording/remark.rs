@@ -8,9 +8,9 @@ use inquisitor_model::loss::LostData;
 use inquisitor_values::{Parameter, Setting, TimeSpan};
 
 use super::reader::Reader;
-use super::scale::Scale;
 use super::{figures, lost};
 use crate::audience::Audience;
+use crate::scale::Scale;
 
 /// The remarks of a finding, worded for a reader.
 pub fn remarks(finding: &Finding, reader: Reader<'_>) -> Vec<String> {

@@ -12,7 +12,7 @@ use inquisitor_statistics::coverage;
 use inquisitor_values::TimeSpan;
 
 use super::answer::{limits, names};
-use super::scale::{Scale, difference_unit};
+use crate::scale::{Scale, difference_unit};
 
 /// Returns the decision rule as a list with one item for each step.
 pub fn steps(finding: &RequirementFinding) -> Vec<String> {

@@ -10,8 +10,8 @@ use inquisitor_model::units::UnitError;
 use inquisitor_values::{Parameter, Setting, TimeSpan, Timestamp};
 
 use super::reader::Reader;
-use super::scale::Scale;
 use super::{figures, lost, unjudged};
+use crate::scale::Scale;
 
 /// Returns the full sentence for each of a subject's reasons.
 pub(crate) fn reasons(subject: &SubjectFinding, scale: &Scale, reader: Reader<'_>) -> Vec<String> {

@@ -16,8 +16,8 @@ use wasmtime_wasi::p2::bindings::sockets::udp::{
 use wasmtime_wasi::p2::{DynPollable, Pollable, SocketResult, UdpSocket};
 use wasmtime_wasi::sockets::WasiSocketsView as _;
 
-use super::state::UdpPeers;
 use crate::guest::Guest;
+use crate::wasi_state::UdpPeers;
 
 /// The most that one call may send. Unlike TCP, UDP lets no device slow its sender down.
 const MAX_DATAGRAMS: usize = 4096;

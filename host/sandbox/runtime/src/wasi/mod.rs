@@ -6,14 +6,11 @@ mod answers;
 mod cli;
 mod clocks;
 mod datagrams;
-pub(crate) mod http;
 mod link;
 mod random;
 mod readable;
 mod serial;
-mod socket_gate;
 mod sockets;
-pub(crate) mod state;
 mod tap;
 mod tls;
 

@@ -23,9 +23,9 @@ use wasmtime_wasi::p2::{
 };
 use wasmtime_wasi::sockets::WasiSocketsView as _;
 
-use super::state::{Peer, SerialSocket};
 use super::tap;
 use crate::guest::Guest;
+use crate::wasi_state::{Peer, SerialSocket};
 
 /// The local address that a guest sees for a serial connection.
 const LOCAL: (Ipv4Addr, u16) = (Ipv4Addr::new(240, 0, 0, 0), 49152);

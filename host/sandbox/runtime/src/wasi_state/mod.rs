@@ -1,4 +1,10 @@
-//! The WASI state of one session. The other modules in this folder use it to implement the interfaces.
+//! The WASI state of one session. The module `wasi` uses it to implement the interfaces.
+//!
+//! The state includes the hooks through which wasmtime asks the session's [`Gate`]: `http` for requests, and
+//! `socket_gate` for the addresses of sockets.
+
+mod http;
+mod socket_gate;
 
 use std::collections::{BTreeSet, HashMap};
 use std::net::SocketAddr;
@@ -13,52 +19,51 @@ use parking_lot::Mutex;
 use wasmtime_wasi::WasiCtx;
 use wasmtime_wasi_http::WasiHttpCtx;
 
-use super::http::HttpGate;
-use super::socket_gate;
+use self::http::HttpGate;
 
 /// The maximum size of the headers of one request from a guest. The limit is needed because the host holds
 /// them in memory.
 const MAX_HEADER_BYTES: usize = 16 << 10;
 
 /// A socket that the guest has connected to a serial port, or to a device that is replayed from a recording.
-pub(super) struct SerialSocket {
-    pub(super) address: SocketAddr,
+pub(crate) struct SerialSocket {
+    pub(crate) address: SocketAddr,
     /// The peer to connect to, or `None` once the guest has finished connecting.
-    pub(super) connecting: Option<Peer>,
+    pub(crate) connecting: Option<Peer>,
 }
 
-pub(super) enum Peer {
+pub(crate) enum Peer {
     Port(Arc<Port>),
     Player(Arc<Player>),
 }
 
 /// The addresses with which a UDP socket exchanges datagrams.
 #[derive(Default)]
-pub(super) struct UdpPeers {
+pub(crate) struct UdpPeers {
     /// The only peer, if the socket is connected.
-    pub(super) connected: Option<SocketAddr>,
+    pub(crate) connected: Option<SocketAddr>,
     /// The recorded peers to which the socket has sent something, while a conversation is replayed.
-    pub(super) replayed: Mutex<BTreeSet<SocketAddr>>,
+    pub(crate) replayed: Mutex<BTreeSet<SocketAddr>>,
 }
 
 /// The WASI state of one session.
 pub(crate) struct Wasi {
-    pub(super) gate: Arc<Gate>,
+    pub(crate) gate: Arc<Gate>,
     /// The WASI context for sockets, created on first use. Most guests never use sockets, and creating the
     /// context costs as much as a small observation.
     context: Option<WasiCtx>,
-    pub(super) http: WasiHttpCtx,
-    pub(super) http_gate: HttpGate,
+    pub(crate) http: WasiHttpCtx,
+    pub(crate) http_gate: HttpGate,
     /// The host name of each lookup in progress, keyed by resource id.
-    pub(super) lookups: HashMap<u32, String>,
+    pub(crate) lookups: HashMap<u32, String>,
     /// The sockets that are connected to serial ports, keyed by resource id. An entry is removed when its id
     /// is reused.
-    pub(super) serial_sockets: HashMap<u32, SerialSocket>,
+    pub(crate) serial_sockets: HashMap<u32, SerialSocket>,
     /// The peers of each stream of datagrams, keyed by resource id. An entry is replaced when its id is reused.
-    pub(super) udp_peers: HashMap<u32, Arc<UdpPeers>>,
+    pub(crate) udp_peers: HashMap<u32, Arc<UdpPeers>>,
     /// The number of datagrams that the running call has sent, and their bytes.
-    pub(super) sent_datagrams: usize,
-    pub(super) sent_datagram_bytes: usize,
+    pub(crate) sent_datagrams: usize,
+    pub(crate) sent_datagram_bytes: usize,
 }
 
 impl Wasi {
@@ -112,11 +117,11 @@ impl Wasi {
         folders.find(|granted| !granted.folder.has_room(kept)).map(|granted| granted.path.as_str())
     }
 
-    pub(super) fn folders(&self) -> Vec<FolderGrant> {
+    pub(crate) fn folders(&self) -> Vec<FolderGrant> {
         self.gate.grants().files.clone()
     }
 
-    pub(super) fn context(&mut self) -> &mut WasiCtx {
+    pub(crate) fn context(&mut self) -> &mut WasiCtx {
         let gate = &self.gate;
         self.context.get_or_insert_with(|| socket_gate::allow(&mut WasiCtx::builder(), gate).build())
     }
