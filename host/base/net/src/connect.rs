@@ -7,36 +7,19 @@ use std::time::Duration;
 
 use inquisitor_values::Failure;
 use rustls::pki_types::ServerName;
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use crate::gate::Gate;
 use crate::grants::Grants;
+use crate::lookup::{LookupError, resolve};
+use crate::stream::Stream;
 use crate::trust::{explain_tls_error, is_outdated_certificate, public};
 
 /// How long to wait for a device to notice that its previous client has disconnected. Until then, the device
 /// may refuse a new client.
 pub const HANDOVER: Duration = Duration::from_millis(20);
-
-/// A connection, encrypted or not.
-pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
-
-/// An error in resolving a host name to an address that may be connected to.
-#[derive(Debug, thiserror::Error)]
-pub enum LookupError {
-    /// Resolving the name took too long.
-    #[error("DNS lookup timed out")]
-    Timeout,
-    /// The name could not be resolved.
-    #[error("DNS error: rcode {0}")]
-    Dns(io::Error),
-    /// The network rules reject every address that the name resolves to.
-    #[error("destination IP address is prohibited")]
-    Prohibited,
-}
 
 /// Resolves a host name, and returns the addresses that the network rules allow.
 pub(crate) async fn reachable(
@@ -47,16 +30,6 @@ pub(crate) async fn reachable(
     timeout: Duration,
 ) -> Result<Vec<SocketAddr>, LookupError> {
     allowed(gate, protocol, (host, port), resolve(host, port, timeout).await?)
-}
-
-pub(crate) async fn resolve(
-    host: &str,
-    port: u16,
-    timeout: Duration,
-) -> Result<Vec<SocketAddr>, LookupError> {
-    let lookup = tokio::net::lookup_host((host.trim_matches(['[', ']']), port));
-    let found = tokio::time::timeout(timeout, lookup).await.map_err(|_| LookupError::Timeout)?;
-    Ok(found.map_err(LookupError::Dns)?.collect())
 }
 
 /// Returns those addresses of a host that the network rules allow.

@@ -4,16 +4,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::{Request, Response};
-use http_body_util::{BodyExt as _, Full};
+use http::Request;
+use http_body_util::Full;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Bounds;
 use inquisitor_resources::threads::Threads;
 use inquisitor_values::Failure;
 
 use crate::gate::Gate;
-use crate::grants::Grants;
-use crate::http::{Body, Connection, Destination, Exchange, HttpError, ProxyUse, Timeouts, Transport, send};
+use crate::grants::{Grants, ProxyUse};
+use crate::http::{Destination, Exchange, HttpError, StreamedResponse, Timeouts, Transport, send};
 use crate::networks::{Networks, named};
 use crate::secrets::{ResolveError, Resolver, Secrets};
 use crate::trust::Trust;
@@ -27,14 +27,6 @@ pub struct Egress {
     secrets: Arc<dyn Secrets>,
     networks: Arc<Networks>,
     threads: Threads,
-}
-
-/// An HTTP response whose body is read in chunks.
-pub struct StreamedResponse {
-    /// Status and headers.
-    pub head: Response<()>,
-    body: Body,
-    _connection: Connection,
 }
 
 impl Egress {
@@ -101,8 +93,7 @@ impl Egress {
         let sent = self.threads.run(sending).await;
         let (answer, connection) =
             sent.map_err(|error| Failure::Host { message: error.to_string() })?.map_err(failure)?;
-        let (head, body) = answer.into_parts();
-        Ok(StreamedResponse { head: Response::from_parts(head, ()), body, _connection: connection })
+        Ok(StreamedResponse::new(answer, connection))
     }
 }
 
@@ -128,33 +119,5 @@ impl Transport for Guarded<'_> {
             }
             Ok(answer.head.map(|()| body))
         })
-    }
-}
-
-impl StreamedResponse {
-    /// Reads the start of the body. Stops when at least `bytes` bytes have been read, or when the body ends
-    /// or fails.
-    pub async fn beginning(&mut self, bytes: usize) -> Vec<u8> {
-        let mut body = Vec::new();
-        while body.len() < bytes
-            && let Ok(Some(next)) = self.next().await
-        {
-            body.extend_from_slice(&next);
-        }
-        body
-    }
-
-    /// The next bytes of the body, or `None` at its end.
-    ///
-    /// # Errors
-    /// If the rest cannot be read.
-    pub async fn next(&mut self) -> Result<Option<Bytes>, HttpError> {
-        while let Some(frame) = self.body.frame().await {
-            // Skip HTTP trailers, which the host does not use.
-            if let Ok(data) = frame?.into_data() {
-                return Ok(Some(data));
-            }
-        }
-        Ok(None)
     }
 }

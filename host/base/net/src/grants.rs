@@ -4,10 +4,12 @@ use std::sync::Arc;
 
 use http::{HeaderName, HeaderValue};
 use inquisitor_folder::confine::FolderGrant;
+use inquisitor_policy::Policy;
 
 use crate::conversation::Tap;
-use crate::http::{KeepAlive, ProxyUse};
+use crate::http_link::KeepAlive;
 use crate::networks::Networks;
+use crate::policy::names_address;
 use crate::redact::Redactor;
 use crate::serial::Port;
 use crate::trust::Trust;
@@ -57,6 +59,26 @@ impl Grants {
     /// Whether a session may open sockets of its own, for TCP, UDP or a serial port.
     pub fn may_connect(&self) -> bool {
         !self.tcp.is_empty() || !self.udp.is_empty() || !self.serial.is_empty() || self.tap.is_some()
+    }
+}
+
+/// Whether a request may use the proxy, and what the proxy is asked for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum ProxyUse {
+    /// The request goes to its server directly.
+    #[default]
+    Never,
+    /// The proxy is asked for the address that the host has resolved and checked.
+    ByAddress,
+    /// The proxy is asked for the server's name, which it resolves itself. The host cannot check the result, so the
+    /// server must be granted by that name.
+    ByName,
+}
+
+impl ProxyUse {
+    /// Returns how a tenant with this policy reaches `authority`.
+    pub fn of(policy: &Policy, authority: &str) -> Self {
+        if names_address(policy, authority) { Self::ByName } else { Self::ByAddress }
     }
 }
 

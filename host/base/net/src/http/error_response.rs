@@ -8,7 +8,7 @@ use inquisitor_values::text::shorten;
 use jiff::Timestamp;
 use jiff::fmt::rfc2822::DateTimeParser;
 
-use crate::StreamedResponse;
+use super::response::StreamedResponse;
 use crate::redact::Redactor;
 
 /// The maximum number of bytes to read from an error response, and the maximum number of its characters to

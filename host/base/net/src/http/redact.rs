@@ -10,8 +10,8 @@ use http::{HeaderValue, Request, Response};
 use http_body_util::{BodyExt as _, StreamBody};
 use hyper::body::Frame;
 
-use super::error::{Body, HttpError};
 use crate::grants::HostHeaders;
+use crate::http_link::{Body, HttpError};
 use crate::redact::{REDACTED, Redactor};
 
 /// A marker in a request's extensions. It shows that the host itself set the `Range` header, to resume a

@@ -16,13 +16,11 @@ use rustls::ClientConfig;
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::error::{Body, HttpError};
-use super::keep_alive::KeepAlive;
-use super::link::{Link, Origin, RequestBody};
-use super::proxy::Way;
+use super::proxy::find_way;
 use super::redact;
 use crate::connect::HANDOVER;
 use crate::gate::Gate;
+use crate::http_link::{Body, HttpError, KeepAlive, Link, Origin, RequestBody, Way};
 use crate::redact::Redactor;
 use crate::trust::public;
 
@@ -91,7 +89,7 @@ pub fn send(
         redact::add(&mut request, added);
     }
     Ok(async move {
-        let way = Way::find(&gate, &uri, (&host, port), bounded(timeouts.connect)).await?;
+        let way = find_way(&gate, &uri, (&host, port), bounded(timeouts.connect)).await?;
         // Do not pool a connection that trusts custom certificates. Another inquiry could reuse the
         // connection even though it does not trust those certificates.
         let keep_alive = gate.grants().keep_alive.as_ref().filter(|_| trust.is_none());

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use http_body_util::combinators::UnsyncBoxBody;
 use rustls::pki_types::InvalidDnsNameError;
 
-use crate::connect::LookupError;
+use crate::lookup::LookupError;
 
 /// The body of an HTTP response.
 pub type Body = UnsyncBoxBody<Bytes, HttpError>;

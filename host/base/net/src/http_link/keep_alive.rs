@@ -71,7 +71,7 @@ impl KeepAlive {
 
     /// Removes and returns an idle connection to one of `addresses`. These are the addresses that passed the
     /// network rules for this request.
-    pub(super) fn take(&self, origin: &Origin, addresses: &[SocketAddr]) -> Option<Link<Empty<Bytes>>> {
+    pub(crate) fn take(&self, origin: &Origin, addresses: &[SocketAddr]) -> Option<Link<Empty<Bytes>>> {
         let mut servers = self.servers.lock();
         let idle = &mut servers.get_mut(origin).filter(|server| server.clients == Clients::Several)?.idle;
         let at = idle
@@ -81,7 +81,7 @@ impl KeepAlive {
     }
 
     /// Returns a connection to the pool after its response has been read completely.
-    pub(super) fn put(&self, origin: Origin, link: Link<Empty<Bytes>>) {
+    pub(crate) fn put(&self, origin: Origin, link: Link<Empty<Bytes>>) {
         let (mut servers, now) = (self.servers.lock(), Instant::now());
         if servers.is_empty() {
             tokio::spawn(expire(Arc::downgrade(&self.servers)));
@@ -106,7 +106,7 @@ impl KeepAlive {
     }
 
     /// Closes the idle connections to a server. Returns whether there were any.
-    pub(super) fn make_way(&self, origin: &Origin) -> bool {
+    pub(crate) fn make_way(&self, origin: &Origin) -> bool {
         let mut servers = self.servers.lock();
         let Some(server) = servers.get_mut(origin).filter(|server| !server.idle.is_empty()) else {
             return false;
@@ -120,7 +120,7 @@ impl KeepAlive {
 
     /// Waits for the response on a new connection. If that takes long, closes the idle connections to the
     /// server, which may be blocking it.
-    pub(super) async fn making_way<T>(&self, origin: &Origin, answer: impl Future<Output = T>) -> T {
+    pub(crate) async fn making_way<T>(&self, origin: &Origin, answer: impl Future<Output = T>) -> T {
         let mut answer = std::pin::pin!(answer);
         loop {
             match tokio::time::timeout(PATIENCE, &mut answer).await {

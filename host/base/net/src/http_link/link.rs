@@ -17,8 +17,8 @@ use tokio_rustls::TlsConnector;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::error::HttpError;
-use super::proxy::Way;
-use crate::connect::Stream;
+use super::way::Way;
+use crate::stream::Stream;
 use crate::trust::explain_tls_error;
 
 /// The body of a request.
@@ -34,22 +34,22 @@ impl<B: hyper::body::Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>
 
 /// The host, port and scheme that identify a server in a URL.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(super) struct Origin {
-    pub(super) host: String,
-    pub(super) port: u16,
-    pub(super) has_tls: bool,
+pub(crate) struct Origin {
+    pub(crate) host: String,
+    pub(crate) port: u16,
+    pub(crate) has_tls: bool,
 }
 
 /// A connection, which is closed when its task is dropped.
-pub(super) struct Link<B> {
-    pub(super) address: SocketAddr,
-    pub(super) task: AbortOnDropHandle<hyper::Result<()>>,
+pub(crate) struct Link<B> {
+    pub(crate) address: SocketAddr,
+    pub(crate) task: AbortOnDropHandle<hyper::Result<()>>,
     sender: http1::SendRequest<B>,
 }
 
 impl<B: RequestBody> Link<B> {
     /// Connects to a server.
-    pub(super) async fn open(
+    pub(crate) async fn open(
         host: &str,
         way: &Way,
         tls: Option<Arc<ClientConfig>>,
@@ -68,12 +68,12 @@ impl<B: RequestBody> Link<B> {
         Ok(Self { address, task: AbortOnDropHandle::new(tokio::spawn(connection)), sender })
     }
 
-    pub(super) fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         !self.sender.is_closed()
     }
 
     /// Sends a request, and waits up to `patience` for the head of the response.
-    pub(super) async fn ask(
+    pub(crate) async fn ask(
         &mut self,
         request: Request<B>,
         patience: Duration,
