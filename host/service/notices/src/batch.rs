@@ -12,11 +12,12 @@ use inquisitor_manifest::spec::ReceiverKind;
 use serde_json::Value;
 
 use crate::alarms::{Item, deliveries, with_causes};
-use crate::bulletins::{Board, Bulletin};
+use crate::bulletins::{Board, Bulletin, Condition};
 use crate::message::Message;
 use crate::recipient::Recipient;
 use crate::sender::Sender;
 use crate::services::{self, Channel, SendResult, alertmanager, pagerduty, webhook};
+use crate::watches::Watches;
 
 /// How long a test waits for the greeting of a mail server. A person is waiting for the result.
 const TEST_GREETING_TIMEOUT: Duration = Duration::from_secs(25);
@@ -78,7 +79,7 @@ impl Batch {
     }
 
     pub(super) async fn run(&self, sender: &Sender) -> SendResult {
-        let channel = self.to.open(sender)?;
+        let channel = sender.open_channel(&self.to)?;
         channel.redacted(self.send(sender, &channel).await)
     }
 
@@ -188,6 +189,21 @@ impl Batch {
     }
 }
 
+/// Returns the batches of the bulletins about these conditions that recipients have not accepted yet.
+pub(super) async fn due_bulletins(
+    sender: &Sender,
+    board: &Board,
+    watches: &Watches,
+    conditions: &[Condition<'_>],
+) -> Result<Batches, JournalError> {
+    let mut batches = Batches::new();
+    for (queue, due) in board.due(&sender.conductor, watches, conditions, sender.now()).await? {
+        let content = Content::Bulletins(due.bulletins, board.clone());
+        batches.insert(queue, Batch { to: due.to, content });
+    }
+    Ok(batches)
+}
+
 /// Removes a verdict notice from the queue.
 pub(super) async fn discard_verdict(sender: &Sender, tenant: &str, name: &str) -> Result<(), JournalError> {
     sender.conductor.propose(Command::discard(SavedKind::Verdict, tenant, name)).await.map(drop)
@@ -197,7 +213,7 @@ pub(super) async fn discard_verdict(sender: &Sender, tenant: &str, name: &str) -
 /// test.
 pub fn send_test<'a>(sender: &'a Sender, to: Recipient, by: &'a str) -> BoxFuture<'a, TestResult> {
     Box::pin(async move {
-        let sent = match to.open(sender) {
+        let sent = match sender.open_channel(&to) {
             Ok(channel) => {
                 let channel = Channel { greeting_timeout: TEST_GREETING_TIMEOUT, ..channel };
                 channel.redacted(services::tell(&channel, &Message::test(by, &channel.pages)).await)

@@ -6,7 +6,7 @@
 //!
 //! `outbox` reads the pending notices, and `alarms` has their rules. `bulletins` finds the troubles of the host, which
 //! every member reports by itself. `scheduler` and `queue` decide when each `batch` starts. A batch composes its
-//! `message` and passes it to one of the `services`.
+//! `message`, has the `sender` open a channel to its `recipient`, and passes both to one of the `services`.
 
 mod alarms;
 mod batch;

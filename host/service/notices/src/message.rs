@@ -10,7 +10,7 @@ use inquisitor_report::printable;
 use inquisitor_values::Timestamp;
 
 use crate::alarms::Item;
-use crate::bulletins::Bulletin;
+use crate::bulletins::{Bulletin, Urgency};
 
 /// The maximum number of alarms that a message's subject line names. `MAX_DESCRIBED` is the maximum number
 /// that the message's text describes.
@@ -35,6 +35,16 @@ pub(super) enum Status {
     Test,
 }
 
+impl Status {
+    fn of_bulletin(bulletin: &Bulletin) -> Self {
+        match bulletin.urgency {
+            _ if bulletin.is_over => Self::Closed,
+            Urgency::Critical => Self::Open,
+            Urgency::Warning | Urgency::Note => Self::Note,
+        }
+    }
+}
+
 impl Message {
     pub(super) fn test(by: &str, pages: &str) -> Self {
         let text = format!(
@@ -52,7 +62,7 @@ impl Message {
     /// Builds one message about one or more bulletins, with the most urgent first.
     pub(super) fn of_bulletins(bulletins: &[Bulletin], pages: &str) -> Self {
         let mut bulletins = Vec::from_iter(bulletins);
-        bulletins.sort_by_key(|one| one.status() != Status::Open);
+        bulletins.sort_by_key(|one| Status::of_bulletin(one) != Status::Open);
         let first = bulletins[0];
         let subject = match bulletins.len() {
             1 => first.subject.clone(),
@@ -61,7 +71,7 @@ impl Message {
         let link = format!("{pages}/");
         let mut paragraphs = Vec::from_iter(bulletins.iter().take(MAX_DESCRIBED).map(|one| one.paragraph()));
         paragraphs.push(link.clone());
-        Self { subject, text: paragraphs.join("\n\n"), link, status: first.status() }
+        Self { subject, text: paragraphs.join("\n\n"), link, status: Status::of_bulletin(first) }
     }
 
     /// Builds one message about one or more alarms. Alarms that report a problem come first, starting with

@@ -1,4 +1,4 @@
-//! Turns the receivers of a manifest or a tenant into recipients, and opens the channels that reach them.
+//! Turns the receivers of a manifest or a tenant into recipients.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,18 +6,12 @@ use std::sync::Arc;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::{Inquiry, JournalError};
 use inquisitor_manifest::digest;
-use inquisitor_manifest::spec::{NetworkProtocol, Receiver, Target};
-use inquisitor_net::http::ProxyUse;
-use inquisitor_net::redact::Redactor;
-use inquisitor_net::secrets::MIN_SECRET_BYTES;
-use inquisitor_net::{Trust, policy};
+use inquisitor_manifest::spec::{Receiver, Target};
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde_json::json;
 
 use crate::route_key::RouteKey;
 use crate::saved::NamedReceiver;
-use crate::sender::Sender;
-use crate::services::{Channel, GREETING_TIMEOUT, Undelivered};
 
 /// A receiver, or a single address of an e-mail receiver. Each address is its own recipient, so that a wrong
 /// address neither blocks nor duplicates the mail to the other addresses.
@@ -34,11 +28,12 @@ pub struct Recipient {
     pub(super) after: Option<TimeSpan>,
     /// Whether the recipient is told of new alarms at present. See [`Self::at`].
     pub(super) is_on_duty: bool,
-    source: Source,
+    pub(super) source: Source,
 }
 
+/// Where a recipient's receiver is defined.
 #[derive(Clone)]
-enum Source {
+pub(super) enum Source {
     Manifest(Arc<Inquiry>),
     /// A tenant's named receiver. The field is [`NamedReceiver::origin`].
     Tenant(Option<String>),
@@ -126,72 +121,6 @@ impl Recipient {
     /// recipients share their messages and their retries.
     pub(super) fn queue_name(&self, scope: &str) -> String {
         digest(json!([self.tenant, self.key, self.receiver, scope]).to_string().as_bytes())
-    }
-
-    /// Opens a channel to this recipient. This resolves the receiver's secrets and applies the tenant's
-    /// bounds.
-    pub(super) fn open(&self, sender: &Sender) -> Result<Channel, Undelivered> {
-        let mut receiver = self.receiver.clone();
-        let egress = sender.executor.host().egress.clone();
-        let registry = sender.conductor.registry();
-        let mut pages = sender.pages.url.clone();
-        let authority = receiver.authority().ok_or("this receiver was removed")?;
-        let (mut grants, redactor) = match &self.source {
-            Source::Manifest(inquiry) => {
-                let mut secrets = egress.resolver(&inquiry.bounds);
-                for text in receiver.secret_texts() {
-                    *text = secrets.text(text)?;
-                }
-                (egress.grants(&inquiry.plan, &inquiry.bounds, authority.clone())?, secrets.redactor())
-            }
-            Source::Tenant(origin) => {
-                if let Some(origin) = origin
-                    && !sender.pages.is_stated
-                {
-                    pages.clone_from(origin);
-                }
-                let tenant = registry.tenant(&self.tenant).ok_or("the tenant was removed")?;
-                for (server, is_of_http) in receiver.servers() {
-                    if !policy::allows_address(
-                        &tenant.policy,
-                        &server,
-                        NetworkProtocol::of_server(is_of_http),
-                    ) {
-                        return Err(format!("the tenant's policy no longer allows {server}").into());
-                    }
-                }
-                let path = receiver.url.splitn(4, '/').nth(3).map(str::to_owned);
-                let secrets = receiver
-                    .secret_texts()
-                    .map(|text| text.clone())
-                    .chain(path)
-                    .filter(|text| text.len() >= MIN_SECRET_BYTES);
-                (
-                    egress.grants_within(&policy::bounds(&tenant.name, &tenant.policy), authority.clone()),
-                    Redactor::new(secrets),
-                )
-            }
-        };
-        if let Some(certificates) = &receiver.certificates {
-            grants.trust = vec![Trust::new(authority.clone(), certificates, None)?];
-        }
-        // The only HTTP request of an e-mail receiver is that for its token.
-        let web_server = receiver.token_authority().unwrap_or(authority);
-        if let Some(tenant) = registry.tenant(&self.tenant) {
-            grants.proxy = ProxyUse::of(&tenant.policy, &web_server);
-        }
-        grants.http = vec![web_server];
-        Ok(Channel {
-            receiver,
-            egress,
-            grants,
-            redactor,
-            pages,
-            now: sender.now(),
-            greeting_timeout: GREETING_TIMEOUT,
-            mail: sender.mail.clone(),
-            transport: sender.transport.clone(),
-        })
     }
 }
 

@@ -14,7 +14,7 @@ use prometheus::IntGauge;
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::batch::Batches;
+use crate::batch::{Batches, due_bulletins};
 use crate::bulletins::{Board, Member, MemberConditions, Storage, conditions_of_watches};
 use crate::heartbeat::Heartbeats;
 use crate::outbox::Outbox;
@@ -117,8 +117,14 @@ impl LeaderNotices {
 
     async fn bulletins(&mut self, sender: &Sender) -> Result<Batches, JournalError> {
         self.watches.refresh(&sender.conductor).await?;
-        let conditions = conditions_of_watches(sender, &self.watches, &self.board, &mut self.troubles);
-        let batches = self.board.due(sender, &self.watches, &conditions).await?;
+        let conditions = conditions_of_watches(
+            &sender.vitals,
+            &self.watches,
+            &self.board,
+            &mut self.troubles,
+            sender.now(),
+        );
+        let batches = due_bulletins(sender, &self.board, &self.watches, &conditions).await?;
         self.board.store(&sender.conductor).await;
         self.surveyed = Some(Instant::now());
         self.has_bulletins = !batches.is_empty();
@@ -161,9 +167,13 @@ impl MemberNotices {
     pub fn tell_of_stop(mut self) -> BoxFuture<'static, ()> {
         let tell = async move {
             let sender = self.scheduler.sender.clone();
-            let conditions = [self.conditions.stopped(&sender)];
+            let conditions = [self.conditions.stopped(&sender.executor)];
             self.watches.refresh(&sender.conductor).await?;
-            while self.scheduler.push_on(self.board.due(&sender, &self.watches, &conditions).await?).await {}
+            while self
+                .scheduler
+                .push_on(due_bulletins(&sender, &self.board, &self.watches, &conditions).await?)
+                .await
+            {}
             self.board.store(&sender.conductor).await;
             Ok::<(), JournalError>(())
         };
@@ -188,7 +198,7 @@ impl MemberNotices {
 
     async fn round(&mut self) -> Result<(), JournalError> {
         let sender = self.scheduler.sender.clone();
-        let mut conditions = self.conditions.check(&sender).await;
+        let mut conditions = self.conditions.check(&sender.conductor, &sender.executor).await;
         self.scheduler.collect(false).await;
         self.board.store(&sender.conductor).await;
         let told = self.board.ids();
@@ -196,7 +206,7 @@ impl MemberNotices {
         if !conditions.is_empty() {
             self.watches.refresh(&sender.conductor).await?;
         }
-        let batches = self.board.due(&sender, &self.watches, &conditions).await?;
+        let batches = due_bulletins(&sender, &self.board, &self.watches, &conditions).await?;
         self.scheduler.start(batches);
         Ok(())
     }

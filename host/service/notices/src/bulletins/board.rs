@@ -7,13 +7,12 @@ use std::sync::Arc;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_journal::{Command, Journal as _, JournalError};
+use inquisitor_values::Timestamp;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::bulletin::{Bulletin, Condition, Urgency};
-use crate::batch::{Batch, Batches, Content};
 use crate::recipient::Recipient;
-use crate::sender::Sender;
 use crate::watches::Watches;
 
 /// The ids of the conditions that one recipient has been told of.
@@ -38,6 +37,12 @@ pub(crate) enum Storage {
     Cluster,
     /// A file of this member, which needs no leader.
     File(PathBuf, MemberMemory),
+}
+
+/// The bulletins that are due for one recipient, and that are sent together.
+pub(crate) struct DueBulletins {
+    pub(crate) to: Recipient,
+    pub(crate) bulletins: Vec<Bulletin>,
 }
 
 /// Clones share what has been told.
@@ -91,27 +96,29 @@ impl Board {
         self.told.lock().values_mut().for_each(|known| known.0.retain(|id| is_kept(id)));
     }
 
-    /// Returns the bulletins about these conditions that recipients have not accepted yet.
+    /// Returns the bulletins about these conditions that recipients have not accepted yet, keyed by
+    /// [`Recipient::queue_name`].
     pub(crate) async fn due(
         &self,
-        sender: &Sender,
+        conductor: &Conductor,
         watches: &Watches,
         conditions: &[Condition<'_>],
-    ) -> Result<Batches, JournalError> {
-        let mut batches = Batches::new();
+        now: Timestamp,
+    ) -> Result<BTreeMap<String, DueBulletins>, JournalError> {
+        let mut queues = BTreeMap::new();
         let mut recipients = HashMap::new();
         for condition in conditions {
             let concerned = condition.watch.map_or_else(|| watches.iter().collect(), |watch| vec![watch]);
             for watch in concerned {
                 if !recipients.contains_key(&watch.id) {
-                    recipients.insert(&watch.id, watch.recipients(&sender.conductor, sender.now()).await?);
+                    recipients.insert(&watch.id, watch.recipients(conductor, now).await?);
                 }
                 for to in recipients[&watch.id].iter().filter(|to| self.is_due(condition, to)) {
-                    self.add(&mut batches, to, &condition.bulletin);
+                    add_to_queue(&mut queues, to, &condition.bulletin);
                 }
             }
         }
-        Ok(batches)
+        Ok(queues)
     }
 
     fn is_due(&self, condition: &Condition<'_>, to: &Recipient) -> bool {
@@ -119,16 +126,6 @@ impl Board {
         let known = told.get(&(to.tenant.clone(), to.key.to_string()));
         let knows = known.is_some_and(|known| known.0.contains(&condition.bulletin.id));
         if condition.bulletin.is_over { knows } else { !knows && condition.concerns(to) }
-    }
-
-    fn add(&self, batches: &mut Batches, to: &Recipient, bulletin: &Bulletin) {
-        let queue = to.queue_name(if bulletin.urgency == Urgency::Note { "notes" } else { "troubles" });
-        let empty = || Batch { to: to.clone(), content: Content::Bulletins(Vec::new(), self.clone()) };
-        if let Content::Bulletins(listed, _) = &mut batches.entry(queue).or_insert_with(empty).content
-            && listed.iter().all(|other| other.id != bulletin.id)
-        {
-            listed.push(bulletin.clone());
-        }
     }
 
     /// Stores the changes. What cannot be stored now is stored by a later call.
@@ -159,5 +156,13 @@ impl Board {
         if is_stored {
             *self.stored.lock() = told;
         }
+    }
+}
+
+fn add_to_queue(queues: &mut BTreeMap<String, DueBulletins>, to: &Recipient, bulletin: &Bulletin) {
+    let queue = to.queue_name(if bulletin.urgency == Urgency::Note { "notes" } else { "troubles" });
+    let due = queues.entry(queue).or_insert_with(|| DueBulletins { to: to.clone(), bulletins: Vec::new() });
+    if due.bulletins.iter().all(|other| other.id != bulletin.id) {
+        due.bulletins.push(bulletin.clone());
     }
 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 use inquisitor_manifest::spec::{ExtraEvent, ReceiverKind};
 use inquisitor_values::TimeSpan;
 
-use crate::message::Status;
 use crate::recipient::Recipient;
 use crate::watches::Watch;
 
@@ -46,14 +45,6 @@ impl Bulletin {
 
     pub(crate) fn over(id: String, urgency: Urgency, subject: String) -> Self {
         Self { id, urgency, is_over: true, subject, advice: String::new() }
-    }
-
-    pub(crate) fn status(&self) -> Status {
-        match self.urgency {
-            _ if self.is_over => Status::Closed,
-            Urgency::Critical => Status::Open,
-            Urgency::Warning | Urgency::Note => Status::Note,
-        }
     }
 
     /// The name of the urgency in PagerDuty and Alertmanager.

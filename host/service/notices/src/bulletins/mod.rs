@@ -11,7 +11,7 @@ mod of_watches;
 
 pub use self::board::MemberMemory;
 pub(super) use self::board::{Board, Storage};
-pub(super) use self::bulletin::{Bulletin, Urgency};
+pub(super) use self::bulletin::{Bulletin, Condition, Urgency};
 pub use self::of_member::Member;
 pub(super) use self::of_member::MemberConditions;
 pub(super) use self::of_watches::conditions as conditions_of_watches;

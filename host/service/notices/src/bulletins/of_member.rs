@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use inquisitor_executor::Work;
+use inquisitor_conductor::Conductor;
+use inquisitor_executor::{LocalExecutor, Work};
 use inquisitor_report::printable;
 use tokio::time::{Instant, timeout};
 
 use super::board::MemberMemory;
 use super::bulletin::{Bulletin, Condition, Urgency};
-use crate::sender::Sender;
 
 /// How long a member waits for the leader's answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -69,19 +69,23 @@ impl MemberConditions {
     }
 
     /// Returns the conditions whose state is known.
-    pub(crate) async fn check(&mut self, sender: &Sender) -> Vec<Condition<'static>> {
-        let has_leader = matches!(timeout(ANSWER_TIMEOUT, sender.conductor.linearize()).await, Ok(Ok(())));
-        let disk = sender.executor.disk();
+    pub(crate) async fn check(
+        &mut self,
+        conductor: &Conductor,
+        executor: &LocalExecutor,
+    ) -> Vec<Condition<'static>> {
+        let has_leader = matches!(timeout(ANSWER_TIMEOUT, conductor.linearize()).await, Ok(Ok(())));
+        let disk = executor.disk();
         let is_full = disk.is_full(Work::Watch);
-        let leads = sender.conductor.leads_in().is_some();
+        let leads = conductor.leads_in().is_some();
         let all =
             [self.leader(has_leader), self.writing(is_full, leads, has_leader), self.disk(disk.is_low())];
         all.into_iter().flatten().collect()
     }
 
     /// Returns the condition of a member that has stopped because it cannot write its log.
-    pub(crate) fn stopped(&self, sender: &Sender) -> Condition<'static> {
-        let is_full = sender.executor.disk().is_full(Work::Watch);
+    pub(crate) fn stopped(&self, executor: &LocalExecutor) -> Condition<'static> {
+        let is_full = executor.disk().is_full(Work::Watch);
         Condition { bulletin: self.cannot_store(is_full), lasted: Duration::ZERO, watch: None }
     }
 

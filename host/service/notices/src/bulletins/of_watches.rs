@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
-use inquisitor_engine::{Health, STALLED_AFTER};
+use inquisitor_engine::{Health, STALLED_AFTER, Vitals};
 use inquisitor_manifest::digest;
 use inquisitor_report::printable;
 use inquisitor_values::text::cut;
@@ -12,7 +12,6 @@ use tokio::time::Instant;
 
 use super::board::Board;
 use super::bulletin::{Bulletin, Condition, Urgency};
-use crate::sender::Sender;
 use crate::watches::{Watch, Watches};
 
 /// How long before its date a calibration is shown and told.
@@ -38,18 +37,19 @@ fn id(watch: &Watch, what: &str) -> String {
 /// Returns the conditions that may need a bulletin, and lets the board forget those that no longer can. `since` keeps
 /// the time at which each trouble was first found.
 pub(crate) fn conditions<'w>(
-    sender: &Sender,
+    vitals: &Vitals,
     watches: &'w Watches,
     board: &Board,
     since: &mut HashMap<String, Instant>,
+    now: Timestamp,
 ) -> Vec<Condition<'w>> {
     let told = board.ids();
     let mut possible = BTreeSet::new();
     let mut conditions = Vec::new();
     let earlier = std::mem::take(since);
     for watch in watches.iter() {
-        let mut bulletins = troubles(watch, &sender.vitals.health(&watch.id), !told.is_empty());
-        bulletins.extend(calibrations(watch, sender.now()));
+        let mut bulletins = troubles(watch, &vitals.health(&watch.id), !told.is_empty());
+        bulletins.extend(calibrations(watch, now));
         if !told.is_empty() {
             possible.insert(id(watch, "stalled"));
             possible.extend(watch.instruments.iter().map(|instrument| id(watch, &held_back(instrument))));
