@@ -5,7 +5,6 @@
 #![allow(clippy::print_stdout, clippy::print_stderr)]
 
 mod bench;
-mod cluster;
 mod committed;
 mod demo;
 mod dist;

@@ -12,8 +12,10 @@ use crate::process::{cargo, output};
 pub(super) const BINARY: &str = "inquisitor";
 
 pub(super) struct Member {
-    package: String,
-    folder: PathBuf,
+    pub(super) package: String,
+    pub(super) folder: PathBuf,
+    /// The root files of its library and its binaries, such as `src/lib.rs`.
+    pub(super) roots: Vec<PathBuf>,
     /// Cargo's option for each target that has tests, such as `--lib` and `--test=host`.
     pub(super) targets: Vec<String>,
 }
@@ -48,11 +50,22 @@ pub(super) fn all(repository: &Path) -> anyhow::Result<Vec<Member>> {
         Some(Member {
             package: package["name"].as_str()?.to_owned(),
             folder: Path::new(package["manifest_path"].as_str()?).parent()?.to_owned(),
+            roots: roots(package)?,
             targets: tested.map(option).collect::<Option<_>>()?,
         })
     };
     let members = metadata["packages"].as_array().and_then(|packages| packages.iter().map(member).collect());
     members.context("cannot read the output of `cargo metadata`")
+}
+
+fn roots(package: &Value) -> Option<Vec<PathBuf>> {
+    let mut roots = Vec::new();
+    for target in package["targets"].as_array()? {
+        if !matches!(target["kind"][0].as_str()?, "test" | "bench" | "example" | "custom-build") {
+            roots.push(PathBuf::from(target["src_path"].as_str()?));
+        }
+    }
+    Some(roots)
 }
 
 /// Cargo's options that select these members, and the package of the binary too. That package gives the dependencies the

@@ -3,6 +3,8 @@
 //! It installs nothing outside the target folder. A part that needs more than Rust and Python is left out and named.
 
 mod arm64;
+mod circles;
+mod cluster;
 mod deployment;
 mod install;
 mod left_out;
@@ -24,7 +26,7 @@ use crate::committed::{COMPILER, compiler};
 use crate::dist::Platform;
 use crate::process::{cargo, part, run, succeeds};
 use crate::profile::{self, Profile};
-use crate::{cluster, peers, plugins};
+use crate::{peers, plugins};
 
 /// Run every check that this machine can run, and name the others; or run one part.
 #[derive(clap::Args)]
@@ -122,6 +124,7 @@ fn prepare(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
     if left_out.can_run("format", (!has_rustfmt).then(|| "rustfmt is missing".to_owned()))? {
         part("format", || run(cargo(repository).args(["fmt", "--all", "--check"])))?;
     }
+    part("import circles", || circles::check(repository))?;
     left_out.can_run("lints", no_clippy(repository)?)?;
     part("committed components", || plugins::check_and_copy(repository))?;
     // Python's packages mostly wait for the network, and the build cannot use all processors all the time.

@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::process::Command;
 
+use super::rust;
+use crate::plugins;
 use crate::process::run;
-use crate::{plugins, test};
 
 /// Do faults to a cluster of three hosts while clients use it through all of them, and compare what they were told with what
 /// the hosts have.
@@ -49,7 +50,7 @@ impl Arguments {
 /// If something cannot be built, or the cluster misbehaves.
 pub(crate) fn run_cluster(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
     plugins::check_and_copy(repository)?;
-    test::rust::build(repository)?;
+    rust::build(repository)?;
     run_faults(repository, arguments, false)
 }
 

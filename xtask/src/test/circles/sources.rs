@@ -1,0 +1,213 @@
+//! Reads a crate by following its `mod` items, and collects the paths that lead into the crate itself.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, anyhow};
+use proc_macro2::{Delimiter, TokenStream, TokenTree};
+
+use super::syntax::{self, Attributes};
+use crate::files::read;
+
+/// What the files of a crate say about its top-level modules, without test code.
+#[derive(Default)]
+pub(super) struct Sources {
+    /// The names of the top-level modules.
+    pub(super) modules: BTreeSet<String>,
+    pub(super) mentions: Vec<Mention>,
+    pub(super) reexports: Vec<Reexport>,
+    declarations: Vec<Declaration>,
+}
+
+/// A path that is written in a top-level module, or in a module below it.
+pub(super) struct Mention {
+    /// The top-level module.
+    pub(super) from: String,
+    pub(super) file: PathBuf,
+    /// The segments of the path, from the crate's root.
+    pub(super) path: Vec<String>,
+}
+
+/// A name that a `use` item brings into the crate's root. Even a private one is visible to all modules.
+pub(super) struct Reexport {
+    pub(super) name: String,
+    /// The first segment of the item's path, which is a top-level module or another crate.
+    pub(super) module: String,
+}
+
+/// The name of an item, which a glob may re-export.
+struct Declaration {
+    /// The top-level module that contains the item, or `None` for an item of the root.
+    module: Option<String>,
+    name: String,
+}
+
+struct Module {
+    /// The segments of the module's path, from the crate's root.
+    path: Vec<String>,
+    file: PathBuf,
+    /// The folder with the files of its submodules.
+    folder: PathBuf,
+}
+
+/// Where tokens are within their module.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Level {
+    /// Directly in the module.
+    Items,
+    /// Within brackets, such as the body of a function or the arguments of a macro.
+    Nested,
+}
+
+impl Sources {
+    /// Read the crate whose root file is `root`.
+    pub(super) fn read(root: &Path) -> anyhow::Result<Self> {
+        let mut sources = Self::default();
+        sources.read_file(&Module { path: Vec::new(), file: root.to_owned(), folder: folder_of(root) })?;
+        Ok(sources)
+    }
+
+    /// Whether a top-level module has an item of this name at any depth. `None` stands for the root alone.
+    pub(super) fn declares(&self, module: Option<&str>, name: &str) -> bool {
+        self.declarations.iter().any(|item| item.name == name && item.module.as_deref() == module)
+    }
+
+    fn read_file(&mut self, module: &Module) -> anyhow::Result<()> {
+        let file = module.file.display();
+        let text = String::from_utf8(read(&module.file)?).with_context(|| format!("{file} is not UTF-8"))?;
+        let tokens = text.parse().map_err(|error| anyhow!("{file} is not valid Rust: {error}"))?;
+        self.scan(tokens, module, Level::Items)
+    }
+
+    fn scan(&mut self, tokens: TokenStream, module: &Module, level: Level) -> anyhow::Result<()> {
+        let tokens = Vec::from_iter(tokens);
+        let mut rest = tokens.as_slice();
+        // A `#[path]` is kept until its `mod`, because a visibility may come between the two.
+        let mut stated_path = None;
+        while let [token, after @ ..] = rest {
+            rest = match token {
+                TokenTree::Punct(punct) if punct.as_char() == '#' => {
+                    let attributes = Attributes::parse(rest);
+                    if attributes.is_in_test_module {
+                        return Ok(());
+                    }
+                    if attributes.is_on_test_item {
+                        syntax::skip_item(attributes.rest)
+                    } else {
+                        stated_path = attributes.path;
+                        for arguments in attributes.arguments {
+                            self.scan(arguments, module, Level::Nested)?;
+                        }
+                        attributes.rest
+                    }
+                }
+                TokenTree::Group(group) => {
+                    self.scan(group.stream(), module, Level::Nested)?;
+                    after
+                }
+                TokenTree::Ident(word) => match word.to_string().as_str() {
+                    "mod" => self.enter_module(after, module, stated_path.take())?,
+                    "crate" | "super" => self.note_mentions(rest, module),
+                    "use" if level == Level::Items && module.path.is_empty() => self.note_reexports(after),
+                    "const" | "enum" | "fn" | "static" | "struct" | "trait" | "type"
+                        if level == Level::Items =>
+                    {
+                        self.note_declaration(after, module);
+                        after
+                    }
+                    _ => after,
+                },
+                TokenTree::Punct(_) | TokenTree::Literal(_) => after,
+            };
+        }
+        Ok(())
+    }
+
+    /// Read the module whose name is the first of `tokens`. Returns the tokens after its declaration.
+    fn enter_module<'t>(
+        &mut self,
+        tokens: &'t [TokenTree],
+        parent: &Module,
+        stated_path: Option<String>,
+    ) -> anyhow::Result<&'t [TokenTree]> {
+        // In the definition of a macro, the name may be a variable.
+        let [TokenTree::Ident(name), body, rest @ ..] = tokens else { return Ok(tokens) };
+        self.note_declaration(tokens, parent);
+        let name = syntax::name_of(name);
+        if parent.path.is_empty() {
+            self.modules.insert(name.clone());
+        }
+        let folder = parent.folder.join(&name);
+        let mut path = parent.path.clone();
+        path.push(name);
+        if let TokenTree::Group(body) = body
+            && body.delimiter() == Delimiter::Brace
+        {
+            self.scan(body.stream(), &Module { path, file: parent.file.clone(), folder }, Level::Items)?;
+        } else if let Some(stated_path) = stated_path {
+            let file = folder_of(&parent.file).join(stated_path);
+            self.read_file(&Module { path, folder: folder_of(&file), file })?;
+        } else {
+            let mut file = folder.with_extension("rs");
+            if !file.is_file() {
+                file = folder.join("mod.rs");
+            }
+            self.read_file(&Module { path, file, folder })?;
+        }
+        Ok(rest)
+    }
+
+    /// Note the path or `use` tree at the start of `tokens`. Returns the tokens after it.
+    fn note_mentions<'t>(&mut self, tokens: &'t [TokenTree], module: &Module) -> &'t [TokenTree] {
+        let mut leaves = Vec::new();
+        let rest = syntax::parse_tree(tokens, &[], &mut leaves);
+        // The root may use every module.
+        let Some(from) = module.path.first() else { return rest };
+        for leaf in leaves {
+            let path = absolute(&module.path, &leaf.segments);
+            self.mentions.push(Mention { from: from.clone(), file: module.file.clone(), path });
+        }
+        rest
+    }
+
+    /// Note the names of the root's `use` tree at the start of `tokens`. Returns the tokens after it.
+    fn note_reexports<'t>(&mut self, tokens: &'t [TokenTree]) -> &'t [TokenTree] {
+        let mut leaves = Vec::new();
+        let rest = syntax::parse_tree(tokens, &[], &mut leaves);
+        for leaf in leaves {
+            let path = absolute(&[], &leaf.segments);
+            if let Some(module) = path.first()
+                && let Some(name) = leaf.alias.or_else(|| path.last().cloned())
+            {
+                self.reexports.push(Reexport { name, module: module.clone() });
+            }
+        }
+        rest
+    }
+
+    /// Note the item whose name is the first of `tokens`.
+    fn note_declaration(&mut self, tokens: &[TokenTree], module: &Module) {
+        if let Some(TokenTree::Ident(name)) = tokens.first() {
+            let module = module.path.first().cloned();
+            self.declarations.push(Declaration { module, name: syntax::name_of(name) });
+        }
+    }
+}
+
+/// Turn a path that is written in `module` into a path from the crate's root.
+fn absolute(module: &[String], segments: &[String]) -> Vec<String> {
+    let mut path = module.to_vec();
+    for segment in segments {
+        match segment.as_str() {
+            "crate" => path.clear(),
+            "super" => drop(path.pop()),
+            "self" => {}
+            _ => path.push(segment.clone()),
+        }
+    }
+    path
+}
+
+fn folder_of(file: &Path) -> PathBuf {
+    file.parent().unwrap_or(file).to_owned()
+}
