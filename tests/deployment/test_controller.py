@@ -199,6 +199,23 @@ def test_a_resource_takes_neither_another_tenant_nor_a_name_that_is_in_use(world
     assert (world.inquiries("stray"), world.inquiries("twin")) == ([], ["running"])
 
 
+def test_only_a_resource_of_the_same_namespace_and_name_adopts_a_running_watch(world):
+    with world.controller():
+        world.apply("restored", watch(25))
+        world.reaches("restored", "Running")
+    first = world.status("restored")["inquiry"]["id"]
+    # The old cluster is lost, so no finalizer runs.
+    patch = json.dumps({"metadata": {"finalizers": None}})
+    world.kubectl("patch", "inquiry", "restored", "-n", "north", "--type=merge", "-p", patch)
+    world.kubectl("delete", "inquiry", "restored", "-n", "north")
+    with world.controller():
+        world.apply("restored", watch(25), "south")
+        assert first in world.reaches("restored", "Duplicate", "south")
+        world.apply("restored", watch(25))
+        assert first in world.reaches("restored", "Running")
+    assert world.inquiries("restored") == ["running"]
+
+
 def test_a_status_shows_nothing_that_no_longer_holds(world):
     def claims(name):
         status = world.status(name)

@@ -4,6 +4,7 @@
 
 mod fixtures;
 mod journal;
+mod lineages;
 mod series;
 
 pub use self::fixtures::{Heard, component, plan, thermometer};

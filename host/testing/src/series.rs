@@ -1,23 +1,15 @@
-//! The series of a [`MemoryJournal`]. Its inquiries have no edits, alarms or periods.
+//! The chunks of one inquiry, in memory.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
-use async_trait::async_trait;
-use inquisitor_journal::lineage::{
-    Chunk, Chunks, Lineage, LineageChange, Link, Period, PeriodFinding, SeriesChunk, StoredReadings,
-};
-use inquisitor_journal::{AttemptStore as _, Inquiry, JournalError, LineageStore, StepRecord};
-use inquisitor_model::alarm::{Alarm, Pause, Watch};
-use inquisitor_values::{InquiryId, Timestamp};
-
-use crate::journal::MemoryJournal;
+use inquisitor_journal::lineage::{LineageChange, SeriesChunk};
+use inquisitor_values::Timestamp;
 
 #[derive(Clone, Default)]
 pub(crate) struct Series {
-    batches: u64,
-    archived: BTreeMap<usize, u32>,
-    chunks: Vec<SeriesChunk>,
+    pub(crate) batches: u64,
+    pub(crate) archived: BTreeMap<usize, u32>,
+    pub(crate) chunks: Vec<SeriesChunk>,
 }
 
 impl Series {
@@ -49,110 +41,5 @@ impl Series {
                 imported_for: None,
             });
         }
-    }
-}
-
-impl MemoryJournal {
-    fn series_of(&self, id: &InquiryId) -> Series {
-        self.series.lock().unwrap().get(id).cloned().unwrap_or_default()
-    }
-}
-
-#[async_trait]
-impl LineageStore for MemoryJournal {
-    async fn lineage(&self, id: &InquiryId) -> Result<(Link, Lineage), JournalError> {
-        let Series { batches, archived, .. } = self.series_of(id);
-        let link = Link {
-            lineage: id.clone(),
-            takeover: None,
-            successor: None,
-            batches,
-            archived,
-            is_resumption: false,
-        };
-        let lineage = Lineage {
-            newest: id.clone(),
-            inquiries: 1,
-            next_chunk: batches + 1,
-            open_readings: 0,
-            closed: None,
-            delivered: Timestamp::MIN,
-        };
-        Ok((link, lineage))
-    }
-
-    async fn definition(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
-        Ok(self.inquiry(id).await?.map(|whole| Inquiry { steps: BTreeMap::new(), interim: None, ..whole }))
-    }
-
-    async fn watch(&self, _: &InquiryId, _: Timestamp) -> Result<Watch, JournalError> {
-        Ok(Watch::default())
-    }
-
-    async fn log(
-        &self,
-        _: &InquiryId,
-        _: Timestamp,
-        _: Timestamp,
-    ) -> Result<(Vec<Alarm>, Vec<Pause>), JournalError> {
-        Ok((Vec::new(), Vec::new()))
-    }
-
-    async fn rounds(
-        &self,
-        id: &InquiryId,
-        step: usize,
-        first: u32,
-    ) -> Result<Vec<(u32, StepRecord)>, JournalError> {
-        let Some(state) = self.get(id).steps.remove(&step) else { return Ok(Vec::new()) };
-        let mut rounds = state.history;
-        rounds.extend(state.record.map(|record| (state.round, record)));
-        rounds.retain(|(round, _)| *round >= first);
-        Ok(rounds)
-    }
-
-    async fn latest_records(
-        &self,
-        id: &InquiryId,
-        step: usize,
-        count: usize,
-    ) -> Result<Vec<StepRecord>, JournalError> {
-        Ok(self.rounds(id, step, 0).await?.into_iter().rev().take(count).map(|(_, record)| record).collect())
-    }
-
-    async fn chunks(&self, id: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError> {
-        let (link, lineage) = self.lineage(id).await?;
-        let mut chunks: Vec<Chunk> = self.series_of(id).chunks.into_iter().map(|one| one.chunk).collect();
-        chunks.retain(|chunk| matches!(&wanted, Chunks::Touching(times) if chunk.touches(times)));
-        Ok(StoredReadings { lineage, links: [(id.clone(), link)].into(), chunks, imported_from: None })
-    }
-
-    async fn unsealed(&self, id: &InquiryId) -> Result<Vec<SeriesChunk>, JournalError> {
-        Ok(self.series_of(id).chunks.into_iter().filter(|one| !one.is_sealed).collect())
-    }
-
-    fn key_name(&self, _: &str) -> Option<String> {
-        None
-    }
-
-    async fn periods(
-        &self,
-        _: &InquiryId,
-        _: Range<Timestamp>,
-        _: usize,
-    ) -> Result<Vec<Period>, JournalError> {
-        Ok(Vec::new())
-    }
-
-    async fn period_finding(
-        &self,
-        _: &InquiryId,
-        _: Timestamp,
-    ) -> Result<Option<PeriodFinding>, JournalError> {
-        Ok(None)
-    }
-
-    async fn period_readings(&self, _: &InquiryId, _: Timestamp) -> Result<Option<Chunk>, JournalError> {
-        Ok(None)
     }
 }

@@ -236,3 +236,13 @@ fn a_directory_of_format_10_opens_whole_and_keeps_its_format() {
 fn a_backup_of_format_10_is_restored_whole_and_keeps_its_format() {
     assert_whole(restore(10), 10);
 }
+
+#[test]
+fn a_directory_of_format_11_opens_whole_and_keeps_its_format() {
+    assert_whole(unpack(11), 11);
+}
+
+#[test]
+fn a_backup_of_format_11_is_restored_whole_and_keeps_its_format() {
+    assert_whole(restore(11), 11);
+}

@@ -25,6 +25,7 @@ mod formats;
 mod fridge;
 mod held;
 mod hook;
+mod identities;
 mod installed;
 mod large;
 mod late;

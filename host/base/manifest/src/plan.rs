@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use inquisitor_values::{Digest, TimeSpan, Timestamp};
+use inquisitor_values::{Digest, TimeSpan, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -98,6 +98,8 @@ pub fn memory_of(json: &[u8]) -> usize {
     };
     json.windows(2).map(of_pair).sum()
 }
+
+impl_json!(Plan);
 
 impl Plan {
     /// Returns the name by which people know an instrument. Any other subject is its own name.

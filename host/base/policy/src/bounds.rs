@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use inquisitor_manifest::spec::Limits;
+use inquisitor_values::impl_json;
 use serde::{Deserialize, Serialize};
 
 use crate::tenant::{DEFAULT_TENANT, Recordings};
@@ -37,6 +38,8 @@ pub struct Bounds {
     #[serde(default, skip_serializing_if = "Recordings::is_whole")]
     pub recordings: Recordings,
 }
+
+impl_json!(Bounds);
 
 impl Bounds {
     /// Returns bounds for the default tenant that add no restrictions to the host's own limits.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::spec::{Capabilities, Limits};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{TimeSpan, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -68,6 +68,8 @@ pub struct Policy {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub requires_reasons: bool,
 }
+
+impl_json!(Policy);
 
 /// How much the host records of the rows, files and responses that instruments read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]

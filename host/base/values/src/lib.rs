@@ -11,6 +11,7 @@ mod denial;
 mod digest;
 mod failure;
 mod inquiry_id;
+pub mod json;
 pub mod parallel;
 pub mod serial_port;
 mod setting;

@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 
 use inquisitor_decision::{Carryover, Clock};
 use inquisitor_model::alarm::Pause;
-use inquisitor_model::finding::Remark;
+use inquisitor_model::detail;
+use inquisitor_model::finding::{self, Remark};
 use inquisitor_model::loss::Losses;
 use inquisitor_model::reading::StepFailure;
-use inquisitor_model::{detail, finding};
-use inquisitor_values::{Digest, InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 /// The inputs from which the last finding of a continuous inquiry was computed.
@@ -58,6 +58,8 @@ pub struct PeriodBasis {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub edits: Vec<Edit>,
 }
+
+impl_json!(RoundsBasis, PeriodBasis);
 
 impl PeriodBasis {
     /// Returns the host's remarks about the period's boundaries.

@@ -6,7 +6,7 @@ use inquisitor_codec::MAX_JSON_READINGS;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::finding::Finding;
 use inquisitor_policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, Tenant};
-use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
+use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::inquiry::{Abort, Token};
@@ -384,6 +384,8 @@ pub enum Applied {
     /// The command was refused, and nothing changed.
     Refused(Refusal),
 }
+
+impl_json!(Applied);
 
 /// Why a command changed nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use inquisitor_manifest::plan::{Plan, memory_of};
 use inquisitor_model::finding::{Finding, Verdict};
 use inquisitor_policy::{Bounds, Origin};
-use inquisitor_values::{Digest, InquiryId, Timestamp};
+use inquisitor_values::json::{Json as _, embedded};
+use inquisitor_values::{Digest, InquiryId, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::record::StepRecord;
@@ -25,6 +26,7 @@ pub struct Inquiry {
     /// Identifier.
     pub id: InquiryId,
     /// The plan.
+    #[serde(with = "embedded")]
     pub plan: Plan,
     /// The digest of the blob that holds the manifest's text.
     pub manifest: Digest,
@@ -45,6 +47,8 @@ pub struct Inquiry {
     /// Steps that were leased or recorded, by position in the plan.
     pub steps: BTreeMap<usize, StepState>,
 }
+
+impl_json!(Inquiry, Abort);
 
 impl Inquiry {
     /// Returns the name of a step's session at its message broker. The name is the same on every member.
@@ -81,7 +85,7 @@ impl From<Inquiry> for Outline {
             continuous: inquiry.plan.is_continuous(),
             running: inquiry.status == Status::Running,
             cancel_requested: inquiry.cancel_requested.is_some(),
-            plan_memory: serde_json::to_vec(&inquiry.plan).map_or(0, |plan| memory_of(&plan)),
+            plan_memory: inquiry.plan.to_json().map_or(0, |plan| memory_of(&plan)),
             tenant: inquiry.bounds.tenant,
         }
     }
@@ -91,6 +95,7 @@ impl From<Inquiry> for Outline {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Interim {
     /// The finding.
+    #[serde(with = "embedded")]
     pub finding: Finding,
     /// When the finding was computed.
     pub at: Timestamp,
@@ -105,6 +110,7 @@ pub enum Status {
     /// Ended with a finding.
     Concluded {
         /// The finding.
+        #[serde(with = "embedded")]
         finding: Box<Finding>,
         /// The name and blob digest of each report.
         artifacts: Vec<(String, Digest)>,

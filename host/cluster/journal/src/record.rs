@@ -9,7 +9,7 @@ use inquisitor_model::files::FileRead;
 use inquisitor_model::legacy::steps::is_of_unreadable_row;
 use inquisitor_model::loss::{Loss, Part};
 use inquisitor_model::reading::Observation;
-use inquisitor_values::{Digest, Failure, Timestamp};
+use inquisitor_values::{Digest, Failure, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::recording::Recording;
@@ -61,6 +61,8 @@ pub struct StepRecord {
     /// When the attempt ended.
     pub ended: Timestamp,
 }
+
+impl_json!(StepRecord);
 
 impl StepRecord {
     /// The record of a step that called no instrument.

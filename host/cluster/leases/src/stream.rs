@@ -8,6 +8,7 @@ use bytes::Bytes;
 use inquisitor_journal::StepRecord;
 use inquisitor_journal::execution::{InstrumentMessage, Lost, OnMessage};
 use inquisitor_peer::{Body, Payload};
+use inquisitor_values::json::Json as _;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
@@ -65,7 +66,7 @@ impl Sender {
 }
 
 fn encode(record: &StepRecord) -> Result<Bytes, Lost> {
-    let json = serde_json::to_vec(record).map_err(|error| Lost::new(error.to_string()))?;
+    let json = record.to_json().map_err(|error| Lost::new(error.to_string()))?;
     if json.len() > MAX_FRAME_BYTES {
         let bytes = json.len();
         return Err(Lost::new(format!(
@@ -93,7 +94,7 @@ pub async fn receive(body: &mut Body, on_message: &OnMessage) -> Result<(StepRec
                 },
                 Frame::Record(json) => {
                     return Ok((
-                        serde_json::from_slice(&json).map_err(|error| malformed(&error))?,
+                        StepRecord::from_json(&json).map_err(|error| malformed(&error))?,
                         json.len(),
                     ));
                 }

@@ -15,7 +15,8 @@ use inquisitor_model::cause::{Cause, RowFault};
 use inquisitor_model::finding::Verdict;
 use inquisitor_model::format;
 use inquisitor_model::loss::{Loss, Part};
-use inquisitor_model::reading::{HOLDS, Observation, Observed, RECORD_FROM, RECORD_UNTIL, Series, Value};
+use inquisitor_model::reading::{Observation, Observed, RECORD_FROM, RECORD_UNTIL, Series, Value};
+use inquisitor_model::reserved::HOLDS;
 use inquisitor_substrate::batch::Source;
 use inquisitor_values::Timestamp;
 

@@ -16,6 +16,7 @@
 use std::io::{self, Write};
 
 use inquisitor_model::reading::{Observation, Series};
+use inquisitor_values::json::Json as _;
 use inquisitor_values::{DataFormat, MAX_BLOB_BYTES, Timestamp};
 
 use crate::packed;
@@ -87,7 +88,7 @@ pub enum DecodeError {
 /// # Errors
 /// Fails if the blob is malformed.
 pub fn decode_readings(blob: &[u8]) -> Result<Observation, DecodeError> {
-    let parse = |json| serde_json::from_slice::<Observation>(json).map_err(DecodeError::Json);
+    let parse = |json| Observation::from_json(json).map_err(DecodeError::Json);
     let Some(mut rest) = blob.strip_prefix(MAGIC).or(blob.strip_prefix(PACKED_MAGIC)) else {
         return parse(blob);
     };

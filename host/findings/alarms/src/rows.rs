@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use inquisitor_model::reading::{Observation, Observed, Reading, Series, Value, channel_in};
+use inquisitor_model::reading::{Observation, Observed, Reading, Series, Value};
+use inquisitor_model::reserved::Reserved;
 use inquisitor_values::Timestamp;
 
 /// The bits of a number, or a hash of any other value.
@@ -18,7 +19,7 @@ pub(super) struct Sensor<'r> {
 
 impl<'r> Sensor<'r> {
     fn of(quantity: &'r str, attributes: &'r BTreeMap<String, Value>) -> Self {
-        Self { quantity, channel: channel_in(attributes).unwrap_or_default() }
+        Self { quantity, channel: Reserved(attributes).channel().unwrap_or_default() }
     }
 }
 

@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use inquisitor_manifest::plan::{Action, Plan};
-use inquisitor_model::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value, channel_in};
+use inquisitor_model::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
+use inquisitor_model::reserved::Reserved;
 use inquisitor_statistics::column::Column;
 use inquisitor_values::Timestamp;
 
@@ -329,7 +330,7 @@ impl<'a> Table<'a> {
     }
 
     pub(crate) fn channel(&self, row: Row) -> Option<&'a str> {
-        channel_in(self.attributes(row))
+        Reserved(self.attributes(row)).channel()
     }
 
     /// Returns the time that counts for a reading when silent instruments are detected. It is the reading's

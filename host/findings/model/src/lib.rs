@@ -6,6 +6,7 @@
 //! | module | holds |
 //! |---|---|
 //! | [`reading`], [`call`] | what an instrument returns, and what its call has used and logged |
+//! | [`reserved`] | the attributes of a reading that the host understands |
 //! | [`loss`], [`cause`] | data that existed and were not read, and why |
 //! | [`files`], [`explanation`] | how a file was read, and messages about it |
 //! | [`subject`] | what a requirement judges, and its name |
@@ -29,5 +30,6 @@ pub mod format;
 pub mod legacy;
 pub mod loss;
 pub mod reading;
+pub mod reserved;
 pub mod subject;
 pub mod units;

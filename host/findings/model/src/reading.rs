@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Subject;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{TimeSpan, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 /// Whether a value is ±9.9E37, which meters send for an input beyond their range (SCPI-1999, volume 1,
@@ -108,6 +108,8 @@ pub struct Observation {
     pub series: Vec<Series>,
 }
 
+impl_json!(Observation);
+
 impl Observation {
     /// How many readings there are, counting each row of each series.
     pub fn len(&self) -> usize {
@@ -176,27 +178,6 @@ impl Observed {
         let untimed = series.iter().filter(|one| one.times.len() < one.values.len()).map(|_| self.time);
         let timed = series.iter().flat_map(|one| one.times.iter().copied());
         readings.iter().map(|one| one.time.unwrap_or(self.time)).chain(untimed).chain(timed)
-    }
-}
-
-/// The name of the attribute that marks a reading as imported from an earlier system.
-pub const IMPORTED: &str = "inquisitor:imported";
-
-/// The name of the attribute that marks a series whose sensor reports only changes.
-pub const HOLDS: &str = "inquisitor:holds";
-
-/// The name of the attribute that names a reading's [channel](crate::subject).
-pub const CHANNEL: &str = "inquisitor:channel";
-/// The name of the attribute that says how many channels of the quantity the instrument has at least.
-pub const CHANNEL_COUNT: &str = "inquisitor:channels";
-/// The name of the attribute that marks a text as the reason why its channel has no value.
-pub const MISSING: &str = "inquisitor:missing";
-
-/// Returns the channel that these attributes name.
-pub fn channel_in(attributes: &BTreeMap<String, Value>) -> Option<&str> {
-    match attributes.get(CHANNEL)? {
-        Value::Text(name) => Some(name),
-        _ => None,
     }
 }
 

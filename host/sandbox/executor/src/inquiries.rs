@@ -7,6 +7,7 @@ use inquisitor_journal::execution::Lost;
 use inquisitor_journal::{AttemptStore, Inquiry};
 use inquisitor_manifest::plan::memory_of;
 use inquisitor_values::InquiryId;
+use inquisitor_values::json::Json as _;
 use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
@@ -54,7 +55,7 @@ async fn read(store: &dyn AttemptStore, id: &InquiryId) -> Result<(Arc<Inquiry>,
     match store.inquiry(id).await {
         Ok(Some(mut inquiry)) => {
             (inquiry.steps, inquiry.interim) = Default::default();
-            let memory = serde_json::to_vec(&inquiry.plan).map_or(0, |plan| memory_of(&plan));
+            let memory = inquiry.plan.to_json().map_or(0, |plan| memory_of(&plan));
             Ok((Arc::new(inquiry), memory))
         }
         Ok(None) => Err(Lost::new(format!("the inquiry {id} is not known there"))),

@@ -3,13 +3,7 @@
 use inquisitor_model::cause::Cause;
 use inquisitor_model::loss::{Loss, Part};
 use inquisitor_model::reading::{Observation, Reading, Value};
-use inquisitor_values::Timestamp;
-
-/// The attributes that mark a text reading as the report of a loss. `docs/reference/contract.md` describes
-/// them.
-const FROM: &str = "inquisitor:lost-from";
-const UNTIL: &str = "inquisitor:lost-until";
-const ROW: &str = "inquisitor:lost-row";
+use inquisitor_model::reserved::{ReportedLoss, Reserved};
 
 /// Removes the readings that report a loss, and returns those losses.
 pub(crate) fn take_reported(observation: &mut Observation) -> Vec<Loss> {
@@ -22,15 +16,9 @@ pub(crate) fn take_reported(observation: &mut Observation) -> Vec<Loss> {
 
 fn reported(reading: &Reading) -> Option<Loss> {
     let Value::Text(message) = &reading.value else { return None };
-    let time = |name: &str| match reading.attributes.get(name)? {
-        Value::Integer(time) => Some(Timestamp::from_nanos(*time)),
-        _ => None,
-    };
-    let from = time(FROM)?;
-    let until = time(UNTIL)?;
-    let is_row = from == until || reading.attributes.get(ROW) == Some(&Value::Boolean(true));
+    let ReportedLoss { from, until, is_row } = Reserved(&reading.attributes).loss()?;
     let what = if is_row { Part::Message } else { Part::Window };
-    Some(Loss::new(what, from.min(until), from.max(until), Cause::Reported { message: message.clone() }))
+    Some(Loss::new(what, from, until, Cause::Reported { message: message.clone() }))
 }
 
 /// Shortens the cause of each loss, and limits the number of entries for lost rows. The losses need these

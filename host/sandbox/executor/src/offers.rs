@@ -1,16 +1,11 @@
 //! Reads the list of values that a device offers, which a plugin gives for a step with the parameter `list`.
 
 use inquisitor_model::reading::{Observation, Reading, Value};
+use inquisitor_model::reserved::{Offered, Reserved};
 use serde::Serialize;
 
 /// The step parameter that asks a plugin for its list.
 pub const LIST: &str = "list";
-
-/// The attributes that make a text reading an offer. `docs/reference/contract.md` describes them.
-const ENTRY: &str = "inquisitor:offer";
-const VALUE: &str = "inquisitor:offer-value";
-const UNIT: &str = "inquisitor:offer-unit";
-const NOTE: &str = "inquisitor:offer-note";
 
 /// One value that a device offers.
 #[derive(Debug, PartialEq, Serialize)]
@@ -33,16 +28,13 @@ pub fn among(observation: &Observation) -> Vec<Offer> {
 }
 
 fn offer(reading: &Reading) -> Option<Offer> {
-    let text = |value: Option<&Value>| match value {
-        Some(Value::Text(text)) => Some(text.clone()),
-        _ => None,
-    };
-    let attribute = |name: &str| reading.attributes.get(name);
+    let Value::Text(name) = &reading.value else { return None };
+    let Offered { entry, value, unit, note } = Reserved(&reading.attributes).offer()?;
     Some(Offer {
-        name: text(Some(&reading.value))?,
-        entry: serde_json::from_str(&text(attribute(ENTRY))?).ok()?,
-        value: attribute(VALUE).and_then(Value::as_f64),
-        unit: text(attribute(UNIT)),
-        note: text(attribute(VALUE)).or_else(|| text(attribute(NOTE))),
+        name: name.clone(),
+        entry,
+        value,
+        unit: unit.map(str::to_owned),
+        note: note.map(str::to_owned),
     })
 }

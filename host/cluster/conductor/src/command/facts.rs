@@ -5,9 +5,9 @@ use bytes::Bytes;
 use inquisitor_journal::{Attached, StepRecord, StepResult};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Tenant;
+use inquisitor_values::json::Json;
 use inquisitor_values::{Digest, Timestamp};
 use itertools::Itertools as _;
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
@@ -124,7 +124,7 @@ pub(crate) fn record_json(record: &StepRecord) -> Result<Bytes> {
     if record.memory.is_none()
         && record.judge.is_none()
         && record.files.is_empty()
-        && let Ok(json) = serde_json::to_vec(record)
+        && let Ok(json) = record.to_json()
     {
         return Ok(json.into());
     }
@@ -132,16 +132,16 @@ pub(crate) fn record_json(record: &StepRecord) -> Result<Bytes> {
 }
 
 /// Serializes a value as JSON, and checks that the JSON can be deserialized again.
-pub(crate) fn to_json<T: Serialize + DeserializeOwned>(what: &str, value: &T) -> Result<Bytes> {
+pub(crate) fn to_json<T: Json>(what: &str, value: &T) -> Result<Bytes> {
     let cannot = |error: serde_json::Error| {
         ConductorError::Command(format!(
             "{what} has no JSON, perhaps for a number that is not finite: {error}"
         ))
     };
-    let bytes = serde_json::to_vec(value).map_err(cannot)?;
+    let bytes = value.to_json().map_err(cannot)?;
     // serde_json silently writes a non-finite number as null. Read the JSON back, so that the failure happens
     // here and not later, where it would stop a member.
-    serde_json::from_slice::<T>(&bytes).map_err(cannot)?;
+    T::from_json(&bytes).map_err(cannot)?;
     Ok(bytes.into())
 }
 

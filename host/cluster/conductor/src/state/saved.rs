@@ -8,11 +8,11 @@ use inquisitor_policy::{Bounds, SECRET_PREFIX};
 use inquisitor_values::Timestamp;
 use serde::de::DeserializeOwned;
 
-use crate::error::Result;
+use crate::error::{ConductorError, Result};
 use crate::state::keys::text_key;
 use crate::state::rows::{ReadRows as _, View};
 use crate::state::table::{Row, Table};
-use crate::storage::encoding::{decode, decode_json};
+use crate::storage::encoding::decode;
 use crate::storage::vault::Vault;
 
 /// Extracts the tenant and the name from the key of a saved value.
@@ -78,7 +78,9 @@ pub(crate) fn list<T: DeserializeOwned>(
     let mut all = Vec::new();
     for Saved { tenant, name, at, value } in stored(view, kind, within)? {
         if let Some(json) = value.open(&view.vault) {
-            all.push(Saved { tenant, name, at, value: decode_json(kind.name(), json.as_bytes())? });
+            let value =
+                serde_json::from_str(&json).map_err(|error| ConductorError::damaged(kind.name(), error))?;
+            all.push(Saved { tenant, name, at, value });
         }
     }
     Ok(all)

@@ -1,6 +1,7 @@
 //! The encoding of rows and log entries in files: postcard, and JSON for data that are also read outside the
 //! conductor.
 
+use inquisitor_values::json::Json;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -14,6 +15,6 @@ pub(crate) fn decode<T: DeserializeOwned>(what: &str, bytes: &[u8]) -> Result<T>
     postcard::from_bytes(bytes).map_err(|error| ConductorError::damaged(what, error))
 }
 
-pub(crate) fn decode_json<T: DeserializeOwned>(what: &str, bytes: &[u8]) -> Result<T> {
-    serde_json::from_slice(bytes).map_err(|error| ConductorError::damaged(what, error))
+pub(crate) fn decode_json<T: Json>(what: &str, bytes: &[u8]) -> Result<T> {
+    T::from_json(bytes).map_err(|error| ConductorError::damaged(what, error))
 }

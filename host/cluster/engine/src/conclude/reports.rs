@@ -6,7 +6,7 @@ use inquisitor_journal::{BASIS, InlineReports, Journal};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_report::ReportInput;
 use inquisitor_values::Digest;
-use serde::Serialize;
+use inquisitor_values::json::Json;
 use tokio::sync::mpsc;
 
 use crate::error::EngineError;
@@ -90,11 +90,11 @@ pub(crate) fn render(
 }
 
 /// Sends the basis of a finding through the report channel, as a JSON file that follows the reports.
-pub(crate) fn send_basis(basis: &impl Serialize, to: &mpsc::Sender<Report>) -> Result<(), EngineError> {
+pub(crate) fn send_basis(basis: &impl Json, to: &mpsc::Sender<Report>) -> Result<(), EngineError> {
     let failed =
         |error: serde_json::Error| EngineError::Report { name: BASIS.to_owned(), message: error.to_string() };
     // Ignore a send error. The receiver is dropped only if it has failed, and it reports that failure itself.
-    let _ = to.blocking_send((BASIS.to_owned(), serde_json::to_vec(basis).map_err(failed)?));
+    let _ = to.blocking_send((BASIS.to_owned(), basis.to_json().map_err(failed)?));
     Ok(())
 }
 

@@ -11,6 +11,7 @@ use inquisitor_journal::{Command, Inquiry, JournalError, Present};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::alarm::Transition;
 use inquisitor_model::finding::{Decision, Finding, Remark, State, SubjectState, Verdict};
+use inquisitor_values::json::Json as _;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio_util::sync::CancellationToken;
 
@@ -157,11 +158,7 @@ impl Concluder {
             // waiting, because the thread uses the memory until then.
             let _held = held;
             let finding = history.update(&plan, occasion, stop);
-            let json = if wants_present {
-                finding.as_ref().and_then(|one| serde_json::to_vec(one).ok())
-            } else {
-                None
-            };
+            let json = if wants_present { finding.as_ref().and_then(|one| one.to_json().ok()) } else { None };
             (history, finding, json)
         };
         let (mut history, finding, json) = self.draw(draw, stop.cancelled()).await?;

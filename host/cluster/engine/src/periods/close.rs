@@ -4,6 +4,7 @@ use inquisitor_journal::lineage::{
     Chunks, ClosedPeriod, LineageChange, Period, PeriodFinding, StoredReadings,
 };
 use inquisitor_model::finding::Remark;
+use inquisitor_values::json::Json as _;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio::sync::mpsc;
 
@@ -44,7 +45,8 @@ pub(super) async fn close(
     let encode = move || {
         let own = Encoded::of(&readings.filtered(|time| !later.contains(&time)), format)?;
         let rest = Encoded::of(&readings.filtered(|time| later.contains(&time)), format)?;
-        Ok::<_, EngineError>((own, rest, serde_json::to_string(&finding).map_err(problem)?))
+        let json = String::from_utf8(finding.to_json().map_err(problem)?).map_err(problem)?;
+        Ok::<_, EngineError>((own, rest, json))
     };
     let (own, rest, json) =
         concluder.executor.host().threads.spawn_blocking(encode).await.map_err(problem)??;

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use inquisitor_codec::archive::{Archive, Provenance, Shape};
 use inquisitor_journal::Journal;
 use inquisitor_journal::lineage::Chunk;
-use inquisitor_model::reading::{IMPORTED, Observed, Value};
+use inquisitor_model::reading::{Observed, Value};
+use inquisitor_model::reserved::IMPORTED;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::{InquiryId, Timestamp};
 

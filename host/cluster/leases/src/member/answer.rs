@@ -8,6 +8,7 @@ use inquisitor_journal::JournalError;
 use inquisitor_peer::{
     Body, Credentials, Payload, PeerIdentity, Refusal, Request, Response, Tunnel, WorkerHandler,
 };
+use inquisitor_values::json::Json as _;
 use inquisitor_values::{DataFormat, Digest, InquiryId};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -64,7 +65,7 @@ impl WorkerService {
                 if let Some(inquiry) = &mut inquiry {
                     (inquiry.steps, inquiry.interim) = Default::default();
                 }
-                encode(&inquiry)
+                inquiry.to_json().map(Payload::from).map_err(failed)
             }
             protocol::SECRETS => {
                 let id: InquiryId = decode(body).await?;

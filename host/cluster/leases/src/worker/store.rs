@@ -8,6 +8,7 @@ use bytes::Bytes;
 use inquisitor_journal::{AttemptStore, Inquiry, JournalError};
 use inquisitor_peer::{Call, Channel, Class};
 use inquisitor_policy::SECRET_PREFIX;
+use inquisitor_values::json::Json as _;
 use inquisitor_values::{DataFormat, Digest, InquiryId, MAX_BLOB_BYTES};
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -79,7 +80,8 @@ impl AttemptStore for LeaderStore {
     }
 
     async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
-        let mut inquiry: Option<Inquiry> = decode(&self.ask(protocol::INQUIRY, id).await?)?;
+        let mut inquiry =
+            Option::<Inquiry>::from_json(&self.ask(protocol::INQUIRY, id).await?).map_err(unreadable)?;
         if let Some(Inquiry { bounds, .. }) = &mut inquiry
             && self.format() >= DataFormat::V9
             && bounds.secrets.iter().flatten().any(|name| name.starts_with(SECRET_PREFIX))
@@ -108,8 +110,11 @@ impl AttemptStore for LeaderStore {
 }
 
 fn decode<T: DeserializeOwned>(json: &[u8]) -> Result<T, JournalError> {
-    serde_json::from_slice(json)
-        .map_err(|error| JournalError::Storage(format!("the leader's answer cannot be read: {error}")))
+    serde_json::from_slice(json).map_err(unreadable)
+}
+
+fn unreadable(error: impl std::fmt::Display) -> JournalError {
+    JournalError::Storage(format!("the leader's answer cannot be read: {error}"))
 }
 
 fn unavailable(why: impl std::fmt::Display) -> JournalError {

@@ -21,6 +21,7 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_report::appendix;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_sources::without_tenant;
+use inquisitor_values::json::Json as _;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 pub use self::error::ExportError;
@@ -163,7 +164,7 @@ impl Export<'_> {
                 None => self.conductor.artifact(self.id, &artifact.digest).await?,
             };
             if artifact.name == BASIS && period.is_some() {
-                let basis: PeriodBasis = serde_json::from_slice(&bytes)?;
+                let basis = PeriodBasis::from_json(&bytes)?;
                 ends.extend(basis.earlier.iter().map(|earlier| earlier.until));
                 edits = basis.edits;
             }
@@ -187,7 +188,7 @@ impl Export<'_> {
     /// Adds the manifest, the plan and the plugins.
     async fn question(&mut self) -> Result<Plan> {
         let json = self.conductor.stored_plan(self.id).await?.ok_or(ExportError::Removed)?;
-        let plan: Plan = serde_json::from_slice(&json)?;
+        let plan = Plan::from_json(&json)?;
         self.members.add(layout::PLAN, json).await?;
         let inquiry = self.conductor.definition(self.id).await?.ok_or(ExportError::Removed)?;
         self.blob(layout::MANIFEST.to_owned(), &inquiry.manifest).await?;
@@ -220,7 +221,7 @@ impl Export<'_> {
             {
                 after = (last.round, last.attempt);
                 for stored in page {
-                    let record: StepRecord = serde_json::from_slice(&stored.json)?;
+                    let record = StepRecord::from_json(&stored.json)?;
                     if closed.is_none_or(|closed| record.started < closed) {
                         let attempt = Attempt { step, round: stored.round, attempt: stored.attempt };
                         self.members.add(attempt.path(), stored.json.clone()).await?;

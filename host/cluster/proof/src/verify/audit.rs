@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use inquisitor_ledger::Hash;
 use inquisitor_resources::blocking::spawn_blocking;
-use serde::de::DeserializeOwned;
+use inquisitor_values::json::Json;
 
 use super::verification::{Difference, Outcome, Verification};
 use crate::archive::Bundle;
@@ -106,8 +106,8 @@ impl Audit {
 }
 
 /// Parses the JSON of a member.
-pub(super) fn parse<T: DeserializeOwned>(path: &str, bytes: &[u8]) -> Result<T> {
-    serde_json::from_slice(bytes).map_err(|error| unreadable(path, error))
+pub(super) fn parse<T: Json>(path: &str, bytes: &[u8]) -> Result<T> {
+    T::from_json(bytes).map_err(|error| unreadable(path, error))
 }
 
 pub(super) fn unreadable(path: &str, error: impl std::fmt::Display) -> Difference {

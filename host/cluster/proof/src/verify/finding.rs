@@ -6,8 +6,9 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_model::finding::{Decision, Finding, RULES, SAME_FIGURES_SINCE, Verdict};
 use inquisitor_report::wording::{self, Reader, answer};
 use inquisitor_report::{Audience, Times};
+use inquisitor_values::json::Json as _;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::audit::{Audit, Result, compute, parse, unreadable};
 use super::compare::first_difference;
@@ -145,7 +146,9 @@ fn compare(audit: &mut Audit, recorded: &Recorded, drawn: Finding, times: &Times
         subject.verdict_now = Some(drawn.verdict);
         subject.reason = reason(&drawn, Reader::new(Audience::Manifest, times));
     }
-    let mut drawn = figures(json!(Finding { rules: recorded.head.rules, ..drawn }));
+    let json = Finding { rules: recorded.head.rules, ..drawn }.to_json();
+    // A finding without JSON differs from every recorded one.
+    let mut drawn = figures(json.and_then(|json| Value::from_json(&json)).unwrap_or_default());
     if !has_details(&recorded.figures) {
         drawn = without_details(drawn);
     }

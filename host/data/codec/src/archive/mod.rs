@@ -6,7 +6,8 @@ mod encoding;
 
 use std::collections::{BTreeMap, HashMap};
 
-use inquisitor_model::reading::{IMPORTED, Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
+use inquisitor_model::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
+use inquisitor_model::reserved::Reserved;
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -42,7 +43,7 @@ pub struct Shape {
 impl Shape {
     /// Returns whether the readings were imported from an earlier system.
     pub fn is_imported(&self) -> bool {
-        self.attributes.contains_key(IMPORTED)
+        Reserved(&self.attributes).is_imported()
     }
 }
 

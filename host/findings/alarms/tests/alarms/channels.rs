@@ -10,7 +10,8 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Allowance, Derived, Requirement, Subject};
 use inquisitor_model::alarm::AlarmCause::{self, Above, NoData};
 use inquisitor_model::finding::{Decision, Finding, State, Verdict};
-use inquisitor_model::reading::{CHANNEL, CHANNEL_COUNT, MISSING, Observed, Reading, StepFailure, Value};
+use inquisitor_model::reading::{Observed, Reading, StepFailure, Value};
+use inquisitor_model::reserved::{CHANNEL, CHANNEL_COUNT, MISSING};
 use inquisitor_model::subject::Instruments as _;
 
 use crate::common::{MINUTE, SECOND, START, fridge, noise, of_readings, plan, rate, reading};

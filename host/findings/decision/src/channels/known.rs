@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::finding::Unjudged;
-use inquisitor_model::reading::{CHANNEL_COUNT, MISSING, Value};
+use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -200,14 +200,14 @@ fn runs_of_period(plan: &Plan, table: &Table<'_>) -> impl Iterator<Item = Row> {
 /// A belief knows no channels, and would see no hole.
 pub(crate) fn is_missed_poll(plan: &Plan, table: &Table<'_>, row: Row) -> bool {
     table.channel(row).is_some()
-        && table.attributes(row).get(MISSING) == Some(&Value::Boolean(true))
+        && Reserved(table.attributes(row)).is_missing()
         && is_watched(plan, names(table, row).1)
         && plan.belief.is_none()
 }
 
 /// Returns how many channels a row says that its quantity has at least.
 pub(super) fn stated_count(table: &Table<'_>, row: Row) -> usize {
-    table.attributes(row).get(CHANNEL_COUNT).and_then(Value::as_f64).map_or(0, |count| count as usize)
+    Reserved(table.attributes(row)).channel_count()
 }
 
 fn is_watched(plan: &Plan, id: &str) -> bool {

@@ -5,14 +5,12 @@ use std::ops::Range;
 use inquisitor_manifest::spec::{Term, WaveformFigure};
 use inquisitor_model::finding::Unjudged;
 use inquisitor_model::reading::{self, SAMPLE_INTERVAL};
+use inquisitor_model::reserved::Reserved;
 use inquisitor_values::Timestamp;
 
 use super::{Pairing, Selection, waveform};
 use crate::combination::{Part, Value};
 use crate::table::{self, Row};
-
-/// The attribute of a column that lacks some rows of its table. It is equal if the same rows are missing.
-const SKIPPED_ROWS: &str = "inquisitor:skipped-rows";
 
 /// Where the readings of a set were taken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -211,7 +209,7 @@ impl Pairing<'_> {
             return;
         }
         let attributes = table.attributes(rows[0]);
-        readings.skipped_rows = attributes.get(SKIPPED_ROWS);
+        readings.skipped_rows = Reserved(attributes).skipped_rows();
         readings.is_table |= attributes.contains_key(SAMPLE_INTERVAL);
         let are_repeated = !readings.is_table;
         let is_together =

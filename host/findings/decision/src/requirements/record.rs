@@ -1,7 +1,7 @@
 //! The readings of one quantity from one instrument or channel, in the form that the decision rule uses.
 
 use inquisitor_manifest::spec::{Axiom, Requirement, Substrate};
-use inquisitor_model::reading::{self, HOLDS};
+use inquisitor_model::reserved::Reserved;
 use inquisitor_model::units::Converter;
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -125,15 +125,10 @@ impl<'t, 'a> Record<'t, 'a> {
         let record = |(subject, trace): (&'t str, Trace<'t>)| {
             let id = table.instruments[trace.instrument as usize];
             let is_table = |source: &Substrate| source.is_read_again() || !source.blobs().is_empty();
-            let first = trace.points().first();
-            let is_marked = |attribute: &str| {
-                first.is_some_and(|first| {
-                    table.attributes(first.row).get(attribute) == Some(&reading::Value::Boolean(true))
-                })
-            };
+            let reserved = trace.points().first().map(|first| Reserved(table.attributes(first.row)));
             let reads_table =
                 table.reads_record[trace.instrument as usize] && plan.source_of_id(id).is_some_and(is_table);
-            let has_rows = reads_table || is_marked(reading::IMPORTED);
+            let has_rows = reads_table || reserved.is_some_and(Reserved::is_imported);
             let is_untimed = clock.is_none()
                 && asked.from.or(asked.until).is_none()
                 && trace.between_readings.is_none()
@@ -149,7 +144,7 @@ impl<'t, 'a> Record<'t, 'a> {
                 plan.instruments.get(id).and_then(|planned| planned.probe_interval).filter(|_| is_repeated);
             let interval = probe_interval.or(trace.sampling_interval).or(shortest);
             let by_default = interval.map_or(LONGEST_GAP, |interval| interval * INTERVALS_SEEN);
-            let holds = is_marked(HOLDS);
+            let holds = reserved.is_some_and(Reserved::holds);
             // For a finished record that reports only changes, the longest silence in the record is the
             // default `max_gap`.
             let silences = || trace.points().pairs().map(|pair| pair[0].time.abs_diff(pair[1].time));

@@ -21,7 +21,7 @@ mod subject_reason;
 mod unjudged;
 
 use inquisitor_manifest::spec::InputValue;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{TimeSpan, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 pub use self::advice::*;
@@ -127,6 +127,8 @@ pub const RULES: u32 = 6;
 /// The oldest version of the rules that gives the same plans, rows, numbers and decisions as [`RULES`].
 /// Version 6 pairs readings by step and by row, and doubts readings after a step that failed to set a device.
 pub const SAME_FIGURES_SINCE: u32 = 6;
+
+impl_json!(Finding);
 
 impl Finding {
     /// Returns the current state of each subject (such as an instrument) under each requirement. Empty unless

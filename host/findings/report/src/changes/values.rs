@@ -7,13 +7,11 @@ use inquisitor_decision::numbers::Numbers;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Calibration, Substrate};
 use inquisitor_model::format::plain;
-use inquisitor_model::reading::{Observed, Value};
+use inquisitor_model::reading::Observed;
+use inquisitor_model::reserved::{Change, Reserved};
 
 use super::runs::{Extremes, Run, extremes, runs};
 
-/// The attributes with which a reading declares that its value was generated or changed.
-/// `docs/reference/contract.md` describes them.
-const DECLARING: [&str; 4] = ["simulated", "inquisitor:gain", "inquisitor:offset", "inquisitor:changed"];
 /// The maximum number of distinct changes listed for a quantity. A limit is needed because a plugin may
 /// declare a different offset for each reading. The reported minimum and maximum still cover all changed
 /// readings.
@@ -30,9 +28,7 @@ pub(super) fn generated(plan: &Plan) -> Vec<(String, String)> {
 }
 
 pub(super) fn declares(run: &Run<'_>) -> bool {
-    DECLARING
-        .iter()
-        .any(|name| run.attributes.get(*name).is_some_and(|value| *value != Value::Boolean(false)))
+    Reserved(run.attributes).change().is_some()
 }
 
 #[derive(Default)]
@@ -47,14 +43,15 @@ struct Declared {
 
 pub(super) fn declared(observed: &[Observed]) -> Vec<(String, String)> {
     let mut all: BTreeMap<_, Declared> = BTreeMap::new();
-    for run in runs(observed).filter(declares) {
-        let [simulated, gain, offset, other] = DECLARING.map(|name| run.attributes.get(name));
-        let [gain, offset] = [gain, offset].map(|value| value?.as_f64());
+    for run in runs(observed) {
+        let Some(Change { is_simulated, gain, offset, other }) = Reserved(run.attributes).change() else {
+            continue;
+        };
         let parts = [
-            (simulated == Some(&Value::Boolean(true))).then(|| "simulated, not measured".to_owned()),
+            is_simulated.then(|| "simulated, not measured".to_owned()),
             gain.map(|gain| format!("multiplied by {}", plain(gain))),
             offset.map(|offset| format!("shifted by {}", plain(offset))),
-            if let Some(Value::Text(how)) = other { Some(how.clone()) } else { None },
+            other.map(str::to_owned),
         ];
         let Some(way) = parts.into_iter().flatten().reduce(|a, b| format!("{a} and {b}")) else { continue };
         let known = all.entry(run.of).or_default();

@@ -9,7 +9,8 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_model::alarm::{AlarmCause, Incident};
 use inquisitor_model::call::LogLevel;
 use inquisitor_model::finding::Remark;
-use inquisitor_model::reading::{Value, channel_in};
+use inquisitor_model::reading::Value;
+use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::text::cut;
 use inquisitor_values::{InquiryId, TimeSpan};
@@ -100,7 +101,7 @@ fn failure_in(record: &StepRecord, plan: &Plan, incident: &Incident) -> Option<S
             observation.readings.iter().find_map(|reading| {
                 let Value::Text(why) = &reading.value else { return None };
                 let is_own = reading.quantity == incident.quantity
-                    && plan.channel_name(id, channel_in(&reading.attributes)?) == *subject;
+                    && plan.channel_name(id, Reserved(&reading.attributes).channel()?) == *subject;
                 if is_own { Some(why.clone()) } else { None }
             })
         }

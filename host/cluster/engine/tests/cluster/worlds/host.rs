@@ -10,7 +10,8 @@ use inquisitor_journal::lineage::{Chunks, LineageChange, Succession, Takeover};
 use inquisitor_journal::{AttemptStore as _, Command, Journal as _, LineageStore as _, PresentSource as _};
 use inquisitor_model::alarm::{Alarm, AlarmCause, Pause, Signature};
 use inquisitor_model::finding::{Finding, Verdict};
-use inquisitor_model::reading::{self, channel_in};
+use inquisitor_model::reading;
+use inquisitor_model::reserved::Reserved;
 use inquisitor_runtime::Runtime;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use tempfile::TempDir;
@@ -206,7 +207,8 @@ impl Host {
             .unwrap();
         let series = reader.read(journal, always, u64::MAX).await.unwrap();
         let finding = journal.inquiry(&id).await.unwrap().unwrap().interim.unwrap().finding;
-        let own = series.entries().filter(|entry| channel_in(&entry.shape.attributes) != Some(NEIGHBOUR));
+        let own =
+            series.entries().filter(|entry| Reserved(&entry.shape.attributes).channel() != Some(NEIGHBOUR));
         let (imported, measured): (Vec<_>, Vec<_>) = own.partition(|entry| entry.shape.is_imported());
         Record {
             series: measured

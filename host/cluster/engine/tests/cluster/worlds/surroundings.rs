@@ -14,7 +14,8 @@ use inquisitor_journal::{
 };
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::finding::{Finding, State, SubjectFinding};
-use inquisitor_model::reading::{CHANNEL, Observation, Series, Value};
+use inquisitor_model::reading::{Observation, Series, Value};
+use inquisitor_model::reserved::CHANNEL;
 use inquisitor_values::{Failure, InquiryId, Timestamp};
 use tokio::sync::Notify;
 use tokio::time::Instant;

@@ -8,7 +8,7 @@ use inquisitor_conductor::Summary;
 use inquisitor_engine::{Revisions, SeriesReader};
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_model::finding::Finding;
-use inquisitor_model::reading::channel_in;
+use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_model::units::Converter;
 use inquisitor_values::TimeSpan;
@@ -125,7 +125,7 @@ impl Found {
         for run in entries.chunk_by(|one, next| std::ptr::eq(one.shape, next.shape)) {
             let shape = run[0].shape;
             self.add_run(watch, shape.instrument.clone(), run)?;
-            if let Some(channel) = channel_in(&shape.attributes) {
+            if let Some(channel) = Reserved(&shape.attributes).channel() {
                 let name = watch.revisions.newest.plan.channel_name(&shape.instrument, channel);
                 self.add_run(watch, name, run)?;
             }

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use inquisitor_codec::archive::Archive;
 use inquisitor_engine::Revisions;
-use inquisitor_model::reading::channel_in;
+use inquisitor_model::reserved::Reserved;
 use inquisitor_resources::shares::Share;
 use parquet::basic::Compression;
 use parquet::data_type::{ByteArray, ByteArrayType, DataType, DoubleType, Int64Type};
@@ -113,7 +113,7 @@ fn add_group(
     add_column::<Int64Type>(&mut group, all().map(|one| Some(one.time.as_nanos())))?;
     add_column::<ByteArrayType>(
         &mut group,
-        all().map(|one| channel_in(&one.shape.attributes).and_then(text)),
+        all().map(|one| Reserved(&one.shape.attributes).channel().and_then(text)),
     )?;
     group.close().map(drop)
 }

@@ -9,7 +9,7 @@ use futures::stream::{self, BoxStream};
 use futures::{FutureExt as _, StreamExt as _};
 use inquisitor_api_types::readings::ReadingItem;
 use inquisitor_manifest::plan::Plan;
-use inquisitor_model::reading::CHANNEL;
+use inquisitor_model::reserved::CHANNEL;
 use inquisitor_report::csv::no_formula;
 use jiff::tz::TimeZone;
 use tokio::sync::mpsc;
