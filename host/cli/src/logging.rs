@@ -20,7 +20,6 @@ use crate::args::{Cli, Command, LogFormat};
 use crate::environment::TRACES_HEADERS;
 use crate::secret::Secret;
 use crate::settings::Settings;
-
 use json::JsonLines;
 pub(crate) use traces::Across;
 use traces::Traces;
@@ -151,47 +150,71 @@ fn filter(text: &str) -> anyhow::Result<EnvFilter> {
     // messages many times a second while a member is down. The conductor reports such an outage once instead.
     // Database clients are limited to warnings, because they log the server's responses, which may contain
     // secrets.
-    let own = |part: &str| match part.trim() {
-        "info" => "warn,inquisitor=info,openraft=off".to_owned(),
-        "warn" => "warn,openraft=off".to_owned(),
-        part => with_related_crates(part, &text),
-    };
-    let text = text.split(',').map(own).collect::<Vec<_>>().join(",");
+    // Of two directives for one target, the later one counts. So those for related targets come first.
+    let mut related = Vec::new();
+    let mut stated = Vec::new();
+    for directive in text.split(',').map(str::trim) {
+        match directive {
+            "info" => stated.push("warn,inquisitor=info,openraft=off".to_owned()),
+            "warn" => stated.push("warn,openraft=off".to_owned()),
+            _ => {
+                related.extend(for_related_targets(directive, &text));
+                stated
+                    .extend(std::iter::successors(Some(directive.to_owned()), |last| for_moved_module(last)));
+            }
+        }
+    }
+    let text = [related, stated].concat().join(",");
     let text = if text.contains("tokio_postgres") { text } else { format!("{text},tokio_postgres=warn") };
     EnvFilter::builder()
         .parse(&text)
         .map_err(|_| anyhow::anyhow!("write a level, or directives such as `warn,inquisitor_runtime=debug`"))
 }
 
-/// Pairs each crate with its related crates. A log level for the crate also applies to the related crates,
+/// Pairs each target with its related targets. A log level for the target also applies to the related targets,
 /// because operators see them as one part of the host.
-const RELATED_CRATES: [(&str, &[&str]); 2] = [
+const RELATED_TARGETS: [(&str, &[&str]); 4] = [
+    ("inquisitor_app", &["inquisitor_access"]),
     ("inquisitor_engine", &["inquisitor_executor"]),
+    ("inquisitor_engine::series", &["inquisitor_engine::archiver"]),
     ("inquisitor_server", &["inquisitor_app", "inquisitor_notices", "inquisitor_pages"]),
 ];
 
-/// Returns the directive, followed by a directive with the same level for each related crate. Crates that
-/// `filter` already mentions are skipped.
-fn with_related_crates(directive: &str, filter: &str) -> String {
-    let mut directives = directive.to_owned();
+/// Pairs the beginning of a target in a filter for an earlier release with the beginning that replaces it. The first
+/// row that fits counts, and its result may fit another row.
+const MOVED_MODULES: [(&str, &str); 11] = [
+    ("inquisitor::client", "inquisitor_client"),
+    ("inquisitor::controller", "inquisitor_controller"),
+    ("inquisitor_app::error", "inquisitor_access::error"),
+    ("inquisitor_app::gate", "inquisitor_access::gate"),
+    ("inquisitor_app::people", "inquisitor_access::people"),
+    ("inquisitor_app::provider", "inquisitor_access::provider"),
+    ("inquisitor_engine::series::archiver", "inquisitor_engine::archiver"),
+    ("inquisitor_server::notices", "inquisitor_notices"),
+    ("inquisitor_server::pages", "inquisitor_pages"),
+    ("inquisitor_server::setup", "inquisitor_pages::setup"),
+    ("inquisitor_server::", "inquisitor_app::"),
+];
+
+/// Returns a directive with the same level for each related target, and for the targets that are related to those.
+/// Targets that `filter` already mentions are skipped.
+fn for_related_targets(directive: &str, filter: &str) -> Vec<String> {
+    let mut directives = Vec::new();
     if let Some((target, level)) = directive.split_once('=')
-        && let Some((_, related)) = RELATED_CRATES.iter().find(|(name, _)| *name == target)
+        && let Some((_, related)) = RELATED_TARGETS.iter().find(|(name, _)| *name == target)
     {
         for name in related.iter().filter(|name| !filter.contains(**name)) {
-            directives.push_str(&format!(",{name}={level}"));
+            let added = format!("{name}={level}");
+            directives.extend(for_related_targets(&added, filter));
+            directives.push(added);
         }
     }
-    // A filter that was written for an earlier release may name a module of `inquisitor_server` that is now
-    // in another crate. Add a directive for the module's current path.
-    if let Some(rest) = directive.strip_prefix("inquisitor_server::") {
-        let moved = match rest.split([':', '=', '[']).next() {
-            Some("notices" | "pages") => format!("inquisitor_{rest}"),
-            Some("setup") => format!("inquisitor_pages::{rest}"),
-            _ => format!("inquisitor_app::{rest}"),
-        };
-        directives.push_str(&format!(",{moved}"));
-    }
     directives
+}
+
+/// If the directive names a module that has moved, returns the directive for the module's new path.
+fn for_moved_module(directive: &str) -> Option<String> {
+    MOVED_MODULES.iter().find_map(|(old, new)| Some(format!("{new}{}", directive.strip_prefix(old)?)))
 }
 
 #[cfg(test)]
@@ -221,7 +244,26 @@ mod tests {
         let filtered =
             filter("inquisitor_server::notices=off,inquisitor_server::gate=debug").unwrap().to_string();
         assert!(filtered.contains("inquisitor_notices=off"), "{filtered}");
-        assert!(filtered.contains("inquisitor_app::gate=debug"), "{filtered}");
+        assert!(filtered.contains("inquisitor_access::gate=debug"), "{filtered}");
+    }
+
+    #[test]
+    fn a_filter_for_an_old_target_reaches_the_new_target() {
+        for (old, new) in [
+            ("inquisitor_app=debug", "inquisitor_access=debug"),
+            ("inquisitor_server=debug", "inquisitor_access=debug"),
+            ("inquisitor_server=debug,inquisitor_app=off", "inquisitor_access=off"),
+            ("inquisitor_app::gate::refusals=off", "inquisitor_access::gate::refusals=off"),
+            ("inquisitor::client::events=debug", "inquisitor_client::events=debug"),
+            ("inquisitor_engine::series=debug", "inquisitor_engine::archiver=debug"),
+            (
+                "inquisitor_engine::series::archiver=off,inquisitor_engine::series=debug",
+                "inquisitor_engine::archiver=off",
+            ),
+        ] {
+            let filtered = filter(old).unwrap().to_string();
+            assert!(filtered.contains(new), "{old}: {filtered}");
+        }
     }
 
     #[test]

@@ -1,12 +1,11 @@
 //! The `inquisitor` command. It parses the command line and calls the subcommand's file in `commands/`.
 //!
 //! This crate does not decide how an inquiry runs; the engine does. Start reading at `args/` for the options,
-//! `host.rs` for how the parts are assembled in this process, and `client/` for requests to a host.
+//! `host.rs` for how the parts are assembled in this process, and `connection.rs` for the client of a host.
 
 mod args;
-mod client;
 mod commands;
-mod controller;
+mod connection;
 mod environment;
 mod exit;
 mod host;
@@ -49,7 +48,7 @@ fn main() -> ExitCode {
         Err(error) => {
             print::note(&format!("error: {error:#}"));
             let problem = match error.downcast_ref() {
-                Some(client::ClientError::Problem(problem)) => Some(&**problem),
+                Some(inquisitor_client::ClientError::Problem(problem)) => Some(&**problem),
                 _ => None,
             };
             print::error_document(cli.global.output, &error, problem);

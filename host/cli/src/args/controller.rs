@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use inquisitor_controller::Namespace;
 
 use crate::quantity::Period;
 
@@ -14,7 +15,7 @@ use crate::quantity::Period;
 pub(crate) struct Controller {
     /// A namespace to follow, and the tenant that owns its resources. Repeatable.
     #[arg(long, required = true, value_name = "NAMESPACE=TENANT", value_parser = mapping)]
-    pub(crate) namespace: Vec<(String, String)>,
+    pub(crate) namespace: Vec<Namespace>,
 
     /// Address of the Kubernetes API.
     #[arg(long, value_name = "URL", default_value = "https://kubernetes.default.svc", value_hint = ValueHint::Url)]
@@ -29,10 +30,10 @@ pub(crate) struct Controller {
     pub(crate) interval: Period,
 }
 
-fn mapping(text: &str) -> Result<(String, String), &'static str> {
+fn mapping(text: &str) -> Result<Namespace, &'static str> {
     match text.split_once('=') {
         Some((namespace, tenant)) if !namespace.is_empty() && !tenant.is_empty() => {
-            Ok((namespace.to_owned(), tenant.to_owned()))
+            Ok(Namespace { name: namespace.to_owned(), tenant: tenant.to_owned() })
         }
         _ => Err("write a namespace and its tenant, as in lab=lab-a"),
     }

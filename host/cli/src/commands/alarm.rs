@@ -3,13 +3,14 @@
 use std::process::ExitCode;
 
 use inquisitor_api_types::alarms::{Alarm, NewAcknowledgement};
+use inquisitor_client::Client;
 use inquisitor_model::format::{significant, with_unit};
 use reqwest::Method;
 
 use crate::args::Global;
 use crate::args::monitoring::{AlarmCommand, AlarmList};
 use crate::args::remote::Remote;
-use crate::client::Client;
+use crate::connection::connect;
 use crate::print;
 use crate::settings::Settings;
 use crate::table::{Table, fields, time};
@@ -20,7 +21,7 @@ pub(crate) async fn run(
     remote: &Remote,
     command: &AlarmCommand,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     match command {
         AlarmCommand::List(args) => list(global, &client, args).await?,
         AlarmCommand::Show { id } => {

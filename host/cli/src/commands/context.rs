@@ -14,7 +14,7 @@ use crate::args::context::{ContextCommand, ContextSet};
 use crate::secret::Secret;
 use crate::settings::{self, Settings};
 use crate::table::Table;
-use crate::{client, print};
+use crate::{connection, print};
 
 /// The maximum number of bytes to read when a key comes from standard input.
 const MAX_KEY: u64 = 4096;
@@ -81,7 +81,7 @@ fn list(global: &Global, settings: &Settings) -> anyhow::Result<()> {
 fn set(global: &Global, args: &ContextSet) -> anyhow::Result<()> {
     check_name(&args.name)?;
     if let Some(server) = &args.server {
-        client::address(server)?;
+        connection::address(server)?;
     }
     let key = args.key_stdin.then(key_from_stdin).transpose()?;
     let absolute = |path: &Path| std::path::absolute(path).with_context(|| path.display().to_string());

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::bail;
+use inquisitor_client::Client;
 use inquisitor_report::printable;
 use reqwest::Method;
 
-use crate::client::Client;
 use crate::new_file::NewFile;
 use crate::print;
 

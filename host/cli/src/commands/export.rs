@@ -4,6 +4,7 @@ use std::io::BufWriter;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
+use inquisitor_client::Client;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Period;
@@ -16,7 +17,6 @@ use super::download;
 use super::ledger::Source;
 use crate::args::proof::{Export, Stamping};
 use crate::args::remote::Remote;
-use crate::client::Client;
 use crate::new_file::NewFile;
 use crate::print;
 use crate::settings::{Settings, web_address};

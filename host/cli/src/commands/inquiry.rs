@@ -12,6 +12,7 @@ use inquisitor_api_types::inquiries::{
 };
 use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
 use inquisitor_api_types::rows::Pushed;
+use inquisitor_client::{Client, Following, HostEvent};
 use inquisitor_model::format::significant;
 use inquisitor_model::legacy::steps::without_outcome;
 use inquisitor_report::{Audience, printable};
@@ -23,8 +24,8 @@ use serde_json::{Value, json};
 use crate::args::client::{InquiryArgs, InquiryCommand, InquiryList, InquiryRemoval, Readings};
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
-use crate::client::{Client, Following, HostEvent};
 use crate::commands::{alarm, download, units, watch};
+use crate::connection::connect;
 use crate::settings::Settings;
 use crate::table::{Table, fields, time};
 use crate::{exit, input, print};
@@ -42,7 +43,7 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let reason =
         if let InquiryCommand::Cancel { reason, .. } = &args.command { reason.as_ref() } else { None };
-    let client = Client::new(&remote.because(reason), settings)?;
+    let client = connect(&remote.because(reason), settings)?;
     match &args.command {
         InquiryCommand::List(args) => list(global, &client, args).await?,
         InquiryCommand::Show { id } => return show(global, &client, id).await,
@@ -253,7 +254,7 @@ async fn events(
     let mut following = Following::new(client, id, after, follow);
     loop {
         let event = tokio::select! {
-            event = following.next() => event?,
+            event = following.next_event() => event?,
             _ = tokio::signal::ctrl_c() => return Ok(()),
         };
         match event {

@@ -4,13 +4,14 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use inquisitor_api_types::keys::{CreatedKey, Key, NewKey};
+use inquisitor_client::Client;
 use inquisitor_policy::Role;
 use reqwest::Method;
 
 use crate::args::client::{KeyArgs, KeyCommand, RoleName};
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
-use crate::client::Client;
+use crate::connection::connect;
 use crate::print;
 use crate::quantity::Period;
 use crate::settings::Settings;
@@ -22,7 +23,7 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &KeyArgs,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     match &args.command {
         KeyCommand::List => list(global, &client).await?,
         KeyCommand::Show { id } => {

@@ -10,7 +10,7 @@ use reqwest::Method;
 use crate::args::Global;
 use crate::args::monitoring::{PauseAdd, PauseCommand};
 use crate::args::remote::Remote;
-use crate::client::Client;
+use crate::connection::connect;
 use crate::print;
 use crate::settings::Settings;
 use crate::table::{Table, time};
@@ -21,7 +21,7 @@ pub(crate) async fn run(
     remote: &Remote,
     command: &PauseCommand,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     match command {
         PauseCommand::Add(args) => {
             let answer = client

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use inquisitor_api_types::periods::{Period, PeriodDetails, range_name};
+use inquisitor_client::Client;
 use inquisitor_model::format::counted;
 use inquisitor_report::{Audience, Summary};
 use inquisitor_values::InquiryId;
@@ -14,7 +15,7 @@ use super::download;
 use crate::args::monitoring::{PeriodCommand, WhichPeriod};
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
-use crate::client::Client;
+use crate::connection::connect;
 use crate::settings::Settings;
 use crate::table::{Table, time};
 use crate::{exit, print};
@@ -25,7 +26,7 @@ pub(crate) async fn run(
     remote: &Remote,
     command: &PeriodCommand,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     match command {
         PeriodCommand::List { id } => {
             let list = client.items(&["v1", "inquiries", id, "periods"], &[], None).await?;

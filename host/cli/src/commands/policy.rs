@@ -3,13 +3,14 @@
 use std::process::ExitCode;
 
 use inquisitor_api_types::inquiries::ValidationReport;
+use inquisitor_client::{ClientError, explained};
 use serde_json::json;
 
 use crate::args::Global;
 use crate::args::client::PolicyCommand;
 use crate::args::remote::Remote;
-use crate::client::{Client, ClientError, explained};
 use crate::commands::submit;
+use crate::connection::connect;
 use crate::settings::Settings;
 use crate::{exit, input, print};
 
@@ -21,7 +22,7 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let PolicyCommand::Explain { manifest } = command;
     let manifest = input::text(manifest)?;
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     let request =
         submit::request(&client, &manifest, &["v1", "inquiries"], &[("dry_run", "true".to_owned())])?;
     let (violations, remedies) = match client.answer(&request).await {

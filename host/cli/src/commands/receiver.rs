@@ -9,7 +9,7 @@ use reqwest::Method;
 use crate::args::Global;
 use crate::args::monitoring::{ReceiverArgs, ReceiverCommand};
 use crate::args::remote::Remote;
-use crate::client::Client;
+use crate::connection::connect;
 use crate::settings::Settings;
 use crate::table::{Table, time};
 use crate::{exit, input, print};
@@ -24,7 +24,7 @@ pub(crate) async fn run(
         ReceiverCommand::Set { reason, .. } | ReceiverCommand::Remove { reason, .. } => reason.as_ref(),
         _ => None,
     };
-    let client = Client::new(&remote.because(reason), settings)?;
+    let client = connect(&remote.because(reason), settings)?;
     let query = Vec::from_iter(args.tenant.clone().map(|name| ("tenant", name)));
     match &args.command {
         ReceiverCommand::List => {

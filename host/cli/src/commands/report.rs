@@ -10,7 +10,7 @@ use super::{download, period};
 use crate::args::Global;
 use crate::args::monitoring::{Report, WhichPeriod};
 use crate::args::remote::Remote;
-use crate::client::Client;
+use crate::connection::connect;
 use crate::settings::Settings;
 
 pub(crate) async fn run(
@@ -19,7 +19,7 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &Report,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     let [from, until, instrument] =
         [&args.from, &args.until, &args.instrument].map(|part| part.as_deref().unwrap_or_default());
     let which = WhichPeriod { id: args.id.clone(), period: range_name(from, until, instrument) };

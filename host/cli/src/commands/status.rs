@@ -9,14 +9,14 @@ use inquisitor_api_types::status::HostStatus;
 use super::raft::leader;
 use crate::args::Global;
 use crate::args::remote::Remote;
-use crate::client::Client;
+use crate::connection::connect;
 use crate::quantity::Period;
 use crate::settings::Settings;
 use crate::table::fields;
 use crate::{exit, print};
 
 pub(crate) async fn run(global: &Global, settings: &Settings, remote: &Remote) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     let answer = client.get(&["v1", "status"], &[]).await?;
     let status: HostStatus = answer.typed()?;
     print::result(global.output, &answer.value, || Ok(shown(client.server(), &status)))?;

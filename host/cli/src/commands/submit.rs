@@ -8,6 +8,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use inquisitor_api_types::inquiries::{INPUT_PREFIX, InquiryDetails, SubmittedInquiry, ValidationReport};
+use inquisitor_client::{Client, ClientError, JsonResponse, Request, explained};
 use inquisitor_folder::Folder;
 use inquisitor_manifest::pattern::folder_of;
 use inquisitor_manifest::spec::InputValue;
@@ -22,8 +23,8 @@ use serde_json::{Value, json};
 use crate::args::client::Submit;
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
-use crate::client::{Client, ClientError, JsonResponse, Request, explained};
 use crate::commands::{results, watch};
+use crate::connection::connect;
 use crate::settings::Settings;
 use crate::{exit, input, print};
 
@@ -34,7 +35,7 @@ pub(crate) async fn run(
     args: &Submit,
 ) -> anyhow::Result<ExitCode> {
     let manifest = input::text(&args.manifest)?;
-    let client = Client::new(&remote.because(args.reason.as_ref()), settings)?;
+    let client = connect(&remote.because(args.reason.as_ref()), settings)?;
     let files = if args.no_file { Files::new() } else { named_files(&manifest)? };
     let inputs =
         args.inputs.values()?.into_iter().map(|(name, value)| (format!("{INPUT_PREFIX}{name}"), value));

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use inquisitor_api_types::policy::{FileGrant, Policy};
 use inquisitor_api_types::tenants::{NewTenant, Stored, Tenant, TenantChange};
+use inquisitor_client::Client;
 use inquisitor_policy::Recordings;
 use reqwest::Method;
 use serde_json::Value;
@@ -14,7 +15,7 @@ use serde_json::Value;
 use crate::args::Global;
 use crate::args::client::{self, PolicyOptions, TenantArgs, TenantChange as Change, TenantCommand};
 use crate::args::remote::Remote;
-use crate::client::Client;
+use crate::connection::connect;
 use crate::settings::Settings;
 use crate::table::{Table, fields, time};
 use crate::{input, print};
@@ -25,7 +26,7 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &TenantArgs,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     match &args.command {
         TenantCommand::List => list(global, &client).await?,
         TenantCommand::Show { name } => {

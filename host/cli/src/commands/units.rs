@@ -1,12 +1,12 @@
 //! `inquisitor inquiry units`: the results of one procedure over all units that it has tested.
 
 use inquisitor_api_types::units::YieldReport;
+use inquisitor_client::Client;
 use inquisitor_model::format::{significant, unit};
 use reqwest::Method;
 
 use crate::args::Global;
 use crate::args::client::Units;
-use crate::client::Client;
 use crate::print;
 use crate::table::{Table, fields};
 

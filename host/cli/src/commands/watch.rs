@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use inquisitor_api_types::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
 use inquisitor_api_types::inquiries::{FindingDocument, InquiryDetails, Question};
+use inquisitor_client::{Client, Following, HostEvent, JsonResponse};
 use inquisitor_model::call::LogLevel;
 use inquisitor_report::{Audience, Summary, printable, shell_word};
 use inquisitor_values::InquiryId;
@@ -12,7 +13,6 @@ use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 
 use crate::args::{Global, Output};
-use crate::client::{Client, Following, HostEvent, JsonResponse};
 use crate::progress::{self, Progress};
 use crate::{exit, print};
 
@@ -42,7 +42,7 @@ pub(crate) async fn to_its_end(
         }
         let mut watched = Watched::default();
         let mut following = Following::new(client, id, None, true);
-        while let Some(event) = following.next().await? {
+        while let Some(event) = following.next_event().await? {
             if let Some(progress) = watched.progress(&event) {
                 display.show(&progress);
                 if let Progress::StepStarted { step } = &progress

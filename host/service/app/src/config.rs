@@ -4,11 +4,11 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use inquisitor_access::provider::ProviderConfig;
 use inquisitor_peer::Credentials;
 use inquisitor_policy::Retention;
 
 use crate::origin::Origin;
-use crate::provider::ProviderConfig;
 
 /// Settings of a host. The command line reads each from a flag of `inquisitor serve`, an environment variable or the
 /// configuration file.

@@ -22,6 +22,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use inquisitor_access::error::AppError;
 use inquisitor_conductor::{Conductor, Gathered};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_resources::shares::{Share, Shares};
@@ -30,8 +31,6 @@ use parking_lot::{Mutex, MutexGuard};
 use serde::Deserialize;
 use tokio::sync::{broadcast, watch};
 use tokio_util::sync::CancellationToken;
-
-use crate::error::AppError;
 
 /// Entries kept for each watched inquiry.
 const KEPT_ENTRIES: usize = 64;

@@ -1,31 +1,27 @@
-//! The core of a running host, without networking: its state, access control, queries, changes and background
+//! The core of a running host, without networking: its state, queries, changes and background
 //! duties.
 //!
 //! This crate knows nothing about HTTP routes, headers or status codes, so the API and the pages get the same
-//! answers under the same rules. Everything fails with an [`error::AppError`]. The crate runs no steps, and
-//! stores all persistent state through the conductor.
+//! answers under the same rules. Everything fails with an [`inquisitor_access::error::AppError`]. The crate
+//! runs no steps, and stores all persistent state through the conductor.
 //!
 //! # Where to start reading
 //! Each module imports only from those below it in this list.
 //! - `duties`: declared manifests, retention, leadership, sampling metrics. `start`: puts an [`App`] together.
-//! - `admission`: all changes, and the one path from the text of a manifest to an inquiry.
+//! - `admission`: changes, and the one path from the text of a manifest to an inquiry.
 //! - `queries`: reads on behalf of a principal. `samples`: the first messages of a new sensor.
 //! - `state`: the [`App`] that all of these share.
-//! - `gate`: keys, roles, policies, rates. `plugins`, `quota`, `hub` (streams of events), `metrics`,
-//!   `workers` (the workers that connect to this member): other parts of that state.
+//! - `plugins`, `quota`, `hub` (streams of events), `metrics`, `workers` (the workers that connect to this member):
+//!   other parts of that state. Its gate comes from [`inquisitor_access`].
 
 pub mod admission;
 pub mod config;
 pub mod duties;
-pub mod error;
-pub mod gate;
 pub mod hub;
 pub mod metrics;
-pub mod obstacle;
 pub mod origin;
-pub mod people;
 pub mod plugins;
-pub mod provider;
+pub mod procedure;
 pub mod queries;
 mod quota;
 mod ready;

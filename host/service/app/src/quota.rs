@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use inquisitor_access::obstacle::{Obstacle, Obstacles};
 use inquisitor_conductor::{Conductor, Usage, Volume};
 use inquisitor_executor::{NoRoom, Storage, Work};
 use inquisitor_folder::confine::AllowedBy;
@@ -12,8 +13,6 @@ use inquisitor_manifest::show_size as size;
 use inquisitor_policy::Tenant;
 use parking_lot::RwLock;
 use tokio::sync::Mutex;
-
-use crate::obstacle::{Obstacle, Obstacles};
 
 /// How often the storage of tenants is measured.
 pub(crate) const EVERY: Duration = Duration::from_secs(60);
@@ -33,7 +32,7 @@ const MIB: u64 = 1 << 20;
 const PLENTY: (u64, Duration) = (1 << 30, Duration::from_millis(100));
 
 /// The storage use of each tenant: the last measurement, plus the data that this host has accepted since.
-pub struct Quotas {
+pub(crate) struct Quotas {
     conductor: Arc<Conductor>,
     pub(crate) data_dir: PathBuf,
     usage: RwLock<BTreeMap<String, Usage>>,
@@ -58,7 +57,7 @@ impl Quotas {
     }
 
     /// Adds newly stored data to a tenant's usage. The next measurement replaces this estimate.
-    pub fn add(&self, tenant: &str, inquiries: u64, bytes: u64) {
+    pub(crate) fn add(&self, tenant: &str, inquiries: u64, bytes: u64) {
         let mut usage = self.usage.write();
         let stored = usage.entry(tenant.to_owned()).or_default();
         stored.inquiries += inquiries;
@@ -67,7 +66,7 @@ impl Quotas {
 
     /// Subtracts a removed inquiry from the tenant's count. The inquiry's bytes still count until the next
     /// measurement.
-    pub fn remove_inquiry(&self, tenant: &str) {
+    pub(crate) fn remove_inquiry(&self, tenant: &str) {
         if let Some(stored) = self.usage.write().get_mut(tenant) {
             stored.inquiries = stored.inquiries.saturating_sub(1);
         }

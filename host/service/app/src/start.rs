@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use inquisitor_access::gate::{Gate, GateConfig};
+use inquisitor_access::provider::Provider;
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::Engine;
 use inquisitor_engine::dispatch::{DispatchConfig, Dispatcher};
@@ -17,16 +19,14 @@ use inquisitor_values::InquiryId;
 use tokio::sync::mpsc;
 
 use crate::config::ServerConfig;
-use crate::gate::Gate;
 use crate::hub::Hub;
 use crate::metrics::Metrics;
 use crate::plugins::{Plugins, Uploads};
-use crate::provider::Provider;
 use crate::quota::Quotas;
 use crate::ready::Readiness;
 use crate::state::caches::Caches;
 use crate::state::declared::Declared;
-use crate::state::{App, Backups, Budgets, Execution};
+use crate::state::{App, Backups, Budgets, Execution, Previews};
 use crate::workers::{MemberParts, Workers};
 
 /// The parts from which an [`App`] is built.
@@ -117,14 +117,17 @@ pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartErr
         asked: Default::default(),
     };
     let workers = Workers::new(config.worker_credentials.clone(), for_workers);
-    Ok(Arc::new(App {
-        gate: Gate::new(&config, conductor.clone(), metrics.clone()),
+    let gate_config = GateConfig {
+        api_key: config.api_key.clone(),
+        previous_api_key: config.previous_api_key.clone(),
         provider: config.provider.clone().map(|provider| Provider::new(provider, executor.clone())),
-        passwords: Default::default(),
+    };
+    Ok(Arc::new(App {
+        gate: Gate::new(gate_config, conductor.clone(), metrics.denials.clone()),
         plugins: Plugins::new(catalogue, runtime, uploads, readiness.clone()),
         execution: Execution { engine, executor, dispatcher, leased, workers },
         caches: Caches::default(),
-        listeners: Default::default(),
+        previews: Previews::default(),
         declared: Declared::default(),
         backups: Backups::new(&data_dir),
         config,

@@ -24,7 +24,7 @@ use crate::ready::{Checked, Readiness};
 const ALL_ASK_WITHIN: Duration = STATUS_EVERY.saturating_mul(2);
 
 /// The service that accepts a member's workers. The inner value is `None` if the member accepts no workers.
-pub struct Workers(Option<(Arc<WorkerService>, Arc<MemberParts>)>);
+pub(crate) struct Workers(Option<(Arc<WorkerService>, Arc<MemberParts>)>);
 
 /// The parts of a member that workers use.
 pub(crate) struct MemberParts {

@@ -2,14 +2,13 @@
 
 use askama::Template;
 use axum::response::{Redirect, Response};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::alarms::{Alarm, ListQuery, NewAcknowledgement};
 use inquisitor_api_types::page::MAX_LIMIT;
 use inquisitor_app::App;
 use inquisitor_app::admission::alarms as admission;
-use inquisitor_app::gate::{Action, Principal};
-use inquisitor_app::queries::{alarms, inquiries};
+use inquisitor_app::queries::{alarms, watches};
 use inquisitor_conductor::Summary;
-use inquisitor_journal::LineageStore as _;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Path;
@@ -92,9 +91,7 @@ pub(super) async fn one(
     Path(id): Path<String>,
 ) -> Result<Response> {
     let (stored, _permit) = alarms::look_up(&app, &principal, Action::InquiryRead, &id).await?;
-    let watch =
-        inquiries::readable(&app, &principal, &app.conductor.lineage(&stored.lineage).await?.1.newest)
-            .await?;
+    let watch = watches::newest_of_lineage(&app, &principal, &stored.lineage).await?;
     render(&One {
         frame,
         alarm: alarms::with_notices(&app, &principal, vec![stored]).await?.remove(0),

@@ -2,9 +2,9 @@
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
-use inquisitor_app::gate::Action;
+use inquisitor_access::gate::Action;
 use inquisitor_app::queries::trail::{self, Event, Filter, Part};
-use inquisitor_app::queries::watches;
+use inquisitor_app::queries::{tenants, watches};
 use inquisitor_journal::Command;
 use inquisitor_ledger::rfc3339;
 use inquisitor_report::csv::cell;
@@ -55,7 +55,7 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, form: For
         let why = if is_required { "Each change now needs a reason." } else { "Reasons are now optional." };
         let permit =
             app.gate.permit(&principal.because(why)?, Action::TenantManage, &tenant, Some(&tenant)).await?;
-        let mut changed = principal.tenant(&app.conductor.registry(), &tenant)?.clone();
+        let mut changed = tenants::find(&app, &principal, &tenant)?;
         changed.policy.requires_reasons = is_required;
         app.gate.commit(permit, Command::UpdateTenant { tenant: Box::new(changed), at: frame.now }).await?;
         return Ok(Redirect::to(&frame.path).into_response());

@@ -2,8 +2,8 @@
 
 use askama::Template;
 use axum::response::Redirect;
+use inquisitor_access::gate::Action;
 use inquisitor_app::admission::procedures;
-use inquisitor_app::gate::Action;
 use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::Result;

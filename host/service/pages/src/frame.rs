@@ -7,9 +7,9 @@ use askama::Template;
 use axum::extract::FromRequestParts;
 use axum::response::{Html, IntoResponse as _, Response};
 use http::request::Parts;
+use inquisitor_access::gate::{Action, BOOTSTRAP, Principal};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_app::App;
-use inquisitor_app::gate::{Action, BOOTSTRAP, Principal};
 use inquisitor_manifest::spec::time_zone_named;
 use inquisitor_model::finding::State;
 use inquisitor_model::format;
@@ -239,14 +239,6 @@ pub(super) fn period_folder(inquiry: &str, period: &str) -> String {
 /// Encodes a text as one segment of a path.
 pub(super) fn segment(text: &str) -> String {
     String::from_iter(url::form_urlencoded::byte_serialize(text.as_bytes())).replace('+', "%20")
-}
-
-/// The tenants that a host-wide key can choose from.
-pub(super) fn tenants(app: &App, principal: &Principal) -> Vec<String> {
-    if principal.sees().is_some() {
-        return Vec::new();
-    }
-    app.conductor.registry().tenants().map(|tenant| tenant.name.clone()).collect()
 }
 
 pub(super) fn render(page: &impl Template) -> Result<Response> {

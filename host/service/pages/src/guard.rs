@@ -9,11 +9,12 @@ use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::{HeaderName, HeaderValue, header};
+use inquisitor_access::error::AppError;
+use inquisitor_access::gate::Principal;
+use inquisitor_access::obstacle::Obstacles;
 use inquisitor_api_types::violation::Remedy;
 use inquisitor_app::App;
-use inquisitor_app::error::AppError;
-use inquisitor_app::gate::Principal;
-use inquisitor_app::obstacle::Obstacles;
+use inquisitor_app::queries::consistency;
 use inquisitor_server::api::auth;
 use inquisitor_server::credentials::{Cookies, is_from_other_site};
 use inquisitor_server::listen::RequestId;
@@ -134,16 +135,9 @@ pub(super) async fn catch_up(
     mut request: Request,
     next: Next,
 ) -> Result<Response> {
-    if !app.conductor.is_alone() {
-        if !matches!(tokio::time::timeout(CATCH_UP, app.conductor.linearize()).await, Ok(Ok(()))) {
-            request.extensions_mut().insert(CutOff);
-        }
-        // Check the key again, because this member may have learned during the wait that the key was revoked.
-        request
-            .extensions()
-            .get::<Principal>()
-            .map(|principal| app.gate.check_holds(principal))
-            .transpose()?;
+    let principal = request.extensions().get::<Principal>();
+    if !consistency::try_catch_up(&app, principal, CATCH_UP).await? {
+        request.extensions_mut().insert(CutOff);
     }
     Ok(next.run(request).await)
 }

@@ -6,13 +6,11 @@ use askama::Template;
 use axum::response::Response;
 use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary, ListQuery};
 use inquisitor_api_types::page::Page;
-use inquisitor_app::queries::inquiries;
-use inquisitor_journal::LineageStore as _;
+use inquisitor_app::queries::{inquiries, watches};
 use inquisitor_model::finding::Verdict;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Query;
 use inquisitor_server::problem::Result;
-use inquisitor_values::InquiryId;
 use serde::Deserialize;
 
 use crate::badge::Badge;
@@ -66,12 +64,8 @@ pub(super) async fn page(
         ListQuery { state, verdict, manifest, tag, cursor, inputs, any_input, ..ListQuery::default() };
     let mut found = inquiries::list(&app, &principal, query).await?;
     // An edit ends a watch's inquiry and begins another. People see one watch, whose edits are in the audit trail.
-    let mut edited = Vec::new();
-    for one in found.items.iter().filter(|one| one.continuous && filter.manifest.is_empty()) {
-        if app.conductor.lineage(&InquiryId::new(&one.id)).await?.0.successor.is_some() {
-            edited.push(one.id.clone());
-        }
+    if filter.manifest.is_empty() {
+        found.items = watches::without_replaced(&app, found.items).await?;
     }
-    found.items.retain(|one| !edited.contains(&one.id));
     render(&Inquiries { frame, filter, found })
 }

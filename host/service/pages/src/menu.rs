@@ -1,6 +1,6 @@
 //! The entries of the navigation.
 
-use inquisitor_app::gate::Action;
+use inquisitor_access::gate::Action;
 
 /// An entry of the navigation.
 #[derive(Clone, Copy)]

@@ -9,7 +9,7 @@ use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
 use http::HeaderName;
-use inquisitor_app::gate::Principal;
+use inquisitor_access::gate::Principal;
 use parking_lot::Mutex;
 
 /// The header that the page's script sends when it refreshes the page. The response has the same header, with

@@ -7,11 +7,10 @@ use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
 use http::HeaderMap;
-use inquisitor_app::App;
-use inquisitor_app::gate::{Action, Principal, signers};
+use inquisitor_access::gate::Action;
+use inquisitor_app::queries::plugins;
 use inquisitor_proof::timestamp::{Certificates, MAX_ANSWER};
 use inquisitor_proof::{Auditor, Bundle, HeldFile, Outcome, Verification, verify};
-use inquisitor_report::changes::release_of;
 use inquisitor_report::printable;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::{HttpError, Result};
@@ -56,7 +55,8 @@ pub(super) async fn submit(
     let (bundle, held) = app.in_turn(&principal, move || sort(&files, max_bytes)).await??;
     let threads = app.execution.executor.host().threads.clone();
     let work = threads.run(async move {
-        let auditor = Auditor { signer, may_run: &|digest| may_run(&app, &principal, digest), ..held };
+        let auditor =
+            Auditor { signer, may_run: &|digest| plugins::may_run(&app, &principal, digest), ..held };
         tokio::time::timeout(PATIENCE, verify(bundle, &auditor, &app.plugins.runtime)).await
     });
     let result = work.await.map_err(|error| HttpError::internal(&error))?.map_err(|_| {
@@ -89,16 +89,4 @@ fn sort(files: &[(String, Bytes)], limit: u64) -> Result<(Bundle, Auditor<'stati
         held.reports.push(HeldFile::new(name.clone(), bytes, limit));
     }
     Ok((bundle.map_err(HttpError::bad_request)?, held))
-}
-
-/// Returns whether a bundle's plugin may run on this host. Verifying a bundle must not let the caller run
-/// code that the caller's key is not allowed to upload.
-fn may_run(app: &App, principal: &Principal, digest: &str) -> bool {
-    let catalogue = &app.plugins.catalogue;
-    let known =
-        principal.sees().map_or_else(|| catalogue.everything(), |tenant| catalogue.visible_to(tenant));
-    release_of(digest).is_some()
-        || known.installed().any(|one| one.info.digest == digest)
-        || (principal.may(Action::PluginUpload)
-            && signers::refusal(&app.conductor.registry(), principal.sees(), None).is_none())
 }

@@ -3,8 +3,8 @@
 use axum::Json;
 use axum::response::{IntoResponse, Response};
 use http::{HeaderValue, StatusCode, header};
+use inquisitor_access::error::AppError;
 use inquisitor_api_types::problem::{Problem, ProblemKind};
-use inquisitor_app::error::AppError;
 use serde::Serialize;
 
 /// A result whose error is an [`HttpError`].

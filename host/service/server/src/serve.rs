@@ -99,7 +99,10 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
     // Store the bound address in the configuration. If port 0 was requested, links must use the port that the
     // system chose.
     let config = ServerConfig { http_listen: address, ..config };
-    let app = build(config, AppParts { conductor, runtime, executor, data_dir, tunnels: new_tunnels })?;
+    let app = build(
+        config,
+        AppParts { conductor: conductor.clone(), runtime, executor, data_dir, tunnels: new_tunnels },
+    )?;
 
     let (stop, stopping) = watch::channel(false);
     let server = tokio::spawn(listen::run(listening, tunnels, api::service(&app, pages(&app)), stopping));
@@ -118,7 +121,7 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
         duties.begin_serving(&plugins).await?;
         inquisitor_runtime::release_program();
         notify(&[NotifyState::Ready]);
-        Err(ServerError::Stopped(app.conductor.failed().await))
+        Err(ServerError::Stopped(conductor.failed().await))
     };
     let ended = tokio::select! {
         ended = served => ended,

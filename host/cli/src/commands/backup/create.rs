@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use indicatif::ProgressBar;
+use inquisitor_client::Client;
 use inquisitor_conductor::{Backup, Verified};
 use inquisitor_values::Timestamp;
 use reqwest::{Method, Response};
@@ -17,7 +18,7 @@ use super::display::{bar, shown};
 use crate::args::Global;
 use crate::args::backup::Create;
 use crate::args::remote::Remote;
-use crate::client::Client;
+use crate::connection::connect;
 use crate::print;
 use crate::settings::Settings;
 
@@ -36,7 +37,7 @@ pub(super) async fn run(
             bail!("--data-dir and a server are two places to back up: leave one out")
         }
         Some(folder) => Origin::folder(folder, args.uncommitted).await?,
-        None => Origin::host(Client::new(remote, settings)?).await?,
+        None => Origin::host(connect(remote, settings)?).await?,
     };
     if args.file == Path::new("-") {
         let bar = bar(Path::new("backup"), from.bytes(), args.quiet);

@@ -22,7 +22,7 @@ use super::{download, export, submit, watch};
 use crate::args::check::Check;
 use crate::args::remote::Remote;
 use crate::args::{Global, Run};
-use crate::client::Client;
+use crate::connection::connect;
 use crate::new_file::{NewFile, is_pdf};
 use crate::settings::Settings;
 use crate::{exit, input, print};
@@ -70,7 +70,7 @@ pub(crate) async fn run(
         )
         .await;
     }
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     let bundle = args.bundle.as_deref().map(NewFile::bundle).transpose()?;
     let mut files = BTreeMap::new();
     for input in &inputs {

@@ -16,7 +16,7 @@ use self::target::Target;
 use crate::args::Global;
 use crate::args::import::Import;
 use crate::args::remote::Remote;
-use crate::client::Client;
+use crate::connection::connect;
 use crate::settings::Settings;
 use crate::{exit, print};
 
@@ -26,7 +26,7 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &Import,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     let finding = client.get(&["v1", "inquiries", &args.id, "findings"], &[]).await?.value["finding"].take();
     let finding = serde_json::from_value(finding)?;
     let prepared = async {

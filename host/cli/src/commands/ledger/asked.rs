@@ -4,11 +4,11 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use inquisitor_api_types::inquiries::LedgerCheckpoint;
+use inquisitor_client::Client;
 use inquisitor_ledger::Checkpoint;
 use reqwest::Method;
 
 use crate::args::{Global, Output};
-use crate::client::Client;
 use crate::print;
 
 pub(super) async fn checkpoint(

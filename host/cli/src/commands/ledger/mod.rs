@@ -18,8 +18,8 @@ use self::verified::verdict;
 use crate::args::Global;
 use crate::args::ledger::{Ledger, Verify};
 use crate::args::remote::Remote;
-use crate::client::Client;
 use crate::commands::async_runtime::block_on;
+use crate::connection::connect;
 use crate::settings::Settings;
 use crate::{input, print};
 
@@ -35,7 +35,7 @@ pub(crate) fn run(
             block_on(async { signed::keys(global, Source::of(source, remote, settings)?).await })?
         }
         Ledger::Monitor(args) => {
-            block_on(async { monitor::run(global, &Client::new(remote, settings)?, args).await })?
+            block_on(async { monitor::run(global, &connect(remote, settings)?, args).await })?
         }
         Ledger::Checkpoint { source, size, signed: true } => {
             block_on(async { signed::checkpoint(Source::of(source, remote, settings)?, *size).await })?
@@ -58,10 +58,10 @@ pub(crate) fn run(
             }
         })?,
         Ledger::Entries { from, limit } => {
-            block_on(async { asked::entries(global, &Client::new(remote, settings)?, *from, *limit).await })?
+            block_on(async { asked::entries(global, &connect(remote, settings)?, *from, *limit).await })?
         }
         Ledger::Prove { index, from, size, signed } => block_on(async {
-            let client = Client::new(remote, settings)?;
+            let client = connect(remote, settings)?;
             match (index, from) {
                 (Some(index), _) if *signed => signed::proof(&client, *index, *size).await,
                 (Some(index), _) => asked::inclusion(global, &client, *index, *size).await,

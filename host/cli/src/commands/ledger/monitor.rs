@@ -7,6 +7,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use inquisitor_api_types::ledger::ConsistencyProof;
+use inquisitor_client::Client;
 use inquisitor_ledger::{Hash, SignedCheckpoint, verify_consistency};
 use inquisitor_report::printable;
 use serde_json::json;
@@ -14,7 +15,6 @@ use serde_json::json;
 use super::signed::fetch_checkpoint;
 use crate::args::ledger::Monitor;
 use crate::args::{Global, Output};
-use crate::client::Client;
 use crate::new_file::NewFile;
 use crate::{exit, print};
 

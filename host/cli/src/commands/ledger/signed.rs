@@ -6,6 +6,7 @@ use std::str::FromStr;
 use anyhow::Context as _;
 use inquisitor_api_types::ledger::LedgerKeys;
 use inquisitor_app::queries::ledger::keys_of;
+use inquisitor_client::Client;
 use inquisitor_ledger::{NoteError, SignedCheckpoint, TlogProof};
 use reqwest::Method;
 use serde_json::json;
@@ -13,7 +14,6 @@ use serde_json::json;
 use super::local;
 use super::source::Source;
 use crate::args::Global;
-use crate::client::Client;
 use crate::settings::Settings;
 use crate::{ledger_key, print};
 

@@ -2,11 +2,12 @@
 
 use std::path::Path;
 
+use inquisitor_client::Client;
 use inquisitor_conductor::Conductor;
 
 use crate::args::ledger::LedgerSource;
 use crate::args::remote::Remote;
-use crate::client::Client;
+use crate::connection::connect;
 use crate::settings::Settings;
 use crate::{host, ledger_key};
 
@@ -25,7 +26,7 @@ impl<'a> Source<'a> {
     ) -> anyhow::Result<Self> {
         match source.data_dir.as_deref().or(settings.data_dir.as_deref()) {
             Some(path) if !remote.is_named() => Ok(Self::Folder(Folder { path, settings })),
-            _ => Ok(Self::Host(Box::new(Client::new(remote, settings)?))),
+            _ => Ok(Self::Host(Box::new(connect(remote, settings)?))),
         }
     }
 }

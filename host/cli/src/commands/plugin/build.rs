@@ -3,22 +3,16 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::Context as _;
-use inquisitor_component_build::{Python, typescript, write_if_changed};
-use inquisitor_runtime::label;
-use serde::Deserialize;
+use inquisitor_authoring::project::{Built, Project};
 use serde_json::json;
 
 use crate::args::Global;
-use crate::args::plugin::{Language, PluginBuild};
+use crate::args::plugin::PluginBuild;
 use crate::print;
 
-/// The Cargo profile for building components. The project template optimizes this profile for size.
-const PROFILE: &str = "release";
-
 pub(crate) fn run(global: &Global, args: &PluginBuild) -> anyhow::Result<ExitCode> {
-    let (out, bytes) = Project::find(&args.dir)?.build(args.out.clone())?;
-    let path = shown(&out);
+    let Built { path, bytes } = Project::find(&args.dir)?.build(args.out.clone(), &mut print::note)?;
+    let path = shown(&path);
     let digest = inquisitor_manifest::digest(&bytes);
     let document = json!({ "path": path.display().to_string(), "size": bytes.len(), "digest": digest });
     print::result(global.output, &document, || {
@@ -30,89 +24,10 @@ pub(crate) fn run(global: &Global, args: &PluginBuild) -> anyhow::Result<ExitCod
 /// If `path` is a project folder, builds the project and returns the component's path. Returns any other path
 /// unchanged.
 pub(super) fn if_project(path: &Path) -> anyhow::Result<PathBuf> {
-    if path.is_dir() { Ok(Project::find(path)?.build(None)?.0) } else { Ok(path.to_owned()) }
-}
-
-#[derive(Deserialize)]
-struct ProjectFile {
-    /// The `package` table of Cargo.toml, or the `project` table of pyproject.toml.
-    #[serde(alias = "project")]
-    package: Option<Package>,
-}
-
-#[derive(Deserialize)]
-struct Package {
-    name: String,
-    /// The version. It is not always a string, because a crate can inherit its version from its workspace.
-    #[serde(default)]
-    version: serde_json::Value,
-}
-
-/// The folder of an instrument.
-#[derive(Clone)]
-pub(super) struct Project {
-    dir: PathBuf,
-    pub(super) language: Language,
-    /// The project file: `Cargo.toml`, `pyproject.toml` or `package.json`.
-    file: PathBuf,
-    pub(super) target: PathBuf,
-}
-
-impl Project {
-    pub(super) fn find(dir: &Path) -> anyhow::Result<Self> {
-        let files = [
-            ("Cargo.toml", Language::Rust),
-            ("pyproject.toml", Language::Python),
-            ("package.json", Language::Typescript),
-        ];
-        let (file, language) = files.into_iter().find(|(file, _)| dir.join(file).is_file()).with_context(|| {
-            format!("{} has no Cargo.toml, pyproject.toml or package.json; `inquisitor plugin new` starts a project", dir.display())
-        })?;
-        let target = match std::env::var_os("CARGO_TARGET_DIR") {
-            Some(folder) => std::path::absolute(folder).context("CARGO_TARGET_DIR")?,
-            None => dir.join("target"),
-        };
-        Ok(Self { dir: dir.to_owned(), language, file: dir.join(file), target })
-    }
-
-    fn package(&self) -> anyhow::Result<Package> {
-        let text = std::fs::read_to_string(&self.file)?;
-        match self.language {
-            Language::Typescript => Ok(serde_json::from_str(&text)?),
-            _ => toml::from_str::<ProjectFile>(&text)?.package.context("it names no package"),
-        }
-    }
-
-    /// Builds the component, and returns its path and its bytes.
-    pub(super) fn build(&self, out: Option<PathBuf>) -> anyhow::Result<(PathBuf, Vec<u8>)> {
-        let Package { name, version } =
-            self.package().with_context(|| format!("cannot use {}", self.file.display()))?;
-        let out = out.unwrap_or_else(|| self.target.join(format!("{name}.wasm")));
-        let work = self.target.join("components");
-        let unlabelled = work.join(format!("{name}.wasm"));
-        std::fs::create_dir_all(&work).with_context(|| format!("cannot make {}", work.display()))?;
-        match self.language {
-            // A Rust component gets no label, which is the custom section that holds the name and version of
-            // other components. The name of a Rust plugin is defined in its code. A label only saves a host a
-            // slow compilation, and Rust components compile quickly.
-            Language::Rust => {
-                let bytes = inquisitor_component_build::build_to_file(
-                    &self.dir,
-                    &work,
-                    PROFILE,
-                    &out,
-                    &mut print::note,
-                )?;
-                return Ok((out, bytes));
-            }
-            Language::Python => drop(Python::prepare(&self.target)?.build(&self.dir, &unlabelled)?),
-            Language::Typescript => typescript::build(&self.dir, &unlabelled)?,
-        }
-        let mut bytes =
-            std::fs::read(&unlabelled).with_context(|| format!("cannot read {}", unlabelled.display()))?;
-        label::append(&mut bytes, &name, version.as_str().unwrap_or_default());
-        write_if_changed(&out, &bytes)?;
-        Ok((out, bytes))
+    if path.is_dir() {
+        Ok(Project::find(path)?.build(None, &mut print::note)?.path)
+    } else {
+        Ok(path.to_owned())
     }
 }
 

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant, SystemTime};
 
+use inquisitor_authoring::callable::Callable;
+use inquisitor_authoring::project::Project;
 use inquisitor_component_build::source_files;
-use inquisitor_runtime::Runtime;
 use tokio::sync::watch;
 
-use super::build::Project;
-use super::callable::{Callable, parameters};
+use super::calling::{self, Components};
 use super::{outcome, push};
 use crate::args::Global;
 use crate::args::plugin::{PluginDev, PluginPush};
@@ -27,13 +27,13 @@ pub(crate) async fn run(
     args: &PluginDev,
 ) -> anyhow::Result<ExitCode> {
     let project = Project::find(&args.dir)?;
-    let runtime = host::runtime(args.options.cache_dir.as_deref(), settings)?;
+    let components = Components(host::runtime(args.options.cache_dir.as_deref(), settings)?);
     let (called, mut latest) = watch::channel(None);
     let calling = async {
         loop {
             let began = Instant::now();
             let before = changes(args);
-            match call(global, &runtime, args).await {
+            match call(global, &components, args).await {
                 Ok(file) => drop(called.send_replace(file)),
                 Err(error) => print::note(&format!("error: {error:#}")),
             }
@@ -78,12 +78,14 @@ fn changes(PluginDev { dir, options }: &PluginDev) -> Vec<(Option<SystemTime>, P
 /// component.
 async fn call(
     global: &Global,
-    runtime: &Runtime,
+    components: &Components,
     PluginDev { dir, options }: &PluginDev,
 ) -> anyhow::Result<Option<PathBuf>> {
-    let given = parameters(options)?;
-    let callable = Callable::of_project(runtime, dir).await?;
-    outcome::show(global, &callable.call(options, given, None).await?).map(|()| callable.file)
+    let given = calling::parameters(options)?;
+    let callable = Callable::of_project(components, dir).await?;
+    let report = callable.call(&calling::options(options), given).await?;
+    outcome::show(global, &report)?;
+    Ok(callable.file)
 }
 
 async fn replace(
@@ -97,7 +99,7 @@ async fn replace(
         Some(file) => file,
         None => {
             print::note("building the plugin for the host; that takes a minute");
-            tokio::task::spawn_blocking(move || project.build(None)).await??.0
+            tokio::task::spawn_blocking(move || project.build(None, &mut print::note)).await??.path
         }
     };
     push::push(

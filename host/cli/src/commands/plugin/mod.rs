@@ -2,7 +2,7 @@
 
 mod build;
 mod call;
-mod callable;
+mod calling;
 mod check;
 mod compile;
 mod dev;
@@ -13,7 +13,6 @@ mod new;
 mod outcome;
 mod publish;
 mod push;
-mod recording;
 mod test;
 
 use std::process::ExitCode;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use futures::TryStreamExt as _;
 use inquisitor_api_types::plugins::{Outdated, Plugin, PluginSource, Rollout, Upload};
+use inquisitor_client::{Client, JsonResponse, Request};
 use inquisitor_registry::Login;
 use inquisitor_report::printable;
 use reqwest::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderName};
@@ -15,7 +16,7 @@ use super::build;
 use crate::args::Global;
 use crate::args::plugin::{PluginList, PluginPush};
 use crate::args::remote::Remote;
-use crate::client::{Client, JsonResponse, Request};
+use crate::connection::connect;
 use crate::progress::{of_bytes, style};
 use crate::settings::Settings;
 use crate::table::Table;
@@ -30,7 +31,7 @@ pub(crate) async fn push(
     remote: &Remote,
     args: &PluginPush,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     let mut query: Vec<(&str, String)> =
         args.tenant.iter().map(|tenant| ("tenant", tenant.clone())).collect();
     if args.replace {
@@ -124,7 +125,7 @@ pub(crate) async fn roll_out(
     reference: &str,
     tenant: Option<String>,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     let query = Vec::from_iter(tenant.map(|tenant| ("tenant", tenant)));
     let answer = client
         .answer(&client.request(Method::POST, &["v1", "plugins", reference, "rollout"], &query)?)
@@ -157,7 +158,7 @@ pub(crate) async fn remove(
     remote: &Remote,
     reference: &str,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     client.answer(&client.request(Method::DELETE, &["v1", "plugins", reference], &[])?).await?;
     print::note(&format!("removed {reference}"));
     Ok(ExitCode::SUCCESS)
@@ -169,7 +170,7 @@ pub(crate) async fn list(
     remote: &Remote,
     args: &PluginList,
 ) -> anyhow::Result<ExitCode> {
-    let client = Client::new(remote, settings)?;
+    let client = connect(remote, settings)?;
     let query: Vec<(&str, String)> = args.name.iter().map(|name| ("name", name.clone())).collect();
     let list = client.items(&["v1", "plugins"], &query, None).await?;
     print::result(global.output, &list.items, || Ok(table(&list.typed()?)))?;

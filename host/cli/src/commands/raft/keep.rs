@@ -4,11 +4,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::bail;
 use inquisitor_api_types::raft::{Member, Raft, Transfer};
+use inquisitor_client::{Client, ClientError};
 use inquisitor_report::printable;
 use itertools::Itertools as _;
 use reqwest::Method;
 
-use crate::client::{Client, ClientError};
 use crate::print;
 use crate::quantity::Period;
 

@@ -6,12 +6,13 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use inquisitor_api_types::raft::{Raft, Transfer};
+use inquisitor_client::Client;
 use reqwest::Method;
 
 use crate::args::Global;
 use crate::args::client::{Address, RaftArgs, RaftCommand};
 use crate::args::remote::Remote;
-use crate::client::Client;
+use crate::connection::connect;
 use crate::print;
 use crate::quantity::Period;
 use crate::settings::Settings;
@@ -36,7 +37,7 @@ pub(crate) async fn run(
         // A removal can be slow, because the remaining members first fetch the blobs that they lack.
         remote.timeout = *wait;
     }
-    let client = Client::new(&remote, settings)?;
+    let client = connect(&remote, settings)?;
     match &args.command {
         RaftCommand::Status => {
             let answer = client.get(&["raft", "status"], &[]).await?;

@@ -4,8 +4,8 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
 use anyhow::bail;
+use inquisitor_access::provider::ProviderConfig;
 use inquisitor_app::config::{ServerConfig, TlsFiles};
-use inquisitor_app::provider::ProviderConfig;
 use inquisitor_policy::Retention;
 
 use crate::args::serve::Serve;
@@ -274,7 +274,7 @@ fn provider(effective: &Settings) -> anyhow::Result<Option<ProviderConfig>> {
         _ => bail!("single sign-on needs all of OIDC_ISSUER, OIDC_CLIENT_ID and OIDC_ROLES"),
     };
     let url = web_address("--oidc-issuer", issuer)?;
-    if crate::client::is_exposed(&url) {
+    if crate::connection::is_exposed(&url) {
         bail!(
             "OIDC_ISSUER must begin with https://, because anybody on the way could otherwise sign in as anybody"
         );

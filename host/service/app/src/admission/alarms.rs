@@ -1,5 +1,7 @@
 //! Acknowledges alarms, and plans and ends pauses.
 
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::{Action, Principal, checked_reason};
 use inquisitor_api_types::alarms::{Alarm, NewAcknowledgement};
 use inquisitor_api_types::pauses::{NewPause, Pause};
 use inquisitor_decision::channels::MAX_NAME_BYTES;
@@ -10,8 +12,6 @@ use inquisitor_model::alarm::{self, DEFAULT_COVER, Signature};
 use inquisitor_model::subject::{Instruments as _, Subject};
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
-use crate::error::{AppError, Result, shortened};
-use crate::gate::{Action, Principal, checked_reason};
 use crate::queries::plan::from_plan;
 use crate::queries::{alarms, inquiries};
 use crate::state::App;

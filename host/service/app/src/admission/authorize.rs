@@ -2,6 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::policy::{self, Address};
+use inquisitor_access::gate::{Action, Permit, Principal, find_tenant, signers};
+use inquisitor_access::obstacle::{Obstacle, Obstacles};
 use inquisitor_conductor::Usage;
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_folder::confine::AllowedBy;
@@ -12,10 +16,6 @@ use inquisitor_manifest::spec::{ReceiverKind, Route};
 use inquisitor_policy::{Bounds, Origin, Tenant};
 use inquisitor_values::Timestamp;
 
-use crate::error::Result;
-use crate::gate::policy::{self, Address};
-use crate::gate::{Action, Permit, Principal, find_tenant, signers};
-use crate::obstacle::{Obstacle, Obstacles};
 use crate::queries::plan::from_plan;
 use crate::queries::{receivers, watches};
 use crate::quota;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use bytes::Bytes;
+use inquisitor_access::error::{AppError, Result, shortened};
 use inquisitor_api_types::inquiries::BroughtFile;
 use inquisitor_folder::confine::substrate_file;
 use inquisitor_manifest::CertificateError;
@@ -14,8 +15,6 @@ use inquisitor_report::certificate;
 use inquisitor_sources::blob_of_tenant;
 use inquisitor_values::Digest;
 use sha2::{Digest as _, Sha256};
-
-use crate::error::{AppError, Result, shortened};
 
 /// The content of each file, by its path.
 #[derive(Clone, Default)]

@@ -1,5 +1,7 @@
 //! Adds the history of an earlier system to a watch.
 
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::{Action, Permit, Principal};
 use inquisitor_api_types::imports::{Imported, MAX_READINGS, NewImport};
 use inquisitor_decision::MAX_MAGNITUDE;
 use inquisitor_engine::{ImportedChunk, Revisions, imported_chunk};
@@ -12,8 +14,6 @@ use inquisitor_model::units::{check_conversion, check_unit};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::admit_bytes;
-use crate::error::{AppError, Result, shortened};
-use crate::gate::{Action, Permit, Principal};
 use crate::queries::inquiries;
 use crate::queries::plan::from_plan;
 use crate::state::App;

@@ -6,13 +6,16 @@
 
 pub mod alarms;
 mod authorize;
+pub mod backup;
+pub mod cluster;
 mod files;
+pub mod forms;
 pub mod imports;
 mod inputs;
-pub mod keys;
 pub mod plugins;
 pub mod procedures;
 pub mod receivers;
+pub mod sampling;
 pub mod sign_offs;
 mod submit;
 mod succession;
@@ -21,6 +24,9 @@ mod validate;
 pub use authorize::{admit_addresses, admit_bytes};
 pub use files::SentFiles;
 pub use inputs::Inputs;
-pub use submit::{Submitted, cancel, report, submit};
+pub use submit::{
+    EarlierSubmission, Submitted, cancel, earlier_submission, remove, report, request_cancel,
+    running_namesake, submit,
+};
 pub use succession::{Replaces, until_ended};
 pub use validate::{Draft, Validation, validate};

@@ -4,6 +4,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::inquiries::NewAnswer;
 use inquisitor_journal::saved::{FailedCleanup, SavedKind};
 use inquisitor_journal::{AttemptStore as _, Command, Inquiry, OperatorAnswer};
@@ -12,11 +14,9 @@ use inquisitor_sources::without_tenant;
 use inquisitor_values::InquiryId;
 
 use super::{Draft, Inputs, Replaces, SentFiles, submit, validate};
-use crate::error::{AppError, Result, shortened};
-use crate::gate::{Action, Principal};
+use crate::procedure::{Procedure, Source};
 use crate::queries::inquiries;
 use crate::queries::plan::{certificates, from_plan};
-use crate::queries::procedures::{Procedure, Source};
 use crate::state::App;
 
 /// Submits a procedure for one unit, and returns the id of the inquiry.

@@ -2,6 +2,10 @@
 
 use std::sync::Arc;
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::policy::Address;
+use inquisitor_access::gate::{Action, Permit, Principal};
+use inquisitor_access::keys::checked_name;
 use inquisitor_api_types::receivers::{ReceiverSummary, TestResults};
 use inquisitor_journal::saved::{ReceiverChange, SavedKind};
 use inquisitor_journal::{AttemptStore as _, Command, LineageStore as _};
@@ -12,10 +16,6 @@ use inquisitor_values::text::{MAX_MESSAGE_BYTES, cut};
 use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 
 use super::authorize::admit_addresses;
-use super::keys::checked_name;
-use crate::error::{AppError, Result};
-use crate::gate::policy::Address;
-use crate::gate::{Action, Permit, Principal};
 use crate::queries::{inquiries, receivers};
 use crate::state::App;
 

@@ -2,6 +2,12 @@
 //!
 //! Signing takes two steps. The first fixes the digests of the reports, so that a person signs what they were shown.
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::person::home;
+use inquisitor_access::gate::{Action, Principal, checked_reason};
+use inquisitor_access::obstacle::Obstacles;
+use inquisitor_access::people::{self, Reauthenticated};
+use inquisitor_access::saved::Account;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::sign_off::{Covered, Meaning, SignOff, SignedReport};
@@ -9,13 +15,8 @@ use inquisitor_journal::{AttemptStore as _, Command, LineageStore as _};
 use inquisitor_model::alarm::Signature;
 use inquisitor_values::{InquiryId, Timestamp};
 
-use crate::error::{AppError, Result};
-use crate::gate::person::home;
-use crate::gate::{Action, Principal, checked_reason};
-use crate::obstacle::Obstacles;
-use crate::people::{self, Reauthenticated};
 use crate::queries::{daily_check, inquiries, sign_offs};
-use crate::saved::{Account, Signing};
+use crate::saved::Signing;
 use crate::state::App;
 
 /// The maximum number of reports that a person signs at once.
@@ -25,7 +26,8 @@ pub const MAX_AT_ONCE: usize = 100;
 /// one of its periods or ranges. An empty name means the report of the concluded inquiry itself.
 pub async fn begin(app: &App, principal: &Principal, wanted: &[(InquiryId, String)]) -> Result<String> {
     app.gate.require(principal, Action::ReportSign).await?;
-    if !matches!(people::account(app, &principal.key)?, Some(Account::Password(_) | Account::Provider)) {
+    if !matches!(people::account(&app.gate, &principal.key)?, Some(Account::Password(_) | Account::Provider))
+    {
         let detail =
             "only a person can sign, who signs in with a password or through the provider; a key cannot";
         return Err(AppError::forbidden(detail, Obstacles::default()));

@@ -3,11 +3,14 @@
 use std::path::Path;
 
 use futures::future::BoxFuture;
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Action, Permit, Principal};
+use inquisitor_access::obstacle::Obstacles;
 use inquisitor_api_types::inquiries::{BroughtFile, InquirySummary, Predecessor, ValidationReport};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_engine::Submission;
 use inquisitor_journal::lineage::Succession;
-use inquisitor_journal::{AttemptStore as _, Command};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, LineageStore as _};
 use inquisitor_manifest::spec::InputValue;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
 use inquisitor_policy::Origin;
@@ -16,9 +19,6 @@ use inquisitor_values::{InquiryId, Timestamp};
 use super::authorize::{admit, review};
 use super::succession::{Replaces, succession};
 use super::validate::Validation;
-use crate::error::{AppError, Result};
-use crate::gate::{Action, Permit, Principal};
-use crate::obstacle::Obstacles;
 use crate::queries::inquiries;
 use crate::queries::plan::from_plan;
 use crate::state::App;
@@ -159,6 +159,59 @@ fn invalid(diagnostics: &Diagnostics) -> AppError {
         (_, None) => "the manifest comes to no plan".to_owned(),
     };
     AppError::InvalidManifest { detail, diagnostics: diagnostics.as_slice().to_vec() }
+}
+
+/// Cancels an inquiry on behalf of a principal, and returns the inquiry as it is afterwards.
+pub fn request_cancel<'a>(
+    app: &'a App,
+    principal: &'a Principal,
+    id: &'a InquiryId,
+) -> BoxFuture<'a, Result<InquirySummary>> {
+    Box::pin(async move {
+        let (_, permit) = inquiries::look_up(app, principal, Action::InquiryCancel, id).await?;
+        cancel(app, permit, id).await?;
+        current_summary(app, id).await
+    })
+}
+
+/// Removes an inquiry that has ended, and frees its place in the tenant's quota.
+pub async fn remove(app: &App, principal: &Principal, id: InquiryId) -> Result<()> {
+    let (found, permit) = inquiries::look_up(app, principal, Action::InquiryRemove, &id).await?;
+    let command = Command::RemoveInquiry { inquiry: id, rule: "by request".to_owned(), at: Timestamp::now() };
+    if app.gate.commit(permit, command).await? == Applied::Done {
+        app.quotas.remove_inquiry(&found.tenant);
+    }
+    Ok(())
+}
+
+/// The inquiry that an earlier submission with the same idempotency key has created.
+pub struct EarlierSubmission {
+    /// The inquiry as it is now.
+    pub inquiry: InquirySummary,
+    /// Its predecessor, if it continues a watch.
+    pub predecessor: Option<Predecessor>,
+}
+
+/// Describes the inquiry of [`Submitted::Earlier`].
+pub async fn earlier_submission(app: &App, id: &InquiryId) -> Result<EarlierSubmission> {
+    let inquiry = current_summary(app, id).await?;
+    let (link, _) = app.conductor.lineage(id).await?;
+    Ok(EarlierSubmission { inquiry, predecessor: link.succession().map(Into::into) })
+}
+
+async fn current_summary(app: &App, id: &InquiryId) -> Result<InquirySummary> {
+    let summary = app.conductor.summary(id).await?.ok_or_else(|| inquiries::missing(id))?;
+    Ok(inquiries::summary(summary))
+}
+
+/// If the manifest is continuous, returns the newest running inquiry with the same manifest id.
+pub fn running_namesake(app: &App, validation: &Validation) -> Result<Option<InquiryId>> {
+    match &validation.validated.plan {
+        Some(plan) if plan.is_continuous() => {
+            Ok(app.conductor.running_of(&validation.tenant, &plan.manifest_id)?)
+        }
+        _ => Ok(None),
+    }
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use inquisitor_access::error::{AppError, Result};
 use inquisitor_conductor::SummaryStage;
 use inquisitor_journal::lineage::{Succession, Takeover};
 use inquisitor_journal::{AttemptStore as _, JournalError};
@@ -9,7 +10,6 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_values::{DataFormat, InquiryId};
 
-use crate::error::{AppError, Result};
 use crate::queries::inquiries::missing;
 use crate::queries::plan::from_plan;
 use crate::state::App;

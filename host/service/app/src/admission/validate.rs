@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Principal, find_tenant, signers};
 use inquisitor_api_types::inquiries::BroughtFile;
 use inquisitor_folder::confine::readable_files;
 use inquisitor_manifest::spec::Calibration;
@@ -13,8 +15,6 @@ use inquisitor_manifest::{Code, Validated, parse_bytes, validate_parsed};
 
 use super::files::SentFiles;
 use super::inputs::Inputs;
-use crate::error::{AppError, Result};
-use crate::gate::{Principal, find_tenant, signers};
 use crate::plugins::LOAD_TIMEOUT;
 use crate::state::{App, off_thread};
 

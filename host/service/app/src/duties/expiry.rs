@@ -2,16 +2,16 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::policy::saved_secrets_of;
+use inquisitor_access::people::invitations;
+use inquisitor_access::saved::Session;
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_journal::{Command, Journal as _};
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::error::Result;
-use crate::gate::policy::saved_secrets_of;
-use crate::people::invitations;
 use crate::queries::inquiries;
 use crate::queries::plan::from_plan;
-use crate::saved::Session;
 use crate::state::App;
 
 /// How long each kind of saved value is kept. A secret is also kept for as long as a running inquiry uses it.

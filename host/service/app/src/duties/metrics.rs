@@ -3,10 +3,10 @@
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use inquisitor_access::error::{AppError, Result};
 use inquisitor_conductor::Volume;
 use inquisitor_journal::execution::WORKER_PREFIX;
 
-use crate::error::{AppError, Result};
 use crate::metrics::gauge;
 use crate::state::App;
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, stream};
+use inquisitor_access::error::Result;
 use inquisitor_journal::clock_steps::ClockSteps;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Applied, Command, Journal as _};
@@ -12,7 +13,6 @@ use inquisitor_manifest::show_duration as duration;
 use inquisitor_policy::Retention;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
-use crate::error::Result;
 use crate::state::App;
 
 /// The pause between two retention runs is the time spent searching for expired data, multiplied by this

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
+use inquisitor_access::gate;
 use inquisitor_conductor::{Conductor, ConductorError, MIN_SWEEP_AGE};
 use inquisitor_executor::catalogue::PluginFiles;
 use inquisitor_notices::{Member, MemberMemory, MemberNotices};
@@ -12,9 +13,9 @@ use tokio_util::task::TaskTracker;
 
 use super::plugins::{follow_uploads, lacks_plugins, load_missing, load_plugins, sync_plugins};
 use super::{addresses, declared, expiry, leadership, readiness, retention};
+use crate::quota;
 use crate::start::StartError;
 use crate::state::App;
-use crate::{gate, quota};
 
 /// How often unused blobs are deleted. Each sweep writes the state to its file.
 const SWEEP_EVERY: Duration = Duration::from_secs(300);

@@ -1,10 +1,10 @@
 //! The gauges that describe the current state of the host. They are set at each scrape.
 
+use inquisitor_access::error::Result;
 use inquisitor_conductor::Volume;
 use prometheus::{IntGauge, IntGaugeVec};
 
 use super::families::{Families, gauge};
-use crate::error::Result;
 
 /// The values that are read when Prometheus scrapes.
 pub struct Gauges {

@@ -18,6 +18,7 @@ mod worker;
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_access::denials::Denials;
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_model::call::Usage;
@@ -67,20 +68,6 @@ pub enum PushOutcome {
     Refused,
 }
 
-/// Why access is denied.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
-#[strum(serialize_all = "snake_case")]
-pub(crate) enum Denied {
-    /// The request has no key, or its key is not valid.
-    Unauthenticated,
-    /// The key's role does not allow the action.
-    Role,
-    /// The tenant's policy does not allow it.
-    Policy,
-    /// A rate limit or a concurrency limit was exceeded.
-    Rate,
-}
-
 /// Histogram buckets for inquiry durations, in seconds. They range from an inquiry without data to one that
 /// runs for a day.
 const INQUIRY_BUCKETS: [f64; 15] =
@@ -103,7 +90,7 @@ pub struct Metrics {
     leases: Leases,
     /// The metrics of HTTP requests.
     pub http: Arc<Http>,
-    denied: IntCounterVec,
+    pub(crate) denials: Denials,
     pushes: IntCounterVec,
     panics: IntCounter,
     tls_reload_failures: IntCounter,
@@ -170,11 +157,11 @@ impl Metrics {
             instruments: Instruments::new(&add)?,
             leases: Leases::new(&add)?,
             http: Arc::new(Http::new(&add)?),
-            denied: add.counters(
+            denials: Denials::new(add.counters(
                 "inquisitor_access_denied_total",
                 "Requests that were denied, by reason: unauthenticated, role, policy or rate.",
                 &["reason"],
-            )?,
+            )?),
             pushes: add.counters(
                 "inquisitor_pushes_total",
                 "Requests with rows, by outcome: read, partly_read, unreadable, no_reading or refused.",
@@ -204,9 +191,6 @@ impl Metrics {
         for end in ENDS {
             metrics.executions.with_label_values(&[end]);
         }
-        for &reason in Denied::VARIANTS {
-            metrics.denied.with_label_values(&[<&str>::from(reason)]);
-        }
         for &outcome in PushOutcome::VARIANTS {
             metrics.pushes.with_label_values(&[<&str>::from(outcome)]);
         }
@@ -222,10 +206,6 @@ impl Metrics {
         if !valid {
             self.validation_errors.inc();
         }
-    }
-
-    pub(crate) fn denied(&self, reason: Denied) {
-        self.denied.with_label_values(&[<&str>::from(reason)]).inc();
     }
 
     /// Counts a request that pushed rows.

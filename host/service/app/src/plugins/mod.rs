@@ -6,13 +6,12 @@ mod view;
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_access::error::{AppError, Result};
 use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_runtime::Runtime;
 use tokio::sync::watch;
 
-use crate::error::{AppError, Result};
 use crate::ready::Readiness;
-
 pub use uploads::UploadRecord;
 pub(crate) use uploads::Uploads;
 pub use view::describe;

@@ -8,12 +8,11 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 
+use inquisitor_access::error::{AppError, Result};
 use inquisitor_api_types::plugins::Plugin;
 use inquisitor_resources::shares::{Share, Shares};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::OwnedMutexGuard;
-
-use crate::error::{AppError, Result};
 
 /// The maximum number of concurrent uploads. An upload counts from its first byte to the end of its
 /// installation.

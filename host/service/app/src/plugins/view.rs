@@ -1,12 +1,11 @@
 //! Describes installed plugins for clients.
 
+use inquisitor_access::gate::signers;
 use inquisitor_api_types::plugins::{Plugin, PluginCapability, PluginQuantity, PluginSource};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::Registry;
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_runtime::{Capability, Quantity};
-
-use crate::gate::signers;
 
 /// Describes an installed plugin. For a plugin that ships with the host, this function may read the file's
 /// size from disk, so do not call it on an async thread. `sees` is the tenant whose policy provides the names

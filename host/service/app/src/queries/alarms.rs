@@ -1,5 +1,7 @@
 //! Finds and lists alarms.
 
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::{Action, Permit, Principal};
 use inquisitor_api_types::alarms::{Alarm, EndingEdit, ListQuery, Told};
 use inquisitor_api_types::page::{MAX_LIMIT, Page};
 use inquisitor_api_types::time::Rfc3339;
@@ -8,8 +10,6 @@ use inquisitor_journal::lineage::{Receipt, StoredAlarm};
 use inquisitor_notices::{Failure, Outage, ending_edit};
 
 use super::{inquiries, page};
-use crate::error::{AppError, Result, shortened};
-use crate::gate::{Action, Permit, Principal};
 use crate::state::App;
 
 /// The maximum number of pages that [`unsettled`] reads.

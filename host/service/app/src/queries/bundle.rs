@@ -4,6 +4,8 @@
 use std::fs::File;
 use std::io::{self, BufWriter, ErrorKind, Seek as _, Write};
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_journal::sign_off::{SignOff, SignedReport};
 use inquisitor_net::Guarded;
 use inquisitor_net::http::ProxyUse;
@@ -13,8 +15,6 @@ use inquisitor_proof::{ArchiveError, ExportError, Wanted};
 use inquisitor_values::InquiryId;
 
 use super::{inquiries, periods};
-use crate::error::{AppError, Result};
-use crate::gate::{Action, Principal};
 use crate::state::App;
 
 /// The memory in MiB that an export reserves. An export holds only one file of the archive in memory at a

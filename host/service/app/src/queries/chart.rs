@@ -1,13 +1,13 @@
 //! Loads the readings and the finding for the chart of an inquiry or of one of its periods.
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::Principal;
 use inquisitor_decision::numbers::Numbers;
 use inquisitor_engine::Depth;
 use inquisitor_model::finding::Finding;
 use inquisitor_values::InquiryId;
 
 use super::{inquiries, periods, recent};
-use crate::error::{AppError, Result};
-use crate::gate::Principal;
 use crate::state::{App, off_thread};
 
 /// How far back a chart reads. This is about as much as the engine keeps for a finding.

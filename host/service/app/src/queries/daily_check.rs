@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::Principal;
 use inquisitor_journal::sign_off::Meaning;
 use inquisitor_ledger::rfc3339;
 use inquisitor_model::finding::{Decision, RequirementFinding, SubjectFinding};
@@ -12,8 +14,6 @@ use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 use super::search::natural_order;
 use super::{board, periods, sign_offs};
-use crate::error::Result;
-use crate::gate::Principal;
 use crate::state::App;
 
 /// How long after the page was opened its check can be recorded.

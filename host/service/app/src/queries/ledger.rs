@@ -1,18 +1,21 @@
 //! Reads entries, checkpoints and proofs from the ledger.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::ledger::{ConsistencyProof, EntriesQuery, InclusionProof, LedgerItem, LedgerKeys};
 use inquisitor_api_types::page::Page;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::JournalError;
-use inquisitor_ledger::{Checkpoint, Hash, TlogProof, leaf_hash};
+use inquisitor_ledger::{Checkpoint, Hash, SignedCheckpoint, TlogProof, export_checkpoint_line, leaf_hash};
 use inquisitor_values::InquiryId;
 use serde::Deserialize;
 
 use super::page;
-use crate::error::{AppError, Result};
-use crate::gate::{Action, Principal};
 use crate::state::App;
 
 /// Returns the name of a member's ledger, and the keys that verify the ledger.
@@ -200,4 +203,82 @@ pub async fn consistency(
         to_root: to.root.to_string(),
         proof: proof.iter().map(ToString::to_string).collect(),
     })
+}
+
+/// Like [`checkpoint`], with the signature of this member.
+pub async fn signed_checkpoint(
+    app: &App,
+    principal: &Principal,
+    size: Option<u64>,
+) -> Result<SignedCheckpoint> {
+    Ok(app.conductor.sign(checkpoint(app, principal, size).await?)?)
+}
+
+/// Returns the index of the newest entry. A page follows the events after this entry.
+pub fn last_index(app: &App) -> u64 {
+    app.conductor.subscribe().borrow().saturating_sub(1)
+}
+
+/// Returns the gathered entries that one entry of the ledger stands for, or `None` if some are no longer stored.
+/// The caller must have got that entry from [`inclusion`].
+pub async fn gathered(
+    app: &App,
+    inquiry: &InquiryId,
+    first: u64,
+    count: u64,
+) -> Result<Option<Vec<Vec<u8>>>> {
+    let entries = app.conductor.gathered_entries(inquiry, first, count).await?;
+    Ok(if entries.len() as u64 == count { Some(entries) } else { None })
+}
+
+/// The number of ledger entries that an export reads at a time.
+const EXPORT_SLICE: usize = 500;
+
+/// The state of a running export. It covers the entries that existed when the export began. The ledger is
+/// append-only, so these entries cannot change.
+pub struct Export {
+    app: Arc<App>,
+    principal: Principal,
+    checkpoint: Checkpoint,
+    next: u64,
+    is_over: bool,
+}
+
+impl Export {
+    /// Begins an export of the entries up to a [`checkpoint`]. The caller must have checked that the principal may read
+    /// all of them.
+    pub fn new(app: Arc<App>, principal: Principal, checkpoint: Checkpoint) -> Self {
+        Self { app, principal, checkpoint, next: 0, is_over: false }
+    }
+
+    /// Returns the next lines, or `None` after the last line, which is the checkpoint.
+    pub fn lines(&mut self) -> BoxFuture<'_, Result<Option<Bytes>>> {
+        Box::pin(async move {
+            if self.is_over {
+                return Ok(None);
+            }
+            self.app.gate.check_holds(&self.principal)?;
+            let left = self.checkpoint.size - self.next;
+            if left == 0 {
+                self.is_over = true;
+                let mut line =
+                    export_checkpoint_line(&self.checkpoint).map_err(|error| AppError::internal(&error))?;
+                line.push(b'\n');
+                return Ok(Some(line.into()));
+            }
+            let wanted = usize::try_from(left).unwrap_or(EXPORT_SLICE).min(EXPORT_SLICE);
+            let entries = self.app.conductor.ledger_entries(self.next, wanted).await?;
+            if entries.is_empty() {
+                let missing = std::io::Error::other(format!("ledger entry {} is missing", self.next));
+                return Err(AppError::internal(&missing));
+            }
+            let mut lines = Vec::new();
+            for (index, bytes) in entries {
+                self.next = index + 1;
+                lines.extend_from_slice(&bytes);
+                lines.push(b'\n');
+            }
+            Ok(Some(lines.into()))
+        })
+    }
 }

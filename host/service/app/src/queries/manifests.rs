@@ -1,12 +1,12 @@
 //! Lists the declared manifests with their states.
 
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::manifests::{DeclaredManifest, DeclaredManifests, ListQuery};
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::time::Rfc3339;
 
 use super::page;
-use crate::error::{AppError, Result, shortened};
-use crate::gate::{Action, Principal};
 use crate::state::App;
 
 /// A page of the declared manifests that the principal sees.

@@ -1,8 +1,7 @@
 //! Splits lists into pages. A client uses a cursor to fetch the next page.
 
+use inquisitor_access::error::{AppError, Result};
 use inquisitor_api_types::page::{MAX_LIMIT, Page};
-
-use crate::error::{AppError, Result};
 
 /// The default number of items on a page.
 pub(crate) const DEFAULT_LIMIT: usize = 50;

@@ -1,11 +1,11 @@
 //! Lists the planned pauses of an inquiry.
 
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::Principal;
 use inquisitor_api_types::pauses::Pauses;
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::inquiries;
-use crate::error::Result;
-use crate::gate::Principal;
 use crate::state::App;
 
 /// The maximum number of pauses that are listed.

@@ -3,6 +3,8 @@
 use std::fmt::Write as _;
 
 use futures::future::BoxFuture;
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::Principal;
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::periods::{ListQuery, Period, PeriodDetails};
 use inquisitor_decision::revisions::Combined;
@@ -19,8 +21,6 @@ use inquisitor_values::{InquiryId, Timestamp};
 use super::range::{self, is_range};
 use super::readings::Stored;
 use super::{inquiries, page};
-use crate::error::{AppError, Result, shortened};
-use crate::gate::Principal;
 use crate::state::{App, off_thread};
 
 /// The name by which clients request the running period.

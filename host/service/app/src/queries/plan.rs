@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_access::error::Result;
 use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Calibration;
 use inquisitor_resources::shares::Share;
 use inquisitor_values::InquiryId;
 
-use crate::error::Result;
 use crate::state::App;
 
 /// Reserves the memory that is needed to read an inquiry's plan, plus `more` MiB, and waits if necessary.

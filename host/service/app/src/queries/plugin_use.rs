@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::plugins::{Outdated, Plugin};
 use inquisitor_conductor::{Summary, SummaryStage};
 use inquisitor_manifest::plan::{Action as StepAction, Plan};
@@ -11,8 +13,6 @@ use semver::Version;
 
 use super::plan::from_plan;
 use super::{inquiries, watches};
-use crate::error::Result;
-use crate::gate::{Action, Principal};
 use crate::state::App;
 
 /// The number of most recent inquiries that are examined, in addition to the running inquiries.

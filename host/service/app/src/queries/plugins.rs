@@ -1,13 +1,19 @@
 //! Lists the plugins that a principal sees, and finds one by name or digest.
 
+use std::path::Path;
+
+use futures::future::BoxFuture;
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::{Action, Principal, signers};
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::plugins::{ListQuery, Plugin, PluginDetails, PluginPage};
-use inquisitor_executor::catalogue::{Installed, Source};
+use inquisitor_executor::catalogue::{Installed, Source, read_component};
+use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::{Catalogue as _, PluginReference};
+use inquisitor_report::changes::release_of;
+use inquisitor_values::Digest;
 
-use super::page;
-use crate::error::{AppError, Result, shortened};
-use crate::gate::{Action, Principal};
+use super::{page, plugin_use};
 use crate::plugins::{LOAD_TIMEOUT, describe};
 use crate::state::{App, off_thread};
 
@@ -147,7 +153,7 @@ pub async fn readable(
 
 /// Finds the plugin with this digest or name. A name is resolved as it would be in a manifest of the tenant
 /// `sees`.
-pub fn find(app: &App, reference: &str, sees: Option<&str>) -> Result<Installed> {
+pub(crate) fn find(app: &App, reference: &str, sees: Option<&str>) -> Result<Installed> {
     let missing = |message: String| AppError::not_found(message);
     let digest = match digest_of(reference) {
         Some(digest) => digest.to_owned(),
@@ -169,11 +175,61 @@ pub fn find(app: &App, reference: &str, sees: Option<&str>) -> Result<Installed>
 }
 
 /// Returns the digest if the plugin reference is a digest, with or without the prefix `sha256:`.
-pub fn digest_of(reference: &str) -> Option<&str> {
+pub(crate) fn digest_of(reference: &str) -> Option<&str> {
     let digest = reference.strip_prefix("sha256:").unwrap_or(reference);
     let is_digest =
         digest.len() == 64 && digest.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
     if is_digest { Some(digest) } else { None }
+}
+
+/// Reads the component of a plugin that [`readable`] has returned.
+pub fn component<'a>(app: &'a App, installed: &'a Installed) -> BoxFuture<'a, Result<Vec<u8>>> {
+    Box::pin(async move {
+        let digest = installed.plugin.digest().to_owned();
+        match &installed.source {
+            Source::Uploaded { .. } => Ok(app.conductor.blob(&Digest::from_hex(&digest)).await?),
+            Source::BuiltIn(built_in) => Ok(built_in.bytes.to_vec()),
+            Source::File(path) => {
+                let path = path.clone();
+                let read = off_thread(move || read_unchanged(&path, &digest)).await?;
+                read.map_err(|message| AppError::internal(&std::io::Error::other(message)))
+            }
+        }
+    })
+}
+
+fn read_unchanged(path: &Path, digest: &str) -> Result<Vec<u8>, String> {
+    let bytes = read_component(path).map_err(|error| error.to_string())?;
+    if inquisitor_manifest::digest(&bytes) != digest {
+        return Err(format!("{} was replaced since it was loaded", path.display()));
+    }
+    Ok(bytes)
+}
+
+/// Describes a plugin that the principal has just installed, with the running inquiries that use another version.
+pub fn newly_installed<'a>(
+    app: &'a App,
+    principal: &'a Principal,
+    installed: Installed,
+) -> BoxFuture<'a, Result<Plugin>> {
+    Box::pin(async move {
+        let registry = app.conductor.registry();
+        let sees = principal.tenant.clone();
+        let plugin = off_thread(move || describe(&installed, &registry, sees.as_deref())).await?;
+        Ok(Plugin { outdated: plugin_use::outdated(app, principal, &plugin).await?, ..plugin })
+    })
+}
+
+/// Returns whether a bundle's plugin may run on this host. Verifying a bundle must not let the caller run
+/// code that the caller's key is not allowed to upload.
+pub fn may_run(app: &App, principal: &Principal, digest: &str) -> bool {
+    let catalogue = &app.plugins.catalogue;
+    let known =
+        principal.sees().map_or_else(|| catalogue.everything(), |tenant| catalogue.visible_to(tenant));
+    release_of(digest).is_some()
+        || known.installed().any(|one| one.info.digest == digest)
+        || (principal.may(Action::PluginUpload)
+            && signers::refusal(&app.conductor.registry(), principal.sees(), None).is_none())
 }
 
 #[cfg(test)]

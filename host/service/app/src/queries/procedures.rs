@@ -7,16 +7,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::{Action, Principal};
+use inquisitor_api_types::inquiries::InquirySummary;
 use inquisitor_conductor::{InquiryFilter, Summary};
 use inquisitor_journal::AttemptStore as _;
 use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_manifest::parse_bytes;
-use inquisitor_manifest::spec::{Input, Manifest};
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::Timestamp;
 
+use super::inquiries;
 use super::plan::from_plan;
-use crate::error::{AppError, Result, shortened};
-use crate::gate::{Action, Principal};
+use crate::procedure::{Procedure, Source};
 use crate::state::App;
 
 /// The maximum number of pages of inquiries that one search reads.
@@ -25,57 +27,6 @@ const MAX_PAGES: usize = 10;
 const MAX_PLANS: usize = 100;
 /// The maximum number of procedures that [`list`] finds among earlier inquiries.
 const MAX_EARLIER: usize = 200;
-/// The input that identifies a unit if the manifest has it.
-const SERIAL: &str = "serial";
-
-/// The origin of a procedure's text.
-#[derive(Debug)]
-pub enum Source {
-    /// A file in the directory of declared manifests.
-    Declared {
-        /// The name of the file.
-        file: String,
-    },
-    /// The latest inquiry of the manifest.
-    Earlier(InquiryId),
-}
-
-/// A manifest that an operator can start.
-#[derive(Debug)]
-pub struct Procedure {
-    /// The tenant that owns its inquiries.
-    pub tenant: String,
-    /// The manifest's id.
-    pub manifest_id: String,
-    /// The manifest's name.
-    pub name: String,
-    /// The inputs, in the manifest's order.
-    pub inputs: Vec<(String, Input)>,
-    /// The origin of its text.
-    pub source: Source,
-    pub(crate) text: Bytes,
-}
-
-impl Procedure {
-    pub(crate) fn new(tenant: &str, manifest: &Manifest, text: Bytes, source: Source) -> Self {
-        Self {
-            tenant: tenant.to_owned(),
-            manifest_id: manifest.id.clone(),
-            name: manifest.name.clone(),
-            inputs: manifest.inputs.clone(),
-            source,
-            text,
-        }
-    }
-
-    /// Returns the name of the input that identifies a unit: `serial`, or else the first input without a
-    /// default.
-    pub fn unit_input(&self) -> Option<&str> {
-        let serial = self.inputs.iter().find(|(name, _)| name == SERIAL);
-        let first_required = self.inputs.iter().find(|(_, input)| input.default.is_none());
-        serial.or(first_required).map(|(name, _)| name.as_str())
-    }
-}
 
 /// A procedure in the list of procedures.
 pub struct Listed {
@@ -214,4 +165,23 @@ pub async fn failed_cleanups(app: &App, principal: &Principal) -> Result<Vec<Sav
         }
     }
     Ok(seen)
+}
+
+/// The maximum number of other running inquiries that the page links to.
+const MAX_OTHERS: usize = 8;
+
+/// Returns the running inquiries of a procedure besides the inquiry `shown`, newest first.
+pub async fn other_runs(
+    app: &App,
+    principal: &Principal,
+    procedure: &Procedure,
+    shown: &str,
+) -> Result<Vec<InquirySummary>> {
+    let mut others = Vec::new();
+    for id in app.conductor.all_running_of(&procedure.tenant, &procedure.manifest_id, MAX_OTHERS)? {
+        if id.as_str() != shown {
+            others.push(inquiries::summary(inquiries::readable(app, principal, &id).await?));
+        }
+    }
+    Ok(others)
 }

@@ -1,45 +1,68 @@
-//! What the host needs from an inquiry's plan to accept a push.
+//! Finds the inquiry that gets pushed rows, and what the host needs from its plan to accept them.
 
 use std::sync::Arc;
 
-use inquisitor_journal::Route;
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::Principal;
+use inquisitor_journal::{AttemptStore as _, LineageStore as _, Route};
+use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_sources::{Router, WatchName};
-use inquisitor_substrate::message::ExpectedUnit;
+use inquisitor_substrate::message::{Decoder, ExpectedUnit};
 use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 
+use super::inquiries;
 use super::plan::from_plan;
-use crate::error::Result;
 use crate::state::App;
 
 /// A plan never changes, so its target is reused for as long as the cache allows. Reading the plan of a thousand
 /// sensors for each request would cost more than the rows.
 const REUSE: u32 = 100_000;
 
+/// To find out whether a manifest id is known, the host searches this many of the tenant's most recent
+/// inquiries.
+const LOOKED_AT: usize = 100;
+/// How many seconds a client should wait when the manifest has no running inquiry.
+const RETRY_AFTER: u64 = 10;
+
 /// An inquiry that takes pushed rows.
 pub struct PushTarget {
+    source: Arc<PushSource>,
+    /// The data format of the cluster when the push arrived.
+    format: DataFormat,
+}
+
+/// The parts of a plan that a push needs.
+struct PushSource {
     /// The parameters of its source.
-    pub parameters: Parameters,
+    parameters: Parameters,
     /// The units in which its instruments take the pushed values.
-    pub units: Arc<[ExpectedUnit]>,
+    units: Arc<[ExpectedUnit]>,
     manifest_id: String,
     router: Option<Router>,
 }
 
 impl PushTarget {
+    /// Builds the decoder for the inquiry's rows.
+    pub fn decoder(&self) -> Result<Decoder> {
+        let decoder = Decoder::new(&self.source.parameters)
+            .map_err(|problems| AppError::conflict(ParameterProblem::list(&problems)))?;
+        Ok(decoder.expecting(self.source.units.clone()))
+    }
+
     /// Keeps the body of a push among the recent messages of its watch.
     pub fn note(&self, app: &App, tenant: &str, body: &[u8], received: Timestamp) {
-        let watch = WatchName { tenant: tenant.to_owned(), manifest_id: self.manifest_id.clone() };
+        let watch = WatchName { tenant: tenant.to_owned(), manifest_id: self.source.manifest_id.clone() };
         app.execution.executor.sources().recent_messages().note(&watch, None, body, received);
     }
 
     /// Returns the routes of these JSON lines, or `None` if every step gets all of them.
-    pub fn routes(&self, lines: &str, format: DataFormat) -> Option<Vec<Route>> {
-        if format < DataFormat::V10 {
+    pub fn routes(&self, lines: &str) -> Option<Vec<Route>> {
+        if self.format < DataFormat::V10 {
             return None;
         }
-        let routes = self.router.as_ref()?.routes(lines);
+        let routes = self.source.router.as_ref()?.routes(lines);
         // Routes save nothing if each row goes nearly everywhere.
         let numbers: usize = routes.iter().map(|route| route.lines.len()).sum();
         if numbers <= lines.len() { Some(routes) } else { None }
@@ -47,15 +70,75 @@ impl PushTarget {
 }
 
 /// Returns the target of an inquiry, or `None` if the inquiry takes no rows.
-pub async fn target(app: &App, id: &InquiryId) -> Result<Option<Arc<PushTarget>>> {
+pub async fn target(app: &App, id: &InquiryId) -> Result<Option<PushTarget>> {
     let of_plan = |plan: Plan| {
         let parameters = plan.pushed_source()?.parameters().clone();
         let reads_rows =
             |one: &&PlannedInstrument| matches!(plan.source_of(one), Some(Substrate::Push { .. }));
         let units = plan.instruments.values().filter(reads_rows).flat_map(ExpectedUnit::of).collect();
         let router = Router::of(&plan);
-        Some(Arc::new(PushTarget { parameters, units, manifest_id: plan.manifest_id, router }))
+        Some(Arc::new(PushSource { parameters, units, manifest_id: plan.manifest_id, router }))
     };
     let read = async { Ok(from_plan(app, id, of_plan).await?.flatten()) };
-    Ok(Option::clone(&*app.caches.recent.get_or_make(id, REUSE, read).await?))
+    let source = Option::clone(&*app.caches.recent.get_or_make(id, REUSE, read).await?);
+    Ok(source.map(|source| PushTarget { source, format: app.conductor.format() }))
+}
+
+/// Returns the inquiry that gets the rows that are sent to `id`, which is its newest successor. Fails if the key may not
+/// push to the manifest of that inquiry.
+pub async fn recipient(app: &App, principal: &Principal, id: &InquiryId) -> Result<InquiryId> {
+    let (_, lineage) = app.conductor.lineage(id).await?;
+    let newest = app.conductor.summary(&lineage.newest).await?.ok_or_else(|| inquiries::missing(id))?;
+    app.gate.may_push_to(principal, &newest.manifest_id).await?;
+    Ok(lineage.newest)
+}
+
+/// Catches up with the cluster, and returns whether `recipient` still gets the rows that are sent to `id`.
+pub async fn is_still_recipient(app: &App, id: &InquiryId, recipient: &InquiryId) -> Result<bool> {
+    app.conductor.linearize().await?;
+    let (_, lineage) = app.conductor.lineage(id).await?;
+    Ok(lineage.newest == *recipient)
+}
+
+/// Returns the inquiry that gets the rows that are sent to a manifest. Fails if none is running.
+pub async fn recipient_of_manifest(app: &App, tenant: &str, manifest: &str) -> Result<InquiryId> {
+    match app.conductor.running_of(tenant, manifest)? {
+        Some(inquiry) => Ok(inquiry),
+        None => Err(not_running(app, tenant, manifest).await?),
+    }
+}
+
+/// Catches up with the cluster after the inquiry `refusing` has refused a manifest's rows, and returns the inquiry that
+/// has replaced it. Returns `None` if that inquiry goes on, and fails if it ends without a successor.
+pub async fn next_recipient(
+    app: &App,
+    tenant: &str,
+    manifest: &str,
+    refusing: &InquiryId,
+) -> Result<Option<InquiryId>> {
+    app.conductor.linearize().await?;
+    if let Some(newest) = app.conductor.running_of(tenant, manifest)?
+        && newest != *refusing
+    {
+        return Ok(Some(newest));
+    }
+    let outline = app.conductor.outline(refusing).await?;
+    if outline.is_some_and(|outline| outline.cancel_requested || !outline.running) {
+        return Err(not_running(app, tenant, manifest).await?);
+    }
+    Ok(None)
+}
+
+/// Returns the error for a manifest without a running inquiry. Clients drop their rows if the manifest is not found, but
+/// resend them if it is unavailable. So only an unknown manifest counts as not found.
+async fn not_running(app: &App, tenant: &str, manifest: &str) -> Result<AppError> {
+    let recent = app.conductor.recent(tenant, LOOKED_AT).await?;
+    let name = shortened(manifest);
+    if recent.iter().any(|inquiry| inquiry.manifest_id == manifest) {
+        return Ok(AppError::unavailable(
+            format!("no inquiry of the manifest `{name}` runs now"),
+            RETRY_AFTER,
+        ));
+    }
+    Ok(AppError::not_found(format!("there is no manifest `{name}`; name the `id` of one that was submitted")))
 }

@@ -1,6 +1,7 @@
 //! Parses the name of a range: `FROM..UNTIL`, optionally followed by `@INSTRUMENT` to select one instrument.
 //! A range's name is accepted wherever a period's name is.
 
+use inquisitor_access::error::{AppError, Result, shortened};
 use inquisitor_engine::{Revisions, SeriesRange};
 use inquisitor_journal::LineageStore as _;
 use inquisitor_values::{InquiryId, Timestamp};
@@ -8,7 +9,6 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
 use super::recent;
-use crate::error::{AppError, Result, shortened};
 use crate::state::App;
 
 /// Whether this is the name of a range, and not of a period.

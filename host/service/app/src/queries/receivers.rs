@@ -4,6 +4,8 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::receivers::{FailingReceiver, ReceiverSummary, Receivers};
 use inquisitor_conductor::Summary;
 use inquisitor_journal::saved::Saved;
@@ -13,8 +15,6 @@ use inquisitor_values::Timestamp;
 
 use super::plan::from_plan;
 use super::watches;
-use crate::error::{AppError, Result, shortened};
-use crate::gate::{Action, Principal};
 use crate::state::App;
 
 /// The revision of a receiver is the time at which it was saved, because a digest could betray a secret.

@@ -2,6 +2,8 @@
 
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::Principal;
 use inquisitor_decision::numbers::Numbers;
 use inquisitor_engine::{Depth, LatestReadings};
 use inquisitor_manifest::plan::Plan;
@@ -11,8 +13,6 @@ use inquisitor_values::InquiryId;
 
 use super::inquiries::missing;
 use super::plan::from_plan;
-use crate::error::Result;
-use crate::gate::Principal;
 use crate::state::{App, off_thread};
 
 /// The number of readings that fit in one MiB while they are evaluated.

@@ -4,14 +4,14 @@ use std::cmp::{Ordering, Reverse};
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_conductor::Summary;
 use inquisitor_values::Timestamp;
 
 use super::board::{self, Gauge, Planned};
 use super::search::{Search, natural_order};
 use super::watches;
-use crate::error::Result;
-use crate::gate::{Action, Principal};
 use crate::state::App;
 
 /// One instrument of a watch.

@@ -3,6 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::HashSet;
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::person::home;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_conductor::Summary;
 use inquisitor_journal::lineage::Period;
 use inquisitor_journal::sign_off::{Covered, SignOff, SignedReport};
@@ -10,9 +13,6 @@ use inquisitor_journal::{AttemptStore as _, LineageStore as _};
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use super::{inquiries, periods, range, watches};
-use crate::error::{AppError, Result};
-use crate::gate::person::home;
-use crate::gate::{Action, Principal};
 use crate::saved::Signing;
 use crate::state::App;
 

@@ -1,5 +1,7 @@
 //! The status of the host and of its cluster.
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::inquiries::LedgerCheckpoint;
 use inquisitor_api_types::raft::{Member, Raft};
 use inquisitor_api_types::status::{
@@ -8,8 +10,6 @@ use inquisitor_api_types::status::{
 use inquisitor_conductor::{MemberStatus, Volume};
 use inquisitor_journal::Journal as _;
 
-use crate::error::{AppError, Result};
-use crate::gate::{Action, Principal};
 use crate::ready::Checked;
 use crate::state::{App, NO_SLOTS};
 

@@ -3,6 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::Principal;
+use inquisitor_api_types::alarms::Alarm;
+use inquisitor_api_types::inquiries::InquirySummary;
 use inquisitor_conductor::{Summary, SummaryStage};
 use inquisitor_engine::Revisions;
 use inquisitor_journal::LineageStore as _;
@@ -11,8 +15,6 @@ use inquisitor_values::{InquiryId, Timestamp};
 
 use super::inquiries;
 use super::search::natural_order;
-use crate::error::Result;
-use crate::gate::Principal;
 use crate::state::App;
 
 /// Returns whether an inquiry is continuous, is running, and has no pending request for cancellation.
@@ -36,7 +38,49 @@ pub async fn seen(app: &App, principal: &Principal) -> Result<Vec<Summary>> {
 /// Returns the newest version of this inquiry, which is the result of its latest edit.
 pub async fn newest(app: &App, principal: &Principal, id: &InquiryId) -> Result<Summary> {
     inquiries::readable(app, principal, id).await?;
-    inquiries::readable(app, principal, &app.conductor.lineage(id).await?.1.newest).await
+    newest_of_lineage(app, principal, id).await
+}
+
+/// Like [`newest`], but the inquiry `id` itself may have been removed.
+pub async fn newest_of_lineage(app: &App, principal: &Principal, id: &InquiryId) -> Result<Summary> {
+    let (_, lineage) = app.conductor.lineage(id).await?;
+    inquiries::readable(app, principal, &lineage.newest).await
+}
+
+/// Returns the running watch with this manifest id, if the principal sees it.
+pub async fn with_manifest_id(
+    app: &App,
+    principal: &Principal,
+    tenant: &str,
+    manifest_id: &str,
+) -> Result<Option<Summary>> {
+    if !principal.sees_manifest(tenant, manifest_id) {
+        return Ok(None);
+    }
+    let Some(id) = app.conductor.running_of(tenant, manifest_id)? else { return Ok(None) };
+    let inquiry = newest(app, principal, &id).await?;
+    Ok(if is_watching(&inquiry) { Some(inquiry) } else { None })
+}
+
+/// Leaves out the inquiries that an edit has replaced, so that each watch appears once.
+pub async fn without_replaced(app: &App, listed: Vec<InquirySummary>) -> Result<Vec<InquirySummary>> {
+    let mut kept = Vec::new();
+    for inquiry in listed {
+        if inquiry.continuous {
+            let (link, _) = app.conductor.lineage(&InquiryId::new(&inquiry.id)).await?;
+            if link.successor.is_some() {
+                continue;
+            }
+        }
+        kept.push(inquiry);
+    }
+    Ok(kept)
+}
+
+/// Returns the name of the watch that has raised an alarm, or its manifest id if its inquiry was removed.
+pub async fn name_for_alarm(app: &App, alarm: &Alarm) -> Result<String> {
+    let inquiry = app.conductor.summary(&InquiryId::new(&alarm.inquiry)).await?;
+    Ok(inquiry.map_or_else(|| alarm.manifest_id.clone(), |inquiry| inquiry.name))
 }
 
 /// Returns the instruments that edits have removed from a watch, each with its last definition.

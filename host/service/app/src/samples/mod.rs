@@ -7,6 +7,9 @@ mod unread;
 use std::collections::{BTreeMap, HashSet};
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::saved::{MAX_SAVED_BYTES, Saved, SavedKind};
 use inquisitor_journal::{Command, Journal as _};
@@ -15,12 +18,10 @@ use inquisitor_substrate::message::preview;
 use inquisitor_values::Timestamp;
 use serde_json::json;
 
-use crate::error::Result;
-use crate::saved::{Sample, SensorDraft};
-use crate::state::off_thread;
-
 pub use self::cells::leaf;
 pub use self::unread::{StoredReadings, Unread, unread};
+use crate::saved::{Sample, SensorDraft};
+use crate::state::{App, off_thread};
 
 /// The maximum number of samples for one channel. A channel is a stream of messages that the form for adding
 /// a sensor listens to. `MAX_OF_TENANT` is the maximum for one tenant.
@@ -37,22 +38,44 @@ pub fn pushed_channel(manifest_id: &str) -> String {
 }
 
 /// Returns the manifest's [`pushed_channel`] if a draft is currently waiting for pushed rows.
-pub fn awaited(conductor: &Conductor, tenant: &str, manifest_id: &str) -> Result<Option<String>> {
-    let draft = conductor.saved::<SensorDraft>(tenant, &pushed_channel(manifest_id))?;
+pub fn awaited(app: &App, tenant: &str, manifest_id: &str) -> Result<Option<String>> {
+    let draft = app.conductor.saved::<SensorDraft>(tenant, &pushed_channel(manifest_id))?;
     Ok(draft.filter(|draft| Timestamp::now() < draft.listens_until).map(|draft| draft.channel))
 }
 
-/// Returns a channel's samples in order of arrival, so that a new sample does not move the buttons that are
-/// already on the page.
-pub fn of(conductor: &Conductor, tenant: &str, channel: &str) -> Result<Vec<Saved<Sample>>> {
-    let mut all = conductor.all_saved::<Sample>(Some(tenant))?;
-    all.retain(|one| one.name.starts_with(channel));
-    all.sort_by_key(|one| one.at);
-    Ok(all)
+/// A sensor that is being added.
+pub struct SampledDraft {
+    /// What the user has entered so far.
+    pub draft: Saved<SensorDraft>,
+    /// Its samples in order of arrival, so that a new sample does not move the buttons that are already on the page.
+    pub samples: Vec<Saved<Sample>>,
+}
+
+/// Returns the draft with this name, or `None` if it has expired or the principal does not see its watch.
+pub async fn find_draft(app: &App, principal: &Principal, name: &str) -> Result<Option<SampledDraft>> {
+    app.gate.require(principal, Action::InquirySubmit).await?;
+    let mut drafts = app.conductor.all_saved::<SensorDraft>(principal.sees())?.into_iter();
+    let found =
+        drafts.find(|one| one.name == name && principal.sees_manifest(&one.tenant, &one.value.watch.0));
+    let Some(draft) = found else { return Ok(None) };
+    let mut samples = app.conductor.all_saved::<Sample>(Some(&draft.tenant))?;
+    samples.retain(|one| one.name.starts_with(&draft.value.channel));
+    samples.sort_by_key(|one| one.at);
+    Ok(Some(SampledDraft { draft, samples }))
+}
+
+/// Saves the rows of a pushed message as samples of the channel that [`awaited`] has returned.
+pub fn keep_pushed<'a>(
+    app: &'a App,
+    tenant: &'a str,
+    channel: &'a str,
+    body: Bytes,
+) -> BoxFuture<'a, Result<()>> {
+    Box::pin(keep_rows(&app.conductor, tenant, channel, None, body))
 }
 
 /// Decodes a message, and saves its rows as samples with [`keep`].
-pub async fn keep_message(
+pub(crate) async fn keep_rows(
     conductor: &Conductor,
     tenant: &str,
     channel: &str,
@@ -71,7 +94,12 @@ pub async fn keep_message(
 
 /// Saves the samples that come from a new device, or whose numeric fields differ from those of the samples
 /// that are already saved.
-pub async fn keep(conductor: &Conductor, tenant: &str, channel: &str, samples: Vec<Sample>) -> Result<()> {
+pub(crate) async fn keep(
+    conductor: &Conductor,
+    tenant: &str,
+    channel: &str,
+    samples: Vec<Sample>,
+) -> Result<()> {
     let mut new = BTreeMap::new();
     let mut looked_up = HashSet::new();
     for mut sample in samples {

@@ -1,5 +1,6 @@
 //! Finds what a sensor's messages say about its readings, and its manifest leaves unread.
 
+use inquisitor_access::error::Result;
 use inquisitor_conductor::Summary;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_sources::{RecentMessage, WatchName};
@@ -9,7 +10,6 @@ use inquisitor_values::Timestamp;
 use jiff::tz::TimeZone;
 
 use super::leaf;
-use crate::error::Result;
 use crate::queries::plan::from_plan;
 use crate::saved::Sample;
 use crate::state::{App, off_thread};

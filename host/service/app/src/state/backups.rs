@@ -20,7 +20,7 @@ impl Backups {
     }
 
     /// Takes the slot for a backup. Returns `None` while another backup runs.
-    pub fn begin(&self) -> Option<OwnedSemaphorePermit> {
+    pub(crate) fn begin(&self) -> Option<OwnedSemaphorePermit> {
         self.slot.clone().try_acquire_owned().ok()
     }
 

@@ -5,9 +5,8 @@
 
 use std::time::Duration;
 
+use inquisitor_access::error::{AppError, Result};
 use inquisitor_resources::shares::{Share, Shares, share};
-
-use crate::error::{AppError, Result};
 
 /// The budget for request bodies is the memory for instruments divided by this number. Responses get a
 /// separate budget of the same size.

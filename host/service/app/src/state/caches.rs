@@ -7,11 +7,10 @@ use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use inquisitor_access::error::Result;
 use inquisitor_values::{InquiryId, Timestamp};
 use lru::LruCache;
 use parking_lot::Mutex;
-
-use crate::error::Result;
 
 /// The maximum total size of the cached responses, in bytes.
 const MAX_KEPT: usize = 8 << 20;

@@ -7,7 +7,7 @@ use inquisitor_api_types::manifests::DeclaredManifest;
 use inquisitor_values::Timestamp;
 use parking_lot::RwLock;
 
-use crate::queries::procedures::Procedure;
+use crate::procedure::Procedure;
 
 /// The states of the declared files when the directory was last read.
 #[derive(Debug, Clone, Default)]

@@ -7,48 +7,43 @@ mod backups;
 mod budgets;
 pub mod caches;
 pub(crate) mod declared;
+mod previews;
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Gate, Principal};
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::Engine;
 use inquisitor_engine::dispatch::Dispatcher;
 use inquisitor_executor::{LeaseWorker, LocalExecutor};
 use inquisitor_notices::{PagesAddress, Sender};
 use inquisitor_resources::blocking::spawn_blocking;
-use tokio_util::task::AbortOnDropHandle;
 
 use crate::config::ServerConfig;
-use crate::error::{AppError, Result};
-use crate::gate::{Gate, Passwords, Principal};
 use crate::hub::Hub;
 use crate::metrics::Metrics;
 use crate::plugins::Plugins;
-use crate::provider::Provider;
 use crate::quota::Quotas;
 use crate::ready::Readiness;
 use crate::workers::Workers;
-use caches::Caches;
-use declared::Declared;
-
 pub(crate) use backups::Backups;
 pub use budgets::BODY_WEIGHT;
 pub(crate) use budgets::Budgets;
+use caches::Caches;
+use declared::Declared;
+pub(crate) use previews::Previews;
 
 /// The parts of a running host. Requests and duties share it behind an [`Arc`].
 pub struct App {
     /// The settings.
     pub config: ServerConfig,
     /// The log, the state and the ledger.
-    pub conductor: Arc<Conductor>,
+    pub(crate) conductor: Arc<Conductor>,
     /// Authenticates and authorizes requests.
     pub gate: Gate,
-    /// The OpenID provider, if there is one.
-    pub provider: Option<Provider>,
-    pub(crate) passwords: Passwords,
     /// How much each tenant has stored.
-    pub quotas: Arc<Quotas>,
+    pub(crate) quotas: Arc<Quotas>,
     /// The installed plugins, and uploads.
     pub plugins: Plugins,
     /// The parts that run inquiries.
@@ -65,22 +60,21 @@ pub struct App {
     pub(crate) declared: Declared,
     /// Lets one backup run at a time.
     pub backups: Backups,
-    /// The tasks that listen to brokers for the first messages of sensors that users are adding. The newest
-    /// task comes first.
-    pub listeners: parking_lot::Mutex<VecDeque<AbortOnDropHandle<()>>>,
+    /// The tasks that listen to brokers for the first messages of sensors that users are adding.
+    pub(crate) previews: Previews,
 }
 
 /// The parts that run inquiries.
 pub struct Execution {
     /// Schedules steps and computes findings.
-    pub engine: Arc<Engine>,
+    pub(crate) engine: Arc<Engine>,
     /// Runs attempts on this host.
     pub executor: Arc<LocalExecutor>,
     pub(crate) dispatcher: Dispatcher,
     /// Runs the attempts that the leader has leased to this host.
-    pub leased: Arc<LeaseWorker>,
+    pub(crate) leased: Arc<LeaseWorker>,
     /// The workers that are connected to this member.
-    pub workers: Workers,
+    pub(crate) workers: Workers,
 }
 
 /// The message that users see while no host accepts steps, that is, while [`Engine::step_slots`] is zero.

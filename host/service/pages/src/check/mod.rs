@@ -12,9 +12,9 @@ use axum::body::Body;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use bytes::Bytes;
 use http::{HeaderMap, StatusCode};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_app::App;
 use inquisitor_app::admission::{self, Draft, Replaces, SentFiles};
-use inquisitor_app::gate::{Action, Principal};
 use inquisitor_check::{Files, Options, Question};
 use inquisitor_policy::Origin;
 use inquisitor_report::{Audience, Times};
@@ -23,10 +23,9 @@ use inquisitor_server::problem::{HttpError, Result};
 
 use self::fields::{groups, label_of};
 use self::reading::Reading;
+pub(super) use self::reading::TAG;
 use crate::form::Form;
 use crate::frame::{Frame, render, size};
-
-pub(super) use self::reading::TAG;
 
 /// How long a submitted form waits for the finding. After that, the inquiry's page shows the progress.
 const PATIENCE: Duration = Duration::from_secs(5);

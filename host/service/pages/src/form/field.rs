@@ -1,7 +1,7 @@
 //! The fields of forms, and their HTML.
 
 use askama::Template;
-use inquisitor_app::gate::Action;
+use inquisitor_access::gate::Action;
 
 use super::values::{Form, GRANT, REASON};
 use crate::frame::Frame;

@@ -3,8 +3,8 @@
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::StatusCode;
+use inquisitor_access::error::AppError;
 use inquisitor_app::App;
-use inquisitor_app::error::AppError;
 use inquisitor_server::problem::{HttpError, Result};
 
 use super::field::{Field, Group, Kind};

@@ -2,10 +2,10 @@
 
 use std::collections::HashSet;
 
+use inquisitor_access::gate::Principal;
 use inquisitor_api_types::inquiries::{InquiryDetails, StepDetails};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_app::App;
-use inquisitor_app::gate::Principal;
 use inquisitor_app::queries::inquiries;
 use inquisitor_server::problem::Result;
 use inquisitor_values::InquiryId;

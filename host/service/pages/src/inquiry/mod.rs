@@ -7,6 +7,7 @@ mod steps;
 
 use askama::Template;
 use axum::response::Response;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_api_types::inquiries::{InquiryDetails, InquiryOrigin, InquiryStatus};
 use inquisitor_api_types::page::Page;
@@ -14,9 +15,9 @@ use inquisitor_api_types::pauses::Pause;
 use inquisitor_api_types::periods::{Period, PeriodDetails, range_name};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_app::App;
-use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::queries::inquiries::{self, Retained};
 use inquisitor_app::queries::range::is_range;
-use inquisitor_app::queries::{inquiries, pauses, periods, sign_offs};
+use inquisitor_app::queries::{ledger, pauses, periods, sign_offs};
 use inquisitor_journal::sign_off::{Covered, Meaning, SignOff};
 use inquisitor_model::finding::{Finding, State};
 use inquisitor_model::format::counted;
@@ -113,9 +114,8 @@ pub(super) async fn page(
     choices.period = choices
         .period
         .or(choices.from.as_ref().map(|from| range_name(from, &choices.until, &choices.instrument)));
-    let last_entry = app.conductor.subscribe().borrow().saturating_sub(1);
-    let summary = inquiries::readable(&app, &principal, &id).await?;
-    let removed = app.conductor.removed_readings(&id).await?;
+    let last_entry = ledger::last_index(&app);
+    let Retained { summary, removed } = inquiries::retained(&app, &principal, &id).await?;
     let has_readings = removed.is_none();
     let mut details = inquiries::details(&app, summary, removed, InquiryDetails::clone).await?;
     let own = details.finding.take().or(details.interim.take().map(|interim| interim.finding));

@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_app::App;
-use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::board::{self, Board, GAUGES_ON_A_PAGE, Gauge, Order, STUCK_AFTER};
 use inquisitor_app::queries::search::Search;
 use inquisitor_app::queries::{alarms, procedures, receivers, watches};
@@ -20,7 +20,6 @@ use inquisitor_model::finding::State;
 use inquisitor_notices::calibration_words;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::Result;
-use inquisitor_values::InquiryId;
 use inquisitor_values::text::cut;
 
 use self::sparkline::Sparkline;
@@ -172,10 +171,9 @@ async fn add_alarms(app: &App, frame: &Frame, alarms: &[Alarm], matters: &mut Ve
 }
 
 async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
-    let name = app.conductor.summary(&InquiryId::new(&alarm.inquiry)).await?.map(|inquiry| inquiry.name);
+    let watch = watches::name_for_alarm(app, alarm).await?;
     let ended =
         alarm.until.as_ref().map(|until| format!("; ended {}", frame.time(until))).unwrap_or_default();
-    let watch = name.unwrap_or_else(|| alarm.manifest_id.clone());
     // If the requirement is named after the sensor, the sensor is what people know.
     let (title, part) = match alarm.requirement == alarm.subject {
         true if watch == alarm.name() => (watch, String::new()),

@@ -7,20 +7,20 @@ use std::collections::{BTreeSet, HashMap};
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
+use inquisitor_access::gate::Action;
+use inquisitor_access::keys;
+use inquisitor_access::people::{self, invitations};
+use inquisitor_access::saved::{Account, Invitation};
 use inquisitor_api_types::keys::{Key, ListQuery, NewKey};
 use inquisitor_api_types::page::{MAX_LIMIT, Page};
-use inquisitor_app::admission::keys as admission;
-use inquisitor_app::gate::Action;
-use inquisitor_app::people::{self, invitations};
-use inquisitor_app::queries::{keys, watches};
-use inquisitor_app::saved::{Account, Invitation};
+use inquisitor_app::queries::{self, tenants, watches};
 use inquisitor_journal::saved::Saved;
 use inquisitor_policy::DEFAULT_TENANT;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::Result;
 
 use crate::form::{Field, Form, Group};
-use crate::frame::{Frame, link, render, tenants};
+use crate::frame::{Frame, link, render};
 
 #[derive(Template)]
 #[template(path = "people/all.html")]
@@ -56,7 +56,7 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
     if form.is_sent {
         app.gate.require(&principal, Action::KeyManage).await?;
         if let Some(id) = form.filled("revoke") {
-            admission::revoke(&app, &principal, id.to_owned()).await?;
+            keys::revoke(&app.gate, &principal, id.to_owned()).await?;
             return Ok(Redirect::to("/people").into_response());
         }
         let new = NewKey {
@@ -66,9 +66,9 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
             watches: access::ticked(&form),
             ..NewKey::default()
         };
-        invited = Some(join_link(&frame, &invitations::invite(&app, &principal, new).await?));
+        invited = Some(join_link(&frame, &invitations::invite(&app.gate, &principal, new).await?));
     }
-    let keys = keys::list(
+    let keys = queries::keys::list(
         &app,
         &principal,
         ListQuery { tenant: None, limit: Some(MAX_LIMIT), cursor: form.filled("after").map(str::to_owned) },
@@ -80,7 +80,7 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
         access::role_field(),
     ];
     if principal.sees().is_none() {
-        let names = tenants(&app, &principal);
+        let names = tenants::choices(&app, &principal);
         let choices = names.iter().map(|name| (name.as_str(), name.as_str())).chain([("", "The whole host")]);
         fields.push(
             Field::new("tenant", "Tenant", "Only an admin of the whole host can allow new servers")
@@ -90,11 +90,11 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
     }
     let mut groups = vec![Group::open("Invite a colleague", fields)];
     groups.extend(access::Offered::of(&watches::seen(&app, &principal).await?, &BTreeSet::new()).group());
-    let mut invitations = keys::invitations(&app, &principal)?;
+    let mut invitations = keys::invitations(&app.gate, &principal)?;
     invitations.retain(|one| !one.value.renews);
     let mut ways = HashMap::new();
     for key in &keys.items {
-        ways.insert(key.id.clone(), way(people::account(&app, &key.id)?.as_ref()));
+        ways.insert(key.id.clone(), way(people::account(&app.gate, &key.id)?.as_ref()));
     }
     render(&People { frame, form, groups, invited, invitations, keys, ways, own_key: principal.key })
 }

@@ -3,12 +3,12 @@
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::StatusCode;
+use inquisitor_access::gate::{Action, Credential, MIN_PASSWORD, Principal};
+use inquisitor_access::keys;
+use inquisitor_access::people::{self, invitations, password, sessions};
+use inquisitor_access::saved::{Account, Session};
 use inquisitor_app::App;
-use inquisitor_app::admission::keys as admission;
-use inquisitor_app::gate::{Action, Credential, MIN_PASSWORD, Principal};
-use inquisitor_app::people::{self, invitations, password, sessions};
-use inquisitor_app::queries::{keys, watches};
-use inquisitor_app::saved::{Account, Session};
+use inquisitor_app::queries::watches;
 use inquisitor_journal::saved::Saved;
 use inquisitor_policy::KeyRecord;
 use inquisitor_server::api::auth::Caller;
@@ -58,13 +58,13 @@ impl Person {
 
 async fn change(app: &App, principal: &Principal, frame: &Frame, key: &str, form: &Form) -> Result<Outcome> {
     if let Some(session) = form.filled("end") {
-        sessions::end(app, principal, key, session).await?;
+        sessions::end(&app.gate, principal, key, session).await?;
     } else if form.filled("link").is_some() {
-        return Ok(Outcome::Link(join_link(frame, &invitations::renew(app, principal, key).await?)));
+        return Ok(Outcome::Link(join_link(frame, &invitations::renew(&app.gate, principal, key).await?)));
     } else if form.filled("role").is_some() {
-        admission::change(app, principal, key, access::role(form)?, access::ticked(form)).await?;
+        keys::change(&app.gate, principal, key, access::role(form)?, access::ticked(form)).await?;
     } else if key == principal.key {
-        password::change(app, principal, form.raw("present"), form.raw("password")).await?;
+        password::change(&app.gate, principal, form.raw("present"), form.raw("password")).await?;
         return Ok(Outcome::PasswordChanged);
     }
     Ok(Outcome::Nothing)
@@ -87,7 +87,7 @@ pub(crate) async fn page(
             return Ok(Redirect::to(&frame.path).into_response());
         }
     }
-    let person = keys::find(&app.conductor.registry(), &principal, &key)?;
+    let person = keys::find(&app.gate, &principal, &key)?;
     let mut form = Form::default();
     form.set("role", person.role.as_str());
     for id in &person.watches {
@@ -99,8 +99,8 @@ pub(crate) async fn page(
     groups.extend(access::Offered::of(&running, &person.watches).group());
     let status = if let Outcome::Refused(error) = &outcome { error.status() } else { StatusCode::OK };
     let page = Person {
-        account: people::account(&app, &key)?,
-        sessions: sessions::list(&app, &principal, &key).await?,
+        account: people::account(&app.gate, &key)?,
+        sessions: sessions::list(&app.gate, &principal, &key).await?,
         credential: principal.credential,
         frame,
         form,

@@ -8,10 +8,10 @@ use std::sync::Arc;
 
 use askama::Template;
 use axum::response::Response;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::inquiries::InquirySummary;
 use inquisitor_api_types::plugins::{Outdated, Plugin, PluginDetails};
 use inquisitor_app::admission::plugins::rollout;
-use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::plugin_use::{self, LATEST, PluginUse};
 use inquisitor_app::queries::{inquiries, plugins};
 use inquisitor_conductor::SummaryStage;

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::response::{Redirect, Response};
 use http::HeaderMap;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_app::App;
 use inquisitor_app::admission::plugins::install::Installation;
 use inquisitor_app::admission::plugins::pull::Pull;
-use inquisitor_app::gate::{Action, Principal};
+use inquisitor_app::queries::tenants;
 use inquisitor_registry::Login;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Query;
@@ -34,15 +35,10 @@ pub(super) struct Offer {
 
 impl Offer {
     pub(super) fn to(app: &App, principal: &Principal) -> Self {
-        let registry = app.conductor.registry();
-        let chooses = principal.sees().is_none() && principal.may(Action::TenantRead);
-        let tenants =
-            registry.tenants().filter(|_| chooses).take(MAX_TENANTS).map(|tenant| tenant.name.clone());
-        Self {
-            max_bytes: app.config.max_plugin_bytes,
-            max_form_bytes: app.config.max_body_bytes,
-            tenants: tenants.collect(),
-        }
+        let mut tenants =
+            if principal.may(Action::TenantRead) { tenants::choices(app, principal) } else { Vec::new() };
+        tenants.truncate(MAX_TENANTS);
+        Self { max_bytes: app.config.max_plugin_bytes, max_form_bytes: app.config.max_body_bytes, tenants }
     }
 }
 

@@ -2,9 +2,9 @@
 
 use askama::Template;
 use axum::response::Redirect;
+use inquisitor_access::gate::Action;
 use inquisitor_api_types::inquiries::{InquiryDetails, NewAnswer};
 use inquisitor_app::admission;
-use inquisitor_app::gate::Action;
 use inquisitor_app::queries::inquiries;
 use inquisitor_conductor::SummaryStage;
 use inquisitor_server::api::auth::{Caller, Named};

@@ -2,7 +2,7 @@
 
 use askama::Template;
 use axum::response::Response;
-use inquisitor_app::gate::Action;
+use inquisitor_access::gate::Action;
 use inquisitor_app::queries::procedures::{self, Listed};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::Result;

@@ -7,14 +7,14 @@ use std::sync::Arc;
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::StatusCode;
+use inquisitor_access::error::AppError;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::inquiries::{InquiryDetails, InquiryStatus, InquirySummary, StepDetails};
 use inquisitor_app::App;
 use inquisitor_app::admission::procedures::start;
-use inquisitor_app::error::AppError;
-use inquisitor_app::gate::{Action, Principal};
-use inquisitor_app::queries::inquiries;
-use inquisitor_app::queries::procedures::{self, Procedure, Source};
+use inquisitor_app::procedure::{Procedure, Source};
 use inquisitor_app::queries::units::RunResult;
+use inquisitor_app::queries::{inquiries, ledger, procedures};
 use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_manifest::spec::InputKind;
 use inquisitor_manifest::{Severity, digest};
@@ -37,8 +37,6 @@ const SHOWN_STEPS: usize = 12;
 const MAX_REASONS: usize = 4;
 /// The maximum length in bytes of a step's message.
 const MAX_MESSAGE: usize = 300;
-/// The maximum number of other running inquiries that the page links to.
-const MAX_OTHERS: usize = 8;
 
 #[derive(Template)]
 #[template(path = "procedures/station.html")]
@@ -82,7 +80,7 @@ pub(crate) async fn page(
     Path(manifest_id): Path<String>,
     form: Form,
 ) -> Result<Response> {
-    let last_entry = app.conductor.subscribe().borrow().saturating_sub(1);
+    let last_entry = ledger::last_index(&app);
     let procedure = procedures::find(&app, &principal, form.filled("tenant"), &manifest_id).await?;
     let mut status = StatusCode::OK;
     let mut mistakes = Vec::new();
@@ -108,7 +106,7 @@ pub(crate) async fn page(
     cleanups.retain(|failed| failed.tenant == procedure.tenant);
     let station = Station {
         home: address(&frame, &procedure, "", ""),
-        others: others(&app, &principal, &procedure, form.get("run")).await?,
+        others: procedures::other_runs(&app, &principal, &procedure, form.get("run")).await?,
         fields: fields(&procedure, &values),
         token: uuid::Uuid::new_v4().to_string(),
         frame,
@@ -162,21 +160,6 @@ fn in_words(error: &AppError) -> Vec<String> {
         }
         _ => vec![error.detail_with_remedies()],
     }
-}
-
-async fn others(
-    app: &App,
-    principal: &Principal,
-    procedure: &Procedure,
-    shown: &str,
-) -> Result<Vec<InquirySummary>> {
-    let mut others = Vec::new();
-    for id in app.conductor.all_running_of(&procedure.tenant, &procedure.manifest_id, MAX_OTHERS)? {
-        if id.as_str() != shown {
-            others.push(inquiries::summary(inquiries::readable(app, principal, &id).await?));
-        }
-    }
-    Ok(others)
 }
 
 impl Run {

@@ -1,8 +1,8 @@
 //! The form that adds or changes a receiver. It never shows a saved secret.
 
 use axum::response::Response;
+use inquisitor_access::gate::Action;
 use inquisitor_app::admission::receivers as admission;
-use inquisitor_app::gate::Action;
 use inquisitor_app::queries::receivers;
 use inquisitor_manifest::spec::{Receiver, ReceiverKind};
 use inquisitor_notices::NamedReceiver;

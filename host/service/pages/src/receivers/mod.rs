@@ -4,17 +4,17 @@ pub(super) mod edit;
 
 use askama::Template;
 use axum::response::Response;
+use inquisitor_access::gate::Action;
 use inquisitor_api_types::receivers::{Receivers, TestResult};
 use inquisitor_app::admission::receivers as admission;
-use inquisitor_app::gate::Action;
-use inquisitor_app::queries::{receivers, watches};
+use inquisitor_app::queries::{receivers, tenants, watches};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::Result;
 use inquisitor_values::InquiryId;
 
 use self::edit::{KINDS, type_of};
 use crate::form::Form;
-use crate::frame::{Frame, render, tenants};
+use crate::frame::{Frame, render};
 
 #[derive(Template)]
 #[template(path = "receivers.html")]
@@ -49,7 +49,7 @@ pub(super) async fn list(Caller(app, principal): Caller, frame: Frame, form: For
     render(&List {
         frame,
         tenant,
-        tenants: tenants(&app, &principal),
+        tenants: tenants::choices(&app, &principal),
         receivers,
         users,
         tested,

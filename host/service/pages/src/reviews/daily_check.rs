@@ -2,8 +2,8 @@
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
+use inquisitor_access::gate::Action;
 use inquisitor_app::admission::sign_offs as admission;
-use inquisitor_app::gate::Action;
 use inquisitor_app::queries::daily_check::{self, DailyCheck};
 use inquisitor_app::queries::{sign_offs, watches};
 use inquisitor_conductor::Summary;

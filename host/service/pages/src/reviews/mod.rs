@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 
 use askama::Template;
 use axum::response::Response;
-use inquisitor_app::gate::Action;
+use inquisitor_access::gate::Action;
 use inquisitor_app::queries::sign_offs::{self, Unsigned, main_report};
 use inquisitor_app::queries::watches;
 use inquisitor_conductor::Summary;

@@ -3,10 +3,10 @@
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::{HeaderMap, StatusCode};
+use inquisitor_access::people::{self, password};
+use inquisitor_access::saved::Account;
 use inquisitor_app::admission::sign_offs as admission;
-use inquisitor_app::people::{self, password};
 use inquisitor_app::queries::{inquiries, sign_offs};
-use inquisitor_app::saved::Account;
 use inquisitor_journal::sign_off::{Covered, Meaning, SignedReport};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::download;
@@ -67,7 +67,7 @@ pub(crate) async fn page(
         }
         reports.push((inquiries::readable(&app, &principal, &id).await?.name, report));
     }
-    let asks_password = !matches!(people::account(&app, &principal.key)?, Some(Account::Provider));
+    let asks_password = !matches!(people::account(&app.gate, &principal.key)?, Some(Account::Provider));
     let mut refusal = None;
     if form.is_sent {
         let meaning =
@@ -79,7 +79,7 @@ pub(crate) async fn page(
             return provider::leave_form(&app, frame, &headers, &purpose).await;
         }
         let sign = async {
-            let proof = password::reauthenticate(&app, &principal, form.raw("password")).await?;
+            let proof = password::reauthenticate(&app.gate, &principal, form.raw("password")).await?;
             admission::sign(&app, &principal, &proof, &signing, meaning, comment).await
         };
         match Box::pin(sign).await {

@@ -4,13 +4,15 @@ use std::borrow::Borrow;
 
 use askama::Template;
 use axum::response::Response;
+use inquisitor_access::gate::{Action, Principal};
+use inquisitor_access::keys;
 use inquisitor_api_types::keys::NewKey;
 use inquisitor_api_types::plugins::Plugin;
-use inquisitor_app::admission::keys;
-use inquisitor_app::gate::{Action, Principal};
-use inquisitor_app::queries::{plugins, watches};
+use inquisitor_app::App;
+use inquisitor_app::admission::sampling::{Contact, NewSecrets};
+use inquisitor_app::queries::{plugins, tenants, watches};
+use inquisitor_app::samples::{self, SampledDraft};
 use inquisitor_app::saved::{Sample, SensorDraft};
-use inquisitor_app::{App, samples};
 use inquisitor_journal::saved::Saved;
 use inquisitor_manifest::digest;
 use inquisitor_model::format::{unit, with_unit};
@@ -27,8 +29,7 @@ use super::rebase::rebase;
 use super::told::Told;
 use super::value::Picked;
 use crate::form::{Field, Form, FormPage, Group};
-use crate::frame::{Frame, link, render, tenants};
-use crate::setup::sampling::{Contact, NewSecrets};
+use crate::frame::{Frame, link, render};
 use crate::setup::{self, Document, Sensor, Watch};
 
 /// The built-in plugins that read a device and have no dedicated connection form.
@@ -169,7 +170,8 @@ pub(crate) async fn connect(
             });
             plugins.sort_by_key(|one| one.name.clone());
             plugins.dedup_by_key(|one| one.name.clone());
-            let tenants = if form.filled("watch").is_none() { tenants(&app, &principal) } else { Vec::new() };
+            let tenants =
+                if form.filled("watch").is_none() { tenants::choices(&app, &principal) } else { Vec::new() };
             return render(&Ways { frame, title, tenant, tenants, address, plugins });
         }
     };
@@ -217,20 +219,8 @@ pub(super) fn expired() -> HttpError {
     HttpError::not_found("this page has expired; begin again with “Add a sensor”")
 }
 
-pub(super) async fn draft(
-    app: &App,
-    principal: &Principal,
-    name: &str,
-) -> Result<(Saved<SensorDraft>, Vec<Saved<Sample>>)> {
-    app.gate.require(principal, Action::InquirySubmit).await?;
-    let draft = app
-        .conductor
-        .all_saved::<SensorDraft>(principal.sees())?
-        .into_iter()
-        .find(|one| one.name == name && principal.sees_manifest(&one.tenant, &one.value.watch.0))
-        .ok_or_else(expired)?;
-    let samples = samples::of(&app.conductor, &draft.tenant, &draft.value.channel)?;
-    Ok((draft, samples))
+pub(super) async fn draft(app: &App, principal: &Principal, name: &str) -> Result<SampledDraft> {
+    samples::find_draft(app, principal, name).await?.ok_or_else(expired)
 }
 
 /// The page on which the user picks the sensor's value from sample messages. Submitting the page's only form
@@ -241,7 +231,7 @@ pub(crate) async fn pick(
     Path(name): Path<String>,
     form: Form,
 ) -> Result<Response> {
-    let (draft, samples) = draft(&app, &principal, &name).await?;
+    let SampledDraft { draft, samples } = draft(&app, &principal, &name).await?;
     let mut key = None;
     if form.is_sent {
         let (id, name) = draft.value.watch.clone();
@@ -251,7 +241,7 @@ pub(crate) async fn pick(
             tenant: Some(draft.tenant.clone()),
             ..NewKey::default()
         };
-        key = Some(keys::create(&app, &principal, new).await?.secret);
+        key = Some(keys::create(&app.gate, &principal, new).await?.secret);
     }
     let (_, document) = watch(&app, &principal, &frame, &draft.tenant, &draft.value.watch).await?;
     let sensors = document
@@ -267,7 +257,8 @@ pub(crate) async fn finish(
     Path(name): Path<String>,
     mut form: Form,
 ) -> Result<Response> {
-    let (Saved { tenant, value: draft, .. }, samples) = draft(&app, &principal, &name).await?;
+    let SampledDraft { draft: Saved { tenant, value: draft, .. }, samples } =
+        draft(&app, &principal, &name).await?;
     let sample = samples
         .into_iter()
         .find(|one| one.name == form.get("sample") && one.value.is_number(form.raw("cell")))

@@ -5,8 +5,9 @@
 use std::collections::BTreeSet;
 
 use axum::response::Response;
-use inquisitor_app::admission::keys::checked_name;
+use inquisitor_access::keys::checked_name;
 use inquisitor_app::queries::search::natural_order;
+use inquisitor_app::samples::SampledDraft;
 use inquisitor_app::saved::Sample;
 use inquisitor_journal::saved::Saved;
 use inquisitor_manifest::spec::MAX_INSTRUMENTS;
@@ -64,7 +65,8 @@ pub(crate) async fn page(
     Path(name): Path<String>,
     mut form: Form,
 ) -> Result<Response> {
-    let (Saved { tenant, value: draft, .. }, mut samples) = add::draft(&app, &principal, &name).await?;
+    let SampledDraft { draft: Saved { tenant, value: draft, .. }, mut samples } =
+        add::draft(&app, &principal, &name).await?;
     let cell = form.raw("cell").to_owned();
     samples.retain(|one| one.value.is_number(&cell));
     let sample = samples.iter().find(|one| one.name == form.get("sample")).cloned();

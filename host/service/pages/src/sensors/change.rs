@@ -1,10 +1,11 @@
 //! The forms that change, pause and retire a sensor.
 
 use axum::response::Response;
+use inquisitor_access::error::shortened;
+use inquisitor_access::gate::{Action, Principal};
+use inquisitor_access::keys;
 use inquisitor_api_types::pauses::NewPause;
 use inquisitor_app::admission::{self, alarms};
-use inquisitor_app::error::shortened;
-use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::{board, inquiries};
 use inquisitor_app::{App, samples};
 use inquisitor_ledger::rfc3339;
@@ -71,7 +72,7 @@ pub(crate) async fn edit(
     let save = async {
         let principal = form.with_reason(&principal)?;
         if let Some(new) = form.filled("name").filter(|new| *new != sensor.name()) {
-            let new = admission::keys::checked_name(new)?;
+            let new = keys::checked_name(new)?;
             if document.has_name(&new, Some(&name)) {
                 return Err(HttpError::conflict("another sensor of this watch has or had this `name`"));
             }

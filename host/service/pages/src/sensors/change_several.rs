@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::response::Response;
-use inquisitor_app::gate::Action;
+use inquisitor_access::gate::Action;
 use inquisitor_model::format::{counted, unit};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::{HttpError, Result};

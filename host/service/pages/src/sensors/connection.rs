@@ -1,6 +1,7 @@
 //! The section of the sensor forms that describes how to connect to a sensor.
 
 use inquisitor_api_types::plugins::PluginDetails;
+use inquisitor_app::admission::sampling::NewSecrets;
 use inquisitor_journal::saved::SecretHolder;
 use inquisitor_manifest::secret::{escape, is_sensitive};
 use inquisitor_manifest::show_duration;
@@ -15,7 +16,6 @@ use super::json::{number, set, text};
 use crate::form::{Field, Form, Group, Kind};
 use crate::parameters::{self, Parameter};
 use crate::setup::Document;
-use crate::setup::sampling::NewSecrets;
 
 /// The built-in connection methods. Each has its value for the `via` parameter, a title and an explanation.
 pub(super) const WAYS: [(&str, &str, &str); 7] = [

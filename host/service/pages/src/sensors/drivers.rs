@@ -1,5 +1,6 @@
 //! The section of the sensor forms that connects to a device by SNMP, BACnet or OPC UA.
 
+use inquisitor_app::admission::sampling::NewSecrets;
 use inquisitor_journal::saved::SecretHolder;
 use inquisitor_manifest::secret::escape;
 use inquisitor_server::problem::Result;
@@ -8,7 +9,6 @@ use serde_json::{Value, json};
 use super::address::address;
 use super::json::{number, set};
 use crate::form::{Field, Form, Kind};
-use crate::setup::sampling::NewSecrets;
 
 /// The field that narrows the list of the device's values.
 pub(super) const NARROW: &str = "narrow";

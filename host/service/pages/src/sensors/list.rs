@@ -2,7 +2,7 @@
 
 use askama::Template;
 use axum::response::Response;
-use inquisitor_app::gate::Action;
+use inquisitor_access::gate::Action;
 use inquisitor_app::queries::plan::from_plan;
 use inquisitor_app::queries::sensors::{self, Column, Sensor};
 use inquisitor_app::queries::{receivers, watches};

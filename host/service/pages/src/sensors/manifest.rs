@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::StatusCode;
-use inquisitor_app::gate::Action;
+use inquisitor_access::gate::Action;
 use inquisitor_manifest::Style;
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::problem::{HttpError, Result};

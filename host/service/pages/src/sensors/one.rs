@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
+use inquisitor_access::error::AppError;
+use inquisitor_access::gate::Action;
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_api_types::inquiries::InquiryDetails;
 use inquisitor_api_types::pauses::Pause;
 use inquisitor_api_types::periods::range_name;
-use inquisitor_app::error::AppError;
-use inquisitor_app::gate::Action;
 use inquisitor_app::queries::board::{self, Gauge};
 use inquisitor_app::queries::plan::from_plan;
 use inquisitor_app::queries::{chart, inquiries, pauses, range, watches};

@@ -1,9 +1,8 @@
 //! Keeps a sensor's form from undoing a change that somebody else has made since the form was opened.
 
+use inquisitor_access::gate::Principal;
 use inquisitor_app::App;
-use inquisitor_app::gate::Principal;
 use inquisitor_app::queries::inquiries;
-use inquisitor_journal::AttemptStore as _;
 use inquisitor_server::problem::{HttpError, Result};
 use inquisitor_values::InquiryId;
 
@@ -29,7 +28,7 @@ pub(super) async fn rebase(
         || HttpError::conflict("somebody has changed this watch in the meantime; open the form again");
     let opened =
         inquiries::readable(app, principal, &InquiryId::new(opened)).await.map_err(|_| outdated())?;
-    let text = app.conductor.blob(&opened.manifest).await?;
+    let text = inquiries::manifest(app, principal, &opened.id).await?;
     let before = Document::parse(&String::from_utf8_lossy(&text)).map_err(|_| outdated())?;
     let shown = |document: &Document| {
         let mut shown = Form::default();

@@ -1,6 +1,6 @@
 //! Reads a CSV file that lists sensors. Each column is named after a field of the form for one sensor.
 
-use inquisitor_app::error::shortened;
+use inquisitor_access::error::shortened;
 use inquisitor_server::problem::{HttpError, Result};
 
 #[rustfmt::skip]

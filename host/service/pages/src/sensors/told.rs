@@ -1,8 +1,8 @@
 //! The section of the sensor forms that selects which receivers are notified of a watch's alarms, and when.
 
+use inquisitor_access::gate::Principal;
 use inquisitor_api_types::receivers::ReceiverSummary;
 use inquisitor_app::App;
-use inquisitor_app::gate::Principal;
 use inquisitor_app::queries::receivers;
 use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_server::problem::{HttpError, Result};

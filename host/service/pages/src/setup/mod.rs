@@ -2,7 +2,6 @@
 //! an ordinary manifest, and goes through `admission`.
 
 mod document;
-pub(crate) mod sampling;
 mod watch;
 
 pub(crate) use self::document::{Document, Sensor};

@@ -3,14 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::Principal;
 use inquisitor_app::App;
-use inquisitor_app::admission::{self, Draft, Inputs, Replaces, Validation};
-use inquisitor_app::error::{AppError, Result};
-use inquisitor_app::gate::policy::Address;
-use inquisitor_app::gate::{Action, Principal};
-use inquisitor_app::queries::watches;
+use inquisitor_app::admission::{Draft, Inputs, Replaces, Validation, forms};
+use inquisitor_app::queries::{inquiries, watches};
 use inquisitor_conductor::Summary;
-use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::spec::{Input, InputKind};
 use inquisitor_policy::Origin;
 use inquisitor_values::InquiryId;
@@ -25,11 +23,7 @@ pub(crate) struct Watch {
 
 impl Watch {
     pub(crate) async fn find(app: &App, principal: &Principal, id: &str) -> Result<Self> {
-        let inquiry = watches::newest(app, principal, &InquiryId::new(id)).await?;
-        Ok(Self {
-            text: String::from_utf8_lossy(&app.conductor.blob(&inquiry.manifest).await?).into_owned(),
-            inquiry,
-        })
+        Self::of(app, principal, watches::newest(app, principal, &InquiryId::new(id)).await?).await
     }
 
     pub(crate) async fn running(
@@ -38,11 +32,15 @@ impl Watch {
         tenant: &str,
         manifest_id: &str,
     ) -> Result<Option<Self>> {
-        let running = app.conductor.running_of(tenant, manifest_id)?;
-        let Some(id) = running.filter(|_| principal.sees_manifest(tenant, manifest_id)) else {
-            return Ok(None);
-        };
-        Ok(Some(Self::find(app, principal, &id).await?).filter(|watch| watches::is_watching(&watch.inquiry)))
+        match watches::with_manifest_id(app, principal, tenant, manifest_id).await? {
+            Some(inquiry) => Ok(Some(Self::of(app, principal, inquiry).await?)),
+            None => Ok(None),
+        }
+    }
+
+    async fn of(app: &App, principal: &Principal, inquiry: Summary) -> Result<Self> {
+        let manifest = inquiries::manifest(app, principal, &inquiry.id).await?;
+        Ok(Self { inquiry, text: String::from_utf8_lossy(&manifest).into_owned() })
     }
 
     /// Returns the values of the inputs that differ from their defaults, so that an edit can change a default.
@@ -103,8 +101,7 @@ pub(crate) async fn validate(
         draft.inputs = Inputs::Inherited(before.given_inputs());
         draft.certificates = inquisitor_app::queries::plan::certificates(app, &before.inquiry.id).await?;
     }
-    let narrowed = principal.within(Some(app.gate.tenant_of(principal, Some(tenant))?));
-    admission::validate(app, &narrowed, draft).await
+    forms::validate(app, principal, tenant, draft).await
 }
 
 /// Submits a manifest that replaces `before`. If `grants` is true, the manifest's addresses are added to the
@@ -128,28 +125,8 @@ pub(crate) async fn submit(
             )));
         }
     }
-    if grants && let Some(plan) = &validation.validated.plan {
-        admission::admit_addresses(
-            app,
-            principal,
-            Action::InquirySubmit,
-            &validation.tenant,
-            &Address::all(plan),
-            true,
-        )
-        .await?;
-    }
     let replaces = before.map_or(Replaces::Nothing, |before| Replaces::Inquiry(before.inquiry.id.clone()));
-    Ok(admission::submit(
-        app,
-        principal,
-        validation,
-        Origin::Key { key: principal.key.clone() },
-        None,
-        replaces,
-    )
-    .await?
-    .id())
+    forms::submit(app, principal, validation, replaces, grants).await
 }
 
 /// Validates and submits a manifest that a form has generated.

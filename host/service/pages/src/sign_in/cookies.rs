@@ -2,8 +2,8 @@
 
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::{HeaderMap, header};
+use inquisitor_access::gate::SESSION_COOKIE;
 use inquisitor_app::App;
-use inquisitor_app::gate::SESSION_COOKIE;
 use inquisitor_values::TimeSpan;
 
 /// Returns the value of a `Set-Cookie` header. Without `max_age`, the cookie ends when the browser is closed.

@@ -11,11 +11,10 @@ use axum::Extension;
 use axum::extract::State;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::{HeaderMap, StatusCode, header};
+use inquisitor_access::gate::{Credential, MIN_PASSWORD, Principal, SESSION_COOKIE, SentCredentials};
+use inquisitor_access::people::sessions::{self, SHIFT, Visit, YEAR};
+use inquisitor_access::people::{self, invitations, password};
 use inquisitor_app::App;
-use inquisitor_app::gate::{Credential, MIN_PASSWORD, Principal, SESSION_COOKIE, SentCredentials};
-use inquisitor_app::people::sessions::{self, SHIFT, Visit, YEAR};
-use inquisitor_app::people::{invitations, password};
-use inquisitor_journal::saved::SavedKind;
 use inquisitor_server::credentials::cookie;
 use inquisitor_server::listen::RequestId;
 use inquisitor_server::problem::{HttpError, Result};
@@ -56,8 +55,8 @@ fn signed_in(app: &App, headers: &HeaderMap, request: &RequestId) -> Result<Prin
 }
 
 async fn show(app: &App, frame: Frame, form: &Form, refusal: Option<String>) -> Result<Response> {
-    let has_people = !app.conductor.saved_names(SavedKind::Account).await?.is_empty();
-    let has_provider = app.provider.is_some();
+    let has_people = people::any_exist(&app.gate).await?;
+    let has_provider = app.gate.has_provider();
     let offers_key = form.filled("key").is_some() || !(has_people || has_provider);
     render(&SignIn { frame, form, has_provider, offers_key, refusal })
 }
@@ -81,7 +80,7 @@ pub(super) async fn sign_in(
     let signed_in = match form.filled("name").filter(|_| form.filled("key").is_none()) {
         Some(name) => {
             let visit = visit(&headers, &request, lasts);
-            password::sign_in(&app, name, form.raw("password"), &visit).await.map_err(|error| {
+            password::sign_in(&app.gate, name, form.raw("password"), &visit).await.map_err(|error| {
                 let error = HttpError::from(error);
                 (error.status(), error.detail().to_owned())
             })
@@ -108,12 +107,12 @@ pub(super) async fn join(
     headers: HeaderMap,
     form: Form,
 ) -> Result<Response> {
-    let name = invitations::find(&app, form.get("code"))?.value.key.name;
+    let name = invitations::find(&app.gate, form.get("code"))?.value.key.name;
     if !form.is_sent {
         return render(&Join { frame, name, refusal: None });
     }
     let visit = visit(&headers, &request, YEAR);
-    match invitations::accept(&app, form.get("code"), form.raw("password"), &visit).await {
+    match invitations::accept(&app.gate, form.get("code"), form.raw("password"), &visit).await {
         Ok(value) => Ok(with_session(&app, &headers, &value, Some(YEAR), "/")),
         Err(error) => {
             let error = HttpError::from(error);
@@ -132,7 +131,7 @@ pub(super) async fn sign_out(
         && let Credential::Session(name) = &principal.credential
     {
         // The browser forgets its cookie even if the cluster cannot be reached.
-        let _ = sessions::end(&app, &principal, &principal.key, name).await;
+        let _ = sessions::end(&app.gate, &principal, &principal.key, name).await;
     }
     with_session(&app, &headers, "", Some(TimeSpan::ZERO), "/sign-in")
 }

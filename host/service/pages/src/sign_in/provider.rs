@@ -9,13 +9,12 @@ use axum::extract::State;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use http::{HeaderMap, header};
-use inquisitor_app::App;
+use inquisitor_access::error::shortened;
+use inquisitor_access::people::sessions::SHIFT;
+use inquisitor_access::people::single_sign_on::{self, provider};
+use inquisitor_access::provider::Attempt;
 use inquisitor_app::admission::sign_offs;
-use inquisitor_app::error::shortened;
-use inquisitor_app::people::sessions::SHIFT;
-use inquisitor_app::people::single_sign_on::{self, provider};
-use inquisitor_app::provider::Attempt;
-use inquisitor_app::queries;
+use inquisitor_app::{App, queries};
 use inquisitor_journal::sign_off::Meaning;
 use inquisitor_server::credentials::cookie;
 use inquisitor_server::listen::RequestId;
@@ -52,7 +51,7 @@ struct ToProvider<'a> {
 /// Returns the header that sets the attempt's cookie, and the provider's address.
 async fn begin(app: &App, headers: &HeaderMap, purpose: &Purpose) -> Result<(String, String)> {
     let asks_again = matches!(purpose, Purpose::Sign { .. });
-    let (attempt, address) = provider(app)?.begin(&app.config.link(CALLBACK), asks_again).await?;
+    let (attempt, address) = provider(&app.gate)?.begin(&app.config.link(CALLBACK), asks_again).await?;
     let value = BASE64_URL_SAFE_NO_PAD.encode(serde_json::json!((attempt, purpose)).to_string());
     if value.len() > MAX_COOKIE {
         return Err(HttpError::bad_request("the comment or the address is too long"));
@@ -97,16 +96,18 @@ pub(crate) async fn come_back(
         let why = form.filled("error_description").unwrap_or(error);
         return Err(HttpError::bad_request(format!("the provider has refused: {}", shortened(why))));
     }
-    let identity = provider(&app)?.finish(&attempt, form.get("code"), &app.config.link(CALLBACK)).await?;
+    let identity =
+        provider(&app.gate)?.finish(&attempt, form.get("code"), &app.config.link(CALLBACK)).await?;
     match purpose {
         Purpose::SignIn { back } => {
-            let value = single_sign_on::sign_in(&app, &identity, &visit(&headers, &request, SHIFT)).await?;
+            let value =
+                single_sign_on::sign_in(&app.gate, &identity, &visit(&headers, &request, SHIFT)).await?;
             Ok(cookies::with_session(&app, &headers, &value, None, own_path(&back).unwrap_or("/")))
         }
         Purpose::Sign { signing, meaning, comment, back } => {
             let principal = signed_in(&app, &headers, &request)?;
             let began = queries::sign_offs::signing(&app, &principal, &signing)?.began;
-            let proof = single_sign_on::reauthenticate(&app, &principal, &identity, began)?;
+            let proof = single_sign_on::reauthenticate(&app.gate, &principal, &identity, began)?;
             sign_offs::sign(&app, &principal, &proof, &signing, meaning, &comment).await?;
             Ok(Redirect::to(own_path(&back).unwrap_or("/")).into_response())
         }

@@ -5,12 +5,11 @@ use std::sync::Arc;
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, StatusCode, header};
+use inquisitor_access::error::shortened;
 use inquisitor_api_types::inquiries::{Artifact, Artifacts};
 use inquisitor_app::App;
-use inquisitor_app::error::shortened;
 use inquisitor_app::queries::inquiries;
 use inquisitor_report::media_type;
-use inquisitor_values::Digest;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -65,14 +64,15 @@ async fn artifact(
     let artifacts = inquiries::artifacts(&app, &principal, &id).await?;
     // The name is only compared with the names of the inquiry's artifacts. It is never used as a file path.
     let found = artifacts.items.into_iter().find(|known| known.name == name);
-    let Artifact { name, digest, .. } = found.ok_or_else(|| {
+    let artifact = found.ok_or_else(|| {
         HttpError::not_found(format!("the inquiry {id} has no report `{}`", shortened(&name)))
     })?;
+    let Artifact { name, digest, .. } = &artifact;
     let tag = [(header::ETAG, format!("\"{digest}\""))];
-    if has_already(&headers, &digest) {
+    if has_already(&headers, digest) {
         return Ok((StatusCode::NOT_MODIFIED, tag).into_response());
     }
     let turn = app.budgets.large_response(principal.sees()).await?;
-    let bytes = app.conductor.artifact(&id, &Digest::from_hex(&digest)).await?;
-    Ok((tag, download::response(turn, &name, media_type(&name), bytes)).into_response())
+    let bytes = inquiries::artifact_content(&app, &id, &artifact).await?;
+    Ok((tag, download::response(turn, name, media_type(name), bytes)).into_response())
 }

@@ -7,10 +7,10 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use http::request::Parts;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
+use inquisitor_access::error::AppError;
+use inquisitor_access::gate::{NO_GOOD_KEY, Principal, SESSION_COOKIE};
+use inquisitor_access::people::single_sign_on;
 use inquisitor_app::App;
-use inquisitor_app::error::AppError;
-use inquisitor_app::gate::{NO_GOOD_KEY, Principal, SESSION_COOKIE};
-use inquisitor_app::people::single_sign_on;
 use inquisitor_app::queries::inquiries;
 use inquisitor_values::InquiryId;
 
@@ -46,7 +46,7 @@ pub(crate) async fn enter(State(app): State<Arc<App>>, request: Request, next: N
 pub async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next) -> Result<Response> {
     let credentials = sent_credentials(&request, cookies);
     let id = RequestId::of(request.extensions());
-    let (principal, _slot) = single_sign_on::enter(app, credentials, id).await?;
+    let (principal, _slot) = single_sign_on::enter(&app.gate, credentials, id).await?;
     let principal = with_reason(principal, request.headers())?;
     if let Some(connection) = request.extensions().get::<Arc<OpenConnection>>() {
         connection.has_good_key();

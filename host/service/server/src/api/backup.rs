@@ -6,11 +6,11 @@ use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use futures::stream;
 use http::{HeaderValue, header};
-use inquisitor_app::App;
-use inquisitor_app::error::AppError;
-use inquisitor_app::gate::{Action, Principal};
-use inquisitor_conductor::{Backup, Volume};
-use inquisitor_values::Timestamp;
+use inquisitor_access::error::AppError;
+use inquisitor_access::gate::Principal;
+use inquisitor_app::admission::backup::BegunBackup;
+use inquisitor_app::{App, admission};
+use inquisitor_conductor::Backup;
 use tokio::sync::OwnedSemaphorePermit;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -20,13 +20,6 @@ use super::binary::Binary;
 use super::extract::NoQuery;
 use super::problems::Usual;
 use crate::problem::{HttpError, Result};
-
-/// The number of seconds that a client should wait before retrying if another backup is in progress.
-const RETRY_SECONDS: u64 = 30;
-
-/// The free disk space that a backup requires, in bytes. A backup begins with a write to the Raft log and the
-/// state, and the member stops if that write fails.
-const MIN_FREE_BYTES: u64 = 8 << 20;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new().routes(routes!(backup))
@@ -48,17 +41,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     )
 )]
 async fn backup(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> {
-    let permit = app.gate.permit(&principal, Action::HostBackup, "", None).await?;
-    let turn = app.backups.begin().ok_or_else(|| {
-        let detail = "this member is making a backup already; ask again later, or another member";
-        HttpError::App(AppError::limit_reached(detail, RETRY_SECONDS))
-    })?;
-    if Volume::of(&app.plugins.uploads.incoming)?.free < MIN_FREE_BYTES {
-        let detail = "the disk of this member is full; enlarge it, or ask another member for the backup";
-        return Err(AppError::unavailable(detail, RETRY_SECONDS).into());
-    }
-    app.gate.record(permit).await?;
-    let backup = app.conductor.backup(Timestamp::now()).await?;
+    let BegunBackup { backup, slot } = admission::backup::begin(&app, &principal).await?;
     let manifest = backup.manifest();
     tracing::info!(
         request = principal.request,
@@ -78,7 +61,7 @@ async fn backup(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> 
         (header::CACHE_CONTROL, HeaderValue::from_static("no-store")),
         (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
     ];
-    let sending = Sending { app, principal, left: backup.bytes(), backup, _turn: turn };
+    let sending = Sending { app, principal, left: backup.bytes(), backup, _slot: slot };
     let pieces = stream::try_unfold(sending, |mut sending| async move {
         // The headers have already been sent, so an error can only truncate the response.
         let piece = sending.piece().await?;
@@ -93,7 +76,7 @@ struct Sending {
     backup: Backup,
     /// The number of bytes that remain to be sent.
     left: u64,
-    _turn: OwnedSemaphorePermit,
+    _slot: OwnedSemaphorePermit,
 }
 
 impl Sending {

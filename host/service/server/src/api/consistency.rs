@@ -9,8 +9,9 @@ use axum::middleware::Next;
 use axum::response::Response;
 use http::uri::PathAndQuery;
 use http::{HeaderName, HeaderValue, Uri};
+use inquisitor_access::gate::Principal;
 use inquisitor_app::App;
-use inquisitor_app::gate::Principal;
+use inquisitor_app::queries::consistency::{catch_up, staleness};
 use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn};
 use utoipa::openapi::{ObjectBuilder, Required, Type};
 
@@ -46,7 +47,7 @@ pub(super) async fn enforce(
         (local, *request.uri_mut()) = (asked, rest);
     }
     if local {
-        let staleness = app.conductor.staleness();
+        let staleness = staleness(&app);
         let mut response = next.run(request).await;
         let headers = response.headers_mut();
         for (name, value) in [(&APPLIED, staleness.applied_index), (&AGE, staleness.last_contact_ms)] {
@@ -62,15 +63,6 @@ pub(super) async fn enforce(
         app.gate.check_holds(principal)?;
     }
     Ok(next.run(request).await)
-}
-
-/// Waits until this member has applied every write that any member acknowledged before this call.
-async fn catch_up(app: &App) -> Result<()> {
-    // The only member of a cluster has already applied every write that it acknowledged.
-    if app.conductor.is_alone() {
-        return Ok(());
-    }
-    Ok(app.conductor.linearize().await?)
 }
 
 /// Removes the `consistency` parameter from the URI. Returns whether a local read was requested, and the

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use http::request::Parts;
 use http::{HeaderMap, Uri, header};
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
+use inquisitor_access::error::{AppError, shortened};
 use inquisitor_api_types::inquiries::INPUT_PREFIX;
-use inquisitor_app::error::{AppError, shortened};
 use inquisitor_manifest::spec::MAX_INPUTS;
 use serde::de::DeserializeOwned;
 

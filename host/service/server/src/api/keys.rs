@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Response};
 use http::{StatusCode, header};
+use inquisitor_access::keys;
 use inquisitor_api_types::keys::{CreatedKey, Key, ListQuery, NewKey};
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::problem::Problem;
 use inquisitor_app::App;
-use inquisitor_app::admission::keys as admission;
-use inquisitor_app::queries::keys;
+use inquisitor_app::queries;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -35,7 +35,7 @@ async fn list(
     Caller(app, principal): Caller,
     Query(query): Query<ListQuery>,
 ) -> Result<axum::Json<Page<Key>>> {
-    Ok(axum::Json(keys::list(&app, &principal, query).await?))
+    Ok(axum::Json(queries::keys::list(&app, &principal, query).await?))
 }
 
 /// Create a key.
@@ -52,7 +52,7 @@ async fn list(
     )
 )]
 async fn create(Caller(app, principal): Caller, _: NoQuery, Json(new): Json<NewKey>) -> Result<Response> {
-    let CreatedKey { secret, key } = admission::create(&app, &principal, new).await?;
+    let CreatedKey { secret, key } = keys::create(&app.gate, &principal, new).await?;
     let headers =
         [(header::LOCATION, format!("/v1/keys/{}", key.id)), (header::CACHE_CONTROL, "no-store".to_owned())];
     Ok((StatusCode::CREATED, headers, axum::Json(CreatedKey { secret, key })).into_response())
@@ -65,7 +65,7 @@ async fn create(Caller(app, principal): Caller, _: NoQuery, Json(new): Json<NewK
     responses((status = 200, description = "The key, without its secret.", body = Key), OfSomething)
 )]
 async fn show(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<axum::Json<Key>> {
-    Ok(axum::Json(keys::show(&app, &principal, &id).await?))
+    Ok(axum::Json(queries::keys::show(&app, &principal, &id).await?))
 }
 
 /// Revoke a key.
@@ -80,6 +80,6 @@ async fn show(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery
     )
 )]
 async fn revoke(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<StatusCode> {
-    admission::revoke(&app, &principal, id).await?;
+    keys::revoke(&app.gate, &principal, id).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -5,19 +5,16 @@ use std::sync::Arc;
 use axum::Json;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
-use bytes::Bytes;
 use futures::stream;
 use http::{HeaderMap, header};
+use inquisitor_access::error::AppError;
+use inquisitor_access::obstacle::Obstacles;
 use inquisitor_api_types::inquiries::LedgerCheckpoint;
 use inquisitor_api_types::ledger::{ConsistencyProof, EntriesQuery, InclusionProof, LedgerItem};
 use inquisitor_api_types::page::Page;
 use inquisitor_app::App;
-use inquisitor_app::error::AppError;
-use inquisitor_app::gate::Principal;
-use inquisitor_app::obstacle::Obstacles;
 use inquisitor_app::queries::entry::ROUNDS;
 use inquisitor_app::queries::ledger;
-use inquisitor_ledger::{Checkpoint, export_checkpoint_line};
 use inquisitor_values::InquiryId;
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -29,9 +26,6 @@ use super::extract::{NoQuery, Query, prefers};
 use super::large;
 use super::problems::{OfSomething, Usual};
 use crate::problem::{HttpError, Result};
-
-/// The number of ledger entries that an export reads at a time.
-const SLICE: usize = 500;
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()
@@ -120,10 +114,9 @@ async fn inclusion(Caller(app, principal): Caller, Query(query): Query<Inclusion
     // Take a slot for a large response: the rounds may be megabytes in size, and stay in memory while a slow
     // client reads them.
     let turn = app.budgets.large_response(principal.sees()).await?;
-    let rounds = app.conductor.gathered_entries(&InquiryId::new(inquiry), first, count).await?;
-    if rounds.len() as u64 != count {
+    let Some(rounds) = ledger::gathered(&app, &InquiryId::new(inquiry), first, count).await? else {
         return Ok(Json(proof).into_response());
-    }
+    };
     let mut document = serde_json::to_vec(&proof).map_err(|error| HttpError::internal(&error))?;
     // The rounds are already JSON, so splice them into the document without parsing them.
     document.pop();
@@ -195,7 +188,7 @@ async fn export(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> 
         return Err(AppError::forbidden(why, Obstacles::of_key("ledger.read", why, "auditor", None)).into());
     }
     let checkpoint = ledger::checkpoint(&app, &principal, None).await?;
-    let export = Export { app, principal, checkpoint, next: 0, is_over: false };
+    let export = ledger::Export::new(app, principal, checkpoint);
     let lines = stream::try_unfold(export, |mut export| async move {
         // The headers have already been sent, so an error can only truncate the response.
         let lines = export.lines().await?;
@@ -207,44 +200,4 @@ async fn export(Caller(app, principal): Caller, _: NoQuery) -> Result<Response> 
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
     Ok((headers, Body::from_stream(lines)).into_response())
-}
-
-/// The state of a running export. It covers the entries that existed when the export began. The ledger is
-/// append-only, so these entries cannot change.
-struct Export {
-    app: Arc<App>,
-    principal: Principal,
-    checkpoint: Checkpoint,
-    next: u64,
-    is_over: bool,
-}
-
-impl Export {
-    async fn lines(&mut self) -> Result<Option<Bytes>> {
-        if self.is_over {
-            return Ok(None);
-        }
-        self.app.gate.check_holds(&self.principal)?;
-        let left = self.checkpoint.size - self.next;
-        if left == 0 {
-            self.is_over = true;
-            let mut line =
-                export_checkpoint_line(&self.checkpoint).map_err(|error| HttpError::internal(&error))?;
-            line.push(b'\n');
-            return Ok(Some(line.into()));
-        }
-        let wanted = usize::try_from(left).unwrap_or(SLICE).min(SLICE);
-        let entries = self.app.conductor.ledger_entries(self.next, wanted).await?;
-        if entries.is_empty() {
-            let missing = std::io::Error::other(format!("ledger entry {} is missing", self.next));
-            return Err(HttpError::internal(&missing));
-        }
-        let mut lines = Vec::new();
-        for (index, bytes) in entries {
-            self.next = index + 1;
-            lines.extend_from_slice(&bytes);
-            lines.push(b'\n');
-        }
-        Ok(Some(lines.into()))
-    }
 }

@@ -7,7 +7,7 @@ use http::StatusCode;
 use inquisitor_api_types::problem::Problem;
 use inquisitor_api_types::raft::{Raft, Transfer};
 use inquisitor_app::App;
-use inquisitor_app::gate::Action;
+use inquisitor_app::admission::cluster;
 use inquisitor_app::queries::status;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -16,7 +16,7 @@ use super::auth::Caller;
 use super::extract::{NoQuery, Path};
 use super::json::Json;
 use super::problems::{OfSomething, Usual};
-use crate::problem::{HttpError, Result};
+use crate::problem::Result;
 
 /// Returns the routes that require no API key.
 pub(super) fn open_routes() -> OpenApiRouter<Arc<App>> {
@@ -58,24 +58,7 @@ async fn transfer(
     _: NoQuery,
     Json(transfer): Json<Transfer>,
 ) -> Result<axum::Json<Raft>> {
-    let resource = transfer.to.as_deref().unwrap_or_default();
-    let permit = app.gate.permit(&principal, Action::HostManage, resource, None).await?;
-    let leads = *app.conductor.leads().borrow();
-    let has_others = app.conductor.members().iter().filter(|member| member.voter).count() > 1;
-    if transfer.to.is_some() || (leads && has_others) {
-        app.gate.record(permit).await?;
-        let handed = app.conductor.transfer_leader(transfer.to.as_deref()).await;
-        handed.map_err(|error| HttpError::conflict(error.to_string()))?;
-    }
-    let Some(wanted) = transfer.to else { return Ok(axum::Json(status::raft(&app).await?)) };
-    // Catch up before checking the leader. This member may not have learned the election's result yet, and
-    // another election may have happened since.
-    app.conductor.linearize().await?;
-    let raft = status::raft(&app).await?;
-    match raft.members.iter().find(|member| member.leader && member.name != wanted) {
-        Some(other) => Err(HttpError::conflict(format!("{} won a later election; try again", other.name))),
-        None => Ok(axum::Json(raft)),
-    }
+    Ok(axum::Json(cluster::transfer_leader(&app, &principal, transfer.to.as_deref()).await?))
 }
 
 /// Create a Raft snapshot.
@@ -87,9 +70,7 @@ async fn transfer(
     responses((status = 202, description = "It is being made."), Usual)
 )]
 async fn snapshot(Caller(app, principal): Caller, _: NoQuery) -> Result<StatusCode> {
-    let permit = app.gate.permit(&principal, Action::HostManage, "snapshot", None).await?;
-    app.gate.record(permit).await?;
-    app.conductor.snapshot().await?;
+    cluster::snapshot(&app, &principal).await?;
     Ok(StatusCode::ACCEPTED)
 }
 
@@ -107,12 +88,6 @@ async fn snapshot(Caller(app, principal): Caller, _: NoQuery) -> Result<StatusCo
     )
 )]
 async fn remove(Caller(app, principal): Caller, Path(name): Path<String>, _: NoQuery) -> Result<StatusCode> {
-    let permit = app.gate.permit(&principal, Action::HostManage, &name, None).await?;
-    if !app.conductor.members().iter().any(|member| member.name == name) {
-        let name: String = name.chars().take(64).collect();
-        return Err(HttpError::not_found(format!("there is no member `{name}`")));
-    }
-    app.gate.record(permit).await?;
-    app.conductor.remove_member(&name).await.map_err(|error| HttpError::conflict(error.to_string()))?;
+    cluster::remove_member(&app, &principal, &name).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::roles::{Me, RoleActions, Roles};
 use inquisitor_app::App;
-use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::queries::tenants;
 use inquisitor_policy::Role;
 use utoipa_axum::router::OpenApiRouter;
@@ -41,12 +41,7 @@ async fn roles(_: Caller, _: NoQuery) -> axum::Json<Roles> {
     responses((status = 200, description = "The key, its role and what it may do.", body = Me), Usual)
 )]
 async fn me(Caller(app, principal): Caller, _: NoQuery) -> Result<axum::Json<Me>> {
-    let registry = app.conductor.registry();
-    let policy = principal
-        .sees()
-        .filter(|_| !principal.is_limited())
-        .and_then(|tenant| registry.tenant(tenant))
-        .map(|tenant| tenants::policy::view(&tenant.policy));
+    let policy = tenants::own_policy(&app, &principal);
     let may = Action::ALL.iter().copied().filter(|action| principal.may(*action));
     let actions = may.map(|action| action.name().to_owned()).collect();
     let Principal { key, role, tenant, watches, .. } = principal;

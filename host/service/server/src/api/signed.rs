@@ -40,7 +40,7 @@ async fn signed_checkpoint(
     Caller(app, principal): Caller,
     Query(query): Query<CheckpointQuery>,
 ) -> Result<String> {
-    Ok(app.conductor.sign(ledger::checkpoint(&app, &principal, query.size).await?)?.to_string())
+    Ok(ledger::signed_checkpoint(&app, &principal, query.size).await?.to_string())
 }
 
 /// Get a proof that an entry is in the ledger, with a signed checkpoint.

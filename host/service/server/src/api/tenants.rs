@@ -4,16 +4,17 @@ use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Response};
 use http::{StatusCode, header};
+use inquisitor_access::error::AppError;
+use inquisitor_access::gate::{Action, no_tenant};
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::policy::Policy;
 use inquisitor_api_types::problem::Problem;
 use inquisitor_api_types::tenants::{ListQuery, NewTenant, Tenant, TenantChange};
 use inquisitor_app::App;
-use inquisitor_app::error::AppError;
-use inquisitor_app::gate::{Action, no_tenant};
 use inquisitor_app::queries::tenants;
 use inquisitor_journal::{Applied, Command};
-use inquisitor_policy::{self as stored, MAX_RECORD_BYTES};
+use inquisitor_policy as stored;
+use inquisitor_policy::MAX_RECORD_BYTES;
 use inquisitor_values::Timestamp;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -105,7 +106,7 @@ async fn replace(
     _: NoQuery,
     Json(change): Json<TenantChange>,
 ) -> Result<axum::Json<Tenant>> {
-    let created = principal.tenant(&app.conductor.registry(), &name)?.created;
+    let created = tenants::find(&app, &principal, &name)?.created;
     let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&name)).await?;
     let tenant = checked(name, change.description, &change.policy, created)?;
     let answer = tenants::view(&tenant, &app);
@@ -127,7 +128,7 @@ async fn replace(
     )
 )]
 async fn remove(Caller(app, principal): Caller, Path(name): Path<String>, _: NoQuery) -> Result<StatusCode> {
-    principal.tenant(&app.conductor.registry(), &name)?;
+    tenants::find(&app, &principal, &name)?;
     let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&name)).await?;
     match app
         .gate

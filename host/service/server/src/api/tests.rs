@@ -1,8 +1,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use inquisitor_access::gate::Action;
 use inquisitor_api_types::problem::ProblemKind;
-use inquisitor_app::gate::Action;
 use inquisitor_policy::Role;
 use serde_json::Value;
 use strum::VariantArray as _;

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use axum::Json;
+use inquisitor_access::gate::Action;
 use inquisitor_api_types::plugins::{Upload, UploadStatus};
 use inquisitor_app::App;
-use inquisitor_app::gate::Action;
 use inquisitor_app::plugins::UploadRecord;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;

@@ -4,7 +4,7 @@ use axum::extract::{MatchedPath, Request};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, header};
-use inquisitor_app::gate::{AuthError, SESSION_COOKIE, SentCredentials};
+use inquisitor_access::gate::{AuthError, SESSION_COOKIE, SentCredentials};
 
 use super::cookie::{Cookies, cookie};
 use super::site::{is_from_other_site, is_of_this_machine};

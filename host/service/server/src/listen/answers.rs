@@ -8,8 +8,8 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderValue, StatusCode, Version, header};
 use hyper::body::Body as _;
+use inquisitor_access::gate::Principal;
 use inquisitor_app::App;
-use inquisitor_app::gate::Principal;
 
 use super::slots::OpenConnection;
 use crate::credentials::has_key;

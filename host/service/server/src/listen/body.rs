@@ -8,7 +8,7 @@ use std::time::Duration;
 use axum::body::Body;
 use bytes::Bytes;
 use hyper::body::{Body as HttpBody, Frame, SizeHint};
-use inquisitor_app::error::AppError;
+use inquisitor_access::error::AppError;
 use inquisitor_app::state::BODY_WEIGHT;
 use inquisitor_resources::shares::{Share, Shares};
 use parking_lot::Mutex;

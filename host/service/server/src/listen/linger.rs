@@ -18,7 +18,7 @@ use bytes::Bytes;
 use http::{Version, header};
 use http_body_util::BodyExt as _;
 use hyper::body::{Body as HttpBody, Frame, SizeHint};
-use inquisitor_app::gate::Principal;
+use inquisitor_access::gate::Principal;
 use parking_lot::Mutex;
 
 /// The maximum number of bytes that are discarded for an authenticated client, and the time limit for doing

@@ -3,7 +3,7 @@
 
 use axum::response::Response;
 use http::{HeaderName, HeaderValue};
-use inquisitor_app::gate::Principal;
+use inquisitor_access::gate::Principal;
 
 /// This header is sent only to workers, which remove it.
 static SENDER: HeaderName = HeaderName::from_static("inquisitor-sender");

@@ -18,7 +18,7 @@ use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderValue, Version, header};
-use inquisitor_app::error::AppError;
+use inquisitor_access::error::AppError;
 use inquisitor_resources::shares::{Share, Shares};
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -225,7 +225,7 @@ mod tests {
     use inquisitor_policy::Role;
 
     use super::*;
-    use inquisitor_app::gate::Principal;
+    use inquisitor_access::gate::Principal;
 
     fn is_usual(slot: &Slot) -> bool {
         slot.bounds.others.is_some()

@@ -20,7 +20,7 @@ use std::task::{Context, Poll, ready};
 
 use futures::FutureExt as _;
 use futures::future::{Fuse, FusedFuture as _};
-use inquisitor_app::gate::Principal;
+use inquisitor_access::gate::Principal;
 use inquisitor_resources::shares::{Share, Shares};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, ReadBuf};

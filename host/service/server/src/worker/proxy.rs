@@ -10,7 +10,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use futures::StreamExt as _;
 use http::{HeaderMap, HeaderName, HeaderValue, Uri, Version, header};
-use inquisitor_app::error::AppError;
+use inquisitor_access::error::AppError;
 use inquisitor_leases::worker::Members;
 use tokio_util::sync::CancellationToken;
 

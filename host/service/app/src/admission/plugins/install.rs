@@ -7,6 +7,9 @@ use std::io;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Action, Permit, Principal, signers};
+use inquisitor_access::obstacle::Obstacles;
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, Refusal};
 use inquisitor_policy::{PluginRecord, Pulled};
@@ -17,9 +20,6 @@ use inquisitor_values::{Digest, Timestamp};
 use tempfile::NamedTempFile;
 
 use crate::admission::authorize::admit_bytes;
-use crate::error::{AppError, Result};
-use crate::gate::{Action, Permit, Principal, signers};
-use crate::obstacle::Obstacles;
 use crate::queries::plugins::scope;
 use crate::state::App;
 
@@ -264,7 +264,7 @@ fn namesake(app: &App, tenant: Option<&str>, (name, version): (&str, &str)) -> O
 ///
 /// # Errors
 /// Fails if an unfinished inquiry uses the plugin.
-pub async fn uninstall(app: &App, permit: Permit, plugin: &PluginRecord) -> Result<()> {
+pub(crate) async fn uninstall(app: &App, permit: Permit, plugin: &PluginRecord) -> Result<()> {
     let digest = plugin.digest.clone();
     let tenant = plugin.tenant.clone();
     app.gate.commit(permit, Command::RemovePlugin { digest, tenant, at: Timestamp::now() }).await?;

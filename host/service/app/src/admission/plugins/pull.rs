@@ -6,21 +6,20 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::Request;
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::policy::Address;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_manifest::spec::NetworkProtocol;
 use inquisitor_net::Guarded;
-use inquisitor_net::http::ProxyUse;
-use inquisitor_net::http::{Destination, Exchange, Transport};
+use inquisitor_net::http::{Destination, Exchange, ProxyUse, Transport};
 use inquisitor_net::networks::named;
 use inquisitor_policy::{Bounds, DEFAULT_TENANT, Pulled, Role};
-use inquisitor_registry::{Client, Error, Login, Reference};
+use inquisitor_registry::{Client, Login, Reference};
 use inquisitor_values::Digest;
 use tempfile::NamedTempFile;
 
 use super::install::Received;
 use crate::admission::authorize::admit_addresses;
-use crate::error::{AppError, Result};
-use crate::gate::policy::Address;
-use crate::gate::{Action, Principal};
 use crate::state::{App, off_thread};
 
 /// The timeout of a whole pull.
@@ -36,17 +35,6 @@ pub struct Pull<'a> {
     pub tenant: Option<&'a str>,
     /// Whether to accept a tag that points to different content than when it was last pulled.
     pub replace: bool,
-}
-
-impl From<Error> for AppError {
-    fn from(error: Error) -> Self {
-        match error {
-            Error::Invalid(why) => Self::invalid(why),
-            Error::Missing(_) => Self::not_found(error.to_string()),
-            Error::Registry(why) => Self::conflict(why),
-            Error::Content(why) => Self::InvalidPlugin { detail: why, findings: Vec::new() },
-        }
-    }
 }
 
 impl<'a> Pull<'a> {

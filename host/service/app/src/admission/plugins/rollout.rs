@@ -4,6 +4,8 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::plugins::{Outdated, Plugin};
 use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::plan::Plan;
@@ -14,8 +16,6 @@ use crate::admission::inputs::Inputs;
 use crate::admission::submit::submit;
 use crate::admission::succession::Replaces;
 use crate::admission::validate::{Draft, validate};
-use crate::error::{AppError, Result};
-use crate::gate::{Action, Principal};
 use crate::queries::plan::{certificates, from_plan};
 use crate::queries::{inquiries, plugin_use};
 use crate::state::App;

@@ -4,17 +4,17 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Action, Principal};
+use inquisitor_declared::Wanted;
 use inquisitor_policy::Origin;
 use inquisitor_values::InquiryId;
 use sha2::{Digest as _, Sha256};
 
 use super::check::{DECLARED, validate};
 use super::files::Content;
-use super::plan::Wanted;
 use super::scan;
 use crate::admission::{self, Replaces, Submitted};
-use crate::error::{AppError, Result};
-use crate::gate::{Action, Principal};
 use crate::quota;
 use crate::state::App;
 

@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::Principal;
+use inquisitor_declared::Wanted;
 use inquisitor_manifest::{
     Code, Diagnostic, Diagnostics, Parsed, Severity, Style, Validated, parse_bytes, render,
 };
 use inquisitor_policy::{DEFAULT_TENANT, Role};
 
-use super::plan::Wanted;
 use crate::admission::{self, Draft, Inputs, Validation};
-use crate::error::{AppError, Result};
-use crate::gate::Principal;
-use crate::queries::procedures::{Procedure, Source};
+use crate::procedure::{Procedure, Source};
 use crate::state::{App, off_thread};
 
 /// The number of diagnostics that are kept for a file. Further ones are only counted.

@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_conductor::{Conductor, ConductorError, InquiryFilter, Summary, SummaryStage};
+use inquisitor_declared::{End, Last, Live, Wanted};
 use inquisitor_policy::Origin;
 use inquisitor_values::InquiryId;
-
-use super::plan::{End, Last, Live, Wanted};
 
 /// The maximum number of inquiries that are searched, newest first, to find the last inquiry of each file's
 /// current text. If the search ends before it reaches that inquiry, the text is submitted again. The

@@ -3,7 +3,7 @@
 //!
 //! Every member reads its own directory and shows it under `/v1/manifests`. Only the leader submits and ends inquiries.
 //!
-//! Start reading at [`plan`](mod@plan), which decides what to do. `scan` reads the directory and calls
+//! [`inquisitor_declared::plan`] decides what to do. `scan` reads the directory and calls
 //! `check` to validate each file, `history` remembers what ran before, and `reconcile` calls `apply` to carry
 //! out the plan.
 
@@ -11,7 +11,6 @@ mod apply;
 mod check;
 mod files;
 mod history;
-pub mod plan;
 pub(super) mod plugins;
 mod reconcile;
 mod scan;

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use inquisitor_access::error::Result;
 use inquisitor_registry::Reference;
 
 use super::check::principal;
 use crate::admission::plugins::install::Installation;
 use crate::admission::plugins::pull::{Pull, pinned};
-use crate::error::Result;
 use crate::state::App;
 
 const LONGEST_PAUSE: Duration = Duration::from_secs(300);

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_api_types::manifests::{DeclaredManifest, State};
+use inquisitor_declared::{End, FileState, Live, Wanted};
 use inquisitor_values::Timestamp;
 use tokio::sync::Notify;
 use tokio::time::{Instant, MissedTickBehavior};
@@ -18,7 +19,6 @@ use super::apply::{self, SubmitResult};
 use super::check::{Checked, Progress, principal};
 use super::files::{self, Identity};
 use super::history::{self, History};
-use super::plan::{self, End, FileState, Live};
 use super::scan::{Scan, scan};
 use super::watch::Watch;
 use crate::admission::Replaces;
@@ -227,7 +227,7 @@ impl Reconciler {
                 self.hold(&file, "its inquiry failed; it begins again".to_owned());
             }
         }
-        let plan = plan::plan(&files, &live, &self.history.ended(), &self.held());
+        let plan = inquisitor_declared::plan(&files, &live, &self.history.ended(), &self.held());
         self.unsettled = plan.drift > 0;
         self.show(leads, &plan);
         if !leads {
@@ -238,7 +238,7 @@ impl Reconciler {
 
     /// Returns the inquiry that each file declares, or `None` for a file that cannot be used. Also forgets
     /// the refusals and retry delays of files whose text has changed.
-    fn wanted(&mut self) -> BTreeMap<String, Option<plan::Wanted>> {
+    fn wanted(&mut self) -> BTreeMap<String, Option<Wanted>> {
         let registry = self.app.conductor.registry().version;
         let checks = &self.checks;
         let same = |file: &String, digest: &String| {
@@ -270,7 +270,10 @@ impl Reconciler {
         self.holds.insert(file.to_owned(), Hold { digest, times, until: Instant::now() + wait, message });
     }
 
-    async fn apply(&mut self, plan: plan::Plan) -> Result<bool, Box<dyn std::error::Error + Send + Sync>> {
+    async fn apply(
+        &mut self,
+        plan: inquisitor_declared::Plan,
+    ) -> Result<bool, Box<dyn std::error::Error + Send + Sync>> {
         let mut acted = false;
         let principal = principal();
         for (inquiry, tenant) in plan.cancel {
@@ -321,7 +324,7 @@ impl Reconciler {
     async fn take_outcome(
         &mut self,
         file: &str,
-        wanted: &plan::Wanted,
+        wanted: &Wanted,
         outcome: SubmitResult,
     ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
         match outcome {
@@ -355,7 +358,7 @@ impl Reconciler {
     }
 
     /// Publishes the state of each file to the API, the metrics and the log.
-    fn show(&mut self, leads: bool, plan: &plan::Plan) {
+    fn show(&mut self, leads: bool, plan: &inquisitor_declared::Plan) {
         let mut files = BTreeMap::new();
         let mut procedures = Vec::new();
         for (file, file_state) in &plan.files {

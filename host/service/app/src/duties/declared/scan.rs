@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use inquisitor_access::error::Result;
+
 use super::check::{Checked, Progress, check};
 use super::files::{self, Content};
-use crate::error::Result;
 use crate::state::{App, off_thread};
 
 pub(super) struct Scan {

@@ -9,6 +9,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_conductor::Summary;
 use inquisitor_engine::Depth;
 use inquisitor_journal::LineageStore as _;
@@ -22,8 +24,6 @@ pub(super) use self::planned::Planned;
 pub(crate) use self::waiting::Waiting;
 use super::search::{Search, natural_order};
 use super::{inquiries, recent};
-use crate::error::{AppError, Result};
-use crate::gate::{Action, Principal};
 use crate::state::{App, off_thread};
 
 /// The number of gauges on one page.

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use inquisitor_access::error::Result;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{InquiryId, Timestamp};
 
-use crate::error::Result;
 use crate::queries::plan::from_plan;
 use crate::state::App;
 

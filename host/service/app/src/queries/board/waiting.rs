@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use inquisitor_access::error::Result;
 use inquisitor_api_types::inquiries::InquiryDetails;
 use inquisitor_conductor::Summary;
 use inquisitor_values::Timestamp;
 
 use super::MAX_OTHERS;
-use crate::error::Result;
 use crate::queries::inquiries;
 use crate::state::App;
 

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::Principal;
 use inquisitor_codec::archive::{Archive, Entry};
 use inquisitor_conductor::Summary;
 use inquisitor_engine::{Revisions, SeriesReader};
@@ -16,8 +18,6 @@ use inquisitor_values::TimeSpan;
 use super::held;
 use super::protocol::{Label, Sample, TimeSeries};
 use super::selection::Selection;
-use crate::error::{AppError, Result};
-use crate::gate::Principal;
 use crate::queries::board::shortest_gaps;
 use crate::queries::inquiries::latest_finding;
 use crate::queries::measurements::READING_NAME;

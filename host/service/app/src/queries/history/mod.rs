@@ -9,6 +9,8 @@ mod selection;
 
 use std::sync::Arc;
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_conductor::{InquiryFilter, MAX_PAGE, Summary};
 use inquisitor_journal::LineageStore as _;
 
@@ -16,8 +18,6 @@ use self::found::{Found, MAX_SAMPLES};
 pub use self::protocol::MAX_REQUEST;
 use self::protocol::{QueryResult, ReadRequest, ReadResponse};
 use self::selection::Selection;
-use crate::error::{AppError, Result};
-use crate::gate::{Action, Principal};
 use crate::state::{App, off_thread};
 
 /// The maximum numbers of queries in a request, and of matchers in a query. Prometheus sends one query.

@@ -1,9 +1,8 @@
 //! The messages of Prometheus' remote read, with the fields that the host uses. Times are in milliseconds.
 
+use inquisitor_access::error::{AppError, Result, shortened};
 use prost::Message;
 use regex::{Regex, RegexBuilder};
-
-use crate::error::{AppError, Result, shortened};
 
 /// The maximum size of a request, before and after unpacking.
 pub const MAX_REQUEST: usize = 256 << 10;

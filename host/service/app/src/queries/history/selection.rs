@@ -1,9 +1,9 @@
 //! The times and the labels that a query selects.
 
+use inquisitor_access::error::Result;
 use inquisitor_values::Timestamp;
 
 use super::protocol::{Matcher, Query};
-use crate::error::Result;
 use crate::queries::measurements::READING_NAME;
 
 /// What one query asks for.

@@ -4,6 +4,8 @@ mod named;
 mod state;
 mod view;
 
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::{Action, Permit, Principal};
 use inquisitor_api_types::inquiries::{
     Artifact, Artifacts, AttemptLogs, HeldDevice, InquiryDetails, InquiryStatus, InquirySummary,
     LedgerCheckpoint, ListQuery, Provenance, StepLogs, StoredFindingDocument,
@@ -17,13 +19,11 @@ use inquisitor_journal::{Attached, AttemptStore as _, LineageStore as _};
 use inquisitor_ledger::Hash;
 use inquisitor_model::call::LogLine;
 use inquisitor_report::media_type;
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 
 use super::entry::{CONCLUDED, Entry, UPDATED};
 use super::page;
 use super::plan::{from_plan, room_for_plan};
-use crate::error::{AppError, Result, shortened};
-use crate::gate::{Action, Permit, Principal};
 use crate::state::App;
 pub use named::resolve;
 pub use view::summary;
@@ -58,8 +58,7 @@ fn gone(id: &str, removed: &Removed) -> AppError {
 
 /// Checks that the principal may read the inquiry, and that the inquiry still has its readings and logs.
 pub(super) async fn check_has_readings(app: &App, principal: &Principal, id: &InquiryId) -> Result<()> {
-    readable(app, principal, id).await?;
-    match app.conductor.removed_readings(id).await? {
+    match retained(app, principal, id).await?.removed {
         None => Ok(()),
         Some(removed) => Err(AppError::not_found(format!("inquiry {id}: {}", view::no_readings(&removed)))),
     }
@@ -104,6 +103,21 @@ pub(crate) async fn is_seen(app: &App, principal: &Principal, id: &InquiryId) ->
 /// Finds an inquiry, and checks that the principal may read it.
 pub async fn readable(app: &App, principal: &Principal, id: &InquiryId) -> Result<Summary> {
     Ok(look_up(app, principal, Action::InquiryRead, id).await?.0)
+}
+
+/// An inquiry that the principal may read, and what retention has left of it.
+pub struct Retained {
+    /// The inquiry.
+    pub summary: Summary,
+    /// Why its readings were removed, if they were.
+    pub removed: Option<Removed>,
+}
+
+/// Like [`readable`], and also finds out whether the inquiry still has its readings.
+pub async fn retained(app: &App, principal: &Principal, id: &InquiryId) -> Result<Retained> {
+    let summary = readable(app, principal, id).await?;
+    let removed = app.conductor.removed_readings(id).await?;
+    Ok(Retained { summary, removed })
 }
 
 /// A page of inquiries, newest first.
@@ -353,4 +367,9 @@ pub async fn artifacts(app: &App, principal: &Principal, id: &InquiryId) -> Resu
         })
         .collect();
     Ok(Artifacts { items })
+}
+
+/// Reads one of the reports that [`artifacts`] has listed.
+pub async fn artifact_content(app: &App, id: &InquiryId, artifact: &Artifact) -> Result<Vec<u8>> {
+    Ok(app.conductor.artifact(id, &Digest::from_hex(&artifact.digest)).await?)
 }

@@ -1,11 +1,11 @@
 //! Resolves the id of a manifest to an inquiry.
 
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::Principal;
 use inquisitor_conductor::InquiryFilter;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_values::InquiryId;
 
-use crate::error::{AppError, Result, shortened};
-use crate::gate::Principal;
 use crate::state::App;
 
 /// The maximum number of inquiries that are listed in the error for an ambiguous id.

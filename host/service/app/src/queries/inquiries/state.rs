@@ -1,10 +1,10 @@
 //! The present state of a continuous inquiry, as clients see it.
 
+use inquisitor_access::error::{AppError, Result};
 use inquisitor_model::finding::{Present, State};
 use inquisitor_values::InquiryId;
 use serde::Deserialize;
 
-use crate::error::{AppError, Result};
 use crate::state::{App, off_thread};
 
 /// The part of a finding that holds the states. The rest of the finding may be large, so deserialization

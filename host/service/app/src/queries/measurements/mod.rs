@@ -9,13 +9,13 @@ mod series;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_conductor::{AlarmFilter, Summary, SummaryStage};
 use inquisitor_manifest::plan::Plan;
 
 use super::inquiries::latest_finding;
 use super::plan::from_plan;
-use crate::error::{AppError, Result};
-use crate::gate::{Action, Principal};
 use crate::state::{App, off_thread};
 pub(super) use series::READING_NAME;
 use series::{Exposition, Shown};

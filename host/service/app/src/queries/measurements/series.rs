@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_access::error::Result;
 use inquisitor_conductor::{StoredFinding, Summary, SummaryStage, Usage};
 use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_manifest::plan::Plan;
@@ -14,7 +15,6 @@ use inquisitor_policy::Quota;
 use inquisitor_values::{TimeSpan, Timestamp};
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 
-use crate::error::Result;
 use crate::queries::board::shortest_gaps;
 
 /// The maximum number of series in a response, unless the tenant's policy has another. Each takes about 200 bytes. A

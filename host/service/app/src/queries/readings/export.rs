@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use futures::FutureExt as _;
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::Principal;
 use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_codec::archive::{Entry, Provenance};
@@ -15,8 +17,6 @@ use inquisitor_values::Timestamp;
 use super::reader::{Exclusions, Parts, Reader, Selection, json};
 use super::sheet::{Lines, Sheet};
 use super::stored::{Stored, instrument_of};
-use crate::error::Result;
-use crate::gate::Principal;
 use crate::state::App;
 
 const OF_SERIES: [&str; 6] = ["time", "instrument", "quantity", "value", "unit", "uncertainty"];

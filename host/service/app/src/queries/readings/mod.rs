@@ -9,6 +9,8 @@ mod stored;
 
 use std::sync::Arc;
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::Principal;
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::readings::{ReadingItem, ReadingsQuery};
 use inquisitor_engine::Revisions;
@@ -16,14 +18,11 @@ use inquisitor_values::{InquiryId, Timestamp};
 
 use super::plan::from_plan;
 use super::{inquiries, page};
-use crate::error::{AppError, Result};
-use crate::gate::Principal;
 use crate::state::App;
-use export::Export;
-use reader::{Content, Exclusions, Parts, Reader, Selection};
-
 pub(super) use corrections::Corrections;
+use export::Export;
 pub use reader::json;
+use reader::{Content, Exclusions, Parts, Reader, Selection};
 pub use sheet::Lines;
 pub(crate) use stored::Stored;
 pub(super) use stored::corrected;

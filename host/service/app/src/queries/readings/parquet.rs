@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::FutureExt as _;
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::Principal;
 use inquisitor_codec::archive::Archive;
 use inquisitor_engine::Revisions;
 use inquisitor_model::reading::channel_in;
@@ -20,8 +22,6 @@ use super::corrections::Corrections;
 use super::reader::json;
 use super::sheet::{Lines, streamed};
 use super::stored::{Stored, corrected, instrument_of};
-use crate::error::{AppError, Result};
-use crate::gate::Principal;
 use crate::state::{App, off_thread};
 
 /// A value that is no number stands in `text`. Spark and Python's `datetime` cannot hold nanoseconds, so the exact time has

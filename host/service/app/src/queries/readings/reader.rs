@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
 
+use inquisitor_access::error::{AppError, Result};
 use inquisitor_api_types::readings::{ReadingExclusion, ReadingItem, ReadingUse, ValueType};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_codec::{MAX_JSON_READINGS, decode_readings};
@@ -15,7 +16,6 @@ use inquisitor_model::reading::{Observation, Value};
 use inquisitor_resources::shares::Share;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 
-use crate::error::{AppError, Result};
 use crate::state::{App, off_thread};
 
 /// A filter that selects readings.

@@ -7,6 +7,8 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use futures::{FutureExt as _, StreamExt as _};
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::Principal;
 use inquisitor_api_types::readings::ReadingItem;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::reading::CHANNEL;
@@ -15,8 +17,6 @@ use jiff::tz::TimeZone;
 use tokio::sync::mpsc;
 
 use super::corrections::Corrections;
-use crate::error::{AppError, Result};
-use crate::gate::Principal;
 use crate::state::App;
 
 /// The size in bytes of one batch of lines.

@@ -3,6 +3,8 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::Principal;
 use inquisitor_codec::archive::{Archive, Entry, Shape};
 use inquisitor_decision::revisions::Revision;
 use inquisitor_engine::{Revisions, SeriesReader};
@@ -10,8 +12,6 @@ use inquisitor_resources::shares::Share;
 use inquisitor_values::Timestamp;
 
 use super::corrections::Corrections;
-use crate::error::Result;
-use crate::gate::Principal;
 use crate::queries::recent::room;
 use crate::state::App;
 

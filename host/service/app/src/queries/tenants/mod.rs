@@ -2,14 +2,15 @@
 
 pub mod policy;
 
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::page::Page;
+use inquisitor_api_types::policy::Policy;
 use inquisitor_api_types::tenants::{ListQuery, Stored, Tenant};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_policy as stored;
 
 use super::page;
-use crate::error::Result;
-use crate::gate::{Action, Principal};
 use crate::state::App;
 
 /// A tenant as clients see it.
@@ -43,4 +44,26 @@ pub async fn show(app: &App, principal: &Principal, name: &str) -> Result<Tenant
     let tenant = principal.tenant(&registry, name)?;
     let _permit = app.gate.permit(principal, Action::TenantRead, name, Some(name)).await?;
     Ok(view(tenant, app))
+}
+
+/// Returns the stored record of a tenant that the principal sees, as the basis of a change.
+pub fn find(app: &App, principal: &Principal, name: &str) -> Result<stored::Tenant> {
+    Ok(principal.tenant(&app.conductor.registry(), name)?.clone())
+}
+
+/// Returns the names of the tenants that a host-wide key can choose from. Any other key has no choice.
+pub fn choices(app: &App, principal: &Principal) -> Vec<String> {
+    if principal.sees().is_some() {
+        return Vec::new();
+    }
+    app.conductor.registry().tenants().map(|tenant| tenant.name.clone()).collect()
+}
+
+/// Returns the policy of the principal's own tenant. A role that is limited to some watches does not see it.
+pub fn own_policy(app: &App, principal: &Principal) -> Option<Policy> {
+    if principal.is_limited() {
+        return None;
+    }
+    let registry = app.conductor.registry();
+    Some(policy::view(&registry.tenant(principal.sees()?)?.policy))
 }

@@ -5,16 +5,14 @@
 
 use std::path::{Component, Path};
 
+use inquisitor_access::error::{Mistake, Result};
 use inquisitor_api_types::policy::Policy;
 use inquisitor_manifest::{show_duration as duration, show_size as size};
 use inquisitor_net::policy::secret_entry;
 use inquisitor_policy as stored;
 use inquisitor_values::TimeSpan;
-use inquisitor_values::serial_port::PORT_NAME_RULE;
-use inquisitor_values::serial_port::is_port_name;
+use inquisitor_values::serial_port::{PORT_NAME_RULE, is_port_name};
 use serde_json::json;
-
-use crate::error::{Mistake, Result};
 
 /// A field with a unit: its JSON Pointer in the policy, its parser, its formatter, and the error message for
 /// invalid text.

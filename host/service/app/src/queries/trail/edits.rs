@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_access::error::Result;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::{Difference, Shown, differences};
 use inquisitor_model::format::{plain, with_unit};
 use inquisitor_values::InquiryId;
 
 use super::Event;
-use crate::error::Result;
 use crate::queries::plan::from_plan;
 use crate::queries::search::natural_order;
 use crate::state::App;

@@ -1,13 +1,13 @@
 //! Words one ledger entry as events of the audit trail.
 
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::BOOTSTRAP;
+use inquisitor_access::people::{SET_PASSWORD, SIGN_IN, SIGN_OUT};
 use inquisitor_ledger::Entry;
 use inquisitor_values::{InquiryId, Timestamp};
 use serde_json::Value;
 
 use super::{Event, edits};
-use crate::error::Result;
-use crate::gate::BOOTSTRAP;
-use crate::people::{SET_PASSWORD, SIGN_IN, SIGN_OUT};
 use crate::queries::board::name_of;
 use crate::state::App;
 

@@ -3,14 +3,14 @@
 mod edits;
 mod events;
 
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_conductor::MAX_PAGE;
 use inquisitor_ledger::Entry;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::Timestamp;
 
 use super::ledger::Owners;
-use crate::error::{AppError, Result};
-use crate::gate::{Action, Principal};
 use crate::state::App;
 
 /// One thing that somebody has done.

@@ -9,14 +9,15 @@ mod statistics;
 
 use std::sync::Arc;
 
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::Principal;
 use inquisitor_api_types::units::{UnitsQuery, YieldReport};
 use inquisitor_conductor::{Summary, SummaryStage};
 use inquisitor_model::finding::Verdict;
 
 use self::checks::{Checks, Outcome};
-use super::procedures::{self, Procedure};
-use crate::error::{AppError, Result, shortened};
-use crate::gate::Principal;
+use super::procedures;
+use crate::procedure::Procedure;
 use crate::state::App;
 
 /// The maximum number of runs that are read, newest first.

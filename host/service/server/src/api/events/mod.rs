@@ -18,17 +18,17 @@ use axum::response::sse::{Event as SseEvent, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
 use futures::{Stream, stream};
 use http::{HeaderMap, HeaderValue, header};
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::events::{DurableEvent, EndEvent, EventValue, LogEvent, ProgressEvent};
 use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary, RequirementState};
 use inquisitor_app::App;
-use inquisitor_app::gate::{Action, Principal};
 use inquisitor_app::hub::{LiveEvent, Watcher};
-use inquisitor_app::queries::entry::{Body, Entry, RECORDED, ROUNDS};
+use inquisitor_app::queries::entry::{Entry, RECORDED, ROUNDS};
+use inquisitor_app::queries::events::{self, Batch};
 use inquisitor_app::queries::plan::from_plan;
 use inquisitor_app::queries::{inquiries, readings};
 use inquisitor_app::state::caches::Names;
 use inquisitor_journal::events::Event;
-use inquisitor_journal::{StepRecord, StepResult};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::reading::Observation;
 use inquisitor_values::InquiryId;
@@ -205,14 +205,10 @@ impl Follower {
         if !self.app.gate.still_holds(&self.principal) {
             return self.lose_key();
         }
-        // Read the summary before the entries. If the summary shows that the inquiry has ended, its final
-        // entry is then already in the ledger.
-        let summary = self.app.conductor.summary(&self.id).await;
-        let entries = self.app.conductor.inquiry_entries(&self.id, self.next, SLICE).await;
-        let (summary, entries) = match (summary, entries) {
-            (Ok(Some(summary)), Ok(entries)) => (inquiries::summary(summary), entries),
-            (Ok(None), _) => return self.state = FollowerState::Ending,
-            (Err(error), _) | (_, Err(error)) => {
+        let Batch { summary, entries } = match events::batch(&self.app, &self.id, self.next, SLICE).await {
+            Ok(Some(batch)) => batch,
+            Ok(None) => return self.state = FollowerState::Ending,
+            Err(error) => {
                 tracing::error!(
                     error = &error as &dyn std::error::Error,
                     inquiry = self.id.as_str(),
@@ -306,12 +302,9 @@ impl Follower {
 
     /// Returns the last value of each quantity from the attempt that this ledger entry records.
     fn values(&self, parsed: &Entry) -> Vec<EventValue> {
-        let Body { step, round, attempt, count: Some(1..), .. } = parsed.body else { return Vec::new() };
-        let (Some(step), Some(round), Some(attempt)) = (step, round, attempt) else { return Vec::new() };
-        let Ok(step) = u32::try_from(step) else { return Vec::new() };
-        match self.app.conductor.record(&self.id, (step, round, attempt)) {
-            Ok(Some(StepRecord { result: StepResult::Inline(observation), .. })) => last_values(&observation),
-            Ok(_) => Vec::new(),
+        match events::observation(&self.app, &self.id, parsed) {
+            Ok(Some(observation)) => last_values(&observation),
+            Ok(None) => Vec::new(),
             Err(error) => {
                 let error = &error as &dyn std::error::Error;
                 tracing::error!(

@@ -14,12 +14,9 @@ use inquisitor_api_types::inquiries::{
 };
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::problem::Problem;
-use inquisitor_app::gate::Action;
-use inquisitor_app::queries::inquiries;
+use inquisitor_app::queries::inquiries::{self, Retained};
 use inquisitor_app::{App, admission};
 use inquisitor_conductor::SummaryStage;
-use inquisitor_journal::{Applied, Command};
-use inquisitor_values::Timestamp;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
@@ -74,8 +71,7 @@ async fn list(
     responses((status = 200, description = "The inquiry.", body = InquiryDetails), OfSomething)
 )]
 async fn details(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<Response> {
-    let summary = inquiries::readable(&app, &principal, &id).await?;
-    let removed = app.conductor.removed_readings(&id).await?;
+    let Retained { summary, removed } = inquiries::retained(&app, &principal, &id).await?;
     // Bypass the cache if the readings have been removed, because a cached response would be out of date.
     let is_final = !matches!(summary.stage, SummaryStage::Running) && removed.is_none();
     // The tag is weak, because it names the revision of a watch, while its readings go on changing.
@@ -108,11 +104,9 @@ async fn details(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -
     )
 )]
 async fn cancel(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<Response> {
-    let (_, permit) = inquiries::look_up(&app, &principal, Action::InquiryCancel, &id).await?;
-    admission::cancel(&app, permit, &id).await?;
-    let summary = app.conductor.summary(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
+    let summary = admission::request_cancel(&app, &principal, &id).await?;
     let location = [(header::LOCATION, format!("/v1/inquiries/{id}"))];
-    Ok((StatusCode::ACCEPTED, location, Json(inquiries::summary(summary))).into_response())
+    Ok((StatusCode::ACCEPTED, location, Json(summary)).into_response())
 }
 
 /// Answer the question of a step.
@@ -158,11 +152,7 @@ async fn answer(
     )
 )]
 async fn remove(Caller(app, principal): Caller, Named(id): Named, _: NoQuery) -> Result<StatusCode> {
-    let (found, permit) = inquiries::look_up(&app, &principal, Action::InquiryRemove, &id).await?;
-    let command = Command::RemoveInquiry { inquiry: id, rule: "by request".to_owned(), at: Timestamp::now() };
-    if app.gate.commit(permit, command).await? == Applied::Done {
-        app.quotas.remove_inquiry(&found.tenant);
-    }
+    admission::remove(&app, &principal, id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

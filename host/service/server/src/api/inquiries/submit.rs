@@ -6,14 +6,12 @@ use axum::Json;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, StatusCode, header};
+use inquisitor_access::error::AppError;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::inquiries::{SubmittedInquiry, ValidationReport};
 use inquisitor_api_types::problem::Problem;
 use inquisitor_app::App;
 use inquisitor_app::admission::{self, Draft, Inputs, Replaces, Submitted, Validation};
-use inquisitor_app::error::AppError;
-use inquisitor_app::gate::{Action, Principal};
-use inquisitor_app::queries::inquiries;
-use inquisitor_journal::LineageStore as _;
 use inquisitor_manifest::Severity;
 use inquisitor_policy::Origin;
 use inquisitor_values::InquiryId;
@@ -114,20 +112,15 @@ pub(super) async fn submit(
         (false, None) => Replaces::Nothing,
         (false, Some(_)) => return Err(HttpError::bad_request("the header If-Match needs `?replace=true`")),
     };
-    let continuous =
-        validation.validated.plan.as_ref().filter(|plan| plan.is_continuous() && query.replace != Some(true));
-    let running = continuous
-        .map(|plan| app.conductor.running_of(&validation.tenant, &plan.manifest_id))
-        .transpose()?
-        .flatten();
+    let running =
+        if query.replace == Some(true) { None } else { admission::running_namesake(&app, &validation)? };
     let (status, replayed, inquiry, predecessor) =
         match admission::submit(&app, &principal, validation, origin, idempotency_key, replaces).await? {
             Submitted::Created(inquiry, predecessor) => (StatusCode::CREATED, None, *inquiry, predecessor),
             Submitted::Earlier(id) => {
-                let summary = app.conductor.summary(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
-                let predecessor = app.conductor.lineage(&id).await?.0.succession().map(Into::into);
+                let earlier = admission::earlier_submission(&app, &id).await?;
                 let replayed = Some([("idempotent-replayed", "true")]);
-                (StatusCode::OK, replayed, inquiries::summary(summary), predecessor)
+                (StatusCode::OK, replayed, earlier.inquiry, earlier.predecessor)
             }
         };
     let location = [(header::LOCATION, format!("/v1/inquiries/{}", inquiry.id))];

@@ -12,10 +12,6 @@ use inquisitor_api_types::plugins::{ListQuery, OneQuery, PluginDetails, PluginPa
 use inquisitor_app::App;
 use inquisitor_app::admission::plugins::rollout;
 use inquisitor_app::queries::plugins;
-use inquisitor_app::state::off_thread;
-use inquisitor_executor::catalogue::{Source, read_component};
-use inquisitor_journal::AttemptStore as _;
-use inquisitor_values::Digest;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
@@ -26,7 +22,7 @@ use super::binary::Binary;
 use super::extract::{Path, Query, has_already};
 use super::large;
 use super::problems::OfSomething;
-use crate::problem::{HttpError, Result};
+use crate::problem::Result;
 use remove::{__path_remove, remove};
 use upload::{__path_upload, upload};
 
@@ -123,23 +119,7 @@ async fn component(
         return Ok((StatusCode::NOT_MODIFIED, tag).into_response());
     }
     let turn = app.budgets.large_response(principal.sees()).await?;
-    let bytes = match installed.source {
-        Source::Uploaded { .. } => app.conductor.blob(&Digest::from_hex(&digest)).await?,
-        Source::BuiltIn(built_in) => built_in.bytes.to_vec(),
-        Source::File(path) => {
-            let expected = digest.clone();
-            let read = off_thread(move || {
-                let bytes = read_component(&path).map_err(|error| error.to_string())?;
-                let is_same = inquisitor_manifest::digest(&bytes) == expected;
-                if is_same {
-                    Ok(bytes)
-                } else {
-                    Err(format!("{} was replaced since it was loaded", path.display()))
-                }
-            });
-            read.await?.map_err(|message| HttpError::internal(&std::io::Error::other(message)))?
-        }
-    };
+    let bytes = plugins::component(&app, &installed).await?;
     let description = installed.plugin.description();
     let name = format!("attachment; filename=\"{}-{}.wasm\"", description.name, description.version);
     let headers = [

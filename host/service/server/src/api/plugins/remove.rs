@@ -3,16 +3,12 @@
 use http::StatusCode;
 use inquisitor_api_types::plugins::OneQuery;
 use inquisitor_api_types::problem::Problem;
-use inquisitor_app::admission::plugins::install::uninstall;
-use inquisitor_app::error::shortened;
-use inquisitor_app::gate::Action;
-use inquisitor_app::queries::plugins::{digest_of, find, scope};
-use inquisitor_policy::PluginRecord;
+use inquisitor_app::admission::plugins::remove;
 
 use crate::api::auth::Caller;
 use crate::api::extract::{Path, Query};
 use crate::api::problems::OfSomething;
-use crate::problem::{HttpError, Result};
+use crate::problem::Result;
 
 /// Remove an uploaded plugin.
 ///
@@ -34,63 +30,6 @@ pub(super) async fn remove(
     Path(reference): Path<String>,
     Query(query): Query<OneQuery>,
 ) -> Result<StatusCode> {
-    let narrowed = query.tenant.is_some();
-    let sees = scope(&app, &principal, query.tenant.as_deref())?;
-    // Search the records rather than the loaded plugins, so that a plugin that fails to load can be removed
-    // too.
-    let records: Vec<PluginRecord> = app
-        .conductor
-        .registry()
-        .plugins()
-        .filter(|record| record.tenant.is_none() || sees.is_none() || record.tenant == sees)
-        .filter(|record| is_meant(record, &reference))
-        .cloned()
-        .collect();
-    let own = |record: &&PluginRecord| record.tenant == sees;
-    let record = match records.as_slice() {
-        [] => {
-            let shown = shortened(&reference);
-            app.gate.permit(&principal, Action::PluginRemove, &shown, principal.sees()).await.map(drop)?;
-            // The reference matches no uploaded plugin. If the plugin ships with the host, report that
-            // instead of a 404.
-            let shipped = find(&app, &reference, sees.as_deref())?;
-            return Err(HttpError::conflict(format!(
-                "{} {} comes with this host; remove its file and start the host again",
-                shipped.plugin.description().name,
-                shipped.plugin.description().version
-            )));
-        }
-        [one] => one,
-        // If a tenant is given, its own plugin takes precedence over a plugin that all tenants share.
-        several => match several.iter().filter(own).collect::<Vec<_>>().as_slice() {
-            [one] if narrowed || sees.is_some() => *one,
-            _ => {
-                let names: Vec<String> = several.iter().map(full_name).collect();
-                let detail =
-                    format!("several plugins are meant: {}; name one by digest and tenant", names.join(", "));
-                return Err(HttpError::conflict(detail));
-            }
-        },
-    };
-    // Removing a plugin that all tenants share requires a key that does not belong to a tenant.
-    let permit =
-        app.gate.permit(&principal, Action::PluginRemove, &record.digest, record.tenant.as_deref()).await?;
-    uninstall(&app, permit, record).await?;
+    remove::by_reference(&app, &principal, &reference, query.tenant.as_deref()).await?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-fn is_meant(record: &PluginRecord, reference: &str) -> bool {
-    if let Some(digest) = digest_of(reference) {
-        return record.digest == digest;
-    }
-    match reference.split_once('@') {
-        None => record.name == reference,
-        Some((name, version)) => record.name == name && record.version == version,
-    }
-}
-
-fn full_name(record: &PluginRecord) -> String {
-    let owner =
-        record.tenant.as_deref().map_or_else(|| "everybody".to_owned(), |tenant| format!("tenant {tenant}"));
-    format!("{}@{} {} of {owner}", record.name, record.version, record.digest)
 }

@@ -4,16 +4,14 @@ use axum::Json;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderName, StatusCode, header};
+use inquisitor_access::error::AppError;
+use inquisitor_access::gate::Principal;
 use inquisitor_api_types::plugins::{Plugin, Upload};
 use inquisitor_api_types::problem::Problem;
 use inquisitor_app::App;
 use inquisitor_app::admission::plugins::install::Installation;
 use inquisitor_app::admission::plugins::pull::Pull;
-use inquisitor_app::error::AppError;
-use inquisitor_app::gate::Principal;
-use inquisitor_app::plugins::describe;
-use inquisitor_app::queries::plugin_use;
-use inquisitor_app::state::off_thread;
+use inquisitor_app::queries::plugins;
 use inquisitor_registry::Login;
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -127,11 +125,8 @@ async fn install(
     installation: Installation,
 ) -> Result<(StatusCode, Plugin), AppError> {
     let installed = installation.run().await?;
-    let registry = app.conductor.registry();
-    let sees = principal.tenant.clone();
-    let plugin = off_thread(move || describe(&installed.plugin, &registry, sees.as_deref())).await?;
     let status = if installed.is_new { StatusCode::CREATED } else { StatusCode::OK };
-    Ok((status, Plugin { outdated: plugin_use::outdated(app, principal, &plugin).await?, ..plugin }))
+    Ok((status, plugins::newly_installed(app, principal, installed.plugin).await?))
 }
 
 /// Returns whether the client sent `Prefer: respond-async` (RFC 7240).

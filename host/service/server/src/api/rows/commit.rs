@@ -3,19 +3,18 @@
 use axum::body::Body;
 use bytes::Bytes;
 use http::{HeaderMap, header};
+use inquisitor_access::error::{AppError, Mistake};
+use inquisitor_access::gate::{Action, Permit, Principal};
 use inquisitor_api_types::rows::Pushed;
 use inquisitor_app::App;
 use inquisitor_app::admission::admit_bytes;
-use inquisitor_app::error::{AppError, Mistake};
-use inquisitor_app::gate::{Action, Permit, Principal};
 use inquisitor_app::metrics::PushOutcome;
 use inquisitor_app::queries::pushes;
 use inquisitor_conductor::MAX_PUSH_BYTES;
-use inquisitor_journal::{AttemptStore as _, Command};
-use inquisitor_manifest::ParameterProblem;
+use inquisitor_journal::Command;
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_substrate::file::TextFormat;
-use inquisitor_substrate::message::{self, Decoded, Decoder, Message, Refused};
+use inquisitor_substrate::message::{self, Decoded, Message, Refused};
 use inquisitor_values::{InquiryId, Timestamp};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -86,14 +85,11 @@ pub(super) async fn keep(
             "the inquiry takes no rows: its substrate is not of the type `push`",
         ));
     };
-    let format = app.conductor.format();
     let at = Timestamp::now();
     target.note(app, tenant, &sent.body, at);
     let decode = move || {
         let Sent { body, format: text_format, precision } = sent;
-        let decoder = Decoder::new(&target.parameters)
-            .map_err(|problems| HttpError::conflict(ParameterProblem::list(&problems)))?
-            .expecting(target.units.clone());
+        let decoder = target.decoder()?;
         let message = Message {
             format: text_format,
             precision: Some(precision as i64),
@@ -103,7 +99,7 @@ pub(super) async fn keep(
             Refused::TooLarge => HttpError::App(AppError::TooLarge(refused.to_string())),
             Refused::BrokenGzip(_) => HttpError::bad_request(refused.to_string()),
         })?;
-        let routes = target.routes(&decoded.lines, format);
+        let routes = target.routes(&decoded.lines);
         Ok::<_, HttpError>((decoded, routes))
     };
     let note = |outcome: PushOutcome, why: Option<String>| {

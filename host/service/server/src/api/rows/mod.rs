@@ -13,12 +13,11 @@ use axum::Json;
 use axum::body::Body;
 use axum::routing::post;
 use http::{HeaderMap, header};
+use inquisitor_access::gate::Action;
 use inquisitor_api_types::problem::Problem;
 use inquisitor_api_types::rows::Pushed;
 use inquisitor_app::App;
-use inquisitor_app::gate::Action;
-use inquisitor_app::queries::inquiries;
-use inquisitor_journal::LineageStore as _;
+use inquisitor_app::queries::{inquiries, pushes};
 use inquisitor_substrate::file::TextFormat;
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -143,16 +142,13 @@ async fn push(
     let (inquiry, mut permit) = inquiries::look_up(&app, &principal, Action::InquiryPush, &id).await?;
     let sent = sent(headers, query, body).await?;
     loop {
-        let newest = app.conductor.lineage(&id).await?.1.newest;
-        let receiver = app.conductor.summary(&newest).await?.ok_or_else(|| inquiries::missing(&id))?;
-        app.gate.may_push_to(&principal, &receiver.manifest_id).await?;
+        let newest = pushes::recipient(&app, &principal, &id).await?;
         let kept = keep(&app, &principal, permit, (&inquiry.tenant, &newest), sent.clone()).await;
         if !kept.as_ref().is_err_and(is_conflict) {
             return kept.map(Json);
         }
         // Another member may have started a successor of this inquiry in the meantime, so catch up and check.
-        app.conductor.linearize().await?;
-        if app.conductor.lineage(&id).await?.1.newest == newest {
+        if pushes::is_still_recipient(&app, &id, &newest).await? {
             return kept.map(Json);
         }
         permit = app.gate.permit(&principal, Action::InquiryPush, &id, Some(&inquiry.tenant)).await?;

@@ -1,0 +1,100 @@
+//! Invitations. An invitation is a link with which a person chooses a password, and gets an account if there is none.
+
+use inquisitor_api_types::keys::NewKey;
+use inquisitor_journal::saved::{Saved, SavedKind};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
+use inquisitor_policy::{Access, KeyRecord};
+use inquisitor_values::{DataFormat, TimeSpan, Timestamp};
+
+use super::sessions::{self, Visit};
+use super::{USE_LINK, account, password};
+use crate::error::{AppError, Result};
+use crate::gate::person::home;
+use crate::gate::{Action, Gate, Permit, Principal, hash_secret, still_good};
+use crate::keys::{self, permitted};
+use crate::saved::{Account, Invitation};
+use crate::secret::draw_secret;
+
+/// How long the link of an invitation works.
+pub const LASTS: TimeSpan = TimeSpan::from_days(3);
+
+/// Invites a new person, and returns the code for the link.
+pub async fn invite(gate: &Gate, principal: &Principal, new: NewKey) -> Result<String> {
+    let (permit, person) = permitted(gate, principal, new).await?;
+    save(gate, permit, person, false).await
+}
+
+/// Returns the code for a link with which a known person chooses a new password. The old password works until then.
+pub async fn renew(gate: &Gate, principal: &Principal, key: &str) -> Result<String> {
+    let person = keys::find(gate, principal, key)?;
+    let permit = gate.permit(principal, Action::KeyManage, key, person.tenant.as_deref()).await?;
+    if person.push_to.is_some() || !still_good(&person, Timestamp::now()) {
+        return Err(AppError::conflict(
+            "this key is revoked, or only sends readings; invite the person anew",
+        ));
+    }
+    if matches!(account(gate, key)?, Some(Account::Provider)) {
+        return Err(AppError::conflict(
+            "this person signs in through the provider, which keeps the password",
+        ));
+    }
+    for earlier in keys::open_invitations(gate)?.into_iter().filter(|one| one.value.key.id == key) {
+        gate.propose(Command::discard(SavedKind::Invitation, &earlier.tenant, &earlier.name)).await?;
+    }
+    // The hash of the key's secret has no use in an invitation.
+    save(gate, permit, KeyRecord { secret_hash: String::new(), ..person }, true).await
+}
+
+/// Only the hash of the code is stored.
+async fn save(gate: &Gate, permit: Permit, key: KeyRecord, renews: bool) -> Result<String> {
+    password::check_name_is_free(gate, &key)?;
+    // An earlier release would accept the invitation without its password and its watches.
+    gate.conductor.use_format(DataFormat::V10).await?;
+    let code = draw_secret();
+    let invitation =
+        Invitation { access: permit.access().clone(), expires: Timestamp::now() + LASTS, key, renews };
+    let change = Command::save(home(invitation.key.tenant.as_deref()), &hash_secret(&code), &invitation);
+    gate.commit(permit, change).await?;
+    Ok(code)
+}
+
+fn not_invited() -> AppError {
+    AppError::not_found(
+        "this invitation was used, has expired or was withdrawn; ask your administrator for a new one",
+    )
+}
+
+/// Returns the open invitation whose link contains `code`.
+pub fn find(gate: &Gate, code: &str) -> Result<Saved<Invitation>> {
+    let hash = hash_secret(code);
+    keys::open_invitations(gate)?.into_iter().find(|one| one.name == hash).ok_or_else(not_invited)
+}
+
+/// Accepts an invitation, and returns the value of the cookie for the first session. Without a password, the person
+/// stays signed in only in this browser.
+pub async fn accept(gate: &Gate, code: &str, password: &str, visit: &Visit<'_>) -> Result<String> {
+    let Saved { tenant, name, value: Invitation { key, mut access, renews, .. }, .. } = find(gate, code)?;
+    password::check_name_is_free(gate, &key)?;
+    let account = match password {
+        "" if !renews => Account::WithoutPassword,
+        password => Account::Password(gate.passwords.hash(password).await?),
+    };
+    gate.conductor.use_format(DataFormat::V10).await?;
+    let at = Timestamp::now();
+    let person = KeyRecord { secret_hash: hash_secret(&draw_secret()), created: at, ..key };
+    // Each of these changes can be made only once, so the link works only once.
+    let change = if renews {
+        USE_LINK.clone_into(&mut access.action);
+        Command::discard(SavedKind::Invitation, &tenant, &name)
+    } else {
+        Command::CreateKey { key: Box::new(person.clone()), at }
+    };
+    let authorized =
+        Command::Authorized { access: Box::new(Access { at, ..access }), change: Box::new(change) };
+    if gate.conductor.propose(authorized).await? != Applied::Done {
+        return Err(not_invited());
+    }
+    password::store(gate, &person, &account, visit.request).await?;
+    sessions::end_others(gate, &person, None).await?;
+    sessions::begin(gate, &person, visit).await
+}

@@ -1,0 +1,57 @@
+//! The invitations, accounts and sessions that a host [saves](inquisitor_journal::saved). Their JSON encoding is part
+//! of the data format.
+
+use inquisitor_journal::saved::{Savable, SavedKind};
+use inquisitor_policy::{Access, KeyRecord};
+use inquisitor_values::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// An invitation. It is saved under the hash of the code in its link.
+#[derive(Serialize, Deserialize)]
+pub struct Invitation {
+    /// The key that is created when the invitation is accepted. A key's id can be used only once, so the
+    /// invitation works only once.
+    pub key: KeyRecord,
+    /// The access decision that allowed creating the invitation.
+    pub(crate) access: Access,
+    /// When the link stops working.
+    pub expires: Timestamp,
+    /// Whether the key exists already, and the link only lets its person choose a new password.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub renews: bool,
+}
+
+/// The way in which a person signs in. It is saved under the id of the person's [`KeyRecord`].
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Account {
+    /// With a password, of which this is the Argon2 hash in the PHC format.
+    Password(String),
+    /// Through the OpenID provider.
+    Provider,
+    /// Not at all, because the person has not chosen a password yet.
+    WithoutPassword,
+}
+
+/// A browser in which a person is signed in. It is saved under the hash of the token in its cookie.
+#[derive(Serialize, Deserialize)]
+pub struct Session {
+    /// The id of the person's [`KeyRecord`].
+    pub key: String,
+    /// The beginning of the browser's `User-Agent`.
+    pub browser: String,
+    /// When the session ends.
+    pub expires: Timestamp,
+}
+
+impl Savable for Invitation {
+    const KIND: SavedKind = SavedKind::Invitation;
+}
+
+impl Savable for Account {
+    const KIND: SavedKind = SavedKind::Account;
+}
+
+impl Savable for Session {
+    const KIND: SavedKind = SavedKind::Session;
+}

@@ -1,0 +1,321 @@
+//! Collects sample values from a new sensor, under the same rules that will later apply to the sensor's
+//! manifest.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::policy::Address;
+use inquisitor_access::gate::{Action, Principal};
+use inquisitor_engine::observed_in;
+use inquisitor_executor::offers::{self, Offer};
+use inquisitor_journal::saved::{SavedSecret, SecretHolder};
+use inquisitor_journal::{Command, Journal as _};
+use inquisitor_manifest::secret;
+use inquisitor_manifest::spec::{NetworkProtocol, Substrate};
+use inquisitor_model::format::plain;
+use inquisitor_model::reading::Observation;
+use inquisitor_net::Trust;
+use inquisitor_net::redact::Redactor;
+use inquisitor_net::secrets::MIN_SECRET_BYTES;
+use inquisitor_policy::{Bounds, SECRET_PREFIX};
+use inquisitor_values::Timestamp;
+use inquisitor_values::text::cut;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use super::{Draft, Replaces, admit_addresses, forms, until_ended};
+use crate::saved::{Sample, SensorDraft};
+use crate::{App, samples};
+
+/// How long the host waits for the messages of a new sensor. Some sensors send only once an hour.
+const LISTENS: Duration = Duration::from_secs(70 * 60);
+const PATIENCE: Duration = Duration::from_secs(15);
+/// The minimum time between two messages that the member processes from one broker.
+const PACE: Duration = Duration::from_millis(20);
+/// The maximum size in bytes of a fetched document. `MAX_VALUES` is the maximum number of the document's
+/// values that are listed.
+const MAX_DOCUMENT: usize = 256 << 10;
+const MAX_VALUES: usize = 200;
+/// The length to which the name of a listed value is cut, so that it fits a sample.
+const MAX_OFFER_TEXT: usize = 190;
+
+/// The secrets that were entered in one form, each with a generated name.
+#[derive(Default)]
+pub struct NewSecrets(Vec<(String, SavedSecret)>);
+
+impl NewSecrets {
+    /// Adds a secret, and returns the `${NAME}` reference to write in the manifest instead of the secret.
+    pub fn add(&mut self, text: &str, holder: SecretHolder) -> Result<String> {
+        if text.len() < MIN_SECRET_BYTES {
+            return Err(AppError::invalid(format!(
+                "a password or token needs at least {MIN_SECRET_BYTES} characters"
+            )));
+        }
+        let name = format!("{SECRET_PREFIX}{:016X}", rand::random::<u64>());
+        self.0.push((name.clone(), SavedSecret { text: text.to_owned(), holder, servers: None }));
+        Ok(format!("${{{name}}}"))
+    }
+}
+
+/// The first contact with a new sensor, on behalf of the user who adds it.
+pub struct Contact<'a> {
+    /// The host.
+    pub app: &'a Arc<App>,
+    /// The user.
+    pub principal: &'a Principal,
+    /// The tenant of the sensor's watch.
+    pub tenant: &'a str,
+    /// Whether to add the sensor's address to the tenant's policy if the policy does not allow it yet.
+    pub grants: bool,
+}
+
+fn unreachable(why: impl std::fmt::Display) -> AppError {
+    AppError::conflict(format!("the sensor could not be read: {why}"))
+}
+
+impl Contact<'_> {
+    /// Saves a sensor draft, and then either fetches its samples or starts listening for them. Returns the
+    /// name of the draft. With `list`, the samples are the values that the device lists, narrowed by that text.
+    pub fn begin<'a>(
+        &'a self,
+        mut draft: SensorDraft,
+        secrets: NewSecrets,
+        list: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<String>> {
+        Box::pin(async move {
+            let name = uuid::Uuid::new_v4().simple().to_string();
+            for (name, secret) in secrets.0 {
+                let secret = SavedSecret { servers: Some(servers(&draft.instrument)), ..secret };
+                self.commit(&draft, Command::save(self.tenant, &name, &secret)).await?;
+            }
+            draft.channel.clone_from(&name);
+            if draft.instrument.get("source").is_some() {
+                draft.listens_until = Timestamp::now() + LISTENS.into();
+            }
+            let mut found = Vec::new();
+            match (draft.instrument["source"]["type"].as_str(), list) {
+                (Some("push"), _) => {
+                    draft.channel = samples::pushed_channel(&draft.watch.0);
+                    self.commit(&draft, Command::save(self.tenant, &draft.channel, &draft)).await?;
+                }
+                (Some(_), _) => self.listen(draft.clone()).await?,
+                (None, Some(narrowed)) => {
+                    found = Box::pin(self.list(draft.instrument.clone(), narrowed)).await?
+                }
+                (None, None) if draft.instrument["type"] == "json" => {
+                    found.push(self.fetch(&draft.instrument).await?);
+                }
+                (None, None) => found.push(Box::pin(self.observe(draft.instrument.clone())).await?),
+            }
+            samples::keep(&self.app.conductor, self.tenant, &draft.channel, found).await?;
+            self.commit(&draft, Command::save(self.tenant, &name, &draft)).await.map(|()| name)
+        })
+    }
+
+    async fn commit(&self, draft: &SensorDraft, change: Command) -> Result<()> {
+        let permit = self
+            .app
+            .gate
+            .permit(self.principal, Action::InquirySubmit, &draft.watch.0, Some(self.tenant))
+            .await?;
+        self.app.gate.commit(permit, change).await.map(drop)
+    }
+
+    async fn admit(&self, authority: &str, protocol: NetworkProtocol) -> Result<Bounds> {
+        self.app.gate.count_submission(self.tenant)?;
+        let address = Address { authority: authority.to_owned(), protocol };
+        admit_addresses(self.app, self.principal, Action::InquirySubmit, self.tenant, &[address], self.grants)
+            .await
+    }
+
+    /// Returns the instrument with its secret references replaced by the secrets. References that a person
+    /// types are not resolved, because the form escapes them.
+    fn resolved(&self, instrument: &Value) -> Result<(Value, Redactor)> {
+        let mut look_up =
+            |name: &str| Some(self.app.conductor.saved::<SavedSecret>(self.tenant, name).ok()??.text);
+        let resolved = secret::resolve(&instrument.as_object().cloned().unwrap_or_default(), &mut look_up)
+            .map_err(unreachable)?;
+        Ok((resolved.value.into(), Redactor::new(resolved.used.iter().filter_map(|name| look_up(name)))))
+    }
+
+    async fn listen(&self, draft: SensorDraft) -> Result<()> {
+        let source: Substrate = serde_json::from_value(self.resolved(&draft.instrument)?.0["source"].take())
+            .map_err(unreachable)?;
+        let host = self.app.execution.executor.host();
+        let authority = source.authority().unwrap_or_default();
+        let grants =
+            host.egress.grants_within(&self.admit(&authority, NetworkProtocol::Tcp).await?, authority);
+        let (viewer, mut messages) = tokio::sync::mpsc::channel(samples::MAX_SAMPLES);
+        let listening =
+            timeout(PATIENCE, inquisitor_sources::preview_mqtt(host, &source, grants, viewer)).await;
+        let listening =
+            listening.map_err(|_| unreachable("the broker does not answer"))?.map_err(unreachable)?;
+        let conductor = self.app.conductor.clone();
+        let tenant = self.tenant.to_owned();
+        self.app.previews.start(self.tenant, async move {
+            let keeping = async {
+                while let Some((topic, body)) = messages.recv().await {
+                    // Ignore a failure to save the message. The device's next message will be saved instead.
+                    let _ = samples::keep_rows(&conductor, &tenant, &draft.channel, Some(topic), body).await;
+                    tokio::time::sleep(PACE).await;
+                }
+            };
+            if timeout(LISTENS, futures::future::join(listening, keeping)).await.is_ok() {
+                let ended = SensorDraft { listens_until: Timestamp::now(), ..draft };
+                let _ = conductor.propose(Command::save(&tenant, &ended.channel, &ended)).await;
+            }
+        });
+        Ok(())
+    }
+
+    /// Requests the document that the `json` plugin will read.
+    async fn fetch(&self, instrument: &Value) -> Result<Sample> {
+        let (instrument, redactor) = self.resolved(instrument)?;
+        let egress = &self.app.execution.executor.host().egress;
+        let grant = &instrument["capabilities"]["http"][0];
+        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+        let mut grants = egress.grants_within(
+            &self.admit(&text(&grant["to"]), NetworkProtocol::Http).await?,
+            text(&grant["to"]),
+        );
+        grants.trust.extend(
+            grant["trust"]
+                .as_str()
+                .map(|own| Trust::new(text(&grant["to"]), own, None))
+                .transpose()
+                .map_err(unreachable)?,
+        );
+        let request = http::Request::get(text(&instrument["parameters"]["url"]))
+            .header(http::header::ACCEPT, "application/json");
+        let request = grant["headers"]
+            .as_object()
+            .into_iter()
+            .flatten()
+            .fold(request, |request, (name, value)| request.header(name, text(value)));
+        let request = request.body(Default::default()).map_err(unreachable)?;
+        let mut answer = Box::pin(egress.send(grants, request, PATIENCE / 2)).await.map_err(unreachable)?;
+        if !answer.head.status().is_success() {
+            return Err(unreachable(format!("it answered {}", answer.head.status())));
+        }
+        let document = serde_json::from_slice(
+            &timeout(PATIENCE, answer.beginning(MAX_DOCUMENT)).await.unwrap_or_default(),
+        );
+        let document = document.map_err(|_| {
+            unreachable(format!("its answer is not JSON of at most {} KiB", MAX_DOCUMENT >> 10))
+        })?;
+        let mut sample = Sample::default();
+        flatten(&document, "", &mut sample.cells);
+        sample.cells.iter_mut().for_each(|(_, text)| redactor.redact(text));
+        Ok(sample)
+    }
+
+    /// Takes a sample of the instrument's readings.
+    async fn observe(&self, instrument: Value) -> Result<Sample> {
+        let mut sample = Sample::default();
+        for seen in self.run_once(instrument, json!({})).await? {
+            let single = seen
+                .readings
+                .into_iter()
+                .map(|one| (one.quantity, one.value.as_f64(), (one.unit, one.uncertainty.is_some())));
+            let series = seen.series.into_iter().map(|one| {
+                (one.quantity, one.values.last().copied(), (one.unit, !one.uncertainties.is_empty()))
+            });
+            for (quantity, value, measured) in single.chain(series) {
+                if let Some(value) = value
+                    && sample.cells.len() < MAX_VALUES
+                    && sample.measured.insert(quantity.clone(), measured).is_none()
+                {
+                    sample.cells.push((quantity, plain(value)));
+                }
+            }
+        }
+        if sample.cells.is_empty() { Err(no_number()) } else { Ok(sample) }
+    }
+
+    /// Asks the device for the list of its values, and returns a sample for each.
+    async fn list(&self, mut instrument: Value, narrowed: &str) -> Result<Vec<Sample>> {
+        instrument["parameters"]["values"] = json!([]);
+        let step = json!({ "name": "list", "type": "measurement", "parameters": { offers::LIST: secret::escape(narrowed) } });
+        let manifest = json!({
+            "protocol": { "type": "sequential", "phases": [{ "name": "execution", "steps": [step] }] },
+            // A plugin ends its list after half of this time. A failure is shown at once, and not after retries.
+            "limits": { "wall": PATIENCE.as_secs() },
+            "execution": { "retry_policy": { "max_attempts": 1 } },
+        });
+        let seen = self.run_once(instrument, manifest).await?;
+        let samples = Vec::from_iter(seen.iter().flat_map(offers::among).map(sample_of));
+        if samples.is_empty() { Err(no_number()) } else { Ok(samples) }
+    }
+
+    /// Runs the instrument in a separate inquiry. `manifest` has the further parts of that inquiry's manifest.
+    async fn run_once(&self, mut instrument: Value, mut manifest: Value) -> Result<Vec<Observation>> {
+        let Self { app, principal, tenant, grants } = *self;
+        instrument.as_object_mut().map(|fields| fields.remove("probeInterval"));
+        manifest["name"] = "First reading of a new sensor".into();
+        manifest["instruments"] = json!([instrument]);
+        manifest["execution"]["timeout"] = PATIENCE.as_secs().into();
+        let mut principal = principal.clone();
+        if principal.is_limited() {
+            // The role holds for the draft's watch, and so for this one reading of its new sensor.
+            let id = format!("first-reading-{}", uuid::Uuid::new_v4().simple());
+            manifest["id"] = id.as_str().into();
+            principal.watches.insert(id);
+        }
+        let principal = &principal;
+        let validation =
+            forms::validate(app, principal, tenant, Draft::new(format!("{manifest:#}").into())).await?;
+        let steps = validation.validated.plan.as_ref().map(|plan| plan.steps.clone()).unwrap_or_default();
+        let id = forms::submit(app, principal, validation, Replaces::Nothing, grants).await?;
+        until_ended(app, &id, PATIENCE).await;
+        let mut observations = Vec::new();
+        for (position, step) in steps.iter().enumerate() {
+            if let Some(attempt) = app.conductor.attempts(&id, position, 0..=u32::MAX, 1, true).await?.pop() {
+                let observed = observed_in(app.conductor.as_ref(), step, &attempt.record).await?;
+                observations.push(observed.map_err(unreachable)?.observation);
+            }
+        }
+        Ok(observations)
+    }
+}
+
+fn no_number() -> AppError {
+    unreachable(format!("it gave no number within {} seconds", PATIENCE.as_secs()))
+}
+
+fn sample_of(offer: Offer) -> Sample {
+    let name = cut(&offer.name, MAX_OFFER_TEXT);
+    let text = match offer.value {
+        Some(value) => plain(value),
+        None => cut(&offer.note.unwrap_or_default(), MAX_OFFER_TEXT),
+    };
+    let measured = offer.unit.map(|unit| (name.clone(), (unit, false))).into_iter().collect();
+    Sample { topic: None, cells: vec![(name, text)], measured, entry: Some(offer.entry) }
+}
+
+/// Returns the `host:port` of each server that a form has granted to its instrument.
+fn servers(instrument: &Value) -> Vec<String> {
+    let grants = ["http", "tcp", "udp"]
+        .into_iter()
+        .filter_map(|kind| instrument["capabilities"][kind].as_array())
+        .flatten();
+    grants.filter_map(|grant| grant.get("to").unwrap_or(grant).as_str()).map(str::to_owned).collect()
+}
+
+/// Appends the scalar values of a JSON document to `cells`, each with its JSON Pointer.
+fn flatten(value: &Value, pointer: &str, cells: &mut Vec<(String, String)>) {
+    match value {
+        _ if cells.len() >= MAX_VALUES => {}
+        Value::Array(items) => {
+            items.iter().enumerate().for_each(|(at, item)| flatten(item, &format!("{pointer}/{at}"), cells));
+        }
+        Value::Object(fields) => {
+            for (name, field) in fields {
+                flatten(field, &format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1")), cells);
+            }
+        }
+        Value::String(text) => cells.push((pointer.to_owned(), text.clone())),
+        other => cells.push((pointer.to_owned(), other.to_string())),
+    }
+}
