@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::process::ExitCode;
 
 use inquisitor_api_types::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
-use inquisitor_api_types::inquiries::{FindingDocument, InquiryDetails, Question};
+use inquisitor_api_types::inquiries::{FindingDocument, InquiryDetails, Question, StepKind};
 use inquisitor_client::{Client, Following, HostEvent, JsonResponse};
 use inquisitor_model::call::LogLevel;
 use inquisitor_report::{Audience, Summary, printable, shell_word};
@@ -49,7 +49,7 @@ pub(crate) async fn to_its_end(
                     && details
                         .step_details
                         .iter()
-                        .any(|one| one.step.name == *step && one.step.action == "ask")
+                        .any(|one| one.step.name == *step && one.step.action == StepKind::Ask)
                 {
                     let now: InquiryDetails = client.get(&["v1", "inquiries", id], &[]).await?.typed()?;
                     for question in now.questions.iter().filter(|question| question.step == *step) {

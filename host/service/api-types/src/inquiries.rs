@@ -9,6 +9,7 @@ pub use inquisitor_model::call::LogLine as LogItem;
 use inquisitor_model::finding::{Finding, State, SubjectState, Verdict};
 pub use inquisitor_policy::Origin as InquiryOrigin;
 use inquisitor_report::{StepOutcome, StepStatus};
+use inquisitor_values::json::embedded;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::{IntoParams, ToSchema};
@@ -210,11 +211,36 @@ pub struct PlanStep {
     /// The phase it belongs to.
     pub phase: String,
     /// What it does: `self_test`, `observe`, `ask`, `cleanup`, `analyze`, `report` or `close`.
-    pub action: String,
+    #[schema(value_type = String)]
+    pub action: StepKind,
     /// Id of its instrument, if it has one.
     pub instrument: Option<String>,
     /// Positions of the steps that it waits for.
     pub after: Vec<usize>,
+}
+
+/// What a step does.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum StepKind {
+    /// It runs an instrument's self-test.
+    SelfTest,
+    /// It takes readings.
+    Observe,
+    /// It asks the operator.
+    Ask,
+    /// It leaves a device in a safe state.
+    Cleanup,
+    /// It stands for the analysis.
+    Analyze,
+    /// It stands for the reports.
+    Report,
+    /// It closes the instruments.
+    Close,
+    /// A kind that only a later release knows.
+    #[serde(other)]
+    Unknown,
 }
 
 /// An inquiry with its instruments, steps and finding.
@@ -243,6 +269,7 @@ pub struct InquiryDetails {
     pub certificate_refusals: Vec<String>,
     /// The finding, once it is concluded.
     #[schema(value_type = Option<Object>)]
+    #[serde(default, with = "embedded")]
     pub finding: Option<Finding>,
     /// The last finding of a continuous inquiry that has not ended.
     pub interim: Option<InterimFinding>,
@@ -306,6 +333,7 @@ pub struct NewAnswer {
 pub struct InterimFinding {
     /// The finding.
     #[schema(value_type = BTreeMap<String, serde_json::Value>)]
+    #[serde(with = "embedded")]
     pub finding: Finding,
     /// When the finding was computed (RFC 3339).
     #[schema(value_type = String)]
@@ -373,7 +401,7 @@ impl InquiryDetails {
             message: step.message.clone(),
             readings: step.readings,
             files: step.files.clone(),
-            is_cleanup: step.step.action == "cleanup",
+            is_cleanup: step.step.action == StepKind::Cleanup,
         };
         steps.map(outcome).collect()
     }
@@ -408,6 +436,7 @@ pub struct FindingDocument {
     pub at: Rfc3339,
     /// The finding.
     #[schema(value_type = BTreeMap<String, serde_json::Value>)]
+    #[serde(with = "embedded")]
     pub finding: Finding,
     /// Where the ledger records the finding.
     pub provenance: Provenance,

@@ -2,6 +2,7 @@
 
 use inquisitor_journal::lineage;
 use inquisitor_model::finding::{Finding, Verdict};
+use inquisitor_values::json::embedded;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -60,6 +61,7 @@ pub struct PeriodDetails {
     pub period: Period,
     /// Its finding.
     #[schema(value_type = Object)]
+    #[serde(with = "embedded")]
     pub finding: Finding,
     /// How many readings of a closed period's time arrived after it had closed. The period's finding does not have
     /// them, but the finding of a range does.

@@ -10,6 +10,7 @@ use inquisitor_api_types::periods::range_name;
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_model::format::counted;
 use inquisitor_model::reading::Series;
+use inquisitor_values::json::embedded;
 use reqwest::Method;
 
 use self::target::Target;
@@ -28,7 +29,7 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let client = connect(remote, settings)?;
     let finding = client.get(&["v1", "inquiries", &args.id, "findings"], &[]).await?.value["finding"].take();
-    let finding = serde_json::from_value(finding)?;
+    let finding = embedded::deserialize(finding)?;
     let prepared = async {
         let target = Target::choose(&finding, args)?;
         let all = read::series(global, settings, args, &target).await?;

@@ -6,6 +6,7 @@ use inquisitor_decision::numbers::Numbers;
 use inquisitor_engine::Depth;
 use inquisitor_model::finding::Finding;
 use inquisitor_values::InquiryId;
+use inquisitor_values::json::Json as _;
 
 use super::{inquiries, periods, recent};
 use crate::state::{App, off_thread};
@@ -26,7 +27,7 @@ pub async fn draw<T: Send + 'static>(
         let stored = inquiries::latest_finding(app, id).await?;
         let stored =
             stored.ok_or_else(|| AppError::not_found("the inquiry has no finding, so it has no chart"))?;
-        let finding = off_thread(move || serde_json::from_slice(&stored.json)).await?;
+        let finding = off_thread(move || Finding::from_json(&stored.json)).await?;
         let finding: Finding = finding.map_err(|error| AppError::internal(&error))?;
         return recent::latest(app, principal, id, |_| true, DEPTH, move |numbers| draw(&finding, numbers))
             .await;

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use inquisitor_access::gate::Principal;
-use inquisitor_api_types::inquiries::{InquiryDetails, StepDetails};
+use inquisitor_api_types::inquiries::{InquiryDetails, StepDetails, StepKind};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_app::App;
 use inquisitor_app::queries::inquiries;
@@ -44,7 +44,7 @@ impl Log {
             details.step_details.iter().filter(|step| step.step.instrument.is_some()).collect();
         let all = steps.len();
         steps.retain(|step| only.is_none_or(|only| only == step.step.position));
-        steps.sort_by_key(|step| (step.message.is_none(), step.step.action != "observe"));
+        steps.sort_by_key(|step| (step.message.is_none(), step.step.action != StepKind::Observe));
         steps.truncate(MAX_STEPS);
         let mut lines = Vec::new();
         for step in &steps {

@@ -17,6 +17,7 @@ use inquisitor_journal::LineageStore as _;
 use inquisitor_model::finding::{Finding, Silence, State};
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_notices::CALIBRATION_NOTICE;
+use inquisitor_values::json::Json as _;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 pub use self::gauges::Gauge;
@@ -146,7 +147,7 @@ pub async fn present(
         .collect();
     let planned = if inquiry.continuous { Planned::of(app, &inquiry.id).await? } else { Arc::default() };
     let read = off_thread(move || {
-        let mut finding: Finding = serde_json::from_slice(&stored.json)?;
+        let mut finding = Finding::from_json(&stored.json)?;
         finding.silent = overdue(&finding, inquiry.submitted, Timestamp::now());
         let mut gauges = gauges::of(&inquiry, &finding, &open, stored.at, Timestamp::now());
         for gauge in &mut gauges {

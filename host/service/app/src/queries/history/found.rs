@@ -14,6 +14,7 @@ use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_model::units::Converter;
 use inquisitor_values::TimeSpan;
+use inquisitor_values::json::Json as _;
 
 use super::held;
 use super::protocol::{Label, Sample, TimeSeries};
@@ -44,7 +45,7 @@ struct Known {
 impl Known {
     async fn of(app: &App, watch: &Summary) -> Result<Self> {
         let Some(stored) = latest_finding(app, &watch.id).await? else { return Ok(Self::default()) };
-        let finding = off_thread(move || serde_json::from_slice::<Finding>(&stored.json)).await?;
+        let finding = off_thread(move || Finding::from_json(&stored.json)).await?;
         let finding = finding.map_err(|error| AppError::internal(&error))?;
         let latest = finding.instruments.iter().flat_map(|one| &one.latest);
         Ok(Self {

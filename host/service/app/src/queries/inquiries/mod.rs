@@ -18,7 +18,9 @@ use inquisitor_conductor::{
 use inquisitor_journal::{Attached, AttemptStore as _, LineageStore as _};
 use inquisitor_ledger::Hash;
 use inquisitor_model::call::LogLine;
+use inquisitor_model::finding::Finding;
 use inquisitor_report::media_type;
+use inquisitor_values::json::Json as _;
 use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 
 use super::entry::{CONCLUDED, Entry, UPDATED};
@@ -207,7 +209,7 @@ pub async fn details<T: Send + 'static>(
     let show = move |mut inquiry: inquisitor_journal::Inquiry| {
         if let Some((interim, present)) =
             inquiry.interim.as_mut().zip(present).filter(|(interim, present)| interim.at != present.at)
-            && let Ok(finding) = serde_json::from_slice(&present.json)
+            && let Ok(finding) = Finding::from_json(&present.json)
         {
             (interim.finding, interim.at) = (finding, present.at);
         }

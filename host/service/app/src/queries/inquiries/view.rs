@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_api_types::inquiries::{
     HeldDevice, InquiryDetails, InquiryInstrument, InquiryOrigin, InquiryStatus, InquirySummary,
-    InterimFinding, PlanStep, PlanSummary, Question, RequirementState, StepDetails, StepUsage,
+    InterimFinding, PlanStep, PlanSummary, Question, RequirementState, StepDetails, StepKind, StepUsage,
 };
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::{Removed, Summary, SummaryStage};
@@ -260,19 +260,19 @@ fn seconds(span: TimeSpan) -> f64 {
 fn plan_step(plan: &Plan, position: usize) -> Option<PlanStep> {
     let step = plan.steps.get(position)?;
     let action = match &step.action {
-        Action::SelfTest { .. } => "self_test",
-        Action::Observe { .. } if step.is_cleanup => "cleanup",
-        Action::Observe { .. } => "observe",
-        Action::Ask { .. } => "ask",
-        Action::Analyze => "analyze",
-        Action::Report => "report",
-        Action::Close => "close",
+        Action::SelfTest { .. } => StepKind::SelfTest,
+        Action::Observe { .. } if step.is_cleanup => StepKind::Cleanup,
+        Action::Observe { .. } => StepKind::Observe,
+        Action::Ask { .. } => StepKind::Ask,
+        Action::Analyze => StepKind::Analyze,
+        Action::Report => StepKind::Report,
+        Action::Close => StepKind::Close,
     };
     Some(PlanStep {
         position,
         name: step.name.clone(),
         phase: step.phase.clone(),
-        action: action.to_owned(),
+        action,
         instrument: step.action.instrument().map(str::to_owned),
         after: step.after.clone(),
     })
