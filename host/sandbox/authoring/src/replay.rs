@@ -93,7 +93,7 @@ fn differing_readings(recorded: &[Expected], now: &[Expected]) -> Vec<String> {
         match (recorded.get(index), now.get(index)) {
             (Some(recorded), Some(now)) if recorded.fits(now) => {}
             (recorded, now) => {
-                found.push(difference(&format!("reading {}", index + 1), &shown(recorded), &shown(now)))
+                found.push(difference(&format!("reading {}", index + 1), &shown(recorded), &shown(now)));
             }
         }
         if found.len() == MAX_LISTED {

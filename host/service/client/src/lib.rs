@@ -283,7 +283,7 @@ impl Client {
                 }
                 match page.next {
                     Some(next) if limit.is_none_or(|limit| (items.len() as u64) < limit) => {
-                        cursor = Some(next)
+                        cursor = Some(next);
                     }
                     next => return Ok(Items { items, more: next.is_some(), url: answer.url }),
                 }

@@ -103,11 +103,13 @@ pub(super) fn skip_item(tokens: &[TokenTree]) -> &[TokenTree] {
     for (index, token) in tokens.iter().enumerate() {
         let rest = &tokens[index + 1..];
         match token {
-            TokenTree::Group(group) if group.delimiter() == Delimiter::Brace => {
-                // Braces before `=>` belong to the pattern of an arm.
-                if ending != Ending::SemicolonOnly && after_punct(rest, '=').is_none() {
-                    return rest;
-                }
+            // Braces before `=>` belong to the pattern of an arm.
+            TokenTree::Group(group)
+                if group.delimiter() == Delimiter::Brace
+                    && ending != Ending::SemicolonOnly
+                    && after_punct(rest, '=').is_none() =>
+            {
+                return rest;
             }
             TokenTree::Punct(punct) => match punct.as_char() {
                 ';' => return rest,

@@ -102,7 +102,7 @@ impl Contact<'_> {
                 }
                 (Some(_), _) => self.listen(draft.clone()).await?,
                 (None, Some(narrowed)) => {
-                    found = Box::pin(self.list(draft.instrument.clone(), narrowed)).await?
+                    found = Box::pin(self.list(draft.instrument.clone(), narrowed)).await?;
                 }
                 (None, None) if draft.instrument["type"] == "json" => {
                     found.push(self.fetch(&draft.instrument).await?);
