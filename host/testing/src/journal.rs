@@ -43,7 +43,7 @@ impl MemoryJournal {
             plan,
             manifest: Digest::default(),
             base_dir: None,
-            bounds: Bounds { tenant: tenant.to_owned(), ..Bounds::of_host() },
+            bounds: Bounds { tenant: tenant.into(), ..Bounds::of_host() },
             origin: Origin::Key { key: "k".to_owned() },
             submitted: EPOCH,
             cancel_requested: None,

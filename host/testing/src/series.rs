@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_journal::lineage::{LineageChange, SeriesChunk};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 
 #[derive(Clone, Default)]
 pub(crate) struct Series {
@@ -34,7 +34,7 @@ impl Series {
             let number = self.batches;
             self.chunks.push(SeriesChunk {
                 number,
-                tenant: String::new(),
+                tenant: TenantName::default(),
                 archived: at,
                 is_sealed,
                 chunk,

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use inquisitor_values::{Digest, TimeSpan, Timestamp, impl_json};
+use inquisitor_values::{Digest, TenantName, TimeSpan, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -24,7 +24,7 @@ pub struct Plan {
     /// SHA-256 of the manifest's text, lower-case hex.
     pub manifest_digest: String,
     /// The tenant named in the manifest, if any.
-    pub tenant: Option<String>,
+    pub tenant: Option<TenantName>,
     /// The author named in the manifest, if any. Reports print it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub author: Option<String>,

@@ -2,14 +2,15 @@
 
 use inquisitor_manifest::spec::NetworkProtocol;
 use inquisitor_policy::{Bounds, Policy};
+use inquisitor_values::TenantName;
 
 use crate::networks::{is_reserved, named};
 
 /// Converts a tenant's policy into [`Bounds`], the limits on the secrets and addresses that an inquiry may
 /// use. The bounds are stored with each inquiry that the policy allows.
-pub fn bounds(tenant: &str, policy: &Policy) -> Bounds {
+pub fn bounds(tenant: &TenantName, policy: &Policy) -> Bounds {
     Bounds {
-        tenant: tenant.to_owned(),
+        tenant: tenant.clone(),
         secrets: Some(
             policy
                 .secrets

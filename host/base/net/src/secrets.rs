@@ -3,6 +3,7 @@
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::{self, AddedHeaders, Parameters};
 use inquisitor_policy::Bounds;
+use inquisitor_values::TenantName;
 
 use crate::grants::{HostHeaders, InvalidHeader};
 use crate::redact::Redactor;
@@ -38,7 +39,7 @@ pub enum ResolveError {
     #[error("the policy of the tenant `{tenant}` does not allow the secret `{name}`")]
     NotInPolicy {
         /// The tenant.
-        tenant: String,
+        tenant: TenantName,
         /// The secret's name.
         name: String,
     },

@@ -1,6 +1,6 @@
 //! The origin of an inquiry, and the access decisions that the ledger records.
 
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -33,7 +33,7 @@ pub struct Access {
     /// Id or name of the object; empty if it does not exist yet.
     pub resource: String,
     /// The tenant that the request concerns.
-    pub tenant: Option<String>,
+    pub tenant: Option<TenantName>,
     /// Id of the key; `None` if the caller had no known key.
     pub key: Option<String>,
     /// The key's role.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use inquisitor_manifest::spec::Limits;
-use inquisitor_values::impl_json;
+use inquisitor_values::{TenantName, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::tenant::{DEFAULT_TENANT, Recordings};
@@ -16,7 +16,7 @@ pub const SECRET_PREFIX: &str = "SAVED_";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Bounds {
     /// The tenant's name.
-    pub tenant: String,
+    pub tenant: TenantName,
     /// The secrets that the manifest may refer to. `None` permits every secret that the host allows.
     pub secrets: Option<BTreeSet<String>>,
     /// The values of those `secrets` that the tenant has saved on the host. The conductor adds them when it
@@ -45,7 +45,7 @@ impl Bounds {
     /// Returns bounds for the default tenant that add no restrictions to the host's own limits.
     pub fn of_host() -> Self {
         Self {
-            tenant: DEFAULT_TENANT.to_owned(),
+            tenant: DEFAULT_TENANT.into(),
             secrets: None,
             saved_secrets: SavedSecrets::default(),
             addresses: None,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -70,7 +70,7 @@ pub struct KeyRecord {
     /// The role, which determines what the key may do.
     pub role: Role,
     /// The key's tenant, or `None` for a key that is not limited to one tenant.
-    pub tenant: Option<String>,
+    pub tenant: Option<TenantName>,
     /// When the key was created.
     pub created: Timestamp,
     /// When the key expires.

@@ -1,6 +1,6 @@
 //! The records of uploaded plugins.
 
-use inquisitor_values::{Digest, Timestamp};
+use inquisitor_values::{Digest, TenantName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of uploaded plugins.
@@ -18,7 +18,7 @@ pub struct PluginRecord {
     /// The size of the component in bytes.
     pub size: u64,
     /// The tenant that owns the plugin, or `None` if all tenants share it.
-    pub tenant: Option<String>,
+    pub tenant: Option<TenantName>,
     /// The id of the key that uploaded the plugin.
     pub uploaded_by: String,
     /// When the plugin was uploaded.

@@ -1,15 +1,22 @@
 //! Tenants and their policies.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
 use inquisitor_manifest::spec::{Capabilities, Limits};
-use inquisitor_values::{TimeSpan, Timestamp, impl_json};
+use inquisitor_values::{TenantName, TimeSpan, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 /// The tenant that always exists. It owns the inquiries from keys without a tenant, from `inquisitor run`,
 /// and from declared manifests that name no tenant.
 pub const DEFAULT_TENANT: &str = "default";
+
+/// Returns [`DEFAULT_TENANT`] as a tenant's name.
+pub fn default_tenant_name() -> &'static TenantName {
+    static NAME: LazyLock<TenantName> = LazyLock::new(|| TenantName::new(DEFAULT_TENANT));
+    &NAME
+}
 
 /// The maximum number of tenants.
 pub const MAX_TENANTS: usize = 10_000;
@@ -18,7 +25,7 @@ pub const MAX_TENANTS: usize = 10_000;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Tenant {
     /// The tenant's name, which has at most 63 lower-case letters, digits and hyphens.
-    pub name: String,
+    pub name: TenantName,
     /// A description of the tenant's purpose.
     pub description: String,
     /// The tenant's permissions and limits.

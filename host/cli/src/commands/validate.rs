@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_manifest::{Code, Diagnostic, Diagnostics, Parsed, Style, Validated, render, validate_parsed};
-use inquisitor_policy::DEFAULT_TENANT;
+use inquisitor_policy::default_tenant_name;
 use inquisitor_report::StepOutcome;
 use inquisitor_runtime::Runtime;
 use serde::Serialize;
@@ -95,7 +95,7 @@ pub(crate) async fn checked(
         host::load_used(catalogue, runtime, &validated).await;
         validated = validate_parsed(validated.parsed, catalogue);
     }
-    catalogue.check_scripts(runtime, DEFAULT_TENANT, validated).await
+    catalogue.check_scripts(runtime, default_tenant_name(), validated).await
 }
 
 /// Renders the diagnostics as readable text, with the relevant source underlined.

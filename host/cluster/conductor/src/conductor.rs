@@ -19,7 +19,7 @@ use inquisitor_journal::{
     Applied, AttemptStore, Checkpoint, Command, Inquiry, Journal, JournalError, Outline, Present,
     PresentSource,
 };
-use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
+use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName, Timestamp};
 use parking_lot::Mutex;
 
 pub use members::{MemberStatus, Staleness};
@@ -241,7 +241,7 @@ impl Conductor {
     ///
     /// # Errors
     /// When the state or a blob's size cannot be read.
-    pub async fn usage(&self) -> Result<BTreeMap<String, Usage>> {
+    pub async fn usage(&self) -> Result<BTreeMap<TenantName, Usage>> {
         let meter = self.meter.clone();
         let blobs = self.node.blobs.clone();
         self.read(move |store| meter.lock().measure(store, &blobs)).await
@@ -530,7 +530,7 @@ impl Journal for Conductor {
         self.signer.verifier_keys().next().map(ToString::to_string)
     }
 
-    fn failed_cleanups(&self, tenant: &str) -> Result<Vec<Saved<FailedCleanup>>, JournalError> {
+    fn failed_cleanups(&self, tenant: &TenantName) -> Result<Vec<Saved<FailedCleanup>>, JournalError> {
         Ok(self.all_saved(Some(tenant))?)
     }
 

@@ -6,7 +6,7 @@ use inquisitor_codec::MAX_JSON_READINGS;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::finding::Finding;
 use inquisitor_policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, Tenant};
-use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp, impl_json};
+use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::inquiry::{Abort, Token};
@@ -175,7 +175,7 @@ pub enum Command {
     /// Its ended inquiries stay readable for callers who can see all tenants.
     RemoveTenant {
         /// The name of the tenant.
-        tenant: String,
+        tenant: TenantName,
         /// When the command was proposed.
         at: Timestamp,
     },
@@ -207,7 +207,7 @@ pub enum Command {
         /// The digest of the plugin.
         digest: Digest,
         /// The tenant that owns the plugin, or `None` if all tenants share it.
-        tenant: Option<String>,
+        tenant: Option<TenantName>,
         /// When the command was proposed.
         at: Timestamp,
     },
@@ -254,7 +254,7 @@ pub enum Command {
     /// Save, replace or remove a [small value](crate::saved).
     Save {
         /// The tenant that owns the value.
-        tenant: String,
+        tenant: TenantName,
         /// The kind of value.
         kind: SavedKind,
         /// The name of the value.
@@ -292,20 +292,20 @@ pub struct Route {
 
 impl Command {
     /// Returns a command that saves a value, stamped with the current time.
-    pub fn save<T: Savable>(tenant: &str, name: &str, value: &T) -> Self {
+    pub fn save<T: Savable>(tenant: &TenantName, name: &str, value: &T) -> Self {
         Self::save_at(tenant, name, value, Timestamp::now())
     }
 
     /// Returns a command that saves a value, stamped with `at`.
-    pub fn save_at<T: Savable>(tenant: &str, name: &str, value: &T, at: Timestamp) -> Self {
+    pub fn save_at<T: Savable>(tenant: &TenantName, name: &str, value: &T, at: Timestamp) -> Self {
         let json = Some(serde_json::json!(value).to_string());
-        Self::Save { tenant: tenant.to_owned(), kind: T::KIND, name: name.to_owned(), json, at, told: None }
+        Self::Save { tenant: tenant.clone(), kind: T::KIND, name: name.to_owned(), json, at, told: None }
     }
 
     /// The command that removes a saved value.
-    pub fn discard(kind: SavedKind, tenant: &str, name: &str) -> Self {
+    pub fn discard(kind: SavedKind, tenant: &TenantName, name: &str) -> Self {
         Self::Save {
-            tenant: tenant.to_owned(),
+            tenant: tenant.clone(),
             kind,
             name: name.to_owned(),
             json: None,
@@ -426,27 +426,27 @@ pub enum Refusal {
     #[error("there is no tenant `{tenant}`")]
     NoSuchTenant {
         /// The name asked for.
-        tenant: String,
+        tenant: TenantName,
     },
     /// A tenant with this name already exists.
     #[error("there is a tenant `{tenant}` already")]
     TenantExists {
         /// The name.
-        tenant: String,
+        tenant: TenantName,
     },
     /// A removed tenant had this name. The name cannot be reused, because the ledger still refers to that
     /// tenant.
     #[error("the name `{tenant}` was that of a tenant that is removed and stays its own; take another")]
     TenantRemoved {
         /// The name.
-        tenant: String,
+        tenant: TenantName,
     },
     /// The tenant cannot be removed, because it has unfinished inquiries or is the default tenant, which
     /// always exists.
     #[error("the tenant `{tenant}` cannot be removed: {reason}")]
     TenantInUse {
         /// The name.
-        tenant: String,
+        tenant: TenantName,
         /// The reason why the tenant cannot be removed.
         reason: String,
     },

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use inquisitor_model::call::LogLine;
-use inquisitor_values::{Digest, InquiryId};
+use inquisitor_values::{Digest, InquiryId, TenantName};
 use serde::{Deserialize, Serialize};
 
 use crate::events::Event;
@@ -51,7 +51,7 @@ pub struct Assignment {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Scope {
     /// The tenant whose quota the result counts against.
-    pub tenant: String,
+    pub tenant: TenantName,
     /// The blobs that the attempt may read: its plugin, its state and the files that came with the
     /// submission.
     pub blobs: Vec<Digest>,

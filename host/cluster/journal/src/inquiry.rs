@@ -6,7 +6,7 @@ use inquisitor_manifest::plan::{Plan, memory_of};
 use inquisitor_model::finding::{Finding, Verdict};
 use inquisitor_policy::{Bounds, Origin};
 use inquisitor_values::json::{Json as _, embedded};
-use inquisitor_values::{Digest, InquiryId, Timestamp, impl_json};
+use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp, WatchId, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::record::StepRecord;
@@ -62,13 +62,18 @@ impl Inquiry {
         let state = self.steps.get(&step)?;
         state.record.iter().chain(state.history.iter().map(|(_, record)| record)).next()?.subscription.clone()
     }
+
+    /// Returns the identity of the watch that the inquiry belongs to.
+    pub fn watch(&self) -> WatchId {
+        WatchId::new(&self.bounds.tenant, &self.plan.manifest_id)
+    }
 }
 
 /// The few facts about an inquiry that the engine's dispatcher needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outline {
     /// The tenant that it belongs to.
-    pub tenant: String,
+    pub tenant: TenantName,
     /// Whether some of its steps are repeated in rounds.
     pub continuous: bool,
     /// Whether the inquiry is still running.

@@ -10,7 +10,9 @@ use std::ops::Range;
 use inquisitor_codec::archive::Commitment;
 use inquisitor_model::alarm::{Alarm, Pause, Signature, Transition};
 use inquisitor_model::finding::Verdict;
-use inquisitor_values::{DataFormat, Digest, InquiryId, TimeSpan, Timestamp, default_at_end};
+use inquisitor_values::{
+    DataFormat, Digest, InquiryId, TenantName, TimeSpan, Timestamp, WatchId, default_at_end,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::reports::InlineReports;
@@ -163,7 +165,7 @@ pub struct SeriesChunk {
     /// Its position among the chunks of its lineage.
     pub number: u64,
     /// The tenant whose retention policy applies to the chunk.
-    pub tenant: String,
+    pub tenant: TenantName,
     /// When its latest readings were archived.
     pub archived: Timestamp,
     /// Whether the chunk is sealed. A sealed chunk was merged from smaller chunks, and its digest is in the
@@ -257,7 +259,7 @@ pub struct ClosedPeriod {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct StoredAlarm {
     /// The tenant.
-    pub tenant: String,
+    pub tenant: TenantName,
     /// The id of the lineage.
     #[serde(rename = "thread")]
     pub lineage: InquiryId,
@@ -265,6 +267,13 @@ pub struct StoredAlarm {
     pub manifest_id: String,
     /// The alarm.
     pub alarm: Alarm,
+}
+
+impl StoredAlarm {
+    /// Returns the identity of the watch that the alarm belongs to.
+    pub fn watch(&self) -> WatchId {
+        WatchId::new(&self.tenant, &self.manifest_id)
+    }
 }
 
 /// The delivery state of one alarm's notices to one receiver.

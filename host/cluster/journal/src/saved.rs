@@ -3,7 +3,7 @@
 //! The state stores them as JSON. They may hold secrets, so neither they nor their digests enter the ledger.
 
 use inquisitor_model::finding::Verdict;
-use inquisitor_values::{DataFormat, InquiryId, Timestamp};
+use inquisitor_values::{DataFormat, InquiryId, TenantName, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -97,7 +97,7 @@ pub trait Savable: Serialize + DeserializeOwned {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Saved<T> {
     /// The tenant that owns the value.
-    pub tenant: String,
+    pub tenant: TenantName,
     /// The value's name, which is unique among the tenant's values of this kind.
     pub name: String,
     /// When it was saved.

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
-use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
+use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Applied, Command};
@@ -122,7 +122,7 @@ pub trait Journal: AttemptStore + LineageStore {
     ///
     /// # Errors
     /// If the store cannot be read.
-    fn failed_cleanups(&self, tenant: &str) -> Result<Vec<Saved<FailedCleanup>>, JournalError> {
+    fn failed_cleanups(&self, tenant: &TenantName) -> Result<Vec<Saved<FailedCleanup>>, JournalError> {
         let _ = tenant;
         Ok(Vec::new())
     }

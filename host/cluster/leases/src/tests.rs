@@ -14,7 +14,7 @@ use inquisitor_peer::{
     Protocol, Refusal, Request, Response, ServerOptions, Tunnel, WorkerHandler,
 };
 use inquisitor_testing::{MemoryJournal, plan};
-use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
+use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName, Timestamp};
 use tokio::sync::{oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -63,7 +63,7 @@ impl Member for Leader {
     fn is_full(&self) -> bool {
         false
     }
-    fn exceeded_limit(&self, tenant: &str, _: u64) -> Option<String> {
+    fn exceeded_limit(&self, tenant: &TenantName, _: u64) -> Option<String> {
         self.is_over_quota.load(Ordering::SeqCst).then(|| format!("{tenant} is full"))
     }
     fn takes_tunnels(&self) -> bool {

@@ -16,7 +16,7 @@ use inquisitor_resources::memory::MemoryPool;
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_resources::threads::Threads;
 use inquisitor_substrate::table::{Format, unfinished};
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TenantName};
 
 use crate::failure::{ReadError, file_failure, invalid, redact_losses, unavailable};
 use crate::recent::RecentMessages;
@@ -107,7 +107,7 @@ pub(crate) struct Context<'a> {
 }
 
 impl<'a> Context<'a> {
-    pub(crate) fn tenant(&self) -> &'a str {
+    pub(crate) fn tenant(&self) -> &'a TenantName {
         &self.request.inquiry.bounds.tenant
     }
 

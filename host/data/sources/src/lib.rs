@@ -37,7 +37,7 @@ pub use self::failure::{ReadError, file_failure, redact_losses};
 pub use self::local::{open_contents, open_file, open_local};
 pub use self::mqtt::{listen_for_instrument, preview_mqtt};
 pub use self::push::Router;
-pub use self::recent::{RecentMessage, RecentMessages, WatchName};
+pub use self::recent::{RecentMessage, RecentMessages};
 pub use self::seed::seed;
 pub use self::shared::broker::keeps_listening;
 pub use self::shared::subprocess::CHILD;

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 
-use inquisitor_values::Timestamp;
+use inquisitor_values::{Timestamp, WatchId};
 use lru::LruCache;
 use parking_lot::Mutex;
 
@@ -13,15 +13,6 @@ const MAX_WATCHES: NonZeroUsize = NonZeroUsize::new(64).expect("not zero");
 /// The limits for the messages of one watch. A larger message is not kept.
 const MAX_MESSAGES: usize = 128;
 const MAX_BYTES: usize = 256 << 10;
-
-/// Names a watch across its edits.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct WatchName {
-    /// The tenant that has the watch.
-    pub tenant: String,
-    /// The `id` of its manifest.
-    pub manifest_id: String,
-}
 
 /// A message as it arrived.
 #[derive(Debug, Clone)]
@@ -41,7 +32,7 @@ struct OfWatch {
 }
 
 /// The latest messages that have reached this host.
-pub struct RecentMessages(Mutex<LruCache<WatchName, OfWatch>>);
+pub struct RecentMessages(Mutex<LruCache<WatchId, OfWatch>>);
 
 impl Default for RecentMessages {
     fn default() -> Self {
@@ -51,7 +42,7 @@ impl Default for RecentMessages {
 
 impl RecentMessages {
     /// Keeps a message, and forgets the oldest ones of its watch if they exceed a limit.
-    pub fn note(&self, watch: &WatchName, subscriber: Option<Arc<str>>, body: &[u8], received: Timestamp) {
+    pub fn note(&self, watch: &WatchId, subscriber: Option<Arc<str>>, body: &[u8], received: Timestamp) {
         if body.len() > MAX_BYTES {
             return;
         }
@@ -66,7 +57,7 @@ impl RecentMessages {
     }
 
     /// Returns the messages of a watch, the latest first.
-    pub fn of(&self, watch: &WatchName) -> Vec<RecentMessage> {
+    pub fn of(&self, watch: &WatchId) -> Vec<RecentMessage> {
         self.0.lock().peek(watch).map(|own| own.messages.iter().cloned().collect()).unwrap_or_default()
     }
 }
@@ -77,7 +68,7 @@ mod tests {
 
     #[test]
     fn the_latest_messages_of_a_watch_are_kept_within_their_limits() {
-        let watch = |tenant: &str| WatchName { tenant: tenant.to_owned(), manifest_id: "fridges".to_owned() };
+        let watch = |tenant: &str| WatchId::new(&tenant.into(), "fridges");
         let recent = RecentMessages::default();
         for number in 0..=255 {
             recent.note(&watch("a"), None, &[number], Timestamp::from_nanos(0));

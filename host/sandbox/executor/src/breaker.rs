@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Limits;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TenantName};
 use parking_lot::Mutex;
 use serde_json::Value;
 
@@ -32,7 +32,7 @@ impl Default for BreakerPolicy {
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct PluginUse {
     /// The tenant.
-    pub(crate) tenant: String,
+    pub(crate) tenant: TenantName,
     /// The plugin's digest. For a script, the digest of its parameters is appended.
     pub(crate) digest: String,
 }
@@ -40,13 +40,13 @@ pub(crate) struct PluginUse {
 impl PluginUse {
     /// Creates the breaker key for a tenant's instrument. Each script gets its own key, because a failing
     /// script implies nothing about other scripts that the same plugin runs.
-    pub(crate) fn new(tenant: &str, instrument: &PlannedInstrument) -> Self {
+    pub(crate) fn new(tenant: &TenantName, instrument: &PlannedInstrument) -> Self {
         let mut digest = instrument.digest.to_string();
         if instrument.script_line.is_some() {
             let parameters = Value::Object(instrument.parameters.clone()).to_string();
             digest.push_str(&inquisitor_manifest::digest(parameters.as_bytes()));
         }
-        Self { tenant: tenant.to_owned(), digest }
+        Self { tenant: tenant.clone(), digest }
     }
 }
 
@@ -187,7 +187,7 @@ mod tests {
     use super::*;
 
     fn plugin(tenant: &str) -> PluginUse {
-        PluginUse { tenant: tenant.to_owned(), digest: "digest".to_owned() }
+        PluginUse { tenant: tenant.into(), digest: "digest".to_owned() }
     }
 
     const NONE: Limits = Limits { memory: None, fuel: None, wall: None };

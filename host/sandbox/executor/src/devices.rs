@@ -15,7 +15,7 @@ use std::time::Duration;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::show_duration;
 use inquisitor_manifest::spec::Capabilities;
-use inquisitor_values::{Failure, InquiryId};
+use inquisitor_values::{Failure, InquiryId, TenantName};
 use parking_lot::Mutex;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, timeout_at};
@@ -128,7 +128,7 @@ impl Devices {
 #[derive(PartialEq, Eq, Hash)]
 enum Among {
     CallsOf(String),
-    InquiriesOf(String),
+    InquiriesOf(TenantName),
     Tenants,
 }
 
@@ -148,7 +148,7 @@ impl Turns {
     pub(crate) async fn wait(
         &self,
         devices: &Devices,
-        tenant: &str,
+        tenant: &TenantName,
         inquiry: &InquiryId,
         patience: Duration,
     ) -> Result<Turn, Failure> {
@@ -158,7 +158,7 @@ impl Turns {
         let mut queues = Vec::new();
         for device in exclusive {
             for among in
-                [Among::CallsOf(inquiry.to_string()), Among::InquiriesOf(tenant.to_owned()), Among::Tenants]
+                [Among::CallsOf(inquiry.to_string()), Among::InquiriesOf(tenant.clone()), Among::Tenants]
             {
                 let queue = self.queue(device, among);
                 let Ok(first) = timeout_at(deadline, queue.lock_owned()).await else {
@@ -204,7 +204,8 @@ mod tests {
         let turns = &Turns::default();
         let order = &Mutex::new(String::new());
         join_all(calls.iter().map(|&(tenant, inquiry, names)| async move {
-            let _turn = turns.wait(&ports(names), tenant, &InquiryId::new(inquiry), PATIENCE).await.unwrap();
+            let _turn =
+                turns.wait(&ports(names), &tenant.into(), &InquiryId::new(inquiry), PATIENCE).await.unwrap();
             order.lock().push_str(inquiry);
             tokio::time::sleep(Duration::from_secs(1)).await;
         }))
@@ -235,8 +236,8 @@ mod tests {
     async fn the_wait_is_bounded() {
         let turns = Turns::default();
         let bus = ports(&["bus"]);
-        let _held = turns.wait(&bus, "t", &InquiryId::new("a"), PATIENCE).await.unwrap();
-        let failure = turns.wait(&bus, "u", &InquiryId::new("b"), PATIENCE).await.err().unwrap();
+        let _held = turns.wait(&bus, &"t".into(), &InquiryId::new("a"), PATIENCE).await.unwrap();
+        let failure = turns.wait(&bus, &"u".into(), &InquiryId::new("b"), PATIENCE).await.err().unwrap();
         assert!(failure.to_string().contains("other steps kept the serial port `bus` busy for"), "{failure}");
     }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_journal::Inquiry;
+use inquisitor_values::TenantName;
 
 /// How often the disk is checked while a caller waits for it to fill up or to have room again.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -37,7 +38,7 @@ pub trait Storage: Send + Sync {
     ///
     /// # Errors
     /// If that would exceed a quota.
-    fn admit(&self, tenant: &str, bytes: u64, work: Work) -> Result<(), NoRoom>;
+    fn admit(&self, tenant: &TenantName, bytes: u64, work: Work) -> Result<(), NoRoom>;
 }
 
 /// The error for a result that exceeds a storage limit. The text names the limit.
@@ -78,7 +79,7 @@ impl Disk {
         }
     }
 
-    pub(crate) fn admit(&self, tenant: &str, bytes: u64, work: Work) -> Result<(), NoRoom> {
+    pub(crate) fn admit(&self, tenant: &TenantName, bytes: u64, work: Work) -> Result<(), NoRoom> {
         self.0.as_ref().map_or(Ok(()), |storage| storage.admit(tenant, bytes, work))
     }
 }

@@ -392,7 +392,7 @@ impl LocalExecutor {
             let granted = inquiry.plan.capabilities_of_step(attempt.step);
             granted.serial.is_empty() && granted.exclusive.is_empty()
         };
-        let _slot = self.call_slots.wait((!is_counted).then_some(&of.tenant), 1).await;
+        let _slot = self.call_slots.wait((!is_counted).then_some(of.tenant.as_str()), 1).await;
         let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
         let mut prepared =
             prepared.map_err(|_| timed_out(timeout))?.map_err(|error| progress.failed(error, &secrets()))?;
@@ -442,7 +442,7 @@ impl LocalExecutor {
         if let Some(cool_down) = opened {
             tracing::warn!(
                 plugin = instrument.plugin,
-                tenant = of.tenant,
+                tenant = of.tenant.as_str(),
                 inquiry = inquiry.id.as_str(),
                 seconds = cool_down.as_secs(),
                 "a plugin failed too often in a row, and is left alone for a while"

@@ -105,7 +105,7 @@ impl LeaseWorker {
         let span = tracing::info_span!(
             "attempt",
             inquiry = inquiry.id.as_str(),
-            tenant = inquiry.bounds.tenant,
+            tenant = inquiry.bounds.tenant.as_str(),
             step = step.name,
             instrument,
             plugin = format!("{}@{}", plugin.plugin, plugin.version),

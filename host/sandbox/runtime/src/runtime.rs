@@ -10,7 +10,7 @@ use inquisitor_net::Grants;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::memory::MemoryPool;
 use inquisitor_resources::shares::Shares;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TenantName};
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -149,7 +149,7 @@ impl Runtime {
         Box::pin(self.load_for(None, component))
     }
 
-    async fn load_for(&self, tenant: Option<&str>, component: &[u8]) -> Result<Plugin, LoadError> {
+    async fn load_for(&self, tenant: Option<&TenantName>, component: &[u8]) -> Result<Plugin, LoadError> {
         // Check the size first, to avoid hashing an oversized file. `inspect` returns the appropriate error.
         if component.len() > crate::inspect::MAX_COMPONENT_BYTES {
             return inspect(component).and(Err(LoadError::NotWasm));
@@ -175,7 +175,7 @@ impl Runtime {
         Box::pin(self.check_for(None, component))
     }
 
-    async fn check_for(&self, tenant: Option<&str>, component: &[u8]) -> CheckReport {
+    async fn check_for(&self, tenant: Option<&TenantName>, component: &[u8]) -> CheckReport {
         let caps = self.0.caps();
         let digest = hex::encode(Sha256::digest(component));
         match inspect(component) {
@@ -199,7 +199,11 @@ impl Runtime {
     /// Like [`Runtime::check`], but compiles the component even if its code is cached. Otherwise a quick
     /// response would reveal to this tenant that another tenant has the component. The compilation's memory
     /// is charged to the tenant.
-    pub fn check_anew<'a>(&'a self, tenant: &'a str, component: &'a [u8]) -> BoxFuture<'a, CheckReport> {
+    pub fn check_anew<'a>(
+        &'a self,
+        tenant: &'a TenantName,
+        component: &'a [u8],
+    ) -> BoxFuture<'a, CheckReport> {
         Box::pin(async move {
             let key = self.0.cache.key(&Sha256::digest(component).into());
             if let Ok(Some(_)) = self.0.cached(&key).await {
@@ -293,7 +297,7 @@ impl Shared {
     /// and otherwise compiles the component.
     async fn compiled(
         self: &Arc<Self>,
-        tenant: Option<&str>,
+        tenant: Option<&TenantName>,
         component: &[u8],
         digest: &[u8; 32],
     ) -> Result<Component, LoadError> {
@@ -320,7 +324,7 @@ impl Shared {
     /// Waits for a compilation permit and then compiles the component, even if its code is already cached.
     async fn compile(
         self: &Arc<Self>,
-        tenant: Option<&str>,
+        tenant: Option<&TenantName>,
         component: &[u8],
         key: &Key,
     ) -> Result<(), LoadError> {
@@ -335,12 +339,12 @@ impl Shared {
 
     async fn compile_now(
         self: &Arc<Self>,
-        tenant: Option<&str>,
+        tenant: Option<&TenantName>,
         component: &[u8],
         key: &Key,
     ) -> Result<(), LoadError> {
         let share = self.memory.whole() / 2;
-        let _memory = self.memory.wait(tenant, share).await;
+        let _memory = self.memory.wait(tenant.map(TenantName::as_str), share).await;
         let config = &self.config;
         let mut limits = config.compile_limits;
         if tenant.is_some() {

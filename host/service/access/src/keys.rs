@@ -7,7 +7,7 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_journal::Command;
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_policy::{DEFAULT_TENANT, KeyRecord, Role};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 
 use crate::error::{AppError, Result};
 use crate::gate::{Action, Gate, Permit, Principal, hash_secret, still_good, still_holds};
@@ -34,13 +34,13 @@ pub(crate) async fn permitted(
 ) -> Result<(Permit, KeyRecord)> {
     // A manifest id is unique only within a tenant, so a key that names a manifest always needs a tenant.
     let names_manifest = new.push_to.is_some() || !new.watches.is_empty();
-    let of_manifest = if names_manifest { Some(DEFAULT_TENANT.to_owned()) } else { None };
-    let tenant = new.tenant.or_else(|| principal.tenant.clone()).or(of_manifest);
+    let of_manifest = if names_manifest { Some(DEFAULT_TENANT.into()) } else { None };
+    let tenant = new.tenant.map(TenantName::from).or_else(|| principal.tenant.clone()).or(of_manifest);
     if let Some(tenant) = &tenant {
         principal.tenant(&gate.conductor.registry(), tenant)?;
     }
     let id = uuid::Uuid::now_v7().to_string();
-    let permit = gate.permit(principal, Action::KeyManage, &id, tenant.as_deref()).await?;
+    let permit = gate.permit(principal, Action::KeyManage, &id, tenant.as_ref()).await?;
     if tenant.is_some()
         && gate.conductor.registry().keys().filter(|key| key.tenant == tenant).count() >= MAX_OF_TENANT
     {
@@ -94,7 +94,7 @@ pub async fn revoke(gate: &Gate, principal: &Principal, id: String) -> Result<()
         Some(one) => (one.value.key, Command::discard(SavedKind::Invitation, &one.tenant, &one.name)),
         None => (find(gate, principal, &id)?, Command::RevokeKey { id, at: Timestamp::now() }),
     };
-    let permit = gate.permit(principal, Action::KeyManage, &key.id, key.tenant.as_deref()).await?;
+    let permit = gate.permit(principal, Action::KeyManage, &key.id, key.tenant.as_ref()).await?;
     gate.commit(permit, change).await.map(drop)
 }
 
@@ -107,7 +107,7 @@ pub async fn change(
     watches: BTreeSet<String>,
 ) -> Result<()> {
     let key = find(gate, principal, id)?;
-    let permit = gate.permit(principal, Action::KeyManage, id, key.tenant.as_deref()).await?;
+    let permit = gate.permit(principal, Action::KeyManage, id, key.tenant.as_ref()).await?;
     if key.push_to.is_some() {
         return Err(AppError::conflict("a key that only pushes rows cannot be changed; create another"));
     }
@@ -184,7 +184,7 @@ pub fn view(record: &KeyRecord, now: Timestamp) -> Key {
         id: record.id.clone(),
         name: record.name.clone(),
         role: record.role,
-        tenant: record.tenant.clone(),
+        tenant: record.tenant.as_deref().map(str::to_owned),
         push_to: record.push_to.clone(),
         watches: record.watches.clone(),
         created: Rfc3339(record.created),
@@ -196,7 +196,7 @@ pub fn view(record: &KeyRecord, now: Timestamp) -> Key {
 
 /// The key, if the principal sees it. A principal with a tenant sees only keys of its tenant.
 pub fn find(gate: &Gate, principal: &Principal, id: &str) -> Result<KeyRecord> {
-    let visible = |key: &&KeyRecord| principal.sees_of(key.tenant.as_deref());
+    let visible = |key: &&KeyRecord| principal.sees_of(key.tenant.as_ref());
     let key = gate.conductor.registry().key(id).filter(visible).cloned();
     key.ok_or_else(|| {
         AppError::not_found(format!("there is no key {}", id.chars().take(MAX_NAME).collect::<String>()))
@@ -223,7 +223,7 @@ pub(crate) fn open_invitations(gate: &Gate) -> Result<Vec<Saved<Invitation>>> {
 pub fn invitations(gate: &Gate, principal: &Principal) -> Result<Vec<Saved<Invitation>>> {
     Ok(open_invitations(gate)?
         .into_iter()
-        .filter(|one| principal.sees_of(one.value.key.tenant.as_deref()))
+        .filter(|one| principal.sees_of(one.value.key.tenant.as_ref()))
         .collect())
 }
 

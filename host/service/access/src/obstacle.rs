@@ -6,6 +6,7 @@ use inquisitor_api_types::violation::{Cause, Remedy, Violation};
 use inquisitor_engine::FileProblem;
 use inquisitor_folder::confine::AllowedBy;
 use inquisitor_report::shell_word;
+use inquisitor_values::TenantName;
 
 /// A rule that a request violates, and the setting that would make the request allowed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,7 +37,7 @@ pub struct Obstacles {
 
 impl Obstacles {
     /// Builds the violations and remedies for an inquiry of this tenant.
-    pub fn of(tenant: &str, obstacles: Vec<Obstacle>) -> Self {
+    pub fn of(tenant: &TenantName, obstacles: Vec<Obstacle>) -> Self {
         let policy =
             command("inquisitor tenant set", Some(tenant), &obstacles, |allowed_by| match allowed_by {
                 AllowedBy::Administrator(option, value) => Some((*option, value)),
@@ -66,7 +67,7 @@ impl Obstacles {
 
     /// Builds the refusal for a key that may not perform `action`. The remedy is a command that creates a new
     /// key with `role` and `tenant`, which would be allowed to perform the action.
-    pub fn of_key(action: &str, message: &str, role: &str, tenant: Option<&str>) -> Self {
+    pub fn of_key(action: &str, message: &str, role: &str, tenant: Option<&TenantName>) -> Self {
         let mut command = format!("inquisitor key create {role} --role {role}");
         if let Some(tenant) = tenant {
             command.push_str(" --tenant ");
@@ -106,7 +107,7 @@ impl Obstacles {
     }
 
     /// Returns a phrase that names the sources of the violated rules, such as the key or the tenant's policy.
-    pub fn who(&self, tenant: &str) -> String {
+    pub fn who(&self, tenant: &TenantName) -> String {
         let causes: BTreeSet<Cause> = self.violations.iter().map(|violation| violation.cause).collect();
         let words = causes.into_iter().map(|cause| match cause {
             Cause::Key => "the key".to_owned(),
@@ -184,7 +185,7 @@ mod tests {
     }
 
     fn commands(obstacles: Vec<Obstacle>) -> Vec<String> {
-        Obstacles::of("acme", obstacles).remedies.into_iter().map(|remedy| remedy.command).collect()
+        Obstacles::of(&"acme".into(), obstacles).remedies.into_iter().map(|remedy| remedy.command).collect()
     }
 
     #[test]
@@ -203,10 +204,10 @@ mod tests {
                 "inquisitor serve --allow-secret TOKEN"
             ]
         );
-        let all = Obstacles::of("acme", obstacles);
+        let all = Obstacles::of(&"acme".into(), obstacles);
         assert_eq!(all.remedies[1].chart.as_deref(), Some("secrets.allow"));
         assert_eq!(
-            all.who("acme"),
+            all.who(&"acme".into()),
             "the policy of the tenant `acme`, and by the configuration of this host, and by this host, however it is configured"
         );
     }

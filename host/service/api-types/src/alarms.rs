@@ -166,7 +166,7 @@ impl From<StoredAlarm> for Alarm {
         let incident = alarm.incident;
         Self {
             id: alarm.id,
-            tenant,
+            tenant: tenant.into(),
             manifest_id,
             inquiry: alarm.inquiry.to_string(),
             summary,

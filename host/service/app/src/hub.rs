@@ -26,7 +26,7 @@ use inquisitor_access::error::AppError;
 use inquisitor_conductor::{Conductor, Gathered};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_resources::shares::{Share, Shares};
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName};
 use parking_lot::{Mutex, MutexGuard};
 use serde::Deserialize;
 use tokio::sync::{broadcast, watch};
@@ -89,7 +89,7 @@ struct Channel {
     live: broadcast::Sender<Live>,
     watchers: usize,
     /// The tenant of the first watcher's key. Queued events count against this tenant's memory.
-    tenant: Option<String>,
+    tenant: Option<TenantName>,
 }
 
 /// A subscription to the events of an inquiry. Dropping it unsubscribes.
@@ -120,17 +120,21 @@ impl Hub {
     ///
     /// # Errors
     /// Fails if there are too many watchers.
-    pub fn watch(self: &Arc<Self>, inquiry: &InquiryId, tenant: Option<&str>) -> Result<Watcher, AppError> {
+    pub fn watch(
+        self: &Arc<Self>,
+        inquiry: &InquiryId,
+        tenant: Option<&TenantName>,
+    ) -> Result<Watcher, AppError> {
         let place = self
             .streams
-            .take(tenant, 1, "event streams open")
+            .take(tenant.map(TenantName::as_str), 1, "event streams open")
             .map_err(|full| AppError::limit_reached(full.to_string(), RETRY_AFTER_SECONDS))?;
         let mut channels = self.channels();
         let channel = channels.entry(inquiry.clone()).or_insert_with(|| Channel {
             entries: broadcast::Sender::new(KEPT_ENTRIES),
             live: broadcast::Sender::new(KEPT_LIVE),
             watchers: 0,
-            tenant: tenant.map(str::to_owned),
+            tenant: tenant.cloned(),
         });
         channel.watchers += 1;
         let entries = channel.entries.subscribe();
@@ -347,13 +351,14 @@ mod tests {
     async fn live_events_that_nobody_takes_have_a_bound_for_all_inquiries_of_a_tenant() {
         let memory = Shares::new(1024);
         let hub = Hub::new(100, memory.clone());
-        let watchers: Vec<Watcher> =
-            (0..50).map(|n| hub.watch(&InquiryId::new(format!("i{n}")), Some("a")).unwrap()).collect();
+        let watchers: Vec<Watcher> = (0..50)
+            .map(|n| hub.watch(&InquiryId::new(format!("i{n}")), Some(&"a".into())).unwrap())
+            .collect();
         for n in 0..5000 {
             hub.event(&InquiryId::new(format!("i{}", n % 50)), progress("x".repeat(MAX_LIVE_TEXT)));
         }
         assert!((700..=768).contains(&memory.taken()), "{}", memory.taken());
-        let mut other = hub.watch(&InquiryId::new("other"), Some("b")).unwrap();
+        let mut other = hub.watch(&InquiryId::new("other"), Some(&"b".into())).unwrap();
         hub.event(&InquiryId::new("other"), progress("working".into()));
         assert!(other.live.recv().await.is_ok());
         drop((watchers, other));

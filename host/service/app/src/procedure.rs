@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use inquisitor_manifest::spec::{Input, Manifest};
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName, WatchId};
 
 /// The input that identifies a unit if the manifest has it.
 const SERIAL: &str = "serial";
@@ -23,7 +23,7 @@ pub enum Source {
 #[derive(Debug)]
 pub struct Procedure {
     /// The tenant that owns its inquiries.
-    pub tenant: String,
+    pub tenant: TenantName,
     /// The manifest's id.
     pub manifest_id: String,
     /// The manifest's name.
@@ -36,9 +36,9 @@ pub struct Procedure {
 }
 
 impl Procedure {
-    pub(crate) fn new(tenant: &str, manifest: &Manifest, text: Bytes, source: Source) -> Self {
+    pub(crate) fn new(tenant: &TenantName, manifest: &Manifest, text: Bytes, source: Source) -> Self {
         Self {
-            tenant: tenant.to_owned(),
+            tenant: tenant.clone(),
             manifest_id: manifest.id.clone(),
             name: manifest.name.clone(),
             inputs: manifest.inputs.clone(),
@@ -53,5 +53,10 @@ impl Procedure {
         let serial = self.inputs.iter().find(|(name, _)| name == SERIAL);
         let first_required = self.inputs.iter().find(|(_, input)| input.default.is_none());
         serial.or(first_required).map(|(name, _)| name.as_str())
+    }
+
+    /// Returns the identity of the watch that each run of the procedure belongs to.
+    pub fn watch(&self) -> WatchId {
+        WatchId::new(&self.tenant, &self.manifest_id)
     }
 }

@@ -11,6 +11,7 @@ use inquisitor_executor::{NoRoom, Storage, Work};
 use inquisitor_folder::confine::AllowedBy;
 use inquisitor_manifest::show_size as size;
 use inquisitor_policy::Tenant;
+use inquisitor_values::TenantName;
 use parking_lot::RwLock;
 use tokio::sync::Mutex;
 
@@ -35,7 +36,7 @@ const PLENTY: (u64, Duration) = (1 << 30, Duration::from_millis(100));
 pub(crate) struct Quotas {
     conductor: Arc<Conductor>,
     pub(crate) data_dir: PathBuf,
-    usage: RwLock<BTreeMap<String, Usage>>,
+    usage: RwLock<BTreeMap<TenantName, Usage>>,
     measured: Mutex<Option<Instant>>,
     /// When the disk was last seen to have at least as many free bytes as [`PLENTY`] specifies.
     had_plenty: RwLock<Option<Instant>>,
@@ -52,21 +53,21 @@ impl Quotas {
         }
     }
 
-    pub(crate) fn of(&self, tenant: &str) -> Usage {
+    pub(crate) fn of(&self, tenant: &TenantName) -> Usage {
         self.usage.read().get(tenant).copied().unwrap_or_default()
     }
 
     /// Adds newly stored data to a tenant's usage. The next measurement replaces this estimate.
-    pub(crate) fn add(&self, tenant: &str, inquiries: u64, bytes: u64) {
+    pub(crate) fn add(&self, tenant: &TenantName, inquiries: u64, bytes: u64) {
         let mut usage = self.usage.write();
-        let stored = usage.entry(tenant.to_owned()).or_default();
+        let stored = usage.entry(tenant.clone()).or_default();
         stored.inquiries += inquiries;
         stored.bytes += bytes;
     }
 
     /// Subtracts a removed inquiry from the tenant's count. The inquiry's bytes still count until the next
     /// measurement.
-    pub(crate) fn remove_inquiry(&self, tenant: &str) {
+    pub(crate) fn remove_inquiry(&self, tenant: &TenantName) {
         if let Some(stored) = self.usage.write().get_mut(tenant) {
             stored.inquiries = stored.inquiries.saturating_sub(1);
         }
@@ -135,7 +136,7 @@ impl Storage for Quotas {
         Volume::of(&self.data_dir).is_ok_and(Volume::is_low)
     }
 
-    fn admit(&self, tenant: &str, bytes: u64, work: Work) -> Result<(), NoRoom> {
+    fn admit(&self, tenant: &TenantName, bytes: u64, work: Work) -> Result<(), NoRoom> {
         if !self.is_on_disk(bytes, work) {
             return Err(NoRoom("the disk of this host is almost full".to_owned()));
         }

@@ -13,6 +13,7 @@ use inquisitor_journal::execution::Executors;
 use inquisitor_leases::member::{ConnectedWorker, Member, WorkerService};
 use inquisitor_leases::{ListedMember, MemberReport, STATUS_EVERY};
 use inquisitor_peer::{Credentials, Tunnel, WorkerHandler};
+use inquisitor_values::TenantName;
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
@@ -101,7 +102,7 @@ impl Member for MemberParts {
         self.quotas.is_full(Work::Watch)
     }
 
-    fn exceeded_limit(&self, tenant: &str, bytes: u64) -> Option<String> {
+    fn exceeded_limit(&self, tenant: &TenantName, bytes: u64) -> Option<String> {
         self.quotas.admit(tenant, bytes, Work::Watch).err().map(|no_room| no_room.0)
     }
 

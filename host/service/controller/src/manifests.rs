@@ -8,7 +8,7 @@ use inquisitor_api_types::alarms::Alarm;
 use inquisitor_api_types::inquiries::{InquiryStatus, InquirySummary};
 use inquisitor_client::{Client, ClientError};
 use inquisitor_declared::{End, FileState, Last, Live, Wanted};
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, WatchId};
 
 use super::backoff::Backoff;
 use super::conditions::{self, Progress};
@@ -268,8 +268,7 @@ fn live_of(name: &str, inquiry: &InquirySummary) -> Live {
     Live {
         inquiry: InquiryId::new(&inquiry.id),
         file: name.to_owned(),
-        tenant: inquiry.tenant.clone(),
-        manifest_id: inquiry.manifest_id.clone(),
+        watch: WatchId { tenant: inquiry.tenant.as_str().into(), id: inquiry.manifest_id.clone() },
         digest: inquiry.manifest_digest.clone(),
         continuous: inquiry.continuous,
         stopping: inquiry.cancel_requested,

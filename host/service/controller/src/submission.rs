@@ -4,6 +4,7 @@ use inquisitor_api_types::inquiries::{InquirySummary, ValidationReport};
 use inquisitor_client::{Client, ClientError, Request};
 use inquisitor_declared::Wanted;
 use inquisitor_manifest::{Diagnostic, Severity};
+use inquisitor_values::WatchId;
 use reqwest::Method;
 use reqwest::header::{HeaderName, IF_MATCH};
 use serde_json::{Value, json};
@@ -84,8 +85,7 @@ pub(super) async fn validate(host: &Client, manifest: &[u8]) -> Result<Result<Wa
     };
     if let Some(plan) = report.plan.filter(|_| report.valid) {
         return Ok(Ok(Wanted {
-            tenant: plan.tenant,
-            manifest_id: plan.manifest_id,
+            watch: WatchId { tenant: plan.tenant.into(), id: plan.manifest_id },
             digest: plan.manifest_digest,
             continuous: plan.continuous,
             takes_over: plan.continuous,

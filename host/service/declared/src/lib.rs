@@ -22,15 +22,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName, WatchId};
 
 /// The inquiry that a usable file declares.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Wanted {
-    /// The tenant that owns the inquiry.
-    pub tenant: String,
-    /// The id of the manifest.
-    pub manifest_id: String,
+    /// The tenant that owns the inquiry, and the id of the manifest.
+    pub watch: WatchId,
     /// SHA-256 of the text.
     pub digest: String,
     /// Whether the inquiry runs until it is ended.
@@ -49,10 +47,8 @@ pub struct Live {
     pub inquiry: InquiryId,
     /// The name of the file.
     pub file: String,
-    /// The tenant that owns the inquiry.
-    pub tenant: String,
-    /// The id of the manifest.
-    pub manifest_id: String,
+    /// The tenant that owns the inquiry, and the id of the manifest.
+    pub watch: WatchId,
     /// SHA-256 of the text.
     pub digest: String,
     /// Whether the inquiry runs until it is ended.
@@ -119,7 +115,7 @@ pub struct Plan {
     /// submitted.
     pub files: BTreeMap<String, FileState>,
     /// Inquiries to cancel, with their tenants.
-    pub cancel: Vec<(InquiryId, String)>,
+    pub cancel: Vec<(InquiryId, TenantName)>,
     /// The number of differences between the declared and the actual state: inquiries that run but should
     /// not, and files that should run but do not.
     pub drift: usize,
@@ -134,16 +130,14 @@ pub fn plan(
     held: &BTreeSet<String>,
 ) -> Plan {
     // First decide which inquiries continue, and which file owns each manifest id.
-    let mut owners: BTreeMap<(&str, &str), &str> = BTreeMap::new();
+    let mut owners: BTreeMap<&WatchId, &str> = BTreeMap::new();
     let mut kept: BTreeMap<&str, &Live> = BTreeMap::new();
     let mut unwanted: Vec<&Live> = Vec::new();
     // Skip a predecessor that is still ending: its file or its id already belongs to the successor.
     let has_successor = |position: usize| {
         let own = &live[position];
         let mut later = live[position + 1..].iter();
-        later.any(|later| {
-            later.file == own.file || (later.tenant == own.tenant && later.manifest_id == own.manifest_id)
-        })
+        later.any(|later| later.file == own.file || later.watch == own.watch)
     };
     for (_, inquiry) in
         live.iter().enumerate().filter(|(position, one)| !(one.stopping && has_successor(*position)))
@@ -153,11 +147,11 @@ pub fn plan(
             Some(None) => true,
             Some(Some(wanted)) => wanted.digest == inquiry.digest,
         };
-        let owner = owners.get(&id(&inquiry.tenant, &inquiry.manifest_id));
+        let owner = owners.get(&inquiry.watch);
         let free =
             owner.is_none_or(|owner| *owner == inquiry.file) && !kept.contains_key(inquiry.file.as_str());
         if wanted && free {
-            owners.insert(id(&inquiry.tenant, &inquiry.manifest_id), &inquiry.file);
+            owners.insert(&inquiry.watch, &inquiry.file);
             kept.insert(&inquiry.file, inquiry);
         } else {
             unwanted.push(inquiry);
@@ -165,7 +159,7 @@ pub fn plan(
     }
     for (file, wanted) in files {
         if let Some(wanted) = wanted {
-            owners.entry(id(&wanted.tenant, &wanted.manifest_id)).or_insert(file);
+            owners.entry(&wanted.watch).or_insert(file);
         }
     }
 
@@ -173,7 +167,7 @@ pub fn plan(
     for (file, wanted) in files {
         let file_state = match wanted {
             None => FileState::Broken(kept.get(file.as_str()).map(|live| live.inquiry.clone())),
-            Some(wanted) => match owners.get(&id(&wanted.tenant, &wanted.manifest_id)) {
+            Some(wanted) => match owners.get(&wanted.watch) {
                 Some(owner) if owner != file => FileState::Duplicate { of: (*owner).to_owned() },
                 _ => match take_predecessor(file, wanted, &mut unwanted, &kept, &owners) {
                     Some(_) if held.contains(file) => FileState::Held,
@@ -199,12 +193,8 @@ pub fn plan(
     }
     plan.drift += unwanted.len();
     let to_cancel = unwanted.into_iter().filter(|live| !live.stopping);
-    plan.cancel = to_cancel.map(|live| (live.inquiry.clone(), live.tenant.clone())).collect();
+    plan.cancel = to_cancel.map(|live| (live.inquiry.clone(), live.watch.tenant.clone())).collect();
     plan
-}
-
-fn id<'a>(tenant: &'a str, manifest: &'a str) -> (&'a str, &'a str) {
-    (tenant, manifest)
 }
 
 /// Finds the inquiry that the file's new text takes over from, removes it from `unwanted` and returns it.
@@ -214,17 +204,17 @@ fn take_predecessor<'l>(
     wanted: &Wanted,
     unwanted: &mut Vec<&'l Live>,
     kept: &BTreeMap<&str, &Live>,
-    owners: &BTreeMap<(&str, &str), &str>,
+    owners: &BTreeMap<&WatchId, &str>,
 ) -> Option<&'l Live> {
     if !wanted.takes_over || kept.contains_key(file) {
         return None;
     }
-    let goes_on = |live: &Live| live.tenant == wanted.tenant && live.continuous && !live.stopping;
-    let of_same_id = unwanted.iter().position(|live| goes_on(live) && live.manifest_id == wanted.manifest_id);
+    let goes_on = |live: &Live| live.watch.tenant == wanted.watch.tenant && live.continuous && !live.stopping;
+    let of_same_id = unwanted.iter().position(|live| goes_on(live) && live.watch == wanted.watch);
     // An edit may give a watch another id, unless the old id has moved to another file.
-    let of_same_file = unwanted.iter().position(|live| {
-        goes_on(live) && live.file == file && !owners.contains_key(&id(&live.tenant, &live.manifest_id))
-    });
+    let of_same_file = unwanted
+        .iter()
+        .position(|live| goes_on(live) && live.file == file && !owners.contains_key(&live.watch));
     Some(unwanted.remove(of_same_id.or(of_same_file)?))
 }
 
@@ -246,9 +236,7 @@ fn file_state(
             true => FileState::Waiting(own.inquiry.clone()),
         };
     }
-    let before = unwanted.iter().find(|live| {
-        live.file == file || (live.tenant == wanted.tenant && live.manifest_id == wanted.manifest_id)
-    });
+    let before = unwanted.iter().find(|live| live.file == file || live.watch == wanted.watch);
     if let Some(before) = before {
         return FileState::Waiting(before.inquiry.clone());
     }

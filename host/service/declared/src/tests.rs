@@ -4,8 +4,7 @@ use super::*;
 
 fn wanted(digest: &str, manifest_id: &str, continuous: bool) -> Wanted {
     Wanted {
-        tenant: "default".into(),
-        manifest_id: manifest_id.into(),
+        watch: WatchId::new(&"default".into(), manifest_id),
         digest: digest.into(),
         continuous,
         takes_over: false,
@@ -17,8 +16,7 @@ fn live(inquiry: &str, file: &str, digest: &str, manifest_id: &str) -> Live {
     Live {
         inquiry: inquiry.into(),
         file: file.into(),
-        tenant: "default".into(),
-        manifest_id: manifest_id.into(),
+        watch: WatchId::new(&"default".into(), manifest_id),
         digest: digest.into(),
         continuous: true,
         stopping: false,
@@ -91,7 +89,7 @@ fn a_text_that_changed_waits_for_the_end_of_the_one_before() {
     let mut running = live("i", "a.yaml", "1", "x");
     let plan = simple(&files, &[running.clone()], &BTreeMap::new());
     assert_eq!(plan.files["a.yaml"], FileState::Waiting("i".into()));
-    assert_eq!(plan.cancel, [("i".into(), "default".to_owned())]);
+    assert_eq!(plan.cancel, [("i".into(), "default".into())]);
     running.stopping = true;
     let plan = simple(&files, &[running], &BTreeMap::new());
     assert_eq!(plan.files["a.yaml"], FileState::Waiting("i".into()));
@@ -156,7 +154,7 @@ fn a_manifest_id_belongs_to_the_file_that_runs_and_else_to_the_first() {
 #[test]
 fn another_tenant_may_have_the_same_manifest_id() {
     let mut other = wanted("2", "x", false);
-    other.tenant = "lab".into();
+    other.watch.tenant = "lab".into();
     let files = BTreeMap::from([
         ("a.yaml".to_owned(), Some(wanted("1", "x", false))),
         ("b.yaml".to_owned(), Some(other)),
@@ -262,8 +260,7 @@ impl World {
         for (file, file_state) in &plan.files {
             let FileState::Due { after } = file_state else { continue };
             let wanted = self.files[file].clone().expect("only a file that can be run is due");
-            let conflict =
-                self.live.iter().any(|live| live.manifest_id == wanted.manifest_id || live.file == *file);
+            let conflict = self.live.iter().any(|live| live.watch == wanted.watch || live.file == *file);
             assert!(!conflict, "submitting would be refused, the id is in use");
             let submission = (file.clone(), wanted.digest.clone(), after.clone());
             if !wanted.continuous {
@@ -280,8 +277,7 @@ impl World {
                 continuous: true,
                 inquiry: InquiryId::new(self.next.to_string()),
                 file: file.clone(),
-                tenant: wanted.tenant,
-                manifest_id: wanted.manifest_id,
+                watch: wanted.watch,
                 digest: wanted.digest,
                 stopping: false,
             });

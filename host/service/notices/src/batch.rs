@@ -9,6 +9,7 @@ use inquisitor_journal::lineage::{Delivery, LineageChange, Notice, Receipt};
 use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::{Command, Journal as _, JournalError};
 use inquisitor_manifest::spec::ReceiverKind;
+use inquisitor_values::TenantName;
 use serde_json::Value;
 
 use crate::alarms::{Item, deliveries, with_causes};
@@ -205,7 +206,11 @@ pub(super) async fn due_bulletins(
 }
 
 /// Removes a verdict notice from the queue.
-pub(super) async fn discard_verdict(sender: &Sender, tenant: &str, name: &str) -> Result<(), JournalError> {
+pub(super) async fn discard_verdict(
+    sender: &Sender,
+    tenant: &TenantName,
+    name: &str,
+) -> Result<(), JournalError> {
     sender.conductor.propose(Command::discard(SavedKind::Verdict, tenant, name)).await.map(drop)
 }
 

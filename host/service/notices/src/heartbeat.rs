@@ -7,6 +7,7 @@ use inquisitor_engine::Health;
 use inquisitor_executor::Work;
 use inquisitor_journal::JournalError;
 use inquisitor_manifest::spec::ReceiverKind;
+use inquisitor_values::TenantName;
 
 use crate::batch::{Batch, Batches, Content};
 use crate::recipient::Recipient;
@@ -17,7 +18,7 @@ use crate::watches::Watches;
 #[derive(Default)]
 pub(super) struct Heartbeats {
     /// Why the heartbeat of each tenant was held back in the last pass.
-    obstacles: BTreeMap<String, &'static str>,
+    obstacles: BTreeMap<TenantName, &'static str>,
 }
 
 impl Heartbeats {
@@ -26,7 +27,7 @@ impl Heartbeats {
         &mut self,
         sender: &Sender,
         watches: &Watches,
-        unreached: &BTreeSet<String>,
+        unreached: &BTreeSet<TenantName>,
     ) -> Result<Batches, JournalError> {
         let mut batches = Batches::new();
         let mut obstacles = BTreeMap::new();
@@ -37,7 +38,7 @@ impl Heartbeats {
             let tenant = monitor.tenant;
             if let Some(why) = obstacle(sender, watches, unreached, &tenant) {
                 if self.obstacles.get(&tenant) != Some(&why) {
-                    tracing::info!(tenant, why, "the heartbeat waits");
+                    tracing::info!(tenant = tenant.as_str(), why, "the heartbeat waits");
                 }
                 obstacles.insert(tenant, why);
                 continue;
@@ -54,10 +55,10 @@ impl Heartbeats {
 fn obstacle(
     sender: &Sender,
     watches: &Watches,
-    unreached: &BTreeSet<String>,
-    tenant: &str,
+    unreached: &BTreeSet<TenantName>,
+    tenant: &TenantName,
 ) -> Option<&'static str> {
-    let mut own = watches.iter().filter(|watch| watch.tenant == tenant);
+    let mut own = watches.iter().filter(|watch| watch.tenant == *tenant);
     if sender.executor.disk().is_full(Work::Watch) {
         Some("the disk has no room for readings")
     } else if unreached.contains(tenant) {

@@ -15,7 +15,7 @@ use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
 use inquisitor_model::alarm::{AlarmCause, RenewalCause, Transition};
 use inquisitor_report::failed_cleanups;
-use inquisitor_values::{InquiryId, TimeSpan};
+use inquisitor_values::{InquiryId, TenantName, TimeSpan};
 use serde_json::json;
 
 use crate::alarms::{Ages, Chatter, Item, Situation, deliveries, ending_edit};
@@ -38,7 +38,7 @@ pub(super) struct Outbox {
     ages: Ages,
     chatter: Chatter,
     /// The tenants that have an alarm which none of its recipients can be told of, as of the last pass.
-    pub(super) unreached: BTreeSet<String>,
+    pub(super) unreached: BTreeSet<TenantName>,
 }
 
 impl Outbox {

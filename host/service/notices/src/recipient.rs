@@ -7,7 +7,7 @@ use inquisitor_conductor::Conductor;
 use inquisitor_journal::{Inquiry, JournalError};
 use inquisitor_manifest::digest;
 use inquisitor_manifest::spec::{Receiver, Target};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 use serde_json::json;
 
 use crate::route_key::RouteKey;
@@ -17,7 +17,7 @@ use crate::saved::NamedReceiver;
 /// address neither blocks nor duplicates the mail to the other addresses.
 #[derive(Clone)]
 pub struct Recipient {
-    pub(super) tenant: String,
+    pub(super) tenant: TenantName,
     /// A description for people. It contains no secrets.
     pub(crate) label: String,
     /// The key under which the replicated state records the deliveries to this recipient.
@@ -94,18 +94,18 @@ impl Recipient {
     }
 
     /// Returns the recipients of a receiver that the tenant has saved under `name`.
-    pub fn named(tenant: &str, name: &str, named: NamedReceiver) -> Vec<Self> {
+    pub fn named(tenant: &TenantName, name: &str, named: NamedReceiver) -> Vec<Self> {
         Self::each(tenant, Some(name), &named.receiver, &Source::Tenant(named.origin))
     }
 
-    fn each(tenant: &str, name: Option<&str>, receiver: &Receiver, source: &Source) -> Vec<Self> {
+    fn each(tenant: &TenantName, name: Option<&str>, receiver: &Receiver, source: &Source) -> Vec<Self> {
         let one = |at: usize| {
             let receiver = Receiver { to: Vec::from_iter(receiver.to.get(at).cloned()), ..receiver.clone() };
             let key = RouteKey::of_receiver(name, &receiver);
             let label =
                 name.map_or_else(|| in_words(&receiver), |name| format!("{name} ({})", in_words(&receiver)));
             Self {
-                tenant: tenant.to_owned(),
+                tenant: tenant.clone(),
                 label,
                 key,
                 receiver,
@@ -147,7 +147,7 @@ mod tests {
                 time_zone: Some("UTC".to_owned()),
                 ..Receiver::default()
             };
-            let one = Recipient::named("t", name, NamedReceiver { receiver, origin: None }).remove(0);
+            let one = Recipient::named(&"t".into(), name, NamedReceiver { receiver, origin: None }).remove(0);
             Recipient { label: name.to_owned(), after: Some(TimeSpan::from_mins(minutes)), ..one }
         };
         let all = Recipient::at(routes.iter().map(recipient).collect(), Timestamp::from_secs(hour * 3600));
@@ -162,7 +162,7 @@ mod tests {
                 let named = NamedReceiver { receiver: Receiver::default(), origin: None };
                 Recipient {
                     after: Some(TimeSpan::from_mins(minutes)),
-                    ..Recipient::named("t", "pager", named).remove(0)
+                    ..Recipient::named(&"t".into(), "pager", named).remove(0)
                 }
             };
             Vec::from_iter(

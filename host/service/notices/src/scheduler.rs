@@ -276,7 +276,7 @@ impl Scheduler {
                 let _held = slot;
                 let sent = batch.run(&sender).await;
                 if let Err(error) = &sent {
-                    let tenant = &batch.to.tenant;
+                    let tenant = batch.to.tenant.as_str();
                     tracing::warn!(
                         tenant,
                         to = batch.to.label,

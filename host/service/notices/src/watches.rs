@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::{AttemptStore as _, Inquiry, Journal as _, JournalError, LineageStore as _};
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp};
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
@@ -17,7 +17,7 @@ pub(super) struct Watch {
     /// The id of the lineage, which stays the same across edits.
     pub(super) lineage: InquiryId,
     predecessor: Option<InquiryId>,
-    pub(super) tenant: String,
+    pub(super) tenant: TenantName,
     pub(super) name: String,
     pub(super) instruments: Vec<String>,
     pub(super) calibrations_due: Vec<(String, Timestamp)>,

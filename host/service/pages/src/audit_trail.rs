@@ -11,6 +11,7 @@ use inquisitor_report::csv::cell;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::download;
 use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_values::TenantName;
 
 use crate::form::Form;
 use crate::frame::{Frame, render};
@@ -26,7 +27,7 @@ struct Trail {
     narrowing: Narrowing,
     filter: Filter,
     part: Part,
-    tenant: String,
+    tenant: TenantName,
     wants_reasons: bool,
 }
 

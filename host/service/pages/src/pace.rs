@@ -10,6 +10,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use http::HeaderName;
 use inquisitor_access::gate::Principal;
+use inquisitor_values::TenantName;
 use parking_lot::Mutex;
 
 /// The header that the page's script sends when it refreshes the page. The response has the same header, with
@@ -27,7 +28,7 @@ const OVERHEAD: Duration = Duration::from_millis(1);
 
 /// The refresh schedule for each combination of tenant and kind of page.
 #[derive(Default)]
-pub(super) struct Schedule(Mutex<HashMap<(Option<String>, String), Refreshes>>);
+pub(super) struct Schedule(Mutex<HashMap<(Option<TenantName>, String), Refreshes>>);
 
 struct Refreshes {
     /// When the last refresh was answered.
@@ -39,7 +40,7 @@ struct Refreshes {
 impl Schedule {
     /// Schedules a page's next refresh after the refreshes that are already scheduled, and returns the delay
     /// until then.
-    fn next(&self, key: (Option<String>, String), began: Instant, now: Instant) -> Duration {
+    fn next(&self, key: (Option<TenantName>, String), began: Instant, now: Instant) -> Duration {
         let shortest = if key.1 == "procedures" { MIN_STATION_PAUSE } else { MIN_PAUSE };
         let mut all = self.0.lock();
         all.retain(|_, refreshes| refreshes.scheduled > now);
@@ -79,7 +80,7 @@ mod tests {
         let schedule = Schedule::default();
         let began = Instant::now();
         let next = |tenant: &str| {
-            schedule.next((Some(tenant.to_owned()), String::new()), began, began + Duration::from_millis(99))
+            schedule.next((Some(tenant.into()), String::new()), began, began + Duration::from_millis(99))
         };
         // All of the requests waited during the same 99 ms, so that time is counted only once.
         let pauses: Vec<u64> = (0..3000).map(|_| next("many").as_secs()).collect();

@@ -50,7 +50,7 @@ pub(super) async fn submit(
         .map(str::parse)
         .transpose()
         .map_err(|error| HttpError::bad_request(format!("{error}")))?;
-    let _turn = app.plugins.uploads.compiling.wait(principal.sees(), 1).await;
+    let _turn = app.plugins.uploads.compiling.wait(principal.tenant.as_deref(), 1).await;
     let files = form.files.clone();
     let (bundle, held) = app.in_turn(&principal, move || sort(&files, max_bytes)).await??;
     let threads = app.execution.executor.host().threads.clone();

@@ -21,6 +21,8 @@ mod swept;
 
 use std::borrow::Cow;
 
+use inquisitor_values::TenantName;
+
 use self::compiler::{Compiler, PhasePoint};
 use self::instruments::Resolved;
 use crate::catalogue::Catalogue;
@@ -129,7 +131,7 @@ impl Compiler<'_> {
             manifest_id: id.clone(),
             name: name.clone(),
             manifest_digest: self.parsed.digest.clone(),
-            tenant: tenant.clone(),
+            tenant: tenant.as_deref().map(TenantName::from),
             author: Some(metadata.author.clone()).filter(|author| !author.is_empty()),
             kind: kind.clone(),
             tags: metadata.tags.clone(),

@@ -11,6 +11,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use http_body_util::Empty;
 use inquisitor_resources::shares::{Share, Shares};
+use inquisitor_values::TenantName;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
@@ -33,7 +34,7 @@ pub struct KeepAlive {
     servers: Arc<Servers>,
     descriptors: Shares,
     /// The tenant that uses this handle. A connection is only reused by the tenant that opened it.
-    tenant: String,
+    tenant: TenantName,
 }
 
 struct Server {
@@ -52,7 +53,7 @@ enum Clients {
 
 struct Idle {
     link: Link<Empty<Bytes>>,
-    tenant: String,
+    tenant: TenantName,
     since: Instant,
     _descriptor: Share,
 }
@@ -60,13 +61,13 @@ struct Idle {
 impl KeepAlive {
     /// Creates an empty pool. Each idle connection uses one file descriptor from `descriptors`.
     pub fn new(descriptors: Shares) -> Self {
-        Self { servers: Arc::default(), descriptors, tenant: String::new() }
+        Self { servers: Arc::default(), descriptors, tenant: TenantName::default() }
     }
 
     /// Returns a handle to the same pool that only uses this tenant's connections.
     #[must_use]
-    pub fn of(&self, tenant: &str) -> Self {
-        Self { tenant: tenant.to_owned(), ..self.clone() }
+    pub fn of(&self, tenant: &TenantName) -> Self {
+        Self { tenant: tenant.clone(), ..self.clone() }
     }
 
     /// Removes and returns an idle connection to one of `addresses`. These are the addresses that passed the

@@ -21,7 +21,7 @@ use inquisitor_journal::saved::{ReceiverChange, SavedKind};
 use inquisitor_journal::{Command, InlineReports, Route};
 use inquisitor_ledger::Hash;
 use inquisitor_policy::{Access, PluginRecord, Pulled, Role};
-use inquisitor_values::{Digest, InquiryId, Timestamp, default_at_end};
+use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp, default_at_end};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -130,7 +130,7 @@ pub(crate) enum Change {
         at: Timestamp,
     },
     RemoveTenant {
-        tenant: String,
+        tenant: TenantName,
         at: Timestamp,
     },
     CreateKey {
@@ -153,7 +153,7 @@ pub(crate) enum Change {
     },
     RemovePlugin {
         digest: Digest,
-        tenant: Option<String>,
+        tenant: Option<TenantName>,
         at: Timestamp,
     },
     Push {
@@ -187,7 +187,7 @@ pub(crate) enum Change {
         at: Timestamp,
     },
     Save {
-        tenant: String,
+        tenant: TenantName,
         kind: SavedKind,
         name: String,
         json: Option<String>,

@@ -8,7 +8,7 @@ use inquisitor_journal::sign_off::Covered;
 use inquisitor_ledger::{Entry, FORMAT, Hash, rfc3339};
 use inquisitor_model::alarm::{Signature, Transition};
 use inquisitor_policy::{Access, Role};
-use inquisitor_values::{Digest, InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp};
 use serde_json::{Map, Value, json};
 
 use crate::command::change::Change;
@@ -37,7 +37,7 @@ pub(crate) enum Note {
     /// The numbers of keys and plugins that were removed together with a tenant.
     Removed { keys: u64, plugins: u64 },
     /// The permissions of a key before it was changed.
-    KeyWas { role: Role, tenant: Option<String>, watches: BTreeSet<String> },
+    KeyWas { role: Role, tenant: Option<TenantName>, watches: BTreeSet<String> },
 }
 
 /// Builds the ledger entry of an access decision. `inquiry` is `None` if the decision is not about an

@@ -6,7 +6,7 @@ use inquisitor_journal::{Attached, StepRecord, StepResult};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Tenant;
 use inquisitor_values::json::Json;
-use inquisitor_values::{Digest, Timestamp};
+use inquisitor_values::{Digest, TenantName, Timestamp, WatchId};
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -22,7 +22,7 @@ pub(crate) struct PlanFacts {
     pub(crate) manifest_digest: String,
     pub(crate) name: String,
     /// The tenant that owns the inquiry, regardless of the tenant that the manifest names.
-    pub(crate) tenant: String,
+    pub(crate) tenant: TenantName,
     pub(crate) kind: Option<String>,
     pub(crate) tags: Vec<String>,
     pub(crate) steps: u32,
@@ -37,6 +37,13 @@ pub(crate) struct PlanFacts {
     pub(crate) content: RawDigest,
     /// SHA-256 of the tenant, a zero byte and the idempotency key.
     pub(crate) idempotency: Option<RawDigest>,
+}
+
+impl PlanFacts {
+    /// Returns the identity of the watch that the submission belongs to.
+    pub(crate) fn watch(&self) -> WatchId {
+        WatchId::new(&self.tenant, &self.manifest_id)
+    }
 }
 
 /// The facts about a step's record that are needed to write its ledger entry and to find unused blobs.
@@ -57,7 +64,7 @@ pub(crate) struct RecordFacts {
 /// because the state machine needs that limit and does not decode the policy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TenantFacts {
-    pub(crate) name: String,
+    pub(crate) name: TenantName,
     pub(crate) description: String,
     /// JSON of the policy.
     pub(crate) policy: Bytes,
@@ -76,14 +83,14 @@ pub(crate) fn rounds(plan: &Plan) -> Option<RepeatedSteps> {
 /// The maximum length of an idempotency key in bytes.
 pub const MAX_IDEMPOTENCY_KEY_BYTES: usize = 255;
 
-pub(crate) fn idempotency(tenant: &str, key: &str) -> Result<RawDigest> {
+pub(crate) fn idempotency(tenant: &TenantName, key: &str) -> Result<RawDigest> {
     if key.is_empty() || key.len() > MAX_IDEMPOTENCY_KEY_BYTES {
         return Err(ConductorError::Command(format!(
             "an idempotency key has 1 to {MAX_IDEMPOTENCY_KEY_BYTES} bytes, this one {}",
             key.len()
         )));
     }
-    let hash = Sha256::new().chain_update(tenant).chain_update([0]).chain_update(key).finalize();
+    let hash = Sha256::new().chain_update(tenant.as_bytes()).chain_update([0]).chain_update(key).finalize();
     Ok(hash.into())
 }
 

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use inquisitor_policy::{KeyRecord, Role};
-use inquisitor_values::{Timestamp, default_at_end};
+use inquisitor_values::{TenantName, Timestamp, default_at_end};
 use serde::{Deserialize, Serialize};
 
 /// The fields of a [`KeyRecord`] that every data format has.
@@ -17,7 +17,7 @@ pub(crate) struct KeyFacts {
     pub(crate) name: String,
     pub(crate) secret_hash: String,
     pub(crate) role: Role,
-    pub(crate) tenant: Option<String>,
+    pub(crate) tenant: Option<TenantName>,
     pub(crate) created: Timestamp,
     pub(crate) expires: Option<Timestamp>,
     pub(crate) revoked: Option<Timestamp>,

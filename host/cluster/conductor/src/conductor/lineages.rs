@@ -9,7 +9,7 @@ use inquisitor_journal::lineage::{
 use inquisitor_journal::sign_off::SignOff;
 use inquisitor_journal::{Inquiry, JournalError, LineageStore, StepRecord};
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp, WatchId};
 
 use super::Conductor;
 use crate::error::Result;
@@ -57,10 +57,9 @@ impl Conductor {
     }
 
     /// Returns the last inquiry of a watch, running or not. Returns `None` if the watch has no readings, alarms or pauses.
-    pub async fn last_of_watch(&self, tenant: &str, manifest_id: &str) -> Result<Option<InquiryId>> {
-        let tenant = tenant.to_owned();
-        let manifest_id = manifest_id.to_owned();
-        self.read(move |store| lineages::last_of_watch(&View::new(store)?, &tenant, &manifest_id)).await
+    pub async fn last_of_watch(&self, watch: &WatchId) -> Result<Option<InquiryId>> {
+        let watch = watch.clone();
+        self.read(move |store| lineages::last_of_watch(&View::new(store)?, &watch)).await
     }
 
     /// The alarms that may still send notices, oldest first.
@@ -72,17 +71,17 @@ impl Conductor {
     /// `before`. If `only_readings` is set, only the readings of periods are considered.
     pub async fn expiring_lineages(
         &self,
-        tenant: &str,
+        tenant: &TenantName,
         before: Timestamp,
         only_readings: bool,
     ) -> Result<Vec<InquiryId>> {
-        let tenant = tenant.to_owned();
+        let tenant = tenant.clone();
         self.read(move |store| lineages::expiring(&View::new(store)?, &tenant, before, only_readings)).await
     }
 
     /// Returns each lineage that has archived readings which belong to no period. Each item holds the
     /// lineage's id, its tenant, and the time at which the oldest of those readings were archived.
-    pub async fn oldest_series(&self) -> Result<Vec<(InquiryId, String, Timestamp)>> {
+    pub async fn oldest_series(&self) -> Result<Vec<(InquiryId, TenantName, Timestamp)>> {
         self.read(|store| series::oldest(&View::new(store)?)).await
     }
 

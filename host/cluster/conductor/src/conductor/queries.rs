@@ -10,7 +10,7 @@ use std::sync::Arc;
 use inquisitor_journal::{Inquiry, JournalError, StepRecord};
 use inquisitor_ledger::{Checkpoint, Hash};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
+use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName, Timestamp, WatchId};
 use openraft::ServerState;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{broadcast, watch};
@@ -225,11 +225,11 @@ impl Conductor {
     /// readings, in the order of submission.
     pub async fn with_old_readings(
         &self,
-        tenant: &str,
+        tenant: &TenantName,
         before: Timestamp,
         limit: usize,
     ) -> Result<Vec<InquiryId>> {
-        let tenant = tenant.to_owned();
+        let tenant = tenant.clone();
         self.read(move |store| list::with_old_readings(store, &tenant, before, limit)).await
     }
 
@@ -237,12 +237,12 @@ impl Conductor {
     /// expired if it is not among the `keep` that ended last, or if it ended before `before`.
     pub async fn expired(
         &self,
-        tenant: &str,
+        tenant: &TenantName,
         keep: Option<usize>,
         before: Option<Timestamp>,
         limit: usize,
     ) -> Result<Vec<InquiryId>> {
-        let tenant = tenant.to_owned();
+        let tenant = tenant.clone();
         self.read(move |store| list::expired(store, &tenant, keep, before, limit)).await
     }
 
@@ -255,27 +255,32 @@ impl Conductor {
     /// Returns a tenant's most recent inquiries, together with the newest unfinished inquiry of each of its
     /// manifests. Each of the two groups has at most `limit` inquiries. The combined list is sorted newest
     /// first.
-    pub async fn recent(&self, tenant: &str, limit: usize) -> Result<Vec<Summary>> {
-        let tenant = tenant.to_owned();
+    pub async fn recent(&self, tenant: &TenantName, limit: usize) -> Result<Vec<Summary>> {
+        let tenant = tenant.clone();
         self.read(move |store| list::recent(store, &tenant, limit)).await
     }
 
     /// Returns the inquiry that a tenant created with this idempotency key and this manifest digest, as far
     /// as this member knows.
-    pub fn made_by(&self, tenant: &str, key: &str, manifest_digest: &str) -> Result<Option<InquiryId>> {
+    pub fn made_by(
+        &self,
+        tenant: &TenantName,
+        key: &str,
+        manifest_digest: &str,
+    ) -> Result<Option<InquiryId>> {
         let key = crate::command::facts::idempotency(tenant, key)?;
         let made = self.read_few(|store| read::made_by(store, &key))?;
         Ok(made.filter(|made| made.manifest_digest == manifest_digest).map(|made| made.inquiry))
     }
 
     /// The newest unfinished inquiry of a tenant's manifest, if there is one.
-    pub fn running_of(&self, tenant: &str, manifest: &str) -> Result<Option<InquiryId>> {
-        Ok(self.all_running_of(tenant, manifest, 1)?.pop())
+    pub fn running_of(&self, watch: &WatchId) -> Result<Option<InquiryId>> {
+        Ok(self.all_running_of(watch, 1)?.pop())
     }
 
     /// At most `limit` unfinished inquiries of a manifest, newest first.
-    pub fn all_running_of(&self, tenant: &str, manifest: &str, limit: usize) -> Result<Vec<InquiryId>> {
-        self.read_few(|store| list::running(store, tenant, manifest, limit))
+    pub fn all_running_of(&self, watch: &WatchId, limit: usize) -> Result<Vec<InquiryId>> {
+        self.read_few(|store| list::running(store, watch, limit))
     }
 
     /// Returns the index and canonical bytes of each ledger entry, starting at index `from`. Returns at most

@@ -2,6 +2,7 @@
 
 use inquisitor_journal::Command;
 use inquisitor_journal::saved::{Savable, Saved, SavedKind};
+use inquisitor_values::TenantName;
 
 use super::Conductor;
 use crate::error::Result;
@@ -11,12 +12,12 @@ use crate::state::saved::{list, stored};
 impl Conductor {
     /// Returns the saved values of one tenant, or of all tenants if `tenant` is `None`, sorted by tenant and
     /// name.
-    pub fn all_saved<T: Savable>(&self, tenant: Option<&str>) -> Result<Vec<Saved<T>>> {
-        self.read_few(|store| list(&View::new(store)?, T::KIND, tenant.as_slice()))
+    pub fn all_saved<T: Savable>(&self, tenant: Option<&TenantName>) -> Result<Vec<Saved<T>>> {
+        self.read_few(|store| list(&View::new(store)?, T::KIND, tenant.map(TenantName::as_str).as_slice()))
     }
 
     /// Returns a tenant's saved value with this name, if it exists.
-    pub fn saved<T: Savable>(&self, tenant: &str, name: &str) -> Result<Option<T>> {
+    pub fn saved<T: Savable>(&self, tenant: &TenantName, name: &str) -> Result<Option<T>> {
         self.read_few(|store| {
             Ok(list(&View::new(store)?, T::KIND, &[tenant, name])?.pop().map(|one| one.value))
         })

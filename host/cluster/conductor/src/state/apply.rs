@@ -209,7 +209,7 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
         }
         Change::RevokeKey { id, at } => gating::revoke_key(rows, id, *at),
         Change::InstallPlugin { plugin, pulled, .. } => gating::install_plugin(rows, plugin, pulled.clone()),
-        Change::RemovePlugin { digest, tenant, .. } => gating::remove_plugin(rows, digest, tenant.as_deref()),
+        Change::RemovePlugin { digest, tenant, .. } => gating::remove_plugin(rows, digest, tenant.as_ref()),
         Change::Push { inquiry, rows: lines, routes, .. } => {
             pushed::push(rows, inquiry, lines, routes.as_deref(), progress.format)
         }

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
 use inquisitor_policy::{Access, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Role};
-use inquisitor_values::{Digest, InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp};
 use openraft::RaftSnapshotBuilder;
 use openraft::storage::RaftStateMachine;
 use proptest::prelude::*;
@@ -28,7 +28,7 @@ fn digest(number: u8) -> String {
     Hash::digest(&[number]).to_string()
 }
 
-fn plugin(number: u8, tenant: Option<String>) -> PluginRecord {
+fn plugin(number: u8, tenant: Option<TenantName>) -> PluginRecord {
     PluginRecord {
         digest: Digest::from_hex(digest(number)),
         name: "p".into(),
@@ -41,7 +41,7 @@ fn plugin(number: u8, tenant: Option<String>) -> PluginRecord {
     }
 }
 
-fn submit(inquiry: String, tenant: String, history: Option<u32>, key: Option<u8>) -> Change {
+fn submit(inquiry: String, tenant: TenantName, history: Option<u32>, key: Option<u8>) -> Change {
     Change::Submit {
         inquiry: InquiryId::new(inquiry),
         plan: Bytes::from_static(b"{}"),
@@ -89,7 +89,7 @@ fn record(inquiry: String, step: u32, round: u32, attempt: u32, is_final: bool) 
 
 fn change() -> impl Strategy<Value = Change> {
     let id = || (0..3_u8).prop_map(|inquiry| format!("q{inquiry}"));
-    let tenant = || (0..3_usize).prop_map(|tenant| ["default", "a", "b"][tenant].to_owned());
+    let tenant = || (0..3_usize).prop_map(|tenant| TenantName::new(["default", "a", "b"][tenant]));
     let owner = || prop_oneof![Just(None), tenant().prop_map(Some)];
     let place = || (id(), 0..2_u32, 0..3_u32, 1..5_u32);
     let json = Bytes::from_static(b"{}");

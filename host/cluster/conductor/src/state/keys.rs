@@ -3,7 +3,7 @@
 
 use inquisitor_ledger::Hash;
 use inquisitor_model::alarm::{Pause, Topic};
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp};
 
 use crate::command::parts::RawDigest;
 use crate::error::{ConductorError, Result};
@@ -72,7 +72,7 @@ pub(crate) fn topic_key(lineage: &str, topic: &Topic) -> Vec<u8> {
 
 /// Returns the key prefix of the inquiries that use a plugin. The prefix covers one tenant's inquiries, or
 /// those of all tenants if `tenant` is `None`.
-pub(crate) fn plugin_use_prefix(plugin: &RawDigest, tenant: Option<&str>) -> Vec<u8> {
+pub(crate) fn plugin_use_prefix(plugin: &RawDigest, tenant: Option<&TenantName>) -> Vec<u8> {
     let mut key = plugin.to_vec();
     if let Some(tenant) = tenant {
         key.extend_from_slice(&text_key(&[tenant]));
@@ -81,7 +81,7 @@ pub(crate) fn plugin_use_prefix(plugin: &RawDigest, tenant: Option<&str>) -> Vec
 }
 
 /// Returns the key of the row which records that the inquiry with this sequence number uses a plugin.
-pub(crate) fn plugin_use_key(plugin: &RawDigest, tenant: &str, sequence: u64) -> Vec<u8> {
+pub(crate) fn plugin_use_key(plugin: &RawDigest, tenant: &TenantName, sequence: u64) -> Vec<u8> {
     let mut key = plugin_use_prefix(plugin, Some(tenant));
     key.extend_from_slice(&sequence.to_be_bytes());
     key
@@ -89,8 +89,8 @@ pub(crate) fn plugin_use_key(plugin: &RawDigest, tenant: &str, sequence: u64) ->
 
 /// Returns the key of an uploaded plugin. Plugins that all tenants share are stored under the empty tenant
 /// name, which no tenant has.
-pub(crate) fn plugin_key(tenant: Option<&str>, digest: &str) -> Vec<u8> {
-    let mut key = text_key(&[tenant.unwrap_or_default()]);
+pub(crate) fn plugin_key(tenant: Option<&TenantName>, digest: &str) -> Vec<u8> {
+    let mut key = text_key(&[tenant.map_or("", TenantName::as_str)]);
     key.extend_from_slice(digest.as_bytes());
     key
 }

@@ -8,7 +8,7 @@ use inquisitor_journal::lineage::{
     Chunk, Delivery, Lineage, Link, Period, Receipt, SeriesChunk, StoredAlarm,
 };
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, TimeSpan, Timestamp, WatchId};
 use serde::de::DeserializeOwned;
 
 use crate::error::{ConductorError, Result};
@@ -26,7 +26,7 @@ const ALARM_BYTES: u64 = 400;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct AlarmFilter {
     /// Lists only the alarms of this tenant.
-    pub tenant: Option<String>,
+    pub tenant: Option<TenantName>,
     /// Unless empty, lists only the alarms of the manifests with these ids.
     pub manifests: std::collections::BTreeSet<String>,
     /// Lists only the alarms of this inquiry's lineage.
@@ -79,14 +79,13 @@ pub(crate) fn link_and_lineage(rows: &impl ReadRows, inquiry: &InquiryId) -> Res
 
 /// Returns the last inquiry of a watch, if the watch has a record. Only such watches have links, so this reads no
 /// one-time inquiry.
-pub(crate) fn last_of_watch(view: &View, tenant: &str, manifest_id: &str) -> Result<Option<InquiryId>> {
+pub(crate) fn last_of_watch(view: &View, watch: &WatchId) -> Result<Option<InquiryId>> {
     let mut last = None;
     for row in view.iter(Table::Links, &[])? {
         let (id, link) = row?;
         if decode::<Link>("a link", &link)?.successor.is_none()
             && let Some(inquiry) = view.row::<InquiryRow>(Table::Inquiries, &id)?
-            && inquiry.tenant == tenant
-            && inquiry.manifest_id == manifest_id
+            && inquiry.watch() == *watch
         {
             last = last.max(Some((inquiry.sequence, id)));
         }
@@ -245,7 +244,7 @@ pub(crate) fn has_expired(alarm: &Alarm, before: Timestamp) -> bool {
 /// `before`. If `only_readings` is set, only the readings of periods are considered.
 pub(crate) fn expiring(
     view: &View,
-    tenant: &str,
+    tenant: &TenantName,
     before: Timestamp,
     only_readings: bool,
 ) -> Result<Vec<InquiryId>> {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_model::finding::Verdict;
 use inquisitor_policy::Origin;
-use inquisitor_values::{Digest, InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp, WatchId};
 use serde::{Deserialize, Serialize};
 
 use crate::error::{ConductorError, Result};
@@ -39,7 +39,7 @@ pub struct Summary {
     /// The manifest's name.
     pub name: String,
     /// The tenant that owns the inquiry.
-    pub tenant: String,
+    pub tenant: TenantName,
     /// The type of inquiry, if one is named.
     pub kind: Option<String>,
     /// The manifest's tags.
@@ -66,6 +66,13 @@ pub struct Summary {
     pub queued: bool,
     /// Whether the inquiry is running, concluded or aborted.
     pub stage: SummaryStage,
+}
+
+impl Summary {
+    /// Returns the identity of the watch that the inquiry belongs to.
+    pub fn watch(&self) -> WatchId {
+        WatchId::new(&self.tenant, &self.manifest_id)
+    }
 }
 
 /// The stage of a listed inquiry, with details of how it ended.
@@ -106,7 +113,7 @@ pub enum InquiryState {
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct InquiryFilter {
     /// Matches only inquiries of this tenant.
-    pub tenant: Option<String>,
+    pub tenant: Option<TenantName>,
     /// Matches only inquiries in this state.
     pub state: Option<InquiryState>,
     /// Matches only inquiries with this tag.
@@ -308,7 +315,7 @@ pub(crate) fn declared(store: &StateStore) -> Result<Vec<Summary>> {
 
 /// Returns a tenant's most recent inquiries, together with the newest unfinished inquiry of each of its
 /// manifests. Each of the two groups has at most `limit` inquiries. The combined list is sorted newest first.
-pub(crate) fn recent(store: &StateStore, tenant: &str, limit: usize) -> Result<Vec<Summary>> {
+pub(crate) fn recent(store: &StateStore, tenant: &TenantName, limit: usize) -> Result<Vec<Summary>> {
     let view = View::new(store)?;
     let prefix = text_key(&[tenant]);
     let last = view.range(Table::TenantOrder, &prefix, &prefix_end(&prefix), limit, true)?;
@@ -331,7 +338,7 @@ pub(crate) fn recent(store: &StateStore, tenant: &str, limit: usize) -> Result<V
 /// if it is not among the `keep` that ended last, or if it ended before `before`.
 pub(crate) fn expired(
     store: &StateStore,
-    tenant: &str,
+    tenant: &TenantName,
     keep: Option<usize>,
     before: Option<Timestamp>,
     limit: usize,
@@ -364,7 +371,7 @@ pub(crate) fn expired(
 /// the order of submission.
 pub(crate) fn with_old_readings(
     store: &StateStore,
-    tenant: &str,
+    tenant: &TenantName,
     before: Timestamp,
     limit: usize,
 ) -> Result<Vec<InquiryId>> {
@@ -389,7 +396,7 @@ pub(crate) fn with_old_readings(
 }
 
 /// The inquiries of a tenant in the order of their submission.
-fn each_of<'v>(view: &'v View, tenant: &str) -> Result<impl Iterator<Item = Result<Summary>> + 'v> {
+fn each_of<'v>(view: &'v View, tenant: &TenantName) -> Result<impl Iterator<Item = Result<Summary>> + 'v> {
     let rows = view.iter(Table::TenantOrder, &text_key(&[tenant]))?;
     Ok(rows.map(|row| listed(view, decode_id(row?.1)?)))
 }
@@ -402,13 +409,8 @@ fn ended_at(inquiry: &Summary) -> Option<Timestamp> {
 }
 
 /// The unfinished inquiries of a manifest, newest first.
-pub(crate) fn running(
-    store: &StateStore,
-    tenant: &str,
-    manifest: &str,
-    limit: usize,
-) -> Result<Vec<InquiryId>> {
-    let prefix = text_key(&[tenant, manifest]);
+pub(crate) fn running(store: &StateStore, watch: &WatchId, limit: usize) -> Result<Vec<InquiryId>> {
+    let prefix = text_key(&[&watch.tenant, &watch.id]);
     let newest = View::new(store)?.range(Table::ManifestUse, &prefix, &prefix_end(&prefix), limit, true)?;
     newest.iter().map(|(_, made)| Ok(decode::<MadeRow>("an unfinished inquiry", made)?.inquiry)).collect()
 }

@@ -7,7 +7,7 @@ use inquisitor_journal::InlineReports;
 use inquisitor_journal::lineage::Delivery;
 use inquisitor_model::alarm::{Standing, Topic};
 use inquisitor_policy::{PluginRecord, Pulled};
-use inquisitor_values::{Digest, InquiryId, Timestamp, default_at_end};
+use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp, WatchId, default_at_end};
 use serde::{Deserialize, Serialize};
 
 use crate::command::parts::{OriginRow, RawDigest, RepeatedSteps};
@@ -31,7 +31,7 @@ pub(crate) struct InquiryRow {
     pub(crate) missed: u64,
     pub(crate) manifest_id: String,
     pub(crate) name: String,
-    pub(crate) tenant: String,
+    pub(crate) tenant: TenantName,
     pub(crate) kind: Option<String>,
     pub(crate) tags: Vec<String>,
     pub(crate) origin: OriginRow,
@@ -49,11 +49,18 @@ pub(crate) struct InquiryRow {
     pub(crate) inputs: BTreeMap<String, String>,
 }
 
+impl InquiryRow {
+    /// Returns the identity of the watch that the inquiry belongs to.
+    pub(crate) fn watch(&self) -> WatchId {
+        WatchId::new(&self.tenant, &self.manifest_id)
+    }
+}
+
 /// The record of a removed inquiry, or of an inquiry's removed readings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Removed {
     /// The tenant that owned the inquiry.
-    pub tenant: String,
+    pub tenant: TenantName,
     /// The rule that caused the removal, or the party on whose behalf it was done.
     pub rule: String,
     /// The time of the removal.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use inquisitor_policy::{DEFAULT_TENANT, KeyRecord, PluginRecord, Policy, Tenant};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 
 use crate::command::key::KeyRow;
 use crate::error::{ConductorError, Result};
@@ -20,7 +20,7 @@ pub struct Registry {
     /// version number.
     pub version: u64,
     // Each of the following fields is in an `Arc`, so that successive snapshots share it until it changes.
-    tenants: Arc<BTreeMap<String, Arc<Tenant>>>,
+    tenants: Arc<BTreeMap<TenantName, Arc<Tenant>>>,
     keys: Arc<Keys>,
     plugins: Arc<BTreeMap<Vec<u8>, Arc<PluginRecord>>>,
 }
@@ -97,7 +97,7 @@ impl Registry {
             }
         }
         if !next.tenants.contains_key(DEFAULT_TENANT) {
-            Arc::make_mut(&mut next.tenants).insert(DEFAULT_TENANT.to_owned(), Arc::new(default_tenant()));
+            Arc::make_mut(&mut next.tenants).insert(DEFAULT_TENANT.into(), Arc::new(default_tenant()));
         }
         Ok(next)
     }
@@ -107,7 +107,7 @@ impl Registry {
 /// of data files (the substrate folder), which people who work on the host machine can read too.
 fn default_tenant() -> Tenant {
     Tenant {
-        name: DEFAULT_TENANT.to_owned(),
+        name: DEFAULT_TENANT.into(),
         description: "Everybody without a tenant of their own".to_owned(),
         policy: Policy { substrate_files: BTreeSet::from([".".to_owned()]), ..Policy::default() },
         created: Timestamp::EPOCH,
@@ -115,11 +115,12 @@ fn default_tenant() -> Tenant {
 }
 
 fn set_tenant(
-    tenants: &mut BTreeMap<String, Arc<Tenant>>,
+    tenants: &mut BTreeMap<TenantName, Arc<Tenant>>,
     key: Vec<u8>,
     value: Option<Vec<u8>>,
 ) -> Result<()> {
     let name = String::from_utf8(key).map_err(|error| ConductorError::damaged("a tenant's name", error))?;
+    let name = TenantName::new(name);
     let Some(value) = value else {
         tenants.remove(&name);
         return Ok(());

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use inquisitor_journal::Command;
 use inquisitor_journal::saved::{Saved, SavedKind, SavedSecret};
 use inquisitor_policy::{Bounds, SECRET_PREFIX};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 use serde::de::DeserializeOwned;
 
 use crate::error::{ConductorError, Result};
@@ -16,10 +16,10 @@ use crate::storage::encoding::decode;
 use crate::storage::vault::Vault;
 
 /// Extracts the tenant and the name from the key of a saved value.
-pub(crate) fn place(key: &[u8]) -> (String, String) {
+pub(crate) fn place(key: &[u8]) -> (TenantName, String) {
     let mut parts =
         key.split(|byte| *byte == 0).skip(1).map(|part| String::from_utf8_lossy(part).into_owned());
-    (parts.next().unwrap_or_default(), parts.next().unwrap_or_default())
+    (parts.next().unwrap_or_default().into(), parts.next().unwrap_or_default())
 }
 
 /// Encrypts the value of a command that saves secrets, if there is a key. Returns whether it did.

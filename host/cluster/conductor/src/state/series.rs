@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_journal::lineage::{Chunk, Chunks, SeriesChunk, StoredReadings};
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp};
 
 use crate::error::Result;
 use crate::state::keys::{prefix_end, text_key};
@@ -68,7 +68,7 @@ pub(crate) fn unsealed(view: &View, inquiry: &InquiryId) -> Result<Vec<SeriesChu
 
 /// Returns each lineage that has chunks which belong to no period. Each item holds the lineage's id, its
 /// tenant, and the time at which its oldest such chunk was archived.
-pub(crate) fn oldest(view: &View) -> Result<Vec<(InquiryId, String, Timestamp)>> {
+pub(crate) fn oldest(view: &View) -> Result<Vec<(InquiryId, TenantName, Timestamp)>> {
     let mut from = Vec::new();
     let mut found = Vec::new();
     while let Some((key, row)) = view.range(Table::Series, &from, &prefix_end(&[]), 1, false)?.pop() {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::PluginRecord;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName};
 use serde::{Deserialize, Serialize};
 
 use crate::command::parts::digest;
@@ -37,7 +37,7 @@ pub struct Usage {
 
 /// The cached size of an ended inquiry. The size changes only when the inquiry's readings are removed.
 struct Ended {
-    tenant: String,
+    tenant: TenantName,
     bytes: u64,
     has_readings: bool,
 }
@@ -51,10 +51,14 @@ pub(crate) struct Meter {
 
 impl Meter {
     /// Returns the storage usage of each tenant, omitting tenants that store nothing.
-    pub(crate) fn measure(&mut self, store: &StateStore, blobs: &Blobs) -> Result<BTreeMap<String, Usage>> {
-        let mut usage: BTreeMap<String, Usage> = BTreeMap::new();
-        let mut add = |tenant: &str, inquiries: u64, bytes: u64| {
-            let usage = usage.entry(tenant.to_owned()).or_default();
+    pub(crate) fn measure(
+        &mut self,
+        store: &StateStore,
+        blobs: &Blobs,
+    ) -> Result<BTreeMap<TenantName, Usage>> {
+        let mut usage: BTreeMap<TenantName, Usage> = BTreeMap::new();
+        let mut add = |tenant: &TenantName, inquiries: u64, bytes: u64| {
+            let usage = usage.entry(tenant.clone()).or_default();
             usage.inquiries += inquiries;
             usage.bytes += bytes;
         };

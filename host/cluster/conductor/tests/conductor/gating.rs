@@ -3,7 +3,7 @@
 
 use inquisitor_journal::{Abort, Applied, AttemptStore as _, Command, Journal, Refusal};
 use inquisitor_policy::{DEFAULT_TENANT, MAX_RECORD_BYTES, Policy};
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp};
 
 use crate::support::*;
 
@@ -205,7 +205,7 @@ async fn a_version_is_one_component_and_one_that_is_in_use_stays() {
 
     let none = Refusal::NoSuchPlugin { plugin: one.to_string() };
     assert_eq!(refusal(&conductor, remove_plugin(one, None)).await, none);
-    let empty = Refusal::NoSuchTenant { tenant: String::new() };
+    let empty = Refusal::NoSuchTenant { tenant: TenantName::default() };
     assert_eq!(refusal(&conductor, remove_plugin(six, Some(""))).await, empty);
     done(&conductor, submit_as("pharma", "q", &manifest, continuous(3, one), None)).await;
     done(&conductor, submit_as("food", "r", &manifest, continuous(3, six), None)).await;

@@ -212,12 +212,16 @@ async fn a_period_replaces_only_the_chunks_that_it_was_drawn_from_and_its_blob_i
     assert_eq!(sweep().await, 0, "the newest period keeps its readings");
     done(&conductor, period(Timestamp::from_nanos(200), 2, ChunkData::Inline(Vec::new()))).await;
     assert_eq!(
-        conductor.expiring_lineages("default", Timestamp::from_nanos(1000), true).await.unwrap(),
+        conductor.expiring_lineages(&"default".into(), Timestamp::from_nanos(1000), true).await.unwrap(),
         ["q"]
     );
     done(&conductor, expire()).await;
     assert!(
-        conductor.expiring_lineages("default", Timestamp::from_nanos(1000), true).await.unwrap().is_empty()
+        conductor
+            .expiring_lineages(&"default".into(), Timestamp::from_nanos(1000), true)
+            .await
+            .unwrap()
+            .is_empty()
     );
     assert_eq!(
         (

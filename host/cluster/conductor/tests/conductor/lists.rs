@@ -176,7 +176,7 @@ async fn what_is_kept_no_longer_is_found_oldest_first_and_leaves_its_entries() {
     for ended in ["q0", "q1", "q3"] {
         done(&conductor, conclude(ended, "well")).await;
     }
-    let expired = async |keep, before| conductor.expired("default", keep, before, 10).await.unwrap();
+    let expired = async |keep, before| conductor.expired(&"default".into(), keep, before, 10).await.unwrap();
     assert_eq!(expired(None, None).await, Vec::<InquiryId>::new());
     assert_eq!(expired(Some(2), None).await, ["q0"]);
     assert_eq!(expired(Some(1), None).await, ["q0", "q1"]);
@@ -232,7 +232,7 @@ async fn readings_may_go_before_their_inquiry() {
     let manifest = manifest(&conductor).await;
     run(&conductor, "q", &manifest, 1).await;
     done(&conductor, submit("r", &manifest, plan("n", 1))).await;
-    let old = async || conductor.with_old_readings("default", Timestamp::MAX, 10).await.unwrap();
+    let old = async || conductor.with_old_readings(&"default".into(), Timestamp::MAX, 10).await.unwrap();
     assert_eq!(old().await, ["q"]);
     let remove = |id: &str| Command::RemoveReadings {
         inquiry: id.into(),

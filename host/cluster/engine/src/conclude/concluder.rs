@@ -13,7 +13,7 @@ use inquisitor_journal::{Command, Journal, JournalError};
 use inquisitor_report::{AlarmLog, ReportInput};
 use inquisitor_resources::shares::Shares;
 use inquisitor_resources::threads::StopOnDrop;
-use inquisitor_values::{Failure, InquiryId, Timestamp};
+use inquisitor_values::{Failure, InquiryId, TenantName, Timestamp};
 use tokio::sync::mpsc;
 
 use super::deliver::Destinations;
@@ -86,7 +86,7 @@ impl Concluder {
     /// Returns `Some` with the reason if the inquiry could not conclude.
     pub(crate) async fn conclude(
         &self,
-        (id, tenant): (&InquiryId, &str),
+        (id, tenant): (&InquiryId, &TenantName),
         history: HistoryLocation,
         is_continuous: bool,
         signals: &Signals,
@@ -233,7 +233,7 @@ impl Concluder {
 
     /// Notifies the crash guard that the computation of a finding begins. Fails if the host has crashed too
     /// often while computing this finding. That error ends an inquiry that runs once.
-    pub(super) async fn begin_drawing(&self, tenant: &str, id: &InquiryId) -> Result<Guarded, Stop> {
+    pub(super) async fn begin_drawing(&self, tenant: &TenantName, id: &InquiryId) -> Result<Guarded, Stop> {
         self.executor.crash_guard().begin(tenant, &["finding", id], 0).await.map_err(|times| {
             tracing::error!(times, "the host died while this finding was drawn");
             Stop::NoFinding { message: Failure::HostDied { times }.to_string() }

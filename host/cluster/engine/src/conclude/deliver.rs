@@ -22,6 +22,7 @@ use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::memory::MemoryPool;
 use inquisitor_sources::Host;
 use inquisitor_sources::s3::{Keys, signed_put};
+use inquisitor_values::TenantName;
 use md5::{Digest as _, Md5};
 use url::Url;
 
@@ -214,7 +215,7 @@ impl Destinations {
 
     /// Opens the folder of a destination, and creates it if it is missing. Secrets in `path` must already be
     /// resolved.
-    fn folder(&self, path: &str, tenant: &str, base_dir: Option<&Path>) -> Result<Folder, Refusal> {
+    fn folder(&self, path: &str, tenant: &TenantName, base_dir: Option<&Path>) -> Result<Folder, Refusal> {
         if let Some(root) = &self.artifact_root {
             return destination_folder(root, tenant, path, Folder::make);
         }

@@ -277,7 +277,7 @@ async fn readings_of_all_rounds_enter_the_finding_and_an_instrument_keeps_its_st
     let plugin = runtime.load(&component(0)).await.unwrap();
     let catalogue = Catalogue::of(plugin, "plain.wasm".into());
     let text = "version: \"1.0\"\nid: it\nname: It\nmetadata: { author: Tests }\nprotocol:\n  type: sequential\n  phases:\n    - name: execution\n      steps: [ { name: s, type: measurement, instrument: probe, parameters: { keep: 1 } } ]\n    - analysis\nsubstrate: { source: { type: synthetic, generator: temperature_simulator, parameters: { samples: 5, noise: 0.5 } } }\ninstruments:\n  - { type: plain, id: probe, probeInterval: 100ms }\nexecution: { history: 4 }\n";
-    let validated = inquisitor_manifest::validate("it.yaml", text, &catalogue.visible_to("default"));
+    let validated = inquisitor_manifest::validate("it.yaml", text, &catalogue.visible_to(&"default".into()));
     let plan = validated.plan.unwrap_or_else(|| panic!("{:?}", validated.diagnostics));
     let (journal, engine) = engine_of(runtime, Arc::default(), catalogue);
     journal.submit("it", "default", plan);

@@ -360,14 +360,14 @@ impl Shared {
         let again = match driven {
             Ok(Ok(_)) => false,
             Ok(Err(error @ (EngineError::Destination { .. } | EngineError::NoSuchInquiry(_)))) => {
-                tracing::warn!(inquiry = inquiry.as_str(), tenant, %error, "the inquiry has ended");
+                tracing::warn!(inquiry = inquiry.as_str(), tenant = tenant.as_str(), %error, "the inquiry has ended");
                 false
             }
             Err(_) | Ok(Err(EngineError::Defect { .. })) => {
                 let is_last = failures >= MAX_PANICS && !is_watch;
                 tracing::error!(
                     inquiry = inquiry.as_str(),
-                    tenant,
+                    tenant = tenant.as_str(),
                     failures,
                     is_last,
                     "driving the inquiry panicked"
@@ -375,7 +375,7 @@ impl Shared {
                 !is_last || self.give_up(&inquiry).await.is_err()
             }
             Ok(Err(error)) => {
-                tracing::warn!(inquiry = inquiry.as_str(), tenant, failures, %error, "the inquiry cannot go on now; trying again");
+                tracing::warn!(inquiry = inquiry.as_str(), tenant = tenant.as_str(), failures, %error, "the inquiry cannot go on now; trying again");
                 true
             }
         };

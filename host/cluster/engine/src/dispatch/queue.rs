@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Waiting {
     pub(super) inquiry: InquiryId,
-    pub(super) tenant: String,
+    pub(super) tenant: TenantName,
     /// The number of times that driving the inquiry has failed.
     pub(super) failures: u32,
     /// The number of slots that the inquiry needs.
@@ -17,11 +17,11 @@ pub(super) struct Waiting {
 /// The waiting inquiries, with one first-in, first-out queue for each tenant. Tenants take turns.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
-    by_tenant: BTreeMap<String, VecDeque<Waiting>>,
+    by_tenant: BTreeMap<TenantName, VecDeque<Waiting>>,
     /// The tenants that have waiting inquiries, in the order in which they get their turn.
-    turns: VecDeque<String>,
+    turns: VecDeque<TenantName>,
     /// The tenant of each waiting inquiry.
-    tenants: HashMap<InquiryId, String>,
+    tenants: HashMap<InquiryId, TenantName>,
 }
 
 impl Queue {
@@ -30,7 +30,7 @@ impl Queue {
     }
 
     /// Returns the number of inquiries that the tenant has in the queue.
-    pub(super) fn of(&self, tenant: &str) -> usize {
+    pub(super) fn of(&self, tenant: &TenantName) -> usize {
         self.by_tenant.get(tenant).map_or(0, VecDeque::len)
     }
 
@@ -54,7 +54,7 @@ impl Queue {
 
     /// Finds the first tenant in turn order for which `may` returns true, and removes and returns that
     /// tenant's next inquiry.
-    pub(super) fn pop(&mut self, may: impl Fn(&str) -> bool) -> Option<Waiting> {
+    pub(super) fn pop(&mut self, may: impl Fn(&TenantName) -> bool) -> Option<Waiting> {
         let turn = self.turns.iter().position(|tenant| may(tenant))?;
         let tenant = self.turns.remove(turn)?;
         let line = self.by_tenant.get_mut(&tenant)?;
@@ -95,7 +95,7 @@ mod tests {
         for (tenant, inquiry) in inquiries {
             queue.push(Waiting {
                 inquiry: InquiryId::new((*inquiry).to_owned()),
-                tenant: (*tenant).to_owned(),
+                tenant: (*tenant).into(),
                 failures: 0,
                 slots: 1,
             });

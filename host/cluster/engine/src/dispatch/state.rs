@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_resources::shares::share;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName};
 use parking_lot::Mutex;
 use tokio::task::AbortHandle;
 
@@ -28,7 +28,7 @@ pub(super) struct State {
     pub(super) reload: bool,
     /// The queues that overflowed, so that some of their inquiries are only in the journal. Each entry names
     /// a queue as `(is_continuous, tenant)`.
-    pub(super) longer: BTreeSet<(bool, String)>,
+    pub(super) longer: BTreeSet<(bool, TenantName)>,
     pub(super) once: Queue,
     pub(super) continuous: Queue,
     pub(super) active: HashMap<InquiryId, Active>,
@@ -50,7 +50,7 @@ pub(super) enum DispatcherState {
 pub(super) struct Active {
     /// Distinguishes this drive from an earlier drive of the same inquiry.
     pub(super) number: u64,
-    pub(super) tenant: String,
+    pub(super) tenant: TenantName,
     pub(super) slots: usize,
     pub(super) continuous: bool,
     pub(super) resting: bool,
@@ -97,7 +97,7 @@ impl State {
     pub(super) fn next(&mut self, continuous: bool, slots: usize) -> Option<Waiting> {
         let slots = slots.max(1);
         let driven = self.active.values().filter(|active| active.continuous == continuous && !active.resting);
-        let mut tenants: HashMap<&str, usize> = HashMap::new();
+        let mut tenants: HashMap<&TenantName, usize> = HashMap::new();
         driven.for_each(|active| *tenants.entry(&active.tenant).or_default() += active.slots);
         // A large inquiry may take more slots than its tenant's share, but only the share counts towards the
         // total.
@@ -131,7 +131,7 @@ impl State {
     pub(super) fn take_refill(&mut self) -> bool {
         // Reading the journal costs more the more unfinished inquiries there are. So wait until an overflowed
         // queue is half empty.
-        let has_room = |(continuous, tenant): &(bool, String)| {
+        let has_room = |(continuous, tenant): &(bool, TenantName)| {
             let queue = if *continuous { &self.continuous } else { &self.once };
             queue.of(tenant) <= MAX_LINE / 2
         };

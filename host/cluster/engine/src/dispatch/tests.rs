@@ -53,7 +53,7 @@ async fn what_has_not_ended_is_driven_at_the_start_and_what_comes_later_when_it_
 fn a_tenant_with_too_many_waiting_inquiries_keeps_out_nobody_else() {
     let waiting = |tenant: &str, number: usize| Waiting {
         inquiry: InquiryId::new(format!("{tenant}{number}")),
-        tenant: tenant.to_owned(),
+        tenant: tenant.into(),
         failures: 0,
         slots: 1,
     };

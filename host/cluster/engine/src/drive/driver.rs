@@ -97,7 +97,7 @@ impl Driver {
         let span = tracing::info_span!(
             "inquiry",
             inquiry = id.as_str(),
-            tenant = inquiry.bounds.tenant,
+            tenant = inquiry.bounds.tenant.as_str(),
             manifest = inquiry.plan.manifest_id
         );
         self.drive_from(inquiry, observer, drive).instrument(span).await

@@ -11,7 +11,7 @@ use inquisitor_model::loss::{Loss, Part};
 use inquisitor_model::reading::{Observation, Observed};
 use inquisitor_resources::shares::Shares;
 use inquisitor_sources::Sources;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 
 use super::losses::Reported;
 use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts, only_sets};
@@ -59,7 +59,11 @@ fn reported(plan: &Plan, step: &PlannedStep, record: &StepRecord, number: u32) -
 
 /// Keeps a history in memory until the next finding, if there is room. Otherwise the history is dropped and
 /// later read from the journal again.
-pub(crate) fn keep_history(memory: &Shares, tenant: &str, mut history: Box<History>) -> HistoryLocation {
+pub(crate) fn keep_history(
+    memory: &Shares,
+    tenant: &TenantName,
+    mut history: Box<History>,
+) -> HistoryLocation {
     // Release the old memory share first, because it was sized for fewer readings.
     history._share = None;
     history.kept_with = history.kept.bytes_at_rest;

@@ -96,7 +96,7 @@ pub(super) async fn draw(
     let journal = concluder.journal.as_ref();
     let executor = &concluder.executor;
     let inquiry = span.revisions.newest.clone();
-    let tenant = inquiry.bounds.tenant.as_str();
+    let tenant = &inquiry.bounds.tenant;
     let memory = &executor.host().memory;
     let slot = concluder.slots.wait(Some(tenant), 1).await;
     let times = span.from..span.until;

@@ -1,5 +1,6 @@
 //! Tracks the executors and their slots, and lets attempts wait for a free slot.
 
+use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
@@ -7,7 +8,7 @@ use std::time::Duration;
 
 use inquisitor_journal::execution::{Executor, Executors, Offer};
 use inquisitor_resources::shares::share;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TenantName};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
@@ -43,7 +44,7 @@ struct State {
     /// The number of attempts that run on this host.
     here: usize,
     /// The number of running attempts of each tenant, on all hosts.
-    tenants: BTreeMap<String, usize>,
+    tenants: BTreeMap<TenantName, usize>,
     /// For each executor, the number of continuous steps whose home it is.
     homes: BTreeMap<String, usize>,
     /// For each executor, the sequence number of the last choice that selected it.
@@ -86,7 +87,7 @@ pub(crate) struct OwnSlots {
 /// A slot for an attempt, taken until this is dropped.
 pub(crate) struct Slot {
     pool: Arc<Pool>,
-    tenant: String,
+    tenant: TenantName,
     /// The name and handle of the executor that owns the slot, or `None` for a slot of this host.
     pub(crate) elsewhere: Option<(String, Arc<dyn Executor>)>,
     /// If set, the attempt does not run and ends with this failure.
@@ -158,7 +159,7 @@ impl Pool {
     }
 
     /// Takes a slot on this host, even if all its slots are in use.
-    pub(crate) fn here(self: &Arc<Self>, tenant: &str) -> Slot {
+    pub(crate) fn here(self: &Arc<Self>, tenant: &TenantName) -> Slot {
         let mut state = self.state();
         state.here += 1;
         self.take(&mut state, tenant, None)
@@ -167,17 +168,11 @@ impl Pool {
     fn take(
         self: &Arc<Self>,
         state: &mut State,
-        tenant: &str,
+        tenant: &TenantName,
         elsewhere: Option<(String, Arc<dyn Executor>)>,
     ) -> Slot {
-        *state.tenants.entry(tenant.to_owned()).or_default() += 1;
-        Slot {
-            pool: self.clone(),
-            tenant: tenant.to_owned(),
-            elsewhere,
-            refusal: None,
-            counted: Counted::Slots,
-        }
+        *state.tenants.entry(tenant.clone()).or_default() += 1;
+        Slot { pool: self.clone(), tenant: tenant.clone(), elsewhere, refusal: None, counted: Counted::Slots }
     }
 
     /// Returns a slot for an attempt that needs exclusive access to an address. Each host schedules such
@@ -211,7 +206,7 @@ impl Pool {
         elsewhere: Option<(String, Arc<dyn Executor>)>,
         refusal: Option<Failure>,
     ) -> Slot {
-        Slot { pool: self.clone(), tenant: String::new(), elsewhere, refusal, counted: Counted::Not }
+        Slot { pool: self.clone(), tenant: TenantName::default(), elsewhere, refusal, counted: Counted::Not }
     }
 
     /// Returns a slot on the host that has the `needed` serial ports, or a slot that refuses the attempt if
@@ -253,7 +248,7 @@ impl Pool {
     /// once, and the attempt later waits in the local executor.
     pub(crate) async fn slot(
         self: &Arc<Self>,
-        tenant: &str,
+        tenant: &TenantName,
         own: impl Fn() -> OwnSlots,
         affinity: &Affinity,
     ) -> Slot {
@@ -262,7 +257,7 @@ impl Pool {
 
     /// Waits until the named executor announces its slots, and returns a slot there even if none is free.
     /// Returns `None` if the executor turns out to run no steps.
-    pub(crate) async fn slot_at(self: &Arc<Self>, tenant: &str, name: &str) -> Option<Slot> {
+    pub(crate) async fn slot_at(self: &Arc<Self>, tenant: &TenantName, name: &str) -> Option<Slot> {
         self.wait_for(|| {
             let mut state = self.state();
             let takes_steps = state.offers.get(name)?.1.slots > 0;
@@ -290,7 +285,7 @@ impl Pool {
         }
     }
 
-    fn take_at(self: &Arc<Self>, state: &mut State, tenant: &str, name: &str) -> Option<Slot> {
+    fn take_at(self: &Arc<Self>, state: &mut State, tenant: &TenantName, name: &str) -> Option<Slot> {
         let elsewhere = Some((name.to_owned(), state.offers.get(name)?.0.clone()));
         *state.given.entry(name.to_owned()).or_default() += 1;
         state.choices += 1;
@@ -298,7 +293,7 @@ impl Pool {
         Some(self.take(state, tenant, elsewhere))
     }
 
-    fn try_slot(self: &Arc<Self>, tenant: &str, own: OwnSlots, affinity: &Affinity) -> Option<Slot> {
+    fn try_slot(self: &Arc<Self>, tenant: &TenantName, own: OwnSlots, affinity: &Affinity) -> Option<Slot> {
         let mut state = self.state();
         match state.choose(tenant, own, affinity)? {
             None => {
@@ -321,7 +316,7 @@ impl State {
 
     /// Chooses an executor and returns its name, or `Some(None)` for this host. Returns `None` if no executor
     /// has a slot for the tenant.
-    fn choose(&self, tenant: &str, own: OwnSlots, affinity: &Affinity) -> Option<Option<String>> {
+    fn choose(&self, tenant: &TenantName, own: OwnSlots, affinity: &Affinity) -> Option<Option<String>> {
         let others = self.slots();
         if others == 0 {
             return (own.slots > 0).then_some(None);
@@ -348,7 +343,7 @@ impl State {
 }
 
 /// Decrements the count for `name`, and removes the entry when it reaches 0.
-fn count_down(counts: &mut BTreeMap<String, usize>, name: &str) {
+fn count_down<K: Borrow<str> + Ord>(counts: &mut BTreeMap<K, usize>, name: &str) {
     match counts.get_mut(name) {
         Some(count) if *count > 1 => *count -= 1,
         _ => drop(counts.remove(name)),

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use inquisitor_executor::{Device, Devices};
 use inquisitor_journal::{Inquiry, Journal, Status};
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName};
 use tokio::sync::watch;
 
 use crate::error::EngineError;
@@ -53,7 +53,7 @@ pub async fn device_holder(journal: &dyn Journal, inquiry: &Inquiry) -> Result<O
 #[derive(Clone)]
 struct Claim {
     inquiry: InquiryId,
-    tenant: String,
+    tenant: TenantName,
     devices: Devices,
     is_granted: bool,
 }
@@ -74,8 +74,8 @@ impl Claim {
         Some(self.holder(device, &wanted.tenant))
     }
 
-    fn holder(&self, device: &Device, asking_tenant: &str) -> Holder {
-        let inquiry = if self.tenant == asking_tenant { Some(self.inquiry.clone()) } else { None };
+    fn holder(&self, device: &Device, asking_tenant: &TenantName) -> Holder {
+        let inquiry = if self.tenant == *asking_tenant { Some(self.inquiry.clone()) } else { None };
         Holder { device: device.clone(), inquiry }
     }
 }

@@ -36,7 +36,7 @@ impl LogLines {
             instrument.and_then(|id| inquiry.plan.instruments.get(id)).map(|planned| &planned.plugin);
         tracing::info!(
             inquiry = inquiry.id.as_str(),
-            tenant = inquiry.bounds.tenant,
+            tenant = inquiry.bounds.tenant.as_str(),
             step = step.name,
             plugin,
             is_final,
@@ -47,7 +47,7 @@ impl LogLines {
 
     pub(crate) fn ended(&self, inquiry: &Inquiry, ending: &Ending, took_ms: u64) {
         if self.ends.check().is_ok() {
-            let tenant = &inquiry.bounds.tenant;
+            let tenant = inquiry.bounds.tenant.as_str();
             tracing::info!(
                 inquiry = inquiry.id.as_str(),
                 tenant,

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use inquisitor_journal::AttemptStore;
 use inquisitor_journal::execution::Executors;
 use inquisitor_peer::Tunnel;
+use inquisitor_values::TenantName;
 
 use crate::protocol::MemberReport;
 
@@ -34,7 +35,7 @@ pub trait Member: Send + Sync + 'static {
 
     /// Checks whether a tenant may store `bytes` more bytes. Returns the limit that would be exceeded, if
     /// any.
-    fn exceeded_limit(&self, tenant: &str, bytes: u64) -> Option<String>;
+    fn exceeded_limit(&self, tenant: &TenantName, bytes: u64) -> Option<String>;
 
     /// Whether this member's HTTP API accepts new connections that workers tunnel to it.
     fn takes_tunnels(&self) -> bool;

@@ -15,7 +15,7 @@ use inquisitor_net::redact::Redactor;
 use inquisitor_resources::shares::Share;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::batch::Source;
-use inquisitor_values::{Digest, Timestamp};
+use inquisitor_values::{Digest, TenantName, Timestamp};
 
 pub use self::description::file_read;
 pub(crate) use self::original::Original;
@@ -86,7 +86,7 @@ pub struct FileCopy {
 /// The blob begins with the tenant's name, so two tenants with the same file get different blobs. A tenant
 /// therefore cannot tell from the duration of an upload that another tenant has the file. It also cannot read
 /// the other tenant's file by the digest of its content.
-pub fn blob_of_tenant(tenant: &str, content: &[u8]) -> Vec<u8> {
+pub fn blob_of_tenant(tenant: &TenantName, content: &[u8]) -> Vec<u8> {
     [tenant.as_bytes(), &[0], content].concat()
 }
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use http::HeaderValue;
 use inquisitor_resources::shares::{Share, Shares};
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName};
 use parking_lot::Mutex;
 
 use super::pages::Fetched;
@@ -56,7 +56,7 @@ impl Cache {
     }
 
     /// Caches a response if it has an `ETag`, it is small, and the tenant has a free cache slot.
-    pub(super) fn keep(&self, tenant: &str, key: &Key, fetched: &Fetched) {
+    pub(super) fn keep(&self, tenant: &TenantName, key: &Key, fetched: &Fetched) {
         let Fetched { file: rows, is_json, tag: Some(tag), .. } = fetched else { return };
         let is_small = rows.metadata().is_ok_and(|metadata| metadata.len() <= MAX_BYTES);
         let mut answers = self.answers.lock();

@@ -84,7 +84,7 @@ impl Report<'_, '_> {
         ));
         facts.push(fact("Manifest", format!("{}, SHA-256 {}", plan.manifest_id, plan.manifest_digest)));
         facts.push(fact("Inquiry", self.input.inquiry.as_str()));
-        facts.extend(plan.tenant.iter().map(|tenant| fact("Tenant", tenant)));
+        facts.extend(plan.tenant.iter().map(|tenant| fact("Tenant", tenant.as_str())));
         facts.extend(plan.kind.iter().map(|kind| fact("Kind", kind)));
         let ledger =
             |(size, root): (u64, &str)| format!("{}, root {root}", counted_as(size, "entry", "entries"));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use inquisitor_manifest::PluginInfo;
 use inquisitor_policy::PluginRecord;
 use inquisitor_runtime::Plugin;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 
 use super::built_in::BuiltIn;
 
@@ -32,7 +32,7 @@ pub enum Source {
     /// The plugin was uploaded, and its component is stored as a blob.
     Uploaded {
         /// The tenant that owns the plugin, or `None` if it is available to all tenants.
-        tenant: Option<String>,
+        tenant: Option<TenantName>,
         /// The time of the upload.
         uploaded: Timestamp,
         /// Id of the key that uploaded it.

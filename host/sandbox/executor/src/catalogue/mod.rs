@@ -29,10 +29,10 @@ use inquisitor_manifest::spec::Manifest;
 use inquisitor_manifest::{
     ParameterOwner, ParameterProblem, PluginInfo, PluginReference, ResolveError, Validated,
 };
-use inquisitor_policy::{DEFAULT_TENANT, PluginRecord};
+use inquisitor_policy::{PluginRecord, default_tenant_name};
 use inquisitor_runtime::{Plugin, Runtime};
-use inquisitor_values::Digest;
 use inquisitor_values::text::bounded;
+use inquisitor_values::{Digest, TenantName};
 use lru::LruCache;
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::OnceCell;
@@ -213,7 +213,7 @@ impl Catalogue {
 
     /// Returns the plugins that a tenant's inquiries may use: the host's files, the uploads for all tenants,
     /// and the tenant's own uploads.
-    pub fn visible_to(&self, tenant: &str) -> View {
+    pub fn visible_to(&self, tenant: &TenantName) -> View {
         View::of_tenant(self.now(), tenant)
     }
 
@@ -225,7 +225,12 @@ impl Catalogue {
     /// Asks each script's plugin to check the script, and adds the diagnostics to `validated`. The checks use
     /// the tenant's memory allowance and get no capabilities. A check that takes too long is not an error,
     /// but a diagnostic reports that the script was not checked.
-    pub async fn check_scripts(&self, runtime: &Runtime, tenant: &str, validated: Validated) -> Validated {
+    pub async fn check_scripts(
+        &self,
+        runtime: &Runtime,
+        tenant: &TenantName,
+        validated: Validated,
+    ) -> Validated {
         scripts::check(&self.visible_to(tenant), runtime, tenant, validated).await
     }
 
@@ -236,8 +241,8 @@ impl Catalogue {
 
     /// Removes an uploaded plugin. `tenant` is its owner, or `None` if it is available to all tenants.
     /// Running inquiries are not affected. Removing a plugin that is not installed does nothing.
-    pub fn remove_uploaded(&self, digest: &str, tenant: Option<&str>) {
-        let key: UploadKey = (digest.to_owned(), tenant.map(str::to_owned));
+    pub fn remove_uploaded(&self, digest: &str, tenant: Option<&TenantName>) {
+        let key: UploadKey = (digest.to_owned(), tenant.cloned());
         self.change(|plugins| plugins.remove_upload(&key));
     }
 
@@ -344,27 +349,27 @@ impl Default for Catalogue {
 
 impl inquisitor_manifest::Catalogue for Catalogue {
     fn resolve(&self, reference: &PluginReference) -> Result<Arc<PluginInfo>, ResolveError> {
-        self.visible_to(DEFAULT_TENANT).resolve(reference)
+        self.visible_to(default_tenant_name()).resolve(reference)
     }
 
     fn check_unit(&self, code: &str) -> Result<(), String> {
-        self.visible_to(DEFAULT_TENANT).check_unit(code)
+        self.visible_to(default_tenant_name()).check_unit(code)
     }
 
     fn check_conversion(&self, from: &str, to: &str) -> Result<(), String> {
-        self.visible_to(DEFAULT_TENANT).check_conversion(from, to)
+        self.visible_to(default_tenant_name()).check_conversion(from, to)
     }
 
     fn check_formula(&self, text: &str) -> Result<Vec<String>, String> {
-        self.visible_to(DEFAULT_TENANT).check_formula(text)
+        self.visible_to(default_tenant_name()).check_formula(text)
     }
 
     fn check_expression(&self, text: &str) -> Result<(), String> {
-        self.visible_to(DEFAULT_TENANT).check_expression(text)
+        self.visible_to(default_tenant_name()).check_expression(text)
     }
 
     fn check_parameters(&self, manifest: &Manifest) -> Vec<(ParameterOwner, ParameterProblem)> {
-        self.visible_to(DEFAULT_TENANT).check_parameters(manifest)
+        self.visible_to(default_tenant_name()).check_parameters(manifest)
     }
 }
 

@@ -8,13 +8,13 @@ use std::time::SystemTime;
 use inquisitor_manifest::{PluginInfo, Quantity, WantedCapability};
 use inquisitor_policy::PluginRecord;
 use inquisitor_runtime::{Capability, Description, Plugin};
-use inquisitor_values::Digest;
+use inquisitor_values::{Digest, TenantName};
 
 use super::built_in::BuiltIn;
 use super::entry::{Broken, Installed, Source};
 
 /// Identifies an upload by its digest and its owner, because two tenants may upload the same bytes.
-pub(super) type UploadKey = (String, Option<String>);
+pub(super) type UploadKey = (String, Option<TenantName>);
 
 /// The installed plugins, indexed by the names that manifests use.
 #[derive(Default, Clone)]

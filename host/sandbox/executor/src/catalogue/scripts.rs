@@ -8,7 +8,7 @@ use inquisitor_manifest::{Diagnostic, Validated};
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
 use inquisitor_runtime::{Plugin, Runtime, Tape};
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TenantName};
 use tokio_util::sync::CancellationToken;
 
 use super::view::View;
@@ -23,7 +23,7 @@ const MEMORY: u64 = 64 << 20;
 pub(super) async fn check(
     plugins: &View,
     runtime: &Runtime,
-    tenant: &str,
+    tenant: &TenantName,
     mut validated: Validated,
 ) -> Validated {
     let end = tokio::time::Instant::now() + TIMEOUT;
@@ -58,7 +58,12 @@ pub(super) async fn check(
 }
 
 /// Opens the plugin and closes it again. Returns the failure if the plugin did not open.
-async fn open(runtime: &Runtime, tenant: &str, plugin: &Plugin, parameters: Parameters) -> Option<Failure> {
+async fn open(
+    runtime: &Runtime,
+    tenant: &TenantName,
+    plugin: &Plugin,
+    parameters: Parameters,
+) -> Option<Failure> {
     let memory = plugin.description().minimum_memory + MEMORY;
     let _memory =
         runtime.memory().wait(Some(tenant), usize::try_from(memory >> 20).unwrap_or(usize::MAX)).await;

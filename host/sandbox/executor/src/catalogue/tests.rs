@@ -16,7 +16,7 @@ fn record(digest: &str, tenant: Option<&str>) -> PluginRecord {
         name: "plain".into(),
         version: "1.0.0".into(),
         size: 1,
-        tenant: tenant.map(str::to_owned),
+        tenant: tenant.map(TenantName::from),
         uploaded_by: "key".into(),
         uploaded: Timestamp::from_nanos(7),
         pulled: None,
@@ -35,13 +35,13 @@ async fn a_tenant_sees_files_shared_uploads_and_its_own_and_the_nearest_of_a_ver
     let digests = [&file, &shared, &own].map(|bytes| inquisitor_manifest::digest(bytes));
     let load = async |bytes: &[u8]| runtime.load(bytes).await.unwrap();
     let catalogue = Catalogue::of(load(&file).await, PathBuf::from("plain.wasm"));
-    let before = catalogue.visible_to("acme");
+    let before = catalogue.visible_to(&"acme".into());
     assert_eq!(found(&before, "plain"), Ok(digests[0].clone()));
 
     catalogue.add_uploaded(load(&shared).await, &record(&digests[1], None));
     catalogue.add_uploaded(load(&own).await, &record(&digests[2], Some("acme")));
-    let acme = catalogue.visible_to("acme");
-    let other = catalogue.visible_to("other");
+    let acme = catalogue.visible_to(&"acme".into());
+    let other = catalogue.visible_to(&"other".into());
     for (name, of_other) in [("plain", 0), ("sum", 0), ("plain@1.0.0", 1)] {
         assert_eq!(found(&acme, name), Ok(digests[2].clone()), "{name}");
         assert_eq!(found(&other, name), Ok(digests[of_other].clone()), "{name}");
@@ -59,9 +59,9 @@ async fn a_tenant_sees_files_shared_uploads_and_its_own_and_the_nearest_of_a_ver
         matches!(found(&other, "plein"), Err(ResolveError::NotInstalled { nearest, .. }) if nearest == ["plain"])
     );
 
-    catalogue.remove_uploaded(&digests[2], Some("acme"));
+    catalogue.remove_uploaded(&digests[2], Some(&"acme".into()));
     catalogue.remove_uploaded(&digests[1], None);
-    assert_eq!(found(&catalogue.visible_to("acme"), "plain"), Ok(digests[0].clone()));
+    assert_eq!(found(&catalogue.visible_to(&"acme".into()), "plain"), Ok(digests[0].clone()));
     assert_eq!(catalogue.installed().len(), 1);
 }
 
@@ -76,7 +76,7 @@ async fn a_driver_is_loaded_on_demand_and_yields_to_any_other_plugin_of_its_name
     let folder = tempfile::tempdir().unwrap();
     let sources = PluginFiles { built_in, folders: vec![folder.path().to_owned()], ..PluginFiles::default() };
     let catalogue = Catalogue::default();
-    let plain = || found(&catalogue.visible_to("acme"), "plain");
+    let plain = || found(&catalogue.visible_to(&"acme".into()), "plain");
 
     catalogue.load_files(&runtime, &sources, |_, _| {}).await;
     assert!(matches!(plain(), Err(ResolveError::NotLoaded { .. })));

@@ -7,6 +7,7 @@ use inquisitor_manifest::{
     ParameterOwner, ParameterProblem, PluginInfo, PluginReference, ResolveError, Selector, resolve_among,
 };
 use inquisitor_sources::s3::Keys;
+use inquisitor_values::TenantName;
 
 use super::entry::{Installed, Source};
 use super::plugins::Plugins;
@@ -34,12 +35,12 @@ enum Viewer {
     /// A viewer that sees the uploads of every tenant.
     Everybody,
     /// A tenant, which sees its own uploads and the uploads for all tenants.
-    Tenant(String),
+    Tenant(TenantName),
 }
 
 impl View {
-    pub(super) fn of_tenant(plugins: Arc<Plugins>, tenant: &str) -> Self {
-        Self { plugins, viewer: Viewer::Tenant(tenant.to_owned()) }
+    pub(super) fn of_tenant(plugins: Arc<Plugins>, tenant: &TenantName) -> Self {
+        Self { plugins, viewer: Viewer::Tenant(tenant.clone()) }
     }
 
     pub(super) fn of_everything(plugins: Arc<Plugins>) -> Self {

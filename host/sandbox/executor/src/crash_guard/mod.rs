@@ -19,6 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_resources::shares::Shares;
+use inquisitor_values::TenantName;
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 use tokio::time::Instant;
@@ -79,7 +80,7 @@ tracing::warn!(folder = %folder.display(), %error, "steps that end this host wil
     ///
     /// # Errors
     /// If too many hosts crashed while running the work, and its pause is not over. The error is their number.
-    pub async fn begin(&self, tenant: &str, name: &[&str], elsewhere: u32) -> Result<Guarded, u32> {
+    pub async fn begin(&self, tenant: &TenantName, name: &[&str], elsewhere: u32) -> Result<Guarded, u32> {
         let Some(markers) = &self.markers else { return Ok(Guarded { _line: None, _suspect: None }) };
         // The parts of one step, such as reading its source and calling its plugin, share their pause.
         let whole = &name[..name.len().min(2)];
@@ -151,15 +152,15 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let started = || CrashGuard::new(Some(folder.path().to_owned()));
         for _ in 0..2 {
-            crash(started().begin("a", &["poll"], 0).await.unwrap());
+            crash(started().begin(&"a".into(), &["poll"], 0).await.unwrap());
         }
         for (crashes, pause) in [(2, 30), (3, 120), (4, 480)] {
             let host = started();
-            assert_eq!(host.begin("a", &["poll"], 0).await.err(), Some(crashes));
+            assert_eq!(host.begin(&"a".into(), &["poll"], 0).await.err(), Some(crashes));
             tokio::time::advance(Duration::from_secs(pause - 1)).await;
-            assert_eq!(host.begin("a", &["poll"], 0).await.err(), Some(crashes));
+            assert_eq!(host.begin(&"a".into(), &["poll"], 0).await.err(), Some(crashes));
             tokio::time::advance(Duration::from_secs(1)).await;
-            crash(host.begin("a", &["poll"], 0).await.unwrap());
+            crash(host.begin(&"a".into(), &["poll"], 0).await.unwrap());
         }
     }
 
@@ -168,17 +169,17 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let started = || CrashGuard::new(Some(folder.path().to_owned()));
         let host = started();
-        crash(host.begin("a", &["bomb"], 0).await.unwrap());
-        crash(host.begin("b", &["innocent"], 0).await.unwrap());
+        crash(host.begin(&"a".into(), &["bomb"], 0).await.unwrap());
+        crash(host.begin(&"b".into(), &["innocent"], 0).await.unwrap());
         let host = started();
-        let bomb = host.begin("a", &["bomb"], 0).await.unwrap();
-        assert!(host.begin("b", &["innocent"], 0).now_or_never().is_none(), "both are suspected");
-        drop(host.begin("b", &["new"], 0).await.unwrap());
+        let bomb = host.begin(&"a".into(), &["bomb"], 0).await.unwrap();
+        assert!(host.begin(&"b".into(), &["innocent"], 0).now_or_never().is_none(), "both are suspected");
+        drop(host.begin(&"b".into(), &["new"], 0).await.unwrap());
         crash(bomb);
         let host = started();
         for _ in 0..3 {
-            assert_eq!(host.begin("a", &["bomb"], 0).await.err(), Some(2));
-            drop(host.begin("b", &["innocent"], 0).await.unwrap());
+            assert_eq!(host.begin(&"a".into(), &["bomb"], 0).await.err(), Some(2));
+            drop(host.begin(&"b".into(), &["innocent"], 0).await.unwrap());
         }
     }
 
@@ -189,23 +190,23 @@ mod tests {
         let host = started();
         let steps = ["slow", "asleep", "asleep too"];
         for step in steps {
-            crash(host.begin("a", &[step], 0).await.unwrap());
+            crash(host.begin(&"a".into(), &[step], 0).await.unwrap());
         }
-        crash(host.begin("b", &["innocent"], 0).await.unwrap());
+        crash(host.begin(&"b".into(), &["innocent"], 0).await.unwrap());
         // `slow` crashes the host after 7 seconds. `innocent` also runs for 7 seconds.
         let mut restarts = 0;
         let died = loop {
             restarts += 1;
             let host = started();
-            let slow = match host.begin("a", &["slow"], 0).await {
+            let slow = match host.begin(&"a".into(), &["slow"], 0).await {
                 Ok(slow) => slow,
                 Err(died) => break died,
             };
             let began = tokio::time::Instant::now();
-            let begin = async |step: &str| host.begin("a", &[step], 0).await;
+            let begin = async |step: &str| host.begin(&"a".into(), &[step], 0).await;
             let others = futures::future::join(begin(steps[1]), begin(steps[2]));
             let innocent = async {
-                let running = host.begin("b", &["innocent"], 0).await.unwrap();
+                let running = host.begin(&"b".into(), &["innocent"], 0).await.unwrap();
                 (running, began.elapsed())
             };
             let both = async { futures::join!(others, innocent) };
@@ -219,16 +220,16 @@ mod tests {
             crash(slow);
         };
         assert_eq!((restarts, died), (4, 4));
-        drop(started().begin("b", &["innocent"], 0).await.unwrap());
+        drop(started().begin(&"b".into(), &["innocent"], 0).await.unwrap());
     }
 
     #[tokio::test]
     async fn crashes_of_other_hosts_count() {
         let folder = tempfile::tempdir().unwrap();
         let started = || CrashGuard::new(Some(folder.path().to_owned()));
-        crash(started().begin("a", &["bomb"], 1).await.unwrap());
+        crash(started().begin(&"a".into(), &["bomb"], 1).await.unwrap());
         let host = started();
-        assert_eq!(host.begin("a", &["bomb"], 1).await.err(), Some(2));
-        assert_eq!(host.begin("a", &["another"], 2).await.err(), Some(2));
+        assert_eq!(host.begin(&"a".into(), &["bomb"], 1).await.err(), Some(2));
+        assert_eq!(host.begin(&"a".into(), &["another"], 2).await.err(), Some(2));
     }
 }

@@ -64,7 +64,7 @@ mod tests {
     #[test]
     fn a_plugin_that_needs_more_is_remembered_for_one_tenant() {
         let small_first = SmallFirst::default();
-        let of = |tenant: &str| PluginUse { tenant: tenant.to_owned(), digest: "d".to_owned() };
+        let of = |tenant: &str| PluginUse { tenant: tenant.into(), digest: "d".to_owned() };
         let usual = Limits::default();
         assert_eq!(small_first.limits(&of("a"), 1 << 20, &usual).unwrap().memory, MEMORY);
         assert!(

@@ -231,7 +231,7 @@ async fn a_component_that_is_known_is_compiled_again_where_nobody_is_to_learn_of
     let compiled = files();
     assert!(runtime.check(&bytes).await.is_ok());
     assert_eq!(files(), compiled);
-    assert!(runtime.check_anew("acme", &bytes).await.is_ok());
+    assert!(runtime.check_anew(&"acme".into(), &bytes).await.is_ok());
     assert_ne!(files(), compiled);
 }
 

@@ -28,7 +28,7 @@ use std::time::{Duration, Instant};
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_policy::{Access, DEFAULT_TENANT, Role, Tenant};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 use parking_lot::Mutex;
 
 use crate::denials::{Denials, Denied};
@@ -168,7 +168,7 @@ impl Gate {
         if registry.key(&principal.key).is_some() && !self.knows_keys() {
             return Err(AppError::unavailable(CUT_OFF, 1));
         }
-        let slot = match principal.tenant.as_deref().and_then(|tenant| registry.tenant(tenant)) {
+        let slot = match principal.tenant.as_ref().and_then(|tenant| registry.tenant(tenant)) {
             Some(tenant) => self.rates.request(tenant).inspect_err(|_| self.denials.count(Denied::Rate))?,
             None => Slot::default(),
         };
@@ -213,7 +213,7 @@ impl Gate {
     /// Returns an error if the tenant wants a reason for each change, and the permit has none.
     pub fn require_reason(&self, permit: &Permit) -> Result<()> {
         if permit.access.reason.is_none()
-            && permit.access.tenant.as_deref().is_some_and(|name| self.wants_reasons(name))
+            && permit.access.tenant.as_ref().is_some_and(|name| self.wants_reasons(name))
         {
             return Err(AppError::invalid(
                 "this change needs a `reason`; a program sends it with --reason, or as the header Inquisitor-Reason",
@@ -223,7 +223,7 @@ impl Gate {
     }
 
     /// Whether each change of a watch or a receiver of this tenant needs a reason.
-    pub fn wants_reasons(&self, tenant: &str) -> bool {
+    pub fn wants_reasons(&self, tenant: &TenantName) -> bool {
         self.conductor.registry().tenant(tenant).is_some_and(|tenant| tenant.policy.requires_reasons)
     }
 
@@ -295,8 +295,8 @@ impl Gate {
     ///
     /// # Errors
     /// [`AppError::NotFound`] if there is no such tenant, or the key belongs to a different tenant.
-    pub fn tenant_of(&self, principal: &Principal, named: Option<&str>) -> Result<String> {
-        let tenant = named.or(principal.sees()).unwrap_or(DEFAULT_TENANT);
+    pub fn tenant_of(&self, principal: &Principal, named: Option<&str>) -> Result<TenantName> {
+        let tenant = named.or(principal.tenant.as_deref()).unwrap_or(DEFAULT_TENANT);
         Ok(principal.tenant(&self.conductor.registry(), tenant)?.name.clone())
     }
 
@@ -311,7 +311,7 @@ impl Gate {
         let holds = match &principal.credential {
             Credential::Key => is_unchanged,
             Credential::Session(name) => {
-                let home = person::home(record.tenant.as_deref());
+                let home = person::home(record.tenant.as_ref());
                 is_unchanged && person::open_session(&self.conductor, home, name).is_some()
             }
             Credential::Token(expires) => now < *expires,
@@ -348,7 +348,7 @@ impl Gate {
         principal: &Principal,
         action: Action,
         resource: &str,
-        tenant: Option<&str>,
+        tenant: Option<&TenantName>,
     ) -> Result<Permit> {
         if let Err(reason) = principal.allowed(action, tenant) {
             // Suggest the last of the action's roles, because it grants the fewest other permissions.
@@ -369,7 +369,7 @@ impl Gate {
         principal: &Principal,
         action: Action,
         resource: &str,
-        tenant: Option<&str>,
+        tenant: Option<&TenantName>,
         reason: String,
         obstacles: Obstacles,
     ) -> AppError {
@@ -392,13 +392,13 @@ impl Gate {
     }
 
     /// Counts a submission against the tenant's rate limit, and fails if the limit is exceeded.
-    pub fn count_submission(&self, tenant: &str) -> Result<()> {
+    pub fn count_submission(&self, tenant: &TenantName) -> Result<()> {
         self.within_rate(Some(tenant), RateLimits::submission)
     }
 
     fn within_rate(
         &self,
-        tenant: Option<&str>,
+        tenant: Option<&TenantName>,
         check: impl Fn(&RateLimits, &Tenant) -> Result<()>,
     ) -> Result<()> {
         let registry = self.conductor.registry();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use inquisitor_conductor::{InquiryFilter, Registry};
 use inquisitor_policy::{Access, KeyRecord, Role, Tenant};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp, WatchId};
 
 use super::action::Action;
 use crate::error::{AppError, Result};
@@ -22,7 +22,7 @@ pub struct Principal {
     /// The key's role.
     pub role: Role,
     /// The key's tenant; `None` if the key is not limited to one tenant.
-    pub tenant: Option<String>,
+    pub tenant: Option<TenantName>,
     /// If the key may only push rows to one manifest of its tenant, the id of that manifest.
     pub push_to: Option<String>,
     /// The ids of the manifests to which the role is limited. If empty, the role holds for the whole tenant.
@@ -91,7 +91,7 @@ impl Principal {
 
     /// Returns this principal as if it belonged to `tenant`. The caller must have checked that it sees that tenant.
     #[must_use]
-    pub fn within(&self, tenant: Option<String>) -> Self {
+    pub fn within(&self, tenant: Option<TenantName>) -> Self {
         Self { tenant, ..self.clone() }
     }
 
@@ -123,28 +123,28 @@ impl Principal {
     }
 
     /// Returns the only tenant that this principal can see, or `None` if it can see all tenants.
-    pub fn sees(&self) -> Option<&str> {
-        self.tenant.as_deref()
+    pub fn sees(&self) -> Option<&TenantName> {
+        self.tenant.as_ref()
     }
 
     /// Returns whether this principal can see the resources of this tenant. If it cannot, responses must
     /// treat those resources as nonexistent.
-    pub fn sees_tenant(&self, tenant: &str) -> bool {
+    pub fn sees_tenant(&self, tenant: &TenantName) -> bool {
         self.sees_of(Some(tenant))
     }
 
     /// Returns whether this principal can see the resources of `tenant`. `None` means resources that belong
     /// to no tenant.
-    pub fn sees_of(&self, tenant: Option<&str>) -> bool {
-        self.tenant.is_none() || self.tenant.as_deref() == tenant
+    pub fn sees_of(&self, tenant: Option<&TenantName>) -> bool {
+        self.tenant.is_none() || self.tenant.as_ref() == tenant
     }
 
     /// Returns whether this principal can see the inquiries of this manifest. If it cannot, responses must
     /// treat those inquiries as nonexistent.
-    pub fn sees_manifest(&self, tenant: &str, manifest_id: &str) -> bool {
-        self.sees_tenant(tenant)
-            && self.push_to.as_deref().is_none_or(|own| own == manifest_id)
-            && self.has_watch(manifest_id)
+    pub fn sees_manifest(&self, watch: &WatchId) -> bool {
+        self.sees_tenant(&watch.tenant)
+            && self.push_to.as_deref().is_none_or(|own| own == watch.id)
+            && self.has_watch(&watch.id)
     }
 
     /// Returns whether the role holds for the manifest with this id, if that belongs to the principal's tenant.
@@ -155,7 +155,8 @@ impl Principal {
     /// Returns the tenant with this name. If the principal cannot see the tenant, the error is the same as
     /// for a tenant that does not exist.
     pub fn tenant<'r>(&self, registry: &'r Registry, name: &str) -> Result<&'r Tenant> {
-        if self.sees_tenant(name) { find_tenant(registry, name) } else { Err(no_tenant(name)) }
+        let name = TenantName::new(name);
+        if self.sees_tenant(&name) { find_tenant(registry, &name) } else { Err(no_tenant(&name)) }
     }
 
     /// Returns whether this principal may perform `action` on the resources that it can see. A refusal is not
@@ -166,7 +167,7 @@ impl Principal {
 
     /// Checks that the principal's role and tenant allow the action. The error gives the reason for a
     /// refusal.
-    pub(super) fn allowed(&self, action: Action, tenant: Option<&str>) -> Result<(), String> {
+    pub(super) fn allowed(&self, action: Action, tenant: Option<&TenantName>) -> Result<(), String> {
         if let Some(manifest) = &self.push_to
             && action != Action::InquiryPush
         {
@@ -183,7 +184,7 @@ impl Principal {
         if self.is_limited() && !action.is_of_watches() {
             return Err(format!("{} takes a role for the whole tenant, and {}", action.name(), self.limit()));
         }
-        let Some(own) = self.tenant.as_deref() else { return Ok(()) };
+        let Some(own) = self.tenant.as_ref() else { return Ok(()) };
         if action.above_tenants() {
             return Err(format!("{} takes a key above tenants, and this one is of `{own}`", action.name()));
         }
@@ -209,13 +210,13 @@ impl Principal {
         &self,
         action: &str,
         resource: &str,
-        tenant: Option<&str>,
+        tenant: Option<&TenantName>,
         reason: Option<&str>,
     ) -> Access {
         Access {
             action: action.to_owned(),
             resource: cut(resource),
-            tenant: tenant.map(cut),
+            tenant: tenant.map(|name| TenantName::new(cut(name))),
             key: Some(self.key.clone()),
             role: Some(self.role),
             request: self.request.clone(),
@@ -233,7 +234,7 @@ pub(super) fn only_pushes(manifest: &str) -> String {
 }
 
 /// The tenant, or [`AppError::NotFound`].
-pub fn find_tenant<'a>(registry: &'a Registry, tenant: &str) -> Result<&'a Tenant> {
+pub fn find_tenant<'a>(registry: &'a Registry, tenant: &TenantName) -> Result<&'a Tenant> {
     registry.tenant(tenant).ok_or_else(|| no_tenant(tenant))
 }
 

@@ -10,6 +10,7 @@ use governor::clock::{Clock as _, DefaultClock};
 use governor::{DefaultDirectRateLimiter, Quota, RateLimiter};
 use inquisitor_conductor::Registry;
 use inquisitor_policy::{Rates, Tenant};
+use inquisitor_values::TenantName;
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::error::{AppError, Result};
@@ -18,7 +19,7 @@ use crate::error::{AppError, Result};
 /// minute.
 #[derive(Default)]
 pub(super) struct RateLimits {
-    tenants: Mutex<HashMap<String, Arc<Limiters>>>,
+    tenants: Mutex<HashMap<TenantName, Arc<Limiters>>>,
 }
 
 /// The limiters of one tenant. They are replaced when its `rates` change.
@@ -95,7 +96,7 @@ impl RateLimits {
         limiters
     }
 
-    fn lock(&self) -> MutexGuard<'_, HashMap<String, Arc<Limiters>>> {
+    fn lock(&self) -> MutexGuard<'_, HashMap<TenantName, Arc<Limiters>>> {
         self.tenants.lock()
     }
 }

@@ -8,12 +8,13 @@ use inquisitor_folder::confine::AllowedBy;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Pulled, Tenant};
 use inquisitor_registry::signer;
+use inquisitor_values::TenantName;
 
 use crate::obstacle::Obstacle;
 
 /// Returns the tenant named `only`, or all tenants if `only` is `None`.
-fn tenants<'r>(registry: &'r Registry, only: Option<&str>) -> impl Iterator<Item = &'r Tenant> {
-    registry.tenants().filter(move |one| only.is_none_or(|only| one.name == only))
+fn tenants<'r>(registry: &'r Registry, only: Option<&TenantName>) -> impl Iterator<Item = &'r Tenant> {
+    registry.tenants().filter(move |one| only.is_none_or(|only| one.name == *only))
 }
 
 fn signer_for(tenant: &Tenant, pulled: Option<&Pulled>) -> Option<String> {
@@ -48,7 +49,7 @@ fn unsigned(plugin: &str, tenant: &Tenant, pulled: Option<&Pulled>) -> Obstacle 
 
 /// Returns the plugin's signers that are named in the policy of `tenant`, or in any tenant's policy if
 /// `tenant` is `None`.
-pub fn known(registry: &Registry, tenant: Option<&str>, pulled: &Pulled) -> Vec<String> {
+pub fn known(registry: &Registry, tenant: Option<&TenantName>, pulled: &Pulled) -> Vec<String> {
     Vec::from_iter(BTreeSet::from_iter(
         tenants(registry, tenant).filter_map(|one| signer_for(one, Some(pulled))),
     ))
@@ -58,16 +59,16 @@ pub fn known(registry: &Registry, tenant: Option<&str>, pulled: &Pulled) -> Vec<
 /// could use the plugin, returns the name of the first tenant and the obstacle in its policy.
 pub fn refusal<'r>(
     registry: &'r Registry,
-    owner: Option<&str>,
+    owner: Option<&TenantName>,
     pulled: Option<&Pulled>,
-) -> Option<(&'r str, Obstacle)> {
+) -> Option<(&'r TenantName, Obstacle)> {
     let is_usable = tenants(registry, owner)
         .any(|one| one.policy.signers.is_empty() || signer_for(one, pulled).is_some());
     if is_usable {
         return None;
     }
     let first = tenants(registry, owner).next()?;
-    Some((first.name.as_str(), unsigned("the plugin", first, pulled)))
+    Some((&first.name, unsigned("the plugin", first, pulled)))
 }
 
 /// Returns the registry origin of each pulled plugin that has this digest and is visible to the tenant.

@@ -27,7 +27,7 @@ pub async fn invite(gate: &Gate, principal: &Principal, new: NewKey) -> Result<S
 /// Returns the code for a link with which a known person chooses a new password. The old password works until then.
 pub async fn renew(gate: &Gate, principal: &Principal, key: &str) -> Result<String> {
     let person = keys::find(gate, principal, key)?;
-    let permit = gate.permit(principal, Action::KeyManage, key, person.tenant.as_deref()).await?;
+    let permit = gate.permit(principal, Action::KeyManage, key, person.tenant.as_ref()).await?;
     if person.push_to.is_some() || !still_good(&person, Timestamp::now()) {
         return Err(AppError::conflict(
             "this key is revoked, or only sends readings; invite the person anew",
@@ -53,7 +53,7 @@ async fn save(gate: &Gate, permit: Permit, key: KeyRecord, renews: bool) -> Resu
     let code = draw_secret();
     let invitation =
         Invitation { access: permit.access().clone(), expires: Timestamp::now() + LASTS, key, renews };
-    let change = Command::save(home(invitation.key.tenant.as_deref()), &hash_secret(&code), &invitation);
+    let change = Command::save(home(invitation.key.tenant.as_ref()), &hash_secret(&code), &invitation);
     gate.commit(permit, change).await?;
     Ok(code)
 }

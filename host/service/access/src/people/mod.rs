@@ -42,7 +42,7 @@ impl Reauthenticated {
 pub fn account(gate: &Gate, key: &str) -> Result<Option<Account>> {
     let registry = gate.conductor.registry();
     let Some(record) = registry.key(key) else { return Ok(None) };
-    Ok(gate.conductor.saved(home(record.tenant.as_deref()), key)?)
+    Ok(gate.conductor.saved(home(record.tenant.as_ref()), key)?)
 }
 
 /// Returns whether any person has an account on this host.
@@ -61,7 +61,7 @@ async fn commit_own(
     let access = Principal::of(person, Credential::Key, request).decision(
         action,
         &person.id,
-        person.tenant.as_deref(),
+        person.tenant.as_ref(),
         None,
     );
     commit_with(gate, access, change).await

@@ -60,8 +60,7 @@ async fn identify(
     }
     for (person, _) in candidates {
         let principal = Principal::of(&person, Credential::Key, request);
-        let refusal =
-            principal.decision(SIGN_IN, &person.id, person.tenant.as_deref(), Some("wrong password"));
+        let refusal = principal.decision(SIGN_IN, &person.id, person.tenant.as_ref(), Some("wrong password"));
         gate.refuse_person(refusal).await;
     }
     Ok(None)
@@ -105,6 +104,6 @@ pub async fn change(gate: &Gate, principal: &Principal, present: &str, new: &str
 }
 
 pub(super) async fn store(gate: &Gate, person: &KeyRecord, account: &Account, request: &str) -> Result<()> {
-    let change = Command::save(home(person.tenant.as_deref()), &person.id, account);
+    let change = Command::save(home(person.tenant.as_ref()), &person.id, account);
     commit_own(gate, person, SET_PASSWORD, request, change).await
 }

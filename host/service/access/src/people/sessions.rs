@@ -33,7 +33,7 @@ pub struct Visit<'a> {
 /// Begins a session, and returns the value of its cookie. If the person has too many, those that would end first are
 /// ended now.
 pub(super) async fn begin(gate: &Gate, person: &KeyRecord, visit: &Visit<'_>) -> Result<String> {
-    let home = home(person.tenant.as_deref());
+    let home = home(person.tenant.as_ref());
     let mut others = stored(gate, person)?;
     others.sort_by_key(|one| std::cmp::Reverse(one.value.expires));
     for old in others.iter().skip(MAX_SESSIONS - 1) {
@@ -52,7 +52,7 @@ pub(super) async fn begin(gate: &Gate, person: &KeyRecord, visit: &Visit<'_>) ->
 
 /// Returns a person's sessions, including those that have expired.
 fn stored(gate: &Gate, person: &KeyRecord) -> Result<Vec<Saved<Session>>> {
-    let mut all = gate.conductor.all_saved::<Session>(Some(home(person.tenant.as_deref())))?;
+    let mut all = gate.conductor.all_saved::<Session>(Some(home(person.tenant.as_ref())))?;
     all.retain(|one| one.value.key == person.id);
     Ok(all)
 }
@@ -61,7 +61,7 @@ fn stored(gate: &Gate, person: &KeyRecord) -> Result<Vec<Saved<Session>>> {
 pub async fn list(gate: &Gate, principal: &Principal, key: &str) -> Result<Vec<Saved<Session>>> {
     let person = keys::find(gate, principal, key)?;
     if key != principal.key {
-        let _permit = gate.permit(principal, Action::KeyRead, key, person.tenant.as_deref()).await?;
+        let _permit = gate.permit(principal, Action::KeyRead, key, person.tenant.as_ref()).await?;
     }
     let mut all = stored(gate, &person)?;
     all.retain(|one| Timestamp::now() < one.value.expires);
@@ -79,8 +79,8 @@ pub async fn end(gate: &Gate, principal: &Principal, key: &str, name: &str) -> R
     if key == principal.key {
         return commit_own(gate, &person, SIGN_OUT, &principal.request, change).await;
     }
-    let _permit = gate.permit(principal, Action::KeyManage, key, person.tenant.as_deref()).await?;
-    let access = principal.decision(SIGN_OUT, key, person.tenant.as_deref(), None);
+    let _permit = gate.permit(principal, Action::KeyManage, key, person.tenant.as_ref()).await?;
+    let access = principal.decision(SIGN_OUT, key, person.tenant.as_ref(), None);
     super::commit_with(gate, access, change).await
 }
 

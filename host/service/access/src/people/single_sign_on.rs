@@ -2,7 +2,7 @@
 
 use inquisitor_journal::{AttemptStore as _, Command};
 use inquisitor_policy::KeyRecord;
-use inquisitor_values::{DataFormat, Digest, TimeSpan, Timestamp};
+use inquisitor_values::{DataFormat, Digest, TenantName, TimeSpan, Timestamp};
 
 use super::sessions::{self, Visit};
 use super::{Reauthenticated, SIGN_IN, commit_own};
@@ -28,7 +28,7 @@ pub fn provider(gate: &Gate) -> Result<&Provider> {
         .ok_or_else(|| AppError::not_found("this host has no single sign-on; set OIDC_ISSUER"))
 }
 
-fn key_id(provider: &Provider, identity: &Identity, tenant: Option<&str>) -> String {
+fn key_id(provider: &Provider, identity: &Identity, tenant: Option<&TenantName>) -> String {
     let digest =
         Digest::of(serde_json::json!([provider.config.issuer, identity.subject, tenant]).to_string());
     format!("sso-{}", &digest[..32])
@@ -46,7 +46,7 @@ async fn person(gate: &Gate, identity: &Identity, request: &str) -> Result<KeyRe
     };
     let now = Timestamp::now();
     let person = KeyRecord {
-        id: key_id(provider, identity, grant.tenant.as_deref()),
+        id: key_id(provider, identity, grant.tenant.as_ref()),
         name: identity.name.clone(),
         secret_hash: hash_secret(&draw_secret()),
         role: grant.role,
@@ -59,7 +59,7 @@ async fn person(gate: &Gate, identity: &Identity, request: &str) -> Result<KeyRe
     };
     if gate.conductor.registry().key(&person.id).is_none() {
         gate.conductor.use_format(DataFormat::V10).await?;
-        gate.propose(Command::save(home(person.tenant.as_deref()), &person.id, &Account::Provider)).await?;
+        gate.propose(Command::save(home(person.tenant.as_ref()), &person.id, &Account::Provider)).await?;
         let create = Command::CreateKey { key: Box::new(person.clone()), at: now };
         let created = commit_own(gate, &person, SIGN_IN, request, create).await;
         gate.conductor.linearize().await?;

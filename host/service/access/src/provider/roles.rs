@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::str::FromStr;
 
 use inquisitor_policy::Role;
+use inquisitor_values::TenantName;
 
 /// What the members of a group may do.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Grant {
     pub(crate) role: Role,
     /// `None` means the whole host.
-    pub(crate) tenant: Option<String>,
+    pub(crate) tenant: Option<TenantName>,
     /// If empty, the role holds for all watches.
     pub(crate) watches: BTreeSet<String>,
 }
@@ -65,7 +66,7 @@ fn entry(text: &str) -> Result<(String, Grant), String> {
     if !watches.is_empty() && !role.can_be_limited() {
         return Err(format!("the role {} cannot be limited to some watches", role.as_str()));
     }
-    Ok((group.to_owned(), Grant { role, tenant: tenant.map(str::to_owned), watches }))
+    Ok((group.to_owned(), Grant { role, tenant: tenant.map(TenantName::from), watches }))
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use inquisitor_journal::saved::{SavedSecret, SecretHolder};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{ReceiverKind, Route};
 use inquisitor_policy::{Bounds, Origin, Tenant};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 
 use crate::queries::plan::from_plan;
 use crate::queries::{receivers, watches};
@@ -33,7 +33,7 @@ use crate::state::App;
 pub(super) async fn admit(
     app: &App,
     principal: &Principal,
-    tenant: &str,
+    tenant: &TenantName,
     plan: &Plan,
     bytes: usize,
 ) -> Result<(Permit, Bounds)> {
@@ -56,7 +56,7 @@ pub async fn admit_bytes(
     app: &App,
     principal: &Principal,
     action: Action,
-    tenant: &str,
+    tenant: &TenantName,
     bytes: usize,
 ) -> Result<()> {
     let registry = app.conductor.registry();
@@ -77,7 +77,7 @@ pub async fn admit_bytes(
 pub(super) async fn review(
     app: &App,
     principal: &Principal,
-    tenant: &str,
+    tenant: &TenantName,
     plan: &Plan,
     bytes: usize,
 ) -> Result<Obstacles> {
@@ -91,7 +91,7 @@ pub(super) async fn review(
 async fn examine(
     app: &App,
     principal: &Principal,
-    tenant: &str,
+    tenant: &TenantName,
     plan: &Plan,
     bytes: usize,
 ) -> Result<(Tenant, Obstacles)> {
@@ -130,7 +130,7 @@ async fn examine(
 /// earlier release has saved the secret without `servers`, it may go only where running watches send it.
 async fn stray_secret(
     app: &App,
-    tenant: &str,
+    tenant: &TenantName,
     plan: &Plan,
     name: &str,
     servers: Option<Vec<String>>,
@@ -159,7 +159,7 @@ pub async fn admit_addresses(
     app: &App,
     principal: &Principal,
     action: Action,
-    tenant: &str,
+    tenant: &TenantName,
     addresses: &[Address],
     grants: bool,
 ) -> Result<Bounds> {

@@ -13,7 +13,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Calibration, SentContent, Substrate};
 use inquisitor_report::certificate;
 use inquisitor_sources::blob_of_tenant;
-use inquisitor_values::Digest;
+use inquisitor_values::{Digest, TenantName};
 use sha2::{Digest as _, Sha256};
 
 /// The content of each file, by its path.
@@ -47,7 +47,11 @@ impl SentFiles {
 
     /// Makes the plan read these files instead of the files on the host. Returns, for each file, the bytes to
     /// store before the plan is submitted, and the file's description for the client.
-    pub(super) fn attach(mut self, plan: &mut Plan, tenant: &str) -> Result<Vec<(Vec<u8>, BroughtFile)>> {
+    pub(super) fn attach(
+        mut self,
+        plan: &mut Plan,
+        tenant: &TenantName,
+    ) -> Result<Vec<(Vec<u8>, BroughtFile)>> {
         let named: BTreeSet<String> =
             plan.sources().flat_map(Substrate::files).map(|file| file.path).collect();
         // A certificate is not stored, because the plan has its numbers and its digest.

@@ -7,7 +7,7 @@ use inquisitor_access::error::Result;
 use inquisitor_access::gate::policy::Address;
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_policy::Origin;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName};
 
 use super::{Draft, Replaces, Validation, admit_addresses};
 use crate::state::App;
@@ -16,7 +16,7 @@ use crate::state::App;
 pub async fn validate(
     app: &Arc<App>,
     principal: &Principal,
-    tenant: &str,
+    tenant: &TenantName,
     draft: Draft,
 ) -> Result<Validation> {
     let narrowed = principal.within(Some(app.gate.tenant_of(principal, Some(tenant))?));

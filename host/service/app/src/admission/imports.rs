@@ -11,7 +11,7 @@ use inquisitor_manifest::plan::{Action as StepAction, Plan};
 use inquisitor_model::format;
 use inquisitor_model::reading::{Observation, Observed, Series};
 use inquisitor_model::units::{check_conversion, check_unit};
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp};
 
 use super::admit_bytes;
 use crate::queries::inquiries;
@@ -24,7 +24,7 @@ const MAX_NAME_BYTES: usize = 255;
 /// A watch that the principal may add readings to.
 pub struct Importer {
     id: InquiryId,
-    tenant: String,
+    tenant: TenantName,
     permit: Permit,
 }
 

@@ -51,7 +51,7 @@ pub async fn start(
 fn check_not_declared(app: &App, procedure: &Procedure) -> Result<()> {
     let directory = app.declared.get();
     let declared = directory.files.values().find(|file| {
-        file.tenant.as_ref() == Some(&procedure.tenant)
+        file.tenant.as_deref() == Some(procedure.tenant.as_str())
             && file.manifest.as_ref() == Some(&procedure.manifest_id)
     });
     let Some(declared) = declared else { return Ok(()) };

@@ -13,7 +13,7 @@ use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_net::Trust;
 use inquisitor_notices::{NamedReceiver, Recipient, send_test};
 use inquisitor_values::text::{MAX_MESSAGE_BYTES, cut};
-use inquisitor_values::{DataFormat, InquiryId, Timestamp};
+use inquisitor_values::{DataFormat, InquiryId, TenantName, Timestamp};
 
 use super::authorize::admit_addresses;
 use crate::queries::{inquiries, receivers};
@@ -25,7 +25,7 @@ use crate::state::App;
 pub async fn save(
     app: &App,
     principal: &Principal,
-    (tenant, name): (&str, &str),
+    (tenant, name): (&TenantName, &str),
     mut named: NamedReceiver,
     expected: Option<&str>,
     grants: bool,
@@ -74,7 +74,7 @@ pub async fn save(
 }
 
 /// Removes a receiver, unless a running watch uses it.
-pub async fn remove(app: &App, principal: &Principal, tenant: &str, name: &str) -> Result<()> {
+pub async fn remove(app: &App, principal: &Principal, tenant: &TenantName, name: &str) -> Result<()> {
     let permit = app.gate.permit(principal, Action::ReceiverManage, name, Some(tenant)).await?;
     let before = receivers::find(app, tenant, name)?;
     check_unused(app, tenant, name).await?;
@@ -104,7 +104,7 @@ fn told(
     save
 }
 
-async fn check_unused(app: &App, tenant: &str, name: &str) -> Result<()> {
+async fn check_unused(app: &App, tenant: &TenantName, name: &str) -> Result<()> {
     let Some(watches) = receivers::users(app, tenant).await?.remove(name) else { return Ok(()) };
     Err(AppError::conflict(format!(
         "`{name}` is told of the alarms of `{}`; choose another receiver there first",
@@ -113,7 +113,12 @@ async fn check_unused(app: &App, tenant: &str, name: &str) -> Result<()> {
 }
 
 /// Sends a test to one of a tenant's receivers.
-pub async fn test_named(app: &App, principal: &Principal, tenant: &str, name: &str) -> Result<TestResults> {
+pub async fn test_named(
+    app: &App,
+    principal: &Principal,
+    tenant: &TenantName,
+    name: &str,
+) -> Result<TestResults> {
     let permit = app.gate.permit(principal, Action::ReceiverTest, name, Some(tenant)).await?;
     let found = receivers::seen(app, principal, tenant).await?.into_iter().find(|one| one.name == name);
     let named = found.ok_or_else(|| receivers::missing(name))?.value;

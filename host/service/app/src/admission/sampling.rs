@@ -20,8 +20,8 @@ use inquisitor_net::Trust;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::MIN_SECRET_BYTES;
 use inquisitor_policy::{Bounds, SECRET_PREFIX};
-use inquisitor_values::Timestamp;
 use inquisitor_values::text::cut;
+use inquisitor_values::{TenantName, Timestamp};
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
@@ -66,7 +66,7 @@ pub struct Contact<'a> {
     /// The user.
     pub principal: &'a Principal,
     /// The tenant of the sensor's watch.
-    pub tenant: &'a str,
+    pub tenant: &'a TenantName,
     /// Whether to add the sensor's address to the tenant's policy if the policy does not allow it yet.
     pub grants: bool,
 }
@@ -153,7 +153,7 @@ impl Contact<'_> {
         let listening =
             listening.map_err(|_| unreachable("the broker does not answer"))?.map_err(unreachable)?;
         let conductor = self.app.conductor.clone();
-        let tenant = self.tenant.to_owned();
+        let tenant = self.tenant.clone();
         self.app.previews.start(self.tenant, async move {
             let keeping = async {
                 while let Some((topic, body)) = messages.recv().await {

@@ -14,7 +14,7 @@ use inquisitor_journal::{Applied, AttemptStore as _, Command, LineageStore as _}
 use inquisitor_manifest::spec::InputValue;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
 use inquisitor_policy::Origin;
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, Timestamp, WatchId};
 
 use super::authorize::{admit, review};
 use super::succession::{Replaces, succession};
@@ -75,7 +75,7 @@ pub fn submit<'a>(
             return repeat(app, earlier, &files, &inputs).await;
         }
         let (permit, bounds) = admit(app, principal, &tenant, &plan, bytes).await?;
-        let succession = succession(app, &tenant, &plan, replaces).await?;
+        let succession = succession(app, &WatchId::new(&tenant, &plan.manifest_id), &plan, replaces).await?;
         // The history of a declared file is kept where the file comes from.
         if matches!(succession, Some(Succession::Takeover(_))) && !matches!(origin, Origin::Declared { .. }) {
             app.gate.require_reason(&permit)?;
@@ -208,7 +208,7 @@ async fn current_summary(app: &App, id: &InquiryId) -> Result<InquirySummary> {
 pub fn running_namesake(app: &App, validation: &Validation) -> Result<Option<InquiryId>> {
     match &validation.validated.plan {
         Some(plan) if plan.is_continuous() => {
-            Ok(app.conductor.running_of(&validation.tenant, &plan.manifest_id)?)
+            Ok(app.conductor.running_of(&WatchId::new(&validation.tenant, &plan.manifest_id))?)
         }
         _ => Ok(None),
     }

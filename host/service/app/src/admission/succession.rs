@@ -8,7 +8,7 @@ use inquisitor_journal::lineage::{Succession, Takeover};
 use inquisitor_journal::{AttemptStore as _, JournalError};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
-use inquisitor_values::{DataFormat, InquiryId};
+use inquisitor_values::{DataFormat, InquiryId, WatchId};
 
 use crate::queries::inquiries::missing;
 use crate::queries::plan::from_plan;
@@ -36,18 +36,18 @@ pub enum Replaces {
 
 pub(super) async fn succession(
     app: &App,
-    tenant: &str,
+    watch: &WatchId,
     plan: &Plan,
     replaces: Replaces,
 ) -> Result<Option<Succession>> {
     let predecessor = match replaces {
         Replaces::Nothing => {
-            refuse_twin(app, tenant, plan).await?;
-            return resumption(app, tenant, plan).await;
+            refuse_twin(app, watch, plan).await?;
+            return resumption(app, watch, plan).await;
         }
         Replaces::Inquiry(inquiry) => inquiry,
         Replaces::Running { expected } => {
-            let running = running(app, tenant, plan).await?;
+            let running = running(app, watch, plan).await?;
             if expected.is_some_and(|expected| expected != running) {
                 return Err(AppError::Outdated(format!(
                     "the running inquiry is now {running}; read its manifest, and make the change again"
@@ -67,13 +67,13 @@ async fn changes_since(app: &App, predecessor: InquiryId, plan: &Plan) -> Result
 }
 
 /// Returns `None` if the watch is new, or if another inquiry with its id goes on running.
-async fn resumption(app: &App, tenant: &str, plan: &Plan) -> Result<Option<Succession>> {
+async fn resumption(app: &App, watch: &WatchId, plan: &Plan) -> Result<Option<Succession>> {
     if !plan.is_continuous() {
         return Ok(None);
     }
     // Another member may have accepted or cancelled the last inquiry a moment ago.
     app.conductor.linearize().await?;
-    let running = app.conductor.all_running_of(tenant, &plan.manifest_id, MAX_RUNNING)?;
+    let running = app.conductor.all_running_of(watch, MAX_RUNNING)?;
     for id in &running {
         if app.conductor.summary(id).await?.is_some_and(|one| one.cancel_requested.is_none()) {
             return Ok(None);
@@ -88,7 +88,7 @@ async fn resumption(app: &App, tenant: &str, plan: &Plan) -> Result<Option<Succe
             )));
         }
     }
-    let Some(last) = app.conductor.last_of_watch(tenant, &plan.manifest_id).await? else { return Ok(None) };
+    let Some(last) = app.conductor.last_of_watch(watch).await? else { return Ok(None) };
     match app.conductor.use_format(DataFormat::V11).await {
         // A watch must be able to start during a rolling upgrade.
         Err(JournalError::TooEarly(why)) => {
@@ -114,9 +114,9 @@ pub async fn until_ended(app: &App, id: &InquiryId, timeout: Duration) -> bool {
     ended.await.is_ok()
 }
 
-async fn refuse_twin(app: &App, tenant: &str, plan: &Plan) -> Result<()> {
+async fn refuse_twin(app: &App, watch: &WatchId, plan: &Plan) -> Result<()> {
     if plan.monitoring.is_some()
-        && let Some(inquiry) = app.conductor.running_of(tenant, &plan.manifest_id)?
+        && let Some(inquiry) = app.conductor.running_of(watch)?
         && app.conductor.summary(&inquiry).await?.is_some_and(|summary| summary.cancel_requested.is_none())
     {
         return Err(AppError::conflict(format!(
@@ -127,7 +127,7 @@ async fn refuse_twin(app: &App, tenant: &str, plan: &Plan) -> Result<()> {
     Ok(())
 }
 
-async fn running(app: &App, tenant: &str, plan: &Plan) -> Result<InquiryId> {
+async fn running(app: &App, watch: &WatchId, plan: &Plan) -> Result<InquiryId> {
     if !plan.is_continuous() {
         return Err(AppError::conflict(
             "only a continuous inquiry can take over, and no instrument of this one has a probeInterval",
@@ -135,7 +135,7 @@ async fn running(app: &App, tenant: &str, plan: &Plan) -> Result<InquiryId> {
     }
     // Catch up with the cluster first, because another member may have accepted the predecessor a moment ago.
     app.conductor.linearize().await?;
-    let Some(inquiry) = app.conductor.running_of(tenant, &plan.manifest_id)? else {
+    let Some(inquiry) = app.conductor.running_of(watch)? else {
         return Err(AppError::conflict(format!(
             "no inquiry with the manifest id `{}` is running, so there is nothing to replace; keep the `id` of the running manifest, or \
              submit this one without --replace",

@@ -12,6 +12,7 @@ use inquisitor_api_types::inquiries::BroughtFile;
 use inquisitor_folder::confine::readable_files;
 use inquisitor_manifest::spec::Calibration;
 use inquisitor_manifest::{Code, Validated, parse_bytes, validate_parsed};
+use inquisitor_values::TenantName;
 
 use super::files::SentFiles;
 use super::inputs::Inputs;
@@ -56,7 +57,7 @@ impl Draft {
 /// A manifest that was parsed and compiled. It has a plan unless it has mistakes.
 pub struct Validation {
     /// The tenant that its inquiry would belong to.
-    pub tenant: String,
+    pub tenant: TenantName,
     /// The manifest, its diagnostics and its plan.
     pub validated: Validated,
     /// For each file that came with the manifest: the bytes to store, and the file's description for the
@@ -136,19 +137,19 @@ pub fn validate<'a>(
 /// Returns whether compiling the manifest may block a thread. Regular expressions can be slow, including
 /// those in the schemas of uploaded plugins. A file pattern or a certificate may also need the disk.
 fn may_be_slow(app: &App, principal: &Principal, text: &[u8]) -> bool {
-    let sees = |owner: Option<&str>| owner.is_none_or(|owner| principal.sees_tenant(owner));
+    let sees = |owner: Option<&TenantName>| owner.is_none_or(|owner| principal.sees_tenant(owner));
     text.len() > LARGE_MANIFEST
         || text.windows(7).any(|word| word == b"matches" || word == b"pattern")
         || text.windows(11).any(|word| word == b"calibration")
         || text.iter().any(|byte| b"*?".contains(byte))
-        || app.conductor.registry().plugins().any(|plugin| sees(plugin.tenant.as_deref()))
+        || app.conductor.registry().plugins().any(|plugin| sees(plugin.tenant.as_ref()))
 }
 
 /// Compiles the manifest with the plugins that its tenant can see. Returns the tenant's name and the result.
 ///
 /// If the client sent files from the folder of a file pattern, the pattern is matched against these files.
 /// Otherwise it is matched against the files on the host that the tenant may read.
-fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(String, Validated)> {
+fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(TenantName, Validated)> {
     let parsed = parse_bytes(draft.declared.as_deref().unwrap_or(FILE), &draft.text);
     let parsed = draft.inputs.give_to(parsed);
     let named = parsed.manifest.as_ref().and_then(|manifest| manifest.tenant.as_deref());
@@ -171,7 +172,7 @@ fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(String, V
 
 /// Returns the name of a plugin that the manifest needs but that this member has not loaded yet, because the
 /// plugin was uploaded through another member.
-fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<String> {
+fn not_loaded_yet(app: &App, tenant: &TenantName, validated: &Validated) -> Option<String> {
     let lacks = [Code::PluginNotInstalled, Code::PluginVersionNotInstalled];
     if !lacks.into_iter().any(|code| validated.diagnostics.has(code)) {
         return None;
@@ -179,7 +180,7 @@ fn not_loaded_yet(app: &App, tenant: &str, validated: &Validated) -> Option<Stri
     let registry = app.conductor.registry();
     let installed = app.plugins.catalogue.installed();
     let mut lacking = registry.plugins().filter(|record| {
-        record.tenant.as_deref().is_none_or(|owner| owner == tenant)
+        record.tenant.as_ref().is_none_or(|owner| owner == tenant)
             && validated.names_plugin(&record.name)
             && !installed.iter().any(|one| one.plugin.digest() == record.digest.as_str())
     });

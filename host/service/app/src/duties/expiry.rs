@@ -8,7 +8,7 @@ use inquisitor_access::people::invitations;
 use inquisitor_access::saved::Session;
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_journal::{Command, Journal as _};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 
 use crate::queries::inquiries;
 use crate::queries::plan::from_plan;
@@ -82,7 +82,7 @@ pub(crate) async fn encrypt_secrets(app: &App) {
 
 /// Returns the saved secrets that the tenant's running inquiries use, or `None` if there are too many running
 /// inquiries to list.
-async fn secrets_in_use(app: &App, tenant: &str) -> Result<Option<BTreeSet<String>>> {
+async fn secrets_in_use(app: &App, tenant: &TenantName) -> Result<Option<BTreeSet<String>>> {
     let (running, is_cut) = inquiries::running_of(app, Some(tenant)).await?;
     let mut used = BTreeSet::new();
     for inquiry in running {

@@ -11,7 +11,7 @@ use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_manifest::show_duration as duration;
 use inquisitor_policy::Retention;
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, TimeSpan, Timestamp};
 
 use crate::state::App;
 
@@ -109,7 +109,11 @@ async fn remove_expired(app: &App, is_trusted: bool, run: &mut Run) {
             (retention.inquiries, retention.readings) = (None, None);
         }
         if let Err(error) = remove_of(app, tenant, retention, run).await {
-            tracing::warn!(tenant, problem = error.detail(), "old inquiries could not be removed");
+            tracing::warn!(
+                tenant = tenant.as_str(),
+                problem = error.detail(),
+                "old inquiries could not be removed"
+            );
         }
     }
 }
@@ -117,7 +121,7 @@ async fn remove_expired(app: &App, is_trusted: bool, run: &mut Run) {
 /// Removes the old readings that belong to no period.
 async fn remove_series(app: &App) -> Result<u64> {
     let registry = app.conductor.registry();
-    let expired = |(inquiry, tenant, oldest): (InquiryId, String, Timestamp)| {
+    let expired = |(inquiry, tenant, oldest): (InquiryId, TenantName, Timestamp)| {
         let retention = registry
             .tenant(&tenant)
             .map(|own| own.policy.retention)
@@ -133,7 +137,7 @@ async fn remove_series(app: &App) -> Result<u64> {
     propose_all(app, commands.into_iter()).await
 }
 
-async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run) -> Result<()> {
+async fn remove_of(app: &App, tenant: &TenantName, retention: Retention, run: &mut Run) -> Result<()> {
     if retention == Retention::default() {
         return Ok(());
     }
@@ -144,7 +148,12 @@ async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run)
     let command = |inquiry| Command::RemoveInquiry { inquiry, rule: rule(retention), at: Timestamp::now() };
     let removed = propose_all(app, expired.into_iter().map(command)).await?;
     if removed > 0 {
-        tracing::info!(tenant, removed, rule = rule(retention), "old inquiries were removed");
+        tracing::info!(
+            tenant = tenant.as_str(),
+            removed,
+            rule = rule(retention),
+            "old inquiries were removed"
+        );
     }
     let rules = [("inquiries", retention.inquiries, false), ("readings", retention.readings, true)];
     for (name, period, only_readings) in rules {
@@ -172,7 +181,7 @@ async fn remove_of(app: &App, tenant: &str, retention: Retention, run: &mut Run)
     let command = |inquiry| Command::RemoveReadings { inquiry, rule: rule.clone(), at: Timestamp::now() };
     let removed = propose_all(app, old.into_iter().map(command)).await?;
     if removed > 0 {
-        tracing::info!(tenant, removed, rule, "readings of old inquiries were removed");
+        tracing::info!(tenant = tenant.as_str(), removed, rule, "readings of old inquiries were removed");
     }
     Ok(())
 }

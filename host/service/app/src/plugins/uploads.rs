@@ -11,6 +11,7 @@ use std::sync::{Arc, Weak};
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_api_types::plugins::Plugin;
 use inquisitor_resources::shares::{Share, Shares};
+use inquisitor_values::TenantName;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::OwnedMutexGuard;
 
@@ -30,7 +31,7 @@ pub struct UploadRecord {
     /// Its id.
     pub id: String,
     /// The tenant that gets the plugin, or `None` for all tenants.
-    pub tenant: Option<String>,
+    pub tenant: Option<TenantName>,
     /// SHA-256 of the component.
     pub digest: String,
     /// Size of the component in bytes.
@@ -70,8 +71,8 @@ impl Uploads {
     ///
     /// # Errors
     /// [`AppError::LimitReached`] if too many uploads are in progress.
-    pub fn slot(&self, tenant: Option<&str>) -> Result<Share> {
-        let slot = self.slots.take(tenant, 1, "uploads under way");
+    pub fn slot(&self, tenant: Option<&TenantName>) -> Result<Share> {
+        let slot = self.slots.take(tenant.map(TenantName::as_str), 1, "uploads under way");
         slot.map_err(|full| AppError::limit_reached(full.to_string(), RETRY_AFTER))
     }
 
@@ -94,7 +95,7 @@ impl Uploads {
     }
 
     /// Records an upload whose component has arrived, and returns the upload's id.
-    pub fn begin(&self, tenant: Option<String>, digest: String, size: u64) -> String {
+    pub fn begin(&self, tenant: Option<TenantName>, digest: String, size: u64) -> String {
         let id = uuid::Uuid::now_v7().to_string();
         let upload = UploadRecord { id: id.clone(), tenant, digest, size, result: None };
         let mut kept = self.kept();

@@ -6,11 +6,12 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::Registry;
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_runtime::{Capability, Quantity};
+use inquisitor_values::TenantName;
 
 /// Describes an installed plugin. For a plugin that ships with the host, this function may read the file's
 /// size from disk, so do not call it on an async thread. `sees` is the tenant whose policy provides the names
 /// of the signers.
-pub fn describe(installed: &Installed, registry: &Registry, sees: Option<&str>) -> Plugin {
+pub fn describe(installed: &Installed, registry: &Registry, sees: Option<&TenantName>) -> Plugin {
     let description = installed.plugin.description();
     let (source, tenant, size, uploaded, by) = match &installed.source {
         Source::BuiltIn(built_in) => {
@@ -33,7 +34,7 @@ pub fn describe(installed: &Installed, registry: &Registry, sees: Option<&str>) 
     Plugin {
         reference: pulled.map(|pulled| format!("{}@{}", pulled.reference, pulled.manifest)),
         signers: pulled
-            .map(|pulled| signers::known(registry, sees.or(tenant.as_deref()), pulled))
+            .map(|pulled| signers::known(registry, sees.or(tenant.as_ref()), pulled))
             .unwrap_or_default(),
         outdated: Vec::new(),
         name: description.name.clone(),
@@ -44,7 +45,7 @@ pub fn describe(installed: &Installed, registry: &Registry, sees: Option<&str>) 
         quantities: description.quantities.iter().map(quantity).collect(),
         capabilities: description.capabilities.iter().map(capability).collect(),
         source,
-        tenant,
+        tenant: tenant.map(String::from),
         size,
         uploaded,
         uploaded_by: by,

@@ -8,6 +8,7 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::AlarmFilter;
 use inquisitor_journal::lineage::{Receipt, StoredAlarm};
 use inquisitor_notices::{Failure, Outage, ending_edit};
+use inquisitor_values::TenantName;
 
 use super::{inquiries, page};
 use crate::state::App;
@@ -59,10 +60,11 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         inquiries::readable(app, principal, &id).await?;
         inquiry = Some(id);
     }
-    if query.tenant.as_deref().is_some_and(|asked| !principal.sees_tenant(asked)) {
+    let asked = query.tenant.map(TenantName::from);
+    if asked.as_ref().is_some_and(|asked| !principal.sees_tenant(asked)) {
         return Ok(Page { items: Vec::new(), next: None });
     }
-    let tenant = query.tenant.or_else(|| principal.tenant.clone());
+    let tenant = asked.or_else(|| principal.tenant.clone());
     let filter =
         AlarmFilter { tenant, manifests: principal.watches.clone(), inquiry, all: query.all == Some(true) };
     let page = app.conductor.alarms(filter, before, limit).await?;
@@ -105,14 +107,12 @@ pub async fn look_up(
     id: &str,
 ) -> Result<(StoredAlarm, Permit)> {
     let found = id.parse().ok().map(|id| app.conductor.alarm(id)).transpose()?.flatten();
-    let stored = found
-        .filter(|stored| principal.sees_manifest(&stored.tenant, &stored.manifest_id))
-        .ok_or_else(|| {
-            AppError::not_found(format!(
-                "there is no alarm {}; `inquisitor alarm list` shows the ids",
-                shortened(id)
-            ))
-        })?;
+    let stored = found.filter(|stored| principal.sees_manifest(&stored.watch())).ok_or_else(|| {
+        AppError::not_found(format!(
+            "there is no alarm {}; `inquisitor alarm list` shows the ids",
+            shortened(id)
+        ))
+    })?;
     let permit = app.gate.permit(principal, action, id, Some(&stored.tenant)).await?;
     Ok((stored, permit))
 }

@@ -69,7 +69,7 @@ enum Content<'a> {
 }
 
 async fn write(app: &App, principal: &Principal, content: Content<'_>) -> Result<File> {
-    let _memory = app.budgets.reading.wait(principal.sees(), MEMORY).await;
+    let _memory = app.budgets.reading.wait(principal.tenant.as_deref(), MEMORY).await;
     let failed = |error| export_error(ArchiveError::Io(error).into());
     let mut file = tempfile::tempfile().map_err(failed)?;
     let output = Box::new(BufWriter::with_capacity(BUFFER, LeavingRoom(file.try_clone().map_err(failed)?)));

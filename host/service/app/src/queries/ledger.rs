@@ -12,7 +12,7 @@ use inquisitor_api_types::page::Page;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::JournalError;
 use inquisitor_ledger::{Checkpoint, Hash, SignedCheckpoint, TlogProof, export_checkpoint_line, leaf_hash};
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName};
 use serde::Deserialize;
 
 use super::page;
@@ -88,7 +88,7 @@ struct Whose {
 
 #[derive(Deserialize)]
 struct WhoseBody {
-    tenant: Option<String>,
+    tenant: Option<TenantName>,
 }
 
 impl<'a> Owners<'a> {
@@ -112,16 +112,16 @@ impl<'a> Owners<'a> {
         // Use the tenant in the entry's body only if the entry is not about an inquiry. An entry about an
         // inquiry belongs to that inquiry's tenant, even if a key of another tenant caused it.
         if whose.inquiry.is_empty() {
-            return Ok(!principal.is_limited() && whose.body.tenant.as_deref() == Some(own));
+            return Ok(!principal.is_limited() && whose.body.tenant.as_ref() == Some(own));
         }
         if let Some(known) = self.known.get(&whose.inquiry) {
             return Ok(*known);
         }
         let id = InquiryId::new(&whose.inquiry);
         let is_own = match self.app.conductor.summary(&id).await? {
-            Some(summary) => principal.sees_manifest(&summary.tenant, &summary.manifest_id),
+            Some(summary) => principal.sees_manifest(&summary.watch()),
             None if principal.is_limited() => false,
-            None => self.app.conductor.removed(&id).await?.is_some_and(|removed| removed.tenant == own),
+            None => self.app.conductor.removed(&id).await?.is_some_and(|removed| removed.tenant == *own),
         };
         self.known.insert(whose.inquiry, is_own);
         Ok(is_own)

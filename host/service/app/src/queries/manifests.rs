@@ -5,6 +5,7 @@ use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::manifests::{DeclaredManifest, DeclaredManifests, ListQuery};
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::time::Rfc3339;
+use inquisitor_values::TenantName;
 
 use super::page;
 use crate::state::App;
@@ -19,7 +20,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         .files
         .values()
         .filter(|one| after.as_ref().is_none_or(|after| one.file > *after))
-        .filter(|one| principal.sees_of(one.tenant.as_deref()))
+        .filter(|one| is_visible(principal, one))
         .filter(|one| query.state.is_none_or(|state| one.state == state))
         .collect();
     let Page { items, next } = page::of(&found, limit, |&one| one.clone(), |one| hex::encode(&one.file));
@@ -31,6 +32,10 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         read: directory.read_at.map(Rfc3339),
         problem: directory.problem.clone(),
     })
+}
+
+fn is_visible(principal: &Principal, declaration: &DeclaredManifest) -> bool {
+    principal.sees_of(declaration.tenant.as_deref().map(TenantName::from).as_ref())
 }
 
 /// Decodes a cursor to the name of the previous page's last file. The name is hex-encoded, so that nobody
@@ -46,7 +51,7 @@ pub async fn show(app: &App, principal: &Principal, file: &str) -> Result<Declar
     // The name is only looked up among the files that were already read. It is never used as a file system
     // path.
     let directory = app.declared.get();
-    match directory.files.get(file).filter(|declaration| principal.sees_of(declaration.tenant.as_deref())) {
+    match directory.files.get(file).filter(|declaration| is_visible(principal, declaration)) {
         Some(declaration) => Ok(declaration.clone()),
         None => Err(AppError::not_found(format!("no file `{}` is declared", shortened(file)))),
     }

@@ -8,7 +8,7 @@ use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::plugins::{Outdated, Plugin};
 use inquisitor_conductor::{Summary, SummaryStage};
 use inquisitor_manifest::plan::{Action as StepAction, Plan};
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{TenantName, TimeSpan};
 use semver::Version;
 
 use super::plan::from_plan;
@@ -107,7 +107,8 @@ pub async fn outdated(app: &App, principal: &Principal, plugin: &Plugin) -> Resu
     if !principal.may(Action::InquiryRead) {
         return Ok(found);
     }
-    let mut running = watches::running(app, principal.sees().or(plugin.tenant.as_deref())).await?;
+    let owner = plugin.tenant.as_deref().map(TenantName::from);
+    let mut running = watches::running(app, principal.sees().or(owner.as_ref())).await?;
     running.retain(|watch| principal.has_watch(&watch.manifest_id));
     for Summary { id, name, .. } in running {
         let mut used = from_plan(app, &id, |plan| plan.instruments).await?.unwrap_or_default().into_values();

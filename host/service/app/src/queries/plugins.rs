@@ -11,7 +11,7 @@ use inquisitor_executor::catalogue::{Installed, Source, read_component};
 use inquisitor_journal::AttemptStore as _;
 use inquisitor_manifest::{Catalogue as _, PluginReference};
 use inquisitor_report::changes::release_of;
-use inquisitor_values::Digest;
+use inquisitor_values::{Digest, TenantName};
 
 use super::{page, plugin_use};
 use crate::plugins::{LOAD_TIMEOUT, describe};
@@ -33,7 +33,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     let page = off_thread(move || {
         let mut found: Vec<(Position, &Installed)> = installed
             .iter()
-            .filter(|one| is_visible(one, sees.as_deref()) && is_named(one, query.name.as_deref()))
+            .filter(|one| is_visible(one, sees.as_ref()) && is_named(one, query.name.as_deref()))
             .map(|one| (position(one), one))
             .filter(|(position, _)| after.as_ref().is_none_or(|after| position > after))
             .collect();
@@ -41,7 +41,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         let Page { items, next } = page::of(
             &found,
             limit,
-            |(_, one)| describe(one, &registry, sees.as_deref()),
+            |(_, one)| describe(one, &registry, sees.as_ref()),
             |(position, _)| cursor_of(position),
         );
         PluginPage { items, next, loading }
@@ -61,21 +61,21 @@ pub async fn all(app: &App, principal: &Principal) -> Result<(Vec<Plugin>, Vec<S
     let registry = app.conductor.registry();
     let sees = principal.tenant.clone();
     Ok((
-        off_thread(move || installed.iter().map(|one| describe(one, &registry, sees.as_deref())).collect())
+        off_thread(move || installed.iter().map(|one| describe(one, &registry, sees.as_ref())).collect())
             .await?,
         loading,
     ))
 }
 
 /// Returns the tenant that a request names, or else the principal's own tenant. `None` means all tenants.
-pub fn scope(app: &App, principal: &Principal, asked: Option<&str>) -> Result<Option<String>> {
+pub fn scope(app: &App, principal: &Principal, asked: Option<&str>) -> Result<Option<TenantName>> {
     match asked {
-        None => Ok(principal.sees().map(str::to_owned)),
+        None => Ok(principal.tenant.clone()),
         Some(_) => app.gate.tenant_of(principal, asked).map(Some),
     }
 }
 
-fn is_visible(installed: &Installed, sees: Option<&str>) -> bool {
+fn is_visible(installed: &Installed, sees: Option<&TenantName>) -> bool {
     match &installed.source {
         Source::BuiltIn(_) | Source::File(_) | Source::Uploaded { tenant: None, .. } => true,
         Source::Uploaded { tenant: Some(owner), .. } => sees.is_none_or(|sees| sees == owner),
@@ -89,7 +89,7 @@ fn is_named(installed: &Installed, name: Option<&str>) -> bool {
 
 /// The sort key of the list: name, version, digest and tenant. The tenant is needed because two tenants may
 /// upload the same component.
-type Position = (String, String, String, Option<String>);
+type Position = (String, String, String, Option<TenantName>);
 
 fn position(installed: &Installed) -> Position {
     let description = installed.plugin.description();
@@ -122,7 +122,7 @@ pub async fn details(
     let details = off_thread(move || {
         let description = installed.plugin.description();
         PluginDetails {
-            plugin: describe(&installed, &registry, sees.as_deref()),
+            plugin: describe(&installed, &registry, sees.as_ref()),
             parameters: description.parameters_schema.clone(),
             step_parameters: description.step_parameters_schema.clone(),
             calibrates: description.lifecycle.calibrate,
@@ -148,12 +148,12 @@ pub async fn readable(
         .map(drop)?;
     let name = reference.split('@').next();
     app.plugins.load_on_demand(|unloaded| Some(unloaded) == name, LOAD_TIMEOUT).await?;
-    find(app, reference, sees.as_deref())
+    find(app, reference, sees.as_ref())
 }
 
 /// Finds the plugin with this digest or name. A name is resolved as it would be in a manifest of the tenant
 /// `sees`.
-pub(crate) fn find(app: &App, reference: &str, sees: Option<&str>) -> Result<Installed> {
+pub(crate) fn find(app: &App, reference: &str, sees: Option<&TenantName>) -> Result<Installed> {
     let missing = |message: String| AppError::not_found(message);
     let digest = match digest_of(reference) {
         Some(digest) => digest.to_owned(),
@@ -215,7 +215,7 @@ pub fn newly_installed<'a>(
     Box::pin(async move {
         let registry = app.conductor.registry();
         let sees = principal.tenant.clone();
-        let plugin = off_thread(move || describe(&installed, &registry, sees.as_deref())).await?;
+        let plugin = off_thread(move || describe(&installed, &registry, sees.as_ref())).await?;
         Ok(Plugin { outdated: plugin_use::outdated(app, principal, &plugin).await?, ..plugin })
     })
 }

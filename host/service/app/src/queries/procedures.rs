@@ -14,7 +14,7 @@ use inquisitor_conductor::{InquiryFilter, Summary};
 use inquisitor_journal::AttemptStore as _;
 use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_manifest::parse_bytes;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp, WatchId};
 
 use super::inquiries;
 use super::plan::from_plan;
@@ -31,7 +31,7 @@ const MAX_EARLIER: usize = 200;
 /// A procedure in the list of procedures.
 pub struct Listed {
     /// The tenant that owns its inquiries.
-    pub tenant: String,
+    pub tenant: TenantName,
     /// The manifest's id.
     pub manifest_id: String,
     /// The manifest's name.
@@ -46,12 +46,7 @@ pub struct Listed {
 pub async fn list(app: &App, principal: &Principal) -> Result<Vec<Listed>> {
     app.gate.require(principal, Action::InquiryRead).await?;
     let mut found = BTreeMap::new();
-    for procedure in app
-        .declared
-        .get()
-        .procedures
-        .iter()
-        .filter(|one| principal.sees_manifest(&one.tenant, &one.manifest_id))
+    for procedure in app.declared.get().procedures.iter().filter(|one| principal.sees_manifest(&one.watch()))
     {
         let Procedure { tenant, manifest_id, name, source, .. } = procedure.as_ref();
         let Source::Declared { file } = source else { continue };
@@ -62,14 +57,14 @@ pub async fn list(app: &App, principal: &Principal) -> Result<Vec<Listed>> {
             file: Some(file.clone()),
             last_run: None,
         };
-        found.insert((tenant.clone(), manifest_id.clone()), listed);
+        found.insert(procedure.watch(), listed);
     }
     let room = found.len() + MAX_EARLIER;
     let filter = principal.filter();
     let mut seen = BTreeSet::new();
     let mut plans_read = 0;
     for inquiry in search(app, &filter, usize::MAX).await?.0 {
-        let key = (inquiry.tenant.clone(), inquiry.manifest_id.clone());
+        let key = inquiry.watch();
         if !seen.insert(key.clone()) {
             continue;
         }
@@ -112,7 +107,11 @@ pub async fn find(
     if let Some(declared) = declared {
         return Ok(declared.clone());
     }
-    let latest = search(app, &of_manifest(&tenant, manifest_id), 1).await?.0.pop().ok_or_else(missing)?;
+    let latest = search(app, &of_manifest(WatchId::new(&tenant, manifest_id)), 1)
+        .await?
+        .0
+        .pop()
+        .ok_or_else(missing)?;
     if !is_procedure(app, &latest).await? {
         return Err(missing());
     }
@@ -131,12 +130,8 @@ async fn is_procedure(app: &App, inquiry: &Summary) -> Result<bool> {
     Ok(from_plan(app, &inquiry.id, |plan| plan.is_procedure()).await? == Some(true))
 }
 
-pub(super) fn of_manifest(tenant: &str, manifest_id: &str) -> InquiryFilter {
-    InquiryFilter {
-        tenant: Some(tenant.to_owned()),
-        manifest: Some(manifest_id.to_owned()),
-        ..InquiryFilter::default()
-    }
+pub(super) fn of_manifest(watch: WatchId) -> InquiryFilter {
+    InquiryFilter { tenant: Some(watch.tenant), manifest: Some(watch.id), ..InquiryFilter::default() }
 }
 
 /// Returns at most `limit` inquiries that pass the filter, newest first. The flag is true if older inquiries
@@ -178,7 +173,7 @@ pub async fn other_runs(
     shown: &str,
 ) -> Result<Vec<InquirySummary>> {
     let mut others = Vec::new();
-    for id in app.conductor.all_running_of(&procedure.tenant, &procedure.manifest_id, MAX_OTHERS)? {
+    for id in app.conductor.all_running_of(&procedure.watch(), MAX_OTHERS)? {
         if id.as_str() != shown {
             others.push(inquiries::summary(inquiries::readable(app, principal, &id).await?));
         }

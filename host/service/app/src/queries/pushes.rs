@@ -8,9 +8,9 @@ use inquisitor_journal::{AttemptStore as _, LineageStore as _, Route};
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Parameters, Substrate};
-use inquisitor_sources::{Router, WatchName};
+use inquisitor_sources::Router;
 use inquisitor_substrate::message::{Decoder, ExpectedUnit};
-use inquisitor_values::{DataFormat, InquiryId, Timestamp};
+use inquisitor_values::{DataFormat, InquiryId, TenantName, Timestamp, WatchId};
 
 use super::inquiries;
 use super::plan::from_plan;
@@ -52,8 +52,8 @@ impl PushTarget {
     }
 
     /// Keeps the body of a push among the recent messages of its watch.
-    pub fn note(&self, app: &App, tenant: &str, body: &[u8], received: Timestamp) {
-        let watch = WatchName { tenant: tenant.to_owned(), manifest_id: self.source.manifest_id.clone() };
+    pub fn note(&self, app: &App, tenant: &TenantName, body: &[u8], received: Timestamp) {
+        let watch = WatchId::new(tenant, &self.source.manifest_id);
         app.execution.executor.sources().recent_messages().note(&watch, None, body, received);
     }
 
@@ -101,40 +101,35 @@ pub async fn is_still_recipient(app: &App, id: &InquiryId, recipient: &InquiryId
 }
 
 /// Returns the inquiry that gets the rows that are sent to a manifest. Fails if none is running.
-pub async fn recipient_of_manifest(app: &App, tenant: &str, manifest: &str) -> Result<InquiryId> {
-    match app.conductor.running_of(tenant, manifest)? {
+pub async fn recipient_of_manifest(app: &App, watch: &WatchId) -> Result<InquiryId> {
+    match app.conductor.running_of(watch)? {
         Some(inquiry) => Ok(inquiry),
-        None => Err(not_running(app, tenant, manifest).await?),
+        None => Err(not_running(app, watch).await?),
     }
 }
 
 /// Catches up with the cluster after the inquiry `refusing` has refused a manifest's rows, and returns the inquiry that
 /// has replaced it. Returns `None` if that inquiry goes on, and fails if it ends without a successor.
-pub async fn next_recipient(
-    app: &App,
-    tenant: &str,
-    manifest: &str,
-    refusing: &InquiryId,
-) -> Result<Option<InquiryId>> {
+pub async fn next_recipient(app: &App, watch: &WatchId, refusing: &InquiryId) -> Result<Option<InquiryId>> {
     app.conductor.linearize().await?;
-    if let Some(newest) = app.conductor.running_of(tenant, manifest)?
+    if let Some(newest) = app.conductor.running_of(watch)?
         && newest != *refusing
     {
         return Ok(Some(newest));
     }
     let outline = app.conductor.outline(refusing).await?;
     if outline.is_some_and(|outline| outline.cancel_requested || !outline.running) {
-        return Err(not_running(app, tenant, manifest).await?);
+        return Err(not_running(app, watch).await?);
     }
     Ok(None)
 }
 
 /// Returns the error for a manifest without a running inquiry. Clients drop their rows if the manifest is not found, but
 /// resend them if it is unavailable. So only an unknown manifest counts as not found.
-async fn not_running(app: &App, tenant: &str, manifest: &str) -> Result<AppError> {
-    let recent = app.conductor.recent(tenant, LOOKED_AT).await?;
-    let name = shortened(manifest);
-    if recent.iter().any(|inquiry| inquiry.manifest_id == manifest) {
+async fn not_running(app: &App, watch: &WatchId) -> Result<AppError> {
+    let recent = app.conductor.recent(&watch.tenant, LOOKED_AT).await?;
+    let name = shortened(&watch.id);
+    if recent.iter().any(|inquiry| inquiry.manifest_id == watch.id) {
         return Ok(AppError::unavailable(
             format!("no inquiry of the manifest `{name}` runs now"),
             RETRY_AFTER,

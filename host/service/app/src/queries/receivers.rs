@@ -11,7 +11,7 @@ use inquisitor_conductor::Summary;
 use inquisitor_journal::saved::Saved;
 use inquisitor_manifest::spec::{Duty, Receiver, Route};
 use inquisitor_notices::{Failure, NamedReceiver, in_words};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 
 use super::plan::from_plan;
 use super::watches;
@@ -34,14 +34,14 @@ pub(crate) fn summary(name: String, receiver: &Receiver, saved: Timestamp) -> Re
 }
 
 /// Returns the revision of a tenant's saved receiver, or `None` if there is no such receiver.
-pub fn revision(app: &App, tenant: &str, name: &str) -> Result<Option<String>> {
+pub fn revision(app: &App, tenant: &TenantName, name: &str) -> Result<Option<String>> {
     let found =
         app.conductor.all_saved::<NamedReceiver>(Some(tenant))?.into_iter().find(|one| one.name == name);
     Ok(found.map(|one| revision_at(one.at)))
 }
 
 /// Returns the times in the coming week in which no person of these routes is on duty.
-pub fn uncovered(app: &App, tenant: &str, routes: &[Route]) -> Result<Vec<Range<Timestamp>>> {
+pub fn uncovered(app: &App, tenant: &TenantName, routes: &[Route]) -> Result<Vec<Range<Timestamp>>> {
     let mut duties = Vec::new();
     for route in routes {
         let saved = route
@@ -58,12 +58,12 @@ pub fn uncovered(app: &App, tenant: &str, routes: &[Route]) -> Result<Vec<Range<
 }
 
 /// Returns a tenant's stored receivers, and the receivers that are failing.
-pub async fn list(app: &App, principal: &Principal, tenant: &str) -> Result<Receivers> {
+pub async fn list(app: &App, principal: &Principal, tenant: &TenantName) -> Result<Receivers> {
     let _permit = app.gate.permit(principal, Action::ReceiverRead, "", Some(tenant)).await?;
     let named = seen(app, principal, tenant).await?.into_iter();
     Ok(Receivers {
         items: named.map(|one| summary(one.name, &one.value.receiver, one.at)).collect(),
-        failing: failing(app, &principal.within(Some(tenant.to_owned())))?,
+        failing: failing(app, &principal.within(Some(tenant.clone())))?,
     })
 }
 
@@ -72,7 +72,7 @@ pub async fn list(app: &App, principal: &Principal, tenant: &str) -> Result<Rece
 pub(crate) async fn seen(
     app: &App,
     principal: &Principal,
-    tenant: &str,
+    tenant: &TenantName,
 ) -> Result<Vec<Saved<NamedReceiver>>> {
     let mut all = app.conductor.all_saved::<NamedReceiver>(Some(tenant))?;
     if principal.is_limited() {
@@ -100,7 +100,7 @@ pub fn failing(app: &App, principal: &Principal) -> Result<Vec<FailingReceiver>>
 }
 
 /// Returns a tenant's saved receiver by name, including its secrets.
-pub fn find(app: &App, tenant: &str, name: &str) -> Result<NamedReceiver> {
+pub fn find(app: &App, tenant: &TenantName, name: &str) -> Result<NamedReceiver> {
     app.conductor.saved(tenant, name)?.ok_or_else(|| missing(name))
 }
 
@@ -113,7 +113,7 @@ pub type Users = BTreeMap<String, Vec<String>>;
 
 /// Returns a map from the name of each saved receiver that is in use to the names of the watches that notify
 /// it.
-pub async fn users(app: &App, tenant: &str) -> Result<Users> {
+pub async fn users(app: &App, tenant: &TenantName) -> Result<Users> {
     users_among(app, watches::running(app, Some(tenant)).await?).await
 }
 

@@ -43,7 +43,7 @@ pub(super) async fn plan(app: &App, id: &InquiryId) -> Result<Plan> {
 pub(super) async fn room(app: &App, principal: &Principal, readings: usize) -> Option<Share> {
     match readings / READINGS_IN_A_MIB {
         0 => None,
-        mib => Some(app.budgets.reading.wait(principal.sees(), mib).await),
+        mib => Some(app.budgets.reading.wait(principal.tenant.as_deref(), mib).await),
     }
 }
 

@@ -11,7 +11,7 @@ use inquisitor_conductor::{Summary, SummaryStage};
 use inquisitor_engine::Revisions;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_manifest::plan::PlannedInstrument;
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp, WatchId};
 
 use super::inquiries;
 use super::search::natural_order;
@@ -23,7 +23,7 @@ pub fn is_watching(inquiry: &Summary) -> bool {
 }
 
 /// Returns the running watches of one tenant, or of all tenants, newest first.
-pub async fn running(app: &App, tenant: Option<&str>) -> Result<Vec<Summary>> {
+pub async fn running(app: &App, tenant: Option<&TenantName>) -> Result<Vec<Summary>> {
     Ok(inquiries::running_of(app, tenant).await?.0.into_iter().filter(is_watching).collect())
 }
 
@@ -47,17 +47,12 @@ pub async fn newest_of_lineage(app: &App, principal: &Principal, id: &InquiryId)
     inquiries::readable(app, principal, &lineage.newest).await
 }
 
-/// Returns the running watch with this manifest id, if the principal sees it.
-pub async fn with_manifest_id(
-    app: &App,
-    principal: &Principal,
-    tenant: &str,
-    manifest_id: &str,
-) -> Result<Option<Summary>> {
-    if !principal.sees_manifest(tenant, manifest_id) {
+/// Returns the running watch with this id, if the principal sees it.
+pub async fn with_id(app: &App, principal: &Principal, watch: &WatchId) -> Result<Option<Summary>> {
+    if !principal.sees_manifest(watch) {
         return Ok(None);
     }
-    let Some(id) = app.conductor.running_of(tenant, manifest_id)? else { return Ok(None) };
+    let Some(id) = app.conductor.running_of(watch)? else { return Ok(None) };
     let inquiry = newest(app, principal, &id).await?;
     Ok(if is_watching(&inquiry) { Some(inquiry) } else { None })
 }

@@ -15,7 +15,7 @@ use inquisitor_journal::saved::{MAX_SAVED_BYTES, Saved, SavedKind};
 use inquisitor_journal::{Command, Journal as _};
 use inquisitor_manifest::digest;
 use inquisitor_substrate::message::preview;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp, WatchId};
 use serde_json::json;
 
 pub use self::cells::leaf;
@@ -38,8 +38,8 @@ pub fn pushed_channel(manifest_id: &str) -> String {
 }
 
 /// Returns the manifest's [`pushed_channel`] if a draft is currently waiting for pushed rows.
-pub fn awaited(app: &App, tenant: &str, manifest_id: &str) -> Result<Option<String>> {
-    let draft = app.conductor.saved::<SensorDraft>(tenant, &pushed_channel(manifest_id))?;
+pub fn awaited(app: &App, watch: &WatchId) -> Result<Option<String>> {
+    let draft = app.conductor.saved::<SensorDraft>(&watch.tenant, &pushed_channel(&watch.id))?;
     Ok(draft.filter(|draft| Timestamp::now() < draft.listens_until).map(|draft| draft.channel))
 }
 
@@ -55,8 +55,9 @@ pub struct SampledDraft {
 pub async fn find_draft(app: &App, principal: &Principal, name: &str) -> Result<Option<SampledDraft>> {
     app.gate.require(principal, Action::InquirySubmit).await?;
     let mut drafts = app.conductor.all_saved::<SensorDraft>(principal.sees())?.into_iter();
-    let found =
-        drafts.find(|one| one.name == name && principal.sees_manifest(&one.tenant, &one.value.watch.0));
+    let found = drafts.find(|one| {
+        one.name == name && principal.sees_manifest(&WatchId::new(&one.tenant, &one.value.watch.0))
+    });
     let Some(draft) = found else { return Ok(None) };
     let mut samples = app.conductor.all_saved::<Sample>(Some(&draft.tenant))?;
     samples.retain(|one| one.name.starts_with(&draft.value.channel));
@@ -67,7 +68,7 @@ pub async fn find_draft(app: &App, principal: &Principal, name: &str) -> Result<
 /// Saves the rows of a pushed message as samples of the channel that [`awaited`] has returned.
 pub fn keep_pushed<'a>(
     app: &'a App,
-    tenant: &'a str,
+    tenant: &'a TenantName,
     channel: &'a str,
     body: Bytes,
 ) -> BoxFuture<'a, Result<()>> {
@@ -77,7 +78,7 @@ pub fn keep_pushed<'a>(
 /// Decodes a message, and saves its rows as samples with [`keep`].
 pub(crate) async fn keep_rows(
     conductor: &Conductor,
-    tenant: &str,
+    tenant: &TenantName,
     channel: &str,
     topic: Option<String>,
     body: Bytes,
@@ -96,7 +97,7 @@ pub(crate) async fn keep_rows(
 /// that are already saved.
 pub(crate) async fn keep(
     conductor: &Conductor,
-    tenant: &str,
+    tenant: &TenantName,
     channel: &str,
     samples: Vec<Sample>,
 ) -> Result<()> {

@@ -3,7 +3,7 @@
 use inquisitor_access::error::Result;
 use inquisitor_conductor::Summary;
 use inquisitor_manifest::spec::Parameters;
-use inquisitor_sources::{RecentMessage, WatchName};
+use inquisitor_sources::RecentMessage;
 use inquisitor_substrate::message::conditions::Conditions;
 use inquisitor_substrate::message::{RECEIVED, TIMES, preview};
 use inquisitor_values::Timestamp;
@@ -116,7 +116,7 @@ impl Reader {
 /// Returns what the latest message of a sensor has beyond what its instrument reads. Only the member that received the
 /// message knows it.
 pub async fn unread(app: &App, watch: &Summary, sensor: &str) -> Result<Option<Unread>> {
-    let name = WatchName { tenant: watch.tenant.clone(), manifest_id: watch.manifest_id.clone() };
+    let name = watch.watch();
     let mut messages = app.execution.executor.sources().recent_messages().of(&name);
     messages.retain(|message| message.subscriber.as_deref().is_none_or(|subscriber| subscriber == sensor));
     if messages.is_empty() {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_resources::shares::{Share, Shares, share};
+use inquisitor_values::TenantName;
 
 /// The budget for request bodies is the memory for instruments divided by this number. Responses get a
 /// separate budget of the same size.
@@ -69,11 +70,13 @@ impl Budgets {
     ///
     /// # Errors
     /// [`AppError::LimitReached`] if no slot becomes free in time.
-    pub async fn large_response(&self, tenant: Option<&str>) -> Result<Share> {
-        tokio::time::timeout(WAIT, self.large_responses.wait(tenant, 1)).await.map_err(|_| {
-            let detail = "as many large answers are being sent as may be, to this tenant or to all";
-            AppError::limit_reached(detail, WAIT.as_secs())
-        })
+    pub async fn large_response(&self, tenant: Option<&TenantName>) -> Result<Share> {
+        tokio::time::timeout(WAIT, self.large_responses.wait(tenant.map(TenantName::as_str), 1))
+            .await
+            .map_err(|_| {
+                let detail = "as many large answers are being sent as may be, to this tenant or to all";
+                AppError::limit_reached(detail, WAIT.as_secs())
+            })
     }
 }
 

@@ -94,7 +94,7 @@ impl App {
         principal: &Principal,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T> {
-        let slot = self.budgets.computing.wait(principal.sees(), 1).await;
+        let slot = self.budgets.computing.wait(principal.tenant.as_deref(), 1).await;
         let work = move || {
             let _held = slot;
             work()

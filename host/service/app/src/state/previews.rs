@@ -3,6 +3,7 @@
 use std::collections::{HashMap, VecDeque};
 
 use inquisitor_resources::shares::{Share, Shares};
+use inquisitor_values::TenantName;
 use parking_lot::Mutex;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -13,7 +14,7 @@ const SLOTS: usize = 32;
 pub(crate) struct Previews {
     slots: Shares,
     /// The previews of each tenant, oldest first.
-    by_tenant: Mutex<HashMap<String, VecDeque<Preview>>>,
+    by_tenant: Mutex<HashMap<TenantName, VecDeque<Preview>>>,
 }
 
 struct Preview {
@@ -29,14 +30,14 @@ impl Default for Previews {
 
 impl Previews {
     /// Starts a preview. If the tenant gets no further slot, its oldest preview ends and passes its slot on.
-    pub(crate) fn start(&self, tenant: &str, work: impl Future<Output = ()> + Send + 'static) {
+    pub(crate) fn start(&self, tenant: &TenantName, work: impl Future<Output = ()> + Send + 'static) {
         let mut by_tenant = self.by_tenant.lock();
         for previews in by_tenant.values_mut() {
             previews.retain(|preview| !preview.task.is_finished());
         }
         by_tenant.retain(|_, previews| !previews.is_empty());
 
-        let own = by_tenant.entry(tenant.to_owned()).or_default();
+        let own = by_tenant.entry(tenant.clone()).or_default();
         let slot = match self.slots.take(Some(tenant), 1, "previews of brokers") {
             Ok(slot) => slot,
             Err(_) => {
@@ -61,7 +62,7 @@ mod tests {
     /// Starts a preview that runs until the returned sender is dropped. The sender is closed once the preview has ended.
     fn start(previews: &Previews, tenant: &str) -> oneshot::Sender<()> {
         let (sender, receiver) = oneshot::channel();
-        previews.start(tenant, async move {
+        previews.start(&tenant.into(), async move {
             let _ = receiver.await;
         });
         sender

@@ -150,7 +150,7 @@ mod tests {
 
     fn recipient(kind: ReceiverKind) -> Recipient {
         Recipient::named(
-            "t",
+            &"t".into(),
             "r",
             NamedReceiver { receiver: Receiver { kind, ..Receiver::default() }, origin: None },
         )

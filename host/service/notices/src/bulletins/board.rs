@@ -7,7 +7,7 @@ use std::sync::Arc;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_journal::{Command, Journal as _, JournalError};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
@@ -24,7 +24,7 @@ impl Savable for Known {
 }
 
 /// By tenant and key of the recipient.
-type Told = BTreeMap<(String, String), Known>;
+type Told = BTreeMap<(TenantName, String), Known>;
 
 /// What a member has told so far. A member with a full disk starts again and again within one process, and cannot write
 /// its file meanwhile. So the process keeps this value across those starts.

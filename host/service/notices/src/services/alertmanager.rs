@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_ledger::rfc3339;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
@@ -49,7 +49,7 @@ pub(crate) async fn post(channel: &Channel, items: &[Item]) -> SendResult {
 }
 
 /// Posts a bulletin as an alert. It is posted only once, so it fires for a week unless it is resolved.
-pub(crate) async fn post_bulletin(channel: &Channel, bulletin: &Bulletin, tenant: &str) -> SendResult {
+pub(crate) async fn post_bulletin(channel: &Channel, bulletin: &Bulletin, tenant: &TenantName) -> SendResult {
     let ends = if bulletin.is_over { channel.now } else { channel.now + TimeSpan::from_days(7) };
     let labels = json!({
         "alertname": "InquisitorTrouble",

@@ -6,6 +6,7 @@ use http::StatusCode;
 use inquisitor_access::error::AppError;
 use inquisitor_app::App;
 use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_values::TenantName;
 
 use super::field::{Field, Group, Kind};
 use super::values::Form;
@@ -36,7 +37,7 @@ struct Shown<'a> {
 
 impl FormPage {
     /// Adds the field for the reason of a change to a tenant's watch or receiver.
-    pub(crate) fn ask_reason(&mut self, app: &App, tenant: &str) {
+    pub(crate) fn ask_reason(&mut self, app: &App, tenant: &TenantName) {
         self.groups.push(Group::open("Why", [Field::reason(app.gate.wants_reasons(tenant))]));
     }
 

@@ -106,8 +106,8 @@ async fn matters(
     add_alarms(app, frame, open, &mut matters).await?;
     for (inquiry, silence) in board.silent.iter().take(MAX_MATTERS + 1) {
         let is_told = |alarm: &Alarm| {
-            (alarm.cause, &alarm.tenant, &alarm.manifest_id, &alarm.subject)
-                == (AlarmCause::NoData, &inquiry.tenant, &inquiry.manifest_id, &silence.instrument)
+            (alarm.cause, alarm.tenant.as_str(), &alarm.manifest_id, &alarm.subject)
+                == (AlarmCause::NoData, inquiry.tenant.as_str(), &inquiry.manifest_id, &silence.instrument)
         };
         if open.iter().any(is_told) {
             continue;

@@ -15,6 +15,7 @@ use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Query;
 use inquisitor_server::api::receive;
 use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_values::TenantName;
 use serde::Deserialize;
 
 use crate::form::{Field, Form, FormPage, Group, Kind};
@@ -30,7 +31,7 @@ pub(super) struct Offer {
     /// such an upload in memory.
     pub(super) max_form_bytes: u64,
     /// The tenants that a host-wide key may choose from.
-    pub(super) tenants: Vec<String>,
+    pub(super) tenants: Vec<TenantName>,
 }
 
 impl Offer {

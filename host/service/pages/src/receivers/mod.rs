@@ -10,7 +10,7 @@ use inquisitor_app::admission::receivers as admission;
 use inquisitor_app::queries::{receivers, tenants, watches};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::Result;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName};
 
 use self::edit::{KINDS, type_of};
 use crate::form::Form;
@@ -20,8 +20,8 @@ use crate::frame::{Frame, render};
 #[template(path = "receivers.html")]
 struct List<'a> {
     frame: Frame,
-    tenant: String,
-    tenants: Vec<String>,
+    tenant: TenantName,
+    tenants: Vec<TenantName>,
     receivers: Receivers,
     /// The names of the watches that notify each receiver.
     users: receivers::Users,

@@ -19,8 +19,8 @@ use inquisitor_model::format::{unit, with_unit};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Path;
 use inquisitor_server::problem::{HttpError, Result};
-use inquisitor_values::Timestamp;
 use inquisitor_values::text::cut;
+use inquisitor_values::{TenantName, Timestamp, WatchId};
 
 use super::connection::{WAYS, Way};
 use super::json::{set, text};
@@ -40,8 +40,8 @@ const DEVICE_PLUGINS: [&str; 2] = ["scpi", "line"];
 struct Ways {
     frame: Frame,
     title: String,
-    tenant: String,
-    tenants: Vec<String>,
+    tenant: TenantName,
+    tenants: Vec<TenantName>,
     /// The URL of this page. The link for each connection method is this URL with the method appended.
     address: String,
     plugins: Vec<Plugin>,
@@ -113,8 +113,8 @@ pub(super) fn shown(sample: &Sample, cell: &str) -> String {
 
 /// Returns the manifest id of the running watch with this name. If there is no such watch, generates a new
 /// id.
-async fn manifest_id(app: &App, principal: &Principal, tenant: &str, name: &str) -> Result<String> {
-    let running = watches::seen(app, &principal.within(Some(tenant.to_owned()))).await?;
+async fn manifest_id(app: &App, principal: &Principal, tenant: &TenantName, name: &str) -> Result<String> {
+    let running = watches::seen(app, &principal.within(Some(tenant.clone()))).await?;
     if let Some(watch) = running.iter().find(|watch| watch.name.to_lowercase() == name.to_lowercase()) {
         return Ok(watch.manifest_id.clone());
     }
@@ -132,10 +132,10 @@ pub(super) async fn watch(
     app: &App,
     principal: &Principal,
     frame: &Frame,
-    tenant: &str,
+    tenant: &TenantName,
     (id, name): &(String, String),
 ) -> Result<(Option<Watch>, Document)> {
-    let watch = Watch::running(app, principal, tenant, id).await?;
+    let watch = Watch::running(app, principal, &WatchId::new(tenant, id)).await?;
     let document =
         watch.as_ref().map_or_else(|| Ok(Document::new(id, name, frame.zone_name())), Watch::document)?;
     Ok((watch, document))
@@ -166,7 +166,7 @@ pub(crate) async fn connect(
             let mut plugins = plugins::all(&app, &principal).await?.0;
             plugins.retain(|one| {
                 (one.uploaded.is_some() || DEVICE_PLUGINS.contains(&one.name.as_str()))
-                    && one.tenant.as_ref().is_none_or(|own| *own == tenant)
+                    && one.tenant.as_ref().is_none_or(|own| tenant == *own)
             });
             plugins.sort_by_key(|one| one.name.clone());
             plugins.dedup_by_key(|one| one.name.clone());
@@ -238,7 +238,7 @@ pub(crate) async fn pick(
         let new = NewKey {
             name: format!("Gateway of {}", cut(&name, 80)),
             push_to: Some(id),
-            tenant: Some(draft.tenant.clone()),
+            tenant: Some(draft.tenant.to_string()),
             ..NewKey::default()
         };
         key = Some(keys::create(&app.gate, &principal, new).await?.secret);

@@ -6,6 +6,7 @@ use inquisitor_app::App;
 use inquisitor_app::queries::receivers;
 use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_values::TenantName;
 use serde_json::{Value, json};
 
 use super::json::text;
@@ -20,7 +21,7 @@ const WAITS: [&str; 6] = ["1min", "5min", "15min", "30min", "1h", "2h"];
 
 /// The receivers that a tenant can choose from.
 pub(super) struct Told {
-    tenant: String,
+    tenant: TenantName,
     receivers: Vec<ReceiverSummary>,
 }
 
@@ -45,10 +46,10 @@ fn answer(routes: &[Value], receiver: &ReceiverSummary) -> String {
 }
 
 impl Told {
-    pub(super) async fn of(app: &App, principal: &Principal, tenant: &str) -> Result<Self> {
+    pub(super) async fn of(app: &App, principal: &Principal, tenant: &TenantName) -> Result<Self> {
         let mut receivers = receivers::list(app, principal, tenant).await?.items;
         receivers.retain(|one| one.kind != ReceiverKind::Heartbeat);
-        Ok(Self { tenant: tenant.to_owned(), receivers })
+        Ok(Self { tenant: tenant.clone(), receivers })
     }
 
     /// Returns the answer with which a receiver's field begins. A watch without receivers is offered the only one that

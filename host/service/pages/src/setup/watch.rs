@@ -11,7 +11,7 @@ use inquisitor_app::queries::{inquiries, watches};
 use inquisitor_conductor::Summary;
 use inquisitor_manifest::spec::{Input, InputKind};
 use inquisitor_policy::Origin;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName, WatchId};
 
 use super::document::Document;
 
@@ -26,13 +26,8 @@ impl Watch {
         Self::of(app, principal, watches::newest(app, principal, &InquiryId::new(id)).await?).await
     }
 
-    pub(crate) async fn running(
-        app: &App,
-        principal: &Principal,
-        tenant: &str,
-        manifest_id: &str,
-    ) -> Result<Option<Self>> {
-        match watches::with_manifest_id(app, principal, tenant, manifest_id).await? {
+    pub(crate) async fn running(app: &App, principal: &Principal, id: &WatchId) -> Result<Option<Self>> {
+        match watches::with_id(app, principal, id).await? {
             Some(inquiry) => Ok(Some(Self::of(app, principal, inquiry).await?)),
             None => Ok(None),
         }
@@ -92,7 +87,7 @@ fn is_default(input: &Input, value: &str) -> bool {
 pub(crate) async fn validate(
     app: &Arc<App>,
     principal: &Principal,
-    tenant: &str,
+    tenant: &TenantName,
     text: String,
     before: Option<&Watch>,
 ) -> Result<Validation> {
@@ -133,7 +128,7 @@ pub(crate) async fn submit(
 pub(crate) async fn save(
     app: &Arc<App>,
     principal: &Principal,
-    tenant: &str,
+    tenant: &TenantName,
     document: &Document,
     before: Option<&Watch>,
 ) -> Result<InquiryId> {

@@ -45,5 +45,5 @@ async fn me(Caller(app, principal): Caller, _: NoQuery) -> Result<axum::Json<Me>
     let may = Action::ALL.iter().copied().filter(|action| principal.may(*action));
     let actions = may.map(|action| action.name().to_owned()).collect();
     let Principal { key, role, tenant, watches, .. } = principal;
-    Ok(axum::Json(Me { key, role, tenant, watches, policy, actions }))
+    Ok(axum::Json(Me { key, role, tenant: tenant.map(String::from), watches, policy, actions }))
 }

@@ -15,7 +15,7 @@ use inquisitor_app::queries::tenants;
 use inquisitor_journal::{Applied, Command};
 use inquisitor_policy as stored;
 use inquisitor_policy::MAX_RECORD_BYTES;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -65,7 +65,7 @@ async fn create(Caller(app, principal): Caller, _: NoQuery, Json(new): Json<NewT
              at both ends"
         )));
     }
-    let tenant = checked(new.name, new.description, &new.policy, Timestamp::now())?;
+    let tenant = checked(new.name.into(), new.description, &new.policy, Timestamp::now())?;
     let answer = tenants::view(&tenant, &app);
     let at = tenant.created;
     app.gate.commit(permit, Command::CreateTenant { tenant: Box::new(tenant), at }).await?;
@@ -106,7 +106,7 @@ async fn replace(
     _: NoQuery,
     Json(change): Json<TenantChange>,
 ) -> Result<axum::Json<Tenant>> {
-    let created = tenants::find(&app, &principal, &name)?.created;
+    let stored::Tenant { name, created, .. } = tenants::find(&app, &principal, &name)?;
     let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&name)).await?;
     let tenant = checked(name, change.description, &change.policy, created)?;
     let answer = tenants::view(&tenant, &app);
@@ -128,7 +128,7 @@ async fn replace(
     )
 )]
 async fn remove(Caller(app, principal): Caller, Path(name): Path<String>, _: NoQuery) -> Result<StatusCode> {
-    tenants::find(&app, &principal, &name)?;
+    let name = tenants::find(&app, &principal, &name)?.name;
     let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&name)).await?;
     match app
         .gate
@@ -140,7 +140,12 @@ async fn remove(Caller(app, principal): Caller, Path(name): Path<String>, _: NoQ
     }
 }
 
-fn checked(name: String, description: String, policy: &Policy, created: Timestamp) -> Result<stored::Tenant> {
+fn checked(
+    name: TenantName,
+    description: String,
+    policy: &Policy,
+    created: Timestamp,
+) -> Result<stored::Tenant> {
     if description.chars().count() > MAX_DESCRIPTION {
         return Err(HttpError::bad_request(format!(
             "`description` has more than {MAX_DESCRIPTION} characters"

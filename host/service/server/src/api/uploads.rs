@@ -37,10 +37,10 @@ async fn upload(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQue
         )
     };
     let upload = app.plugins.uploads.get(&id).ok_or_else(missing)?;
-    if !principal.sees_of(upload.tenant.as_deref()) {
+    if !principal.sees_of(upload.tenant.as_ref()) {
         return Err(missing());
     }
-    app.gate.permit(&principal, Action::PluginRead, &id, upload.tenant.as_deref()).await.map(drop)?;
+    app.gate.permit(&principal, Action::PluginRead, &id, upload.tenant.as_ref()).await.map(drop)?;
     Ok(Json(view(upload)))
 }
 

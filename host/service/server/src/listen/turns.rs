@@ -22,6 +22,7 @@ use futures::FutureExt as _;
 use futures::future::{Fuse, FusedFuture as _};
 use inquisitor_access::gate::Principal;
 use inquisitor_resources::shares::{Share, Shares};
+use inquisitor_values::TenantName;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::net::tcp::OwnedReadHalf;
@@ -84,7 +85,7 @@ enum Sender {
     #[default]
     New,
     Stranger,
-    Tenant(String),
+    Tenant(TenantName),
     /// A client whose key belongs to no tenant. Such a client never waits for a turn.
     Operator,
 }
@@ -121,7 +122,7 @@ impl Turns {
     async fn turn(&self, sender: Sender) -> Share {
         let Queues { tenants, strangers, .. } = &*self.queues;
         let (queue, name) = match sender {
-            Sender::Tenant(name) => (tenants, name),
+            Sender::Tenant(name) => (tenants, name.into()),
             Sender::New | Sender::Operator if self.queues.knows(&self.source) => {
                 (tenants, format!("from {}", self.source))
             }

@@ -7,7 +7,7 @@ use inquisitor_journal::{Applied, Refusal};
 use inquisitor_policy::{
     Access, DEFAULT_TENANT, MAX_KEYS, MAX_PLUGINS, MAX_TENANTS, PluginRecord, Pulled, Role,
 };
-use inquisitor_values::{Digest, InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp};
 
 use super::effect::{Effect, already_done, done, done_without_entry, refused};
 use super::submission::tenant_use;
@@ -66,14 +66,14 @@ fn tenant_row(tenant: &TenantFacts, created: Timestamp) -> TenantRow {
     TenantRow { created, description: tenant.description.clone(), policy: tenant.policy.clone() }
 }
 
-fn no_such_tenant(tenant: &str) -> Result<Effect> {
-    refused(Refusal::NoSuchTenant { tenant: tenant.to_owned() })
+fn no_such_tenant(tenant: &TenantName) -> Result<Effect> {
+    refused(Refusal::NoSuchTenant { tenant: tenant.clone() })
 }
 
 /// Removes a tenant, its keys and its plugins. The tenant's ended inquiries are kept, so its name cannot be
 /// reused.
-pub(super) fn remove_tenant(rows: &mut RowWriter, tenant: &str) -> Result<Effect> {
-    let in_use = |reason: String| refused(Refusal::TenantInUse { tenant: tenant.to_owned(), reason });
+pub(super) fn remove_tenant(rows: &mut RowWriter, tenant: &TenantName) -> Result<Effect> {
+    let in_use = |reason: String| refused(Refusal::TenantInUse { tenant: tenant.clone(), reason });
     if tenant == DEFAULT_TENANT {
         return in_use("it is the one that always exists".into());
     }
@@ -86,7 +86,7 @@ pub(super) fn remove_tenant(rows: &mut RowWriter, tenant: &str) -> Result<Effect
     let mut keys = 0;
     for (id, bytes) in rows.starting_with(Table::Keys, &[], MAX_KEYS)? {
         let KeyRow { key, .. } = decode("a key", &bytes)?;
-        if key.tenant.as_deref() == Some(tenant) {
+        if key.tenant.as_ref() == Some(tenant) {
             rows.delete(Table::Keys, &id)?;
             rows.delete(Table::KeyHashes, key.secret_hash.as_bytes())?;
             keys += 1;
@@ -97,10 +97,10 @@ pub(super) fn remove_tenant(rows: &mut RowWriter, tenant: &str) -> Result<Effect
     for (key, bytes) in &plugins {
         let plugin: PluginRecord = decode("a plugin", bytes)?;
         rows.delete(Table::Plugins, key)?;
-        rows.delete(Table::Versions, &version_key(plugin.tenant.as_deref(), &plugin))?;
+        rows.delete(Table::Versions, &version_key(plugin.tenant.as_ref(), &plugin))?;
     }
     for (key, _) in rows.starting_with(Table::Saved, &[], usize::MAX)? {
-        if saved::place(&key).0 == tenant {
+        if saved::place(&key).0 == *tenant {
             rows.delete(Table::Saved, &key)?;
         }
     }
@@ -189,7 +189,7 @@ pub(super) fn install_plugin(
         return no_such_tenant(tenant);
     }
     // Pulling the same component again updates its signatures, because some may have been added since.
-    let key = plugin_key(plugin.tenant.as_deref(), &plugin.digest);
+    let key = plugin_key(plugin.tenant.as_ref(), &plugin.digest);
     if let Some(there) = rows
         .row::<PluginRow>(Table::Plugins, &key)?
         .filter(|there| pulled.is_some() && there.pulled != pulled)
@@ -199,7 +199,7 @@ pub(super) fn install_plugin(
     }
     // Check for conflicts with the plugins that the owner can see. A tenant sees its own plugins and the
     // global ones. A global plugin is compared only with other global plugins.
-    let seen = match plugin.tenant.as_deref() {
+    let seen = match plugin.tenant.as_ref() {
         None => vec![None],
         own => vec![own, None],
     };
@@ -224,17 +224,21 @@ pub(super) fn install_plugin(
     if rows.count(Table::Plugins)? >= MAX_PLUGINS as u64 {
         return refused(Refusal::TooMany { what: "uploaded plugins".into(), limit: MAX_PLUGINS });
     }
-    let tenant = plugin.tenant.as_deref();
+    let tenant = plugin.tenant.as_ref();
     rows.put_row(Table::Plugins, &key, &PluginRow { plugin: plugin.clone(), pulled })?;
     rows.put(Table::Versions, &version_key(tenant, plugin), plugin.digest.as_bytes())?;
     done()
 }
 
-fn version_key(tenant: Option<&str>, plugin: &PluginRecord) -> Vec<u8> {
-    text_key(&[tenant.unwrap_or_default(), &plugin.name, &plugin.version])
+fn version_key(tenant: Option<&TenantName>, plugin: &PluginRecord) -> Vec<u8> {
+    text_key(&[tenant.map_or("", TenantName::as_str), &plugin.name, &plugin.version])
 }
 
-pub(super) fn remove_plugin(rows: &mut RowWriter, digest_text: &str, tenant: Option<&str>) -> Result<Effect> {
+pub(super) fn remove_plugin(
+    rows: &mut RowWriter,
+    digest_text: &str,
+    tenant: Option<&TenantName>,
+) -> Result<Effect> {
     // Without this check, an empty tenant name would select the global plugins.
     if let Some(tenant) = tenant
         && tenant_use(rows, tenant)?.is_none()
@@ -261,7 +265,7 @@ pub(super) fn remove_plugin(rows: &mut RowWriter, digest_text: &str, tenant: Opt
 pub(super) fn save(
     rows: &mut RowWriter,
     kind: SavedKind,
-    tenant: &str,
+    tenant: &TenantName,
     name: &str,
     row: Option<(Timestamp, &str)>,
 ) -> Result<Effect> {

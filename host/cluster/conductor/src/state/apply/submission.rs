@@ -4,7 +4,7 @@ use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::memory_of;
 use inquisitor_policy::DEFAULT_TENANT;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName};
 
 use super::effect::{Effect, already_done, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
@@ -216,7 +216,7 @@ fn manifest_use_key(row: &InquiryRow) -> Vec<u8> {
 
 /// Returns the number of a tenant's unfinished inquiries and the limit on that number. Returns `None` if
 /// there is no such tenant.
-pub(super) fn tenant_use(rows: &impl ReadRows, tenant: &str) -> Result<Option<TenantUseRow>> {
+pub(super) fn tenant_use(rows: &impl ReadRows, tenant: &TenantName) -> Result<Option<TenantUseRow>> {
     let row = rows.row(Table::TenantUse, tenant.as_bytes())?;
     Ok(row.or_else(|| (tenant == DEFAULT_TENANT).then(TenantUseRow::default)))
 }

@@ -8,7 +8,7 @@ use inquisitor_journal::{Applied, Command, Inquiry, Interim, Refusal, Status, St
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::finding::Verdict;
 use inquisitor_policy::{Bounds, DEFAULT_TENANT, KeyRecord, PluginRecord, Tenant};
-use inquisitor_values::{Digest, InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp};
 
 /// A record with its token, and whether it is final.
 type Given = (Token, StepRecord, bool);
@@ -20,12 +20,12 @@ pub struct Model {
     /// The records that are still kept, keyed by inquiry, step, round and attempt.
     records: BTreeMap<(InquiryId, usize, u32, u32), Given>,
     /// The inquiries that were submitted with an idempotency key, keyed by tenant and idempotency key.
-    made: BTreeMap<(String, String), InquiryId>,
-    pub tenants: BTreeMap<String, Tenant>,
+    made: BTreeMap<(TenantName, String), InquiryId>,
+    pub tenants: BTreeMap<TenantName, Tenant>,
     /// Names of removed tenants.
-    removed: BTreeSet<String>,
+    removed: BTreeSet<TenantName>,
     pub keys: BTreeMap<String, KeyRecord>,
-    pub plugins: BTreeMap<(Option<String>, Digest), PluginRecord>,
+    pub plugins: BTreeMap<(Option<TenantName>, Digest), PluginRecord>,
     /// The number of ledger entries.
     pub entries: u64,
     /// For each inquiry, the number of gathered entries that the ledger does not cover yet, and the last
@@ -111,7 +111,7 @@ impl Model {
         if tenant == DEFAULT_TENANT || self.tenants.contains_key(tenant) {
             return Ok(());
         }
-        Err(Refusal::NoSuchTenant { tenant: tenant.to_owned() })
+        Err(Refusal::NoSuchTenant { tenant: tenant.into() })
     }
 
     fn change(&mut self, command: &Command, term: u64) -> Result<Applied, Refusal> {
@@ -352,7 +352,7 @@ impl Model {
 
     fn remove_tenant(&mut self, tenant: &str) -> Result<(), Refusal> {
         let in_use =
-            |reason: &str| Err(Refusal::TenantInUse { tenant: tenant.to_owned(), reason: reason.to_owned() });
+            |reason: &str| Err(Refusal::TenantInUse { tenant: tenant.into(), reason: reason.to_owned() });
         if tenant == DEFAULT_TENANT {
             return in_use("it is the one that always exists");
         }
@@ -363,7 +363,7 @@ impl Model {
             many => return in_use(&format!("{many} of its inquiries have not ended")),
         }
         self.tenants.remove(tenant);
-        self.removed.insert(tenant.to_owned());
+        self.removed.insert(tenant.into());
         self.keys.retain(|_, key| key.tenant.as_deref() != Some(tenant));
         self.plugins.retain(|(of, _), _| of.as_deref() != Some(tenant));
         Ok(())
@@ -394,7 +394,7 @@ impl Model {
         Ok(Applied::Done)
     }
 
-    fn remove_plugin(&mut self, digest: &Digest, tenant: &Option<String>) -> Result<(), Refusal> {
+    fn remove_plugin(&mut self, digest: &Digest, tenant: &Option<TenantName>) -> Result<(), Refusal> {
         tenant.as_deref().map_or(Ok(()), |tenant| self.exists(tenant))?;
         let key = (tenant.clone(), digest.to_owned());
         if !self.plugins.contains_key(&key) {

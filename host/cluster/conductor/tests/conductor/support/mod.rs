@@ -20,7 +20,7 @@ use inquisitor_policy::{
     Access, Bounds, DEFAULT_TENANT, KeyRecord, Origin, PluginRecord, Policy, Role, Tenant,
 };
 use inquisitor_testing::thermometer;
-use inquisitor_values::{Digest, Failure, TimeSpan, Timestamp};
+use inquisitor_values::{Digest, Failure, TenantName, TimeSpan, Timestamp};
 
 pub async fn open(dir: &Path) -> Conductor {
     Conductor::open(ConductorConfig::new(dir, "a")).await.expect("the directory opens")
@@ -184,7 +184,7 @@ pub fn key(id: &str, tenant: Option<&str>) -> KeyRecord {
         name: format!("key {id}"),
         secret_hash: secret_hash(id),
         role: Role::Submitter,
-        tenant: tenant.map(str::to_owned),
+        tenant: tenant.map(TenantName::from),
         created: Timestamp::from_nanos(600_000_000),
         expires: None,
         revoked: None,
@@ -211,7 +211,7 @@ pub fn plugin(digest: &str, version: &str, tenant: Option<&str>) -> PluginRecord
         name: "thermometer".into(),
         version: version.into(),
         size: 7,
-        tenant: tenant.map(str::to_owned),
+        tenant: tenant.map(TenantName::from),
         uploaded_by: "k".into(),
         uploaded: Timestamp::from_nanos(800_000_000),
         pulled: None,
@@ -228,7 +228,7 @@ pub fn install(digest: &str, version: &str, tenant: Option<&str>) -> Command {
 pub fn remove_plugin(digest: &str, tenant: Option<&str>) -> Command {
     Command::RemovePlugin {
         digest: digest.into(),
-        tenant: tenant.map(str::to_owned),
+        tenant: tenant.map(TenantName::from),
         at: Timestamp::from_nanos(850_000_000),
     }
 }
@@ -383,7 +383,7 @@ pub async fn run(conductor: &Conductor, inquiry: &str, manifest: &str, steps: us
 /// Returns the number of a tenant's inquiries that have not ended.
 pub async fn unfinished_of(conductor: &Conductor, tenant: &str) -> usize {
     let filter = InquiryFilter {
-        tenant: Some(tenant.to_owned()),
+        tenant: Some(tenant.into()),
         state: Some(InquiryState::Running),
         ..InquiryFilter::default()
     };

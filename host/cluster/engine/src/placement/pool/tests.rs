@@ -1,9 +1,13 @@
+use std::sync::LazyLock;
+
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_journal::StepRecord;
 use inquisitor_journal::execution::{Assignment, Lost, OnMessage};
 
 use super::*;
+
+static TENANT: LazyLock<TenantName> = LazyLock::new(|| TenantName::new("a"));
 
 struct Nobody;
 
@@ -31,10 +35,10 @@ fn attempts_go_where_most_is_free_and_stay_here_where_it_makes_no_difference() {
     let pool = Arc::new(Pool::default());
     offer(&pool, "b", 2, 0);
     offer(&pool, "c", 3, 1);
-    let taken: Vec<Slot> = (0..6).map(|_| pool.try_slot("a", own(2), &Affinity::Any).unwrap()).collect();
+    let taken: Vec<Slot> = (0..6).map(|_| pool.try_slot(&TENANT, own(2), &Affinity::Any).unwrap()).collect();
     let names: Vec<&str> = taken.iter().map(name).collect();
     assert_eq!(names, ["here", "b", "c", "here", "b", "c"]);
-    assert!(pool.try_slot("a", own(2), &Affinity::Any).is_none(), "every slot is taken");
+    assert!(pool.try_slot(&TENANT, own(2), &Affinity::Any).is_none(), "every slot is taken");
     drop(taken);
     assert!(pool.state().given.is_empty() && pool.state().here == 0);
 }
@@ -46,7 +50,7 @@ fn an_instrument_stays_where_it_is_connected() {
     offer(&pool, "c", 9, 0);
     let at = |home: &str| {
         let affinity = Affinity::Home((home != "here").then(|| home.to_owned()));
-        pool.try_slot("a", own(1), &affinity).unwrap()
+        pool.try_slot(&TENANT, own(1), &affinity).unwrap()
     };
     let taken = [at("b"), at("b"), at("b"), at("here"), at("here")];
     assert_eq!(taken.each_ref().map(name), ["b", "b", "c", "here", "c"]);
@@ -55,7 +59,7 @@ fn an_instrument_stays_where_it_is_connected() {
 #[test]
 fn a_host_that_is_alone_runs_everything_itself() {
     let pool = Arc::new(Pool::default());
-    let taken: Vec<Slot> = (0..10).map(|_| pool.try_slot("a", own(1), &Affinity::Any).unwrap()).collect();
+    let taken: Vec<Slot> = (0..10).map(|_| pool.try_slot(&TENANT, own(1), &Affinity::Any).unwrap()).collect();
     assert!(taken.iter().all(|slot| name(slot) == "here"));
 }
 
@@ -63,7 +67,7 @@ fn a_host_that_is_alone_runs_everything_itself() {
 fn calls_that_nobody_placed_take_places_too() {
     let pool = Arc::new(Pool::default());
     offer(&pool, "b", 1, 0);
-    let slot = pool.try_slot("a", OwnSlots { in_flight: 4, ..own(4) }, &Affinity::Any).unwrap();
+    let slot = pool.try_slot(&TENANT, OwnSlots { in_flight: 4, ..own(4) }, &Affinity::Any).unwrap();
     assert_eq!(name(&slot), "b");
 }
 
@@ -86,8 +90,8 @@ async fn a_step_waits_briefly_for_the_member_with_its_port() {
 async fn who_waits_gets_the_place_that_becomes_free() {
     let pool = Arc::new(Pool::default());
     offer(&pool, "b", 1, 0);
-    let taken = pool.slot("a", || own(0), &Affinity::Any).await;
-    let mut waiting = Box::pin(pool.slot("a", || own(0), &Affinity::Any));
+    let taken = pool.slot(&TENANT, || own(0), &Affinity::Any).await;
+    let mut waiting = Box::pin(pool.slot(&TENANT, || own(0), &Affinity::Any));
     assert!(waiting.as_mut().now_or_never().is_none());
     drop(taken);
     assert_eq!(name(&waiting.await), "b");
@@ -97,7 +101,7 @@ async fn who_waits_gets_the_place_that_becomes_free() {
 async fn who_waits_for_executors_that_go_runs_here() {
     let pool = Arc::new(Pool::default());
     offer(&pool, "b", 1, 1);
-    let mut waiting = Box::pin(pool.slot("a", || OwnSlots { in_flight: 1, ..own(1) }, &Affinity::Any));
+    let mut waiting = Box::pin(pool.slot(&TENANT, || OwnSlots { in_flight: 1, ..own(1) }, &Affinity::Any));
     assert!(waiting.as_mut().now_or_never().is_none());
     pool.withdraw("b");
     assert_eq!(name(&waiting.await), "here");
@@ -107,8 +111,8 @@ async fn who_waits_for_executors_that_go_runs_here() {
 async fn while_no_member_takes_steps_an_attempt_waits_for_a_worker() {
     let pool = Arc::new(Pool::default());
     offer(&pool, "member", 0, 0);
-    assert!(pool.slot_at("a", "member").await.is_none());
-    let mut waiting = Box::pin(pool.slot("a", || own(0), &Affinity::Any));
+    assert!(pool.slot_at(&TENANT, "member").await.is_none());
+    let mut waiting = Box::pin(pool.slot(&TENANT, || own(0), &Affinity::Any));
     assert!(waiting.as_mut().now_or_never().is_none());
     assert_eq!(pool.capacity(), Capacity { slots: 0, waiting: 1 });
     offer(&pool, "worker/a", 1, 0);
@@ -136,9 +140,9 @@ async fn one_executor_gives_out_all_turns_until_it_leaves() {
 async fn one_that_no_longer_waits_keeps_the_place_from_nobody() {
     let pool = Arc::new(Pool::default());
     offer(&pool, "b", 1, 0);
-    let taken = pool.slot("a", || own(0), &Affinity::Any).await;
-    let mut first = Box::pin(pool.slot("a", || own(0), &Affinity::Any));
-    let mut second = Box::pin(pool.slot("a", || own(0), &Affinity::Any));
+    let taken = pool.slot(&TENANT, || own(0), &Affinity::Any).await;
+    let mut first = Box::pin(pool.slot(&TENANT, || own(0), &Affinity::Any));
+    let mut second = Box::pin(pool.slot(&TENANT, || own(0), &Affinity::Any));
     assert!(first.as_mut().now_or_never().is_none() && second.as_mut().now_or_never().is_none());
     drop(taken);
     drop(first);

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use http::{Request, Response};
 use inquisitor_executor::{NoRoom, Storage, Work};
 use inquisitor_net::http::{Destination, Exchange, Transport};
+use inquisitor_values::TenantName;
 
 use super::manifest::MONITOR;
 use super::surroundings::Surroundings;
@@ -56,7 +57,7 @@ impl Storage for Surroundings {
         people.disk_low.iter().chain(&people.disk_full).any(|low| low.contains(&self.time()))
     }
 
-    fn admit(&self, _: &str, _: u64, _: Work) -> Result<(), NoRoom> {
+    fn admit(&self, _: &TenantName, _: u64, _: Work) -> Result<(), NoRoom> {
         Ok(())
     }
 }

@@ -215,7 +215,9 @@ impl Executor for Surroundings {
         if let Action::Observe { instrument, .. } = &self.plan.steps[assignment.step].action {
             let blamed_at = self.blamed_at.lock().unwrap().clone();
             if let Some(executor) = blamed_at {
-                if let Err(times) = executor.crash_guard().begin("tenant", &["world", instrument], 2).await {
+                if let Err(times) =
+                    executor.crash_guard().begin(&"tenant".into(), &["world", instrument], 2).await
+                {
                     let result = StepResult::Failed(Failure::HostDied { times });
                     return Ok(StepRecord::without_call(result, self.calendar(), self.calendar()));
                 }

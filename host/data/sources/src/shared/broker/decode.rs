@@ -6,11 +6,11 @@ use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::cause::MessageProblem;
 use inquisitor_substrate::message::{self, Decoder};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{Timestamp, WatchId};
 use serde_json::Value;
 
 use super::message::{Delivery, Message};
-use crate::recent::{RecentMessages, WatchName};
+use crate::recent::RecentMessages;
 
 /// Turns messages into rows.
 pub(crate) trait Decode: Send + Sync {
@@ -83,7 +83,7 @@ impl Decode for Decoder {
 pub(super) struct Noting {
     pub(super) decoder: Arc<dyn Decode>,
     pub(super) recent: Arc<RecentMessages>,
-    pub(super) watch: WatchName,
+    pub(super) watch: WatchId,
     pub(super) instrument: Arc<str>,
 }
 

@@ -7,7 +7,7 @@ use inquisitor_journal::{StepRecord, StepState};
 use inquisitor_model::cause::Cause;
 use inquisitor_model::loss::{Loss, Part};
 use inquisitor_resources::shares::{Share, Shares};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 
 use super::decode::RowsSoFar;
 use super::message::Delivery;
@@ -84,7 +84,7 @@ impl Inbox {
 
     /// Adds the rows and losses that arrived at `now`. `memory` is the pool of memory for messages, measured
     /// in KiB.
-    pub(super) fn push(&mut self, heard: Heard, now: Timestamp, memory: &Shares, tenant: &str) {
+    pub(super) fn push(&mut self, heard: Heard, now: Timestamp, memory: &Shares, tenant: &TenantName) {
         self.so_far.note(&heard.rows, heard.delivery);
         if let Some(delivery) = heard.delivery.filter(|delivery| !delivery.is_retained) {
             self.learn(delivery);
@@ -115,7 +115,7 @@ impl Inbox {
         }
     }
 
-    fn make_room(&mut self, bytes: usize, memory: &Shares, tenant: &str) -> bool {
+    fn make_room(&mut self, bytes: usize, memory: &Shares, tenant: &TenantName) -> bool {
         let Batch { rows, memory: taken } = &mut self.fresh;
         if rows.len() + bytes > rows.capacity() {
             let more = bytes.max(rows.len() / 2).div_ceil(1024);
@@ -267,13 +267,18 @@ mod tests {
     fn rows_and_losses_stay_until_they_are_acknowledged() {
         let mut inbox = Inbox::default();
         let memory = memory();
-        inbox.push(heard("a", false), Timestamp::from_nanos(1), &memory, "acme");
+        inbox.push(heard("a", false), Timestamp::from_nanos(1), &memory, &"acme".into());
         assert_eq!(take(&mut inbox, Timestamp::from_nanos(2)).0, "a");
         assert!(inbox.is_behind());
         let others = memory.take(Some("acme"), MIN_MESSAGE_KIB, "KiB").unwrap();
-        inbox.push(heard(&"x".repeat(RESERVED << 11), false), Timestamp::from_nanos(3), &memory, "acme");
+        inbox.push(
+            heard(&"x".repeat(RESERVED << 11), false),
+            Timestamp::from_nanos(3),
+            &memory,
+            &"acme".into(),
+        );
         drop(others);
-        inbox.push(heard("b", false), Timestamp::from_nanos(4), &memory, "acme");
+        inbox.push(heard("b", false), Timestamp::from_nanos(4), &memory, &"acme".into());
         assert_eq!(take(&mut inbox, Timestamp::from_nanos(5)), ("ab".to_owned(), vec![(3, 3, false)]));
         inbox.acknowledge();
         assert_eq!(
@@ -287,7 +292,7 @@ mod tests {
         for (messages, is_recoverable) in [(&[true, true][..], true), (&[false, true], false), (&[], false)] {
             let mut inbox = Inbox::default();
             messages.iter().for_each(|is_durable| {
-                inbox.push(heard("a", *is_durable), Timestamp::from_nanos(1), &memory(), "acme");
+                inbox.push(heard("a", *is_durable), Timestamp::from_nanos(1), &memory(), &"acme".into());
             });
             inbox.disconnected(Timestamp::from_nanos(2), cut(), true);
             assert_eq!(take(&mut inbox, Timestamp::from_nanos(5)).1, [(2, 5, is_recoverable)]);
@@ -329,7 +334,7 @@ mod tests {
         for (away, losses) in [(59_000_000_000, vec![]), (60_000_000_000, vec![(0, 60_000_000_000, false)])] {
             let mut first = Inbox::default();
             for heard in [expiring(3600), expiring(60), heard("a", true)] {
-                first.push(heard, Timestamp::EPOCH, &memory(), "acme");
+                first.push(heard, Timestamp::EPOCH, &memory(), &"acme".into());
             }
             let mark = first.handover(Timestamp::EPOCH).unwrap();
             assert_eq!(mark.cause, Cause::KeptByBroker { expiry: Some(TimeSpan::MINUTE) });
@@ -338,7 +343,7 @@ mod tests {
             let away = Timestamp::from_nanos(away);
             for mut inbox in [first, next] {
                 inbox.connected(away, true, 9);
-                inbox.push(expiring(1), away, &memory(), "acme");
+                inbox.push(expiring(1), away, &memory(), &"acme".into());
                 inbox.end_outage(away);
                 assert_eq!(take(&mut inbox, away).1, losses);
             }
@@ -349,10 +354,12 @@ mod tests {
     fn as_many_kept_messages_as_the_queue_holds_may_not_be_all() {
         for (kept, losses) in [(2, 0), (3, 1)] {
             let mut inbox = Inbox::default();
-            inbox.push(heard("a", true), Timestamp::from_nanos(1), &memory(), "acme");
+            inbox.push(heard("a", true), Timestamp::from_nanos(1), &memory(), &"acme".into());
             inbox.disconnected(Timestamp::from_nanos(2), cut(), true);
             inbox.connected(Timestamp::from_nanos(7), true, 3);
-            (0..kept).for_each(|_| inbox.push(heard("a", true), Timestamp::from_nanos(7), &memory(), "acme"));
+            (0..kept).for_each(|_| {
+                inbox.push(heard("a", true), Timestamp::from_nanos(7), &memory(), &"acme".into())
+            });
             inbox.end_outage(Timestamp::from_nanos(8));
             assert_eq!(take(&mut inbox, Timestamp::from_nanos(9)).1.len(), losses);
         }

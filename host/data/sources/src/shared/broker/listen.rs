@@ -22,7 +22,6 @@ use super::window;
 use crate::connector::{Output, scheme};
 use crate::context::{Context, Leaving, Request, Wanted};
 use crate::failure::{ReadError, failed, invalid, invalid_at, problems, unavailable};
-use crate::recent::WatchName;
 use crate::shared::spool::Spool;
 
 /// Returns whether the host keeps listening to the broker between the rounds of a step. The host does not
@@ -86,10 +85,7 @@ fn of_source<P: Protocol>(context: &mut Context<'_>) -> Result<(Endpoint, Topics
     asked.decoder = Arc::new(Noting {
         decoder: asked.decoder,
         recent: context.pools.recent_messages.clone(),
-        watch: WatchName {
-            tenant: context.tenant().to_owned(),
-            manifest_id: inquiry.plan.manifest_id.clone(),
-        },
+        watch: inquiry.watch(),
         instrument: id.into(),
     });
     let websocket = P::websocket(context.url()).map(|url| context.secrets.text(url));

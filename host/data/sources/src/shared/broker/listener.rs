@@ -179,7 +179,7 @@ impl Listener {
         let tenant = context.tenant();
         let inbox = self.inbox.clone();
         let memory = context.pools.messages.clone();
-        let owner = tenant.to_owned();
+        let owner = tenant.clone();
         let buffer = memory.take(
             Some(tenant),
             (asked.max_message >> 10) + 2 * RESERVED,

@@ -121,7 +121,7 @@ fn a_secret_goes_only_to_addresses_that_the_policy_names() {
         let mut policy = Policy { secrets: BTreeSet::from([entry.to_owned()]), ..fitting() };
         policy.capabilities.http = vec![http.to_owned()];
         assert_eq!(rules(&plan(), &policy).is_empty(), is_allowed, "{entry} beside {http}");
-        assert!(!is_allowed || bounds("acme", &policy).secrets.unwrap().contains("KEY"));
+        assert!(!is_allowed || bounds(&"acme".into(), &policy).secrets.unwrap().contains("KEY"));
     }
 }
 
@@ -152,7 +152,7 @@ fn rules(plan: &Plan, policy: &Policy) -> Vec<String> {
 #[test]
 fn what_fits_is_allowed_and_bounds_come_from_the_policy() {
     assert_eq!(violations(&plan(), &fitting()), []);
-    let bounds = bounds("acme", &fitting());
+    let bounds = bounds(&"acme".into(), &fitting());
     assert_eq!(bounds.tenant, "acme");
     assert_eq!(bounds.secrets, Some(BTreeSet::from(["KEY".to_owned(), "TOKEN".to_owned()])));
     assert_eq!(bounds.limits, fitting().limits);

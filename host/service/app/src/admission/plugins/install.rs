@@ -16,7 +16,7 @@ use inquisitor_policy::{PluginRecord, Pulled};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Share;
 use inquisitor_runtime::{CheckReport, Severity, label};
-use inquisitor_values::{Digest, Timestamp};
+use inquisitor_values::{Digest, TenantName, Timestamp};
 use tempfile::NamedTempFile;
 
 use crate::admission::authorize::admit_bytes;
@@ -41,7 +41,7 @@ pub struct Installation {
     /// The component.
     pub received: Received,
     /// The tenant that gets the plugin, or `None` for all tenants.
-    pub tenant: Option<String>,
+    pub tenant: Option<TenantName>,
     by: String,
     permit: Permit,
     /// The permit to replace an installed plugin that has the same owner, name and version as this component.
@@ -68,9 +68,9 @@ impl Installation {
         receive: impl Future<Output = Result<Received, E>>,
     ) -> Result<Self, E> {
         let tenant = scope(app, principal, tenant)?;
-        let permit = app.gate.permit(principal, Action::PluginUpload, "", tenant.as_deref()).await?;
+        let permit = app.gate.permit(principal, Action::PluginUpload, "", tenant.as_ref()).await?;
         let replace = match replace {
-            true => Some(app.gate.permit(principal, Action::PluginRemove, "", tenant.as_deref()).await?),
+            true => Some(app.gate.permit(principal, Action::PluginRemove, "", tenant.as_ref()).await?),
             false => None,
         };
         if let Some(tenant) = &tenant {
@@ -82,23 +82,17 @@ impl Installation {
         let mut received = Box::pin(receive).await?;
         let registry = app.conductor.registry();
         if let Some((named, obstacle)) =
-            signers::refusal(&registry, tenant.as_deref(), received.pulled.as_ref())
+            signers::refusal(&registry, tenant.as_ref(), received.pulled.as_ref())
         {
             let detail = format!("the policy of the tenant `{named}` refuses it: {}", obstacle.message);
             let obstacles = Obstacles::of(named, vec![obstacle]);
             let digest = &received.digest;
-            let refusal = app.gate.refuse(
-                principal,
-                Action::PluginUpload,
-                digest,
-                tenant.as_deref(),
-                detail,
-                obstacles,
-            );
+            let refusal =
+                app.gate.refuse(principal, Action::PluginUpload, digest, tenant.as_ref(), detail, obstacles);
             return Err(refusal.await.into());
         }
         if let Some(pulled) = &mut received.pulled {
-            pulled.signers = signers::known(&registry, tenant.as_deref(), pulled);
+            pulled.signers = signers::known(&registry, tenant.as_ref(), pulled);
         }
         if let Some(tenant) = &tenant {
             app.quotas.add(tenant, 0, received.size);
@@ -121,7 +115,7 @@ impl Installation {
         let Self { app, received, tenant, by, permit, replace, slot } = self;
         let digest = &received.digest;
         let _alone = app.plugins.uploads.alone(digest).await;
-        if let Some(plugin) = there(&app, digest, tenant.as_deref()) {
+        if let Some(plugin) = there(&app, digest, tenant.as_ref()) {
             let known = app
                 .conductor
                 .registry()
@@ -146,7 +140,7 @@ impl Installation {
             bytes.map_err(|error| AppError::internal(&error))?.map_err(|error| AppError::internal(&error))?;
         if replace.is_none()
             && let Some(named) = label::read(&bytes)
-            && let Some(old) = namesake(&app, tenant.as_deref(), named).filter(|old| old.digest != *digest)
+            && let Some(old) = namesake(&app, tenant.as_ref(), named).filter(|old| old.digest != *digest)
         {
             return Err(
                 Refusal::VersionTaken { name: old.name, version: old.version, digest: old.digest }.into()
@@ -208,7 +202,7 @@ impl Installation {
         };
         app.plugins.catalogue.add_uploaded(plugin, &record);
         drop(slot);
-        let plugin = there(&app, digest, tenant.as_deref()).ok_or_else(|| {
+        let plugin = there(&app, digest, tenant.as_ref()).ok_or_else(|| {
             // A concurrent request has just removed the plugin.
             AppError::conflict(format!(
                 "{} {} was removed while it was installed",
@@ -219,7 +213,7 @@ impl Installation {
             plugin = record.name,
             version = record.version,
             digest = digest.as_str(),
-            tenant,
+            tenant = tenant.as_deref(),
             "plugin installed"
         );
         Ok(InstalledPlugin { plugin, is_new: applied == Applied::Done })
@@ -246,17 +240,17 @@ fn joined(mut new: Pulled, before: Option<Pulled>) -> Pulled {
 /// # Errors
 /// Fails if an unfinished inquiry uses that plugin.
 async fn remove_namesake(app: &App, permit: Permit, new: &PluginRecord) -> Result<Option<PluginRecord>> {
-    match namesake(app, new.tenant.as_deref(), (&new.name, &new.version)) {
+    match namesake(app, new.tenant.as_ref(), (&new.name, &new.version)) {
         Some(old) => uninstall(app, permit, &old).await.map(|()| Some(old)),
         None => Ok(None),
     }
 }
 
-fn namesake(app: &App, tenant: Option<&str>, (name, version): (&str, &str)) -> Option<PluginRecord> {
+fn namesake(app: &App, tenant: Option<&TenantName>, (name, version): (&str, &str)) -> Option<PluginRecord> {
     app.conductor
         .registry()
         .plugins()
-        .find(|old| old.tenant.as_deref() == tenant && old.name == name && old.version == version)
+        .find(|old| old.tenant.as_ref() == tenant && old.name == name && old.version == version)
         .cloned()
 }
 
@@ -268,17 +262,17 @@ pub(crate) async fn uninstall(app: &App, permit: Permit, plugin: &PluginRecord) 
     let digest = plugin.digest.clone();
     let tenant = plugin.tenant.clone();
     app.gate.commit(permit, Command::RemovePlugin { digest, tenant, at: Timestamp::now() }).await?;
-    app.plugins.catalogue.remove_uploaded(&plugin.digest, plugin.tenant.as_deref());
+    app.plugins.catalogue.remove_uploaded(&plugin.digest, plugin.tenant.as_ref());
     Ok(())
 }
 
 /// Returns the installed plugin with this digest, if it belongs to the tenant or ships with the host.
-fn there(app: &App, digest: &str, tenant: Option<&str>) -> Option<Installed> {
+fn there(app: &App, digest: &str, tenant: Option<&TenantName>) -> Option<Installed> {
     app.plugins.catalogue.installed().into_iter().find(|one| {
         one.plugin.digest() == digest
             && match &one.source {
                 Source::BuiltIn(_) | Source::File(_) => true,
-                Source::Uploaded { tenant: owner, .. } => owner.as_deref() == tenant,
+                Source::Uploaded { tenant: owner, .. } => owner.as_ref() == tenant,
             }
     })
 }

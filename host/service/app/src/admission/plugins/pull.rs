@@ -13,9 +13,9 @@ use inquisitor_manifest::spec::NetworkProtocol;
 use inquisitor_net::Guarded;
 use inquisitor_net::http::{Destination, Exchange, ProxyUse, Transport};
 use inquisitor_net::networks::named;
-use inquisitor_policy::{Bounds, DEFAULT_TENANT, Pulled, Role};
+use inquisitor_policy::{Bounds, Pulled, Role, default_tenant_name};
 use inquisitor_registry::{Client, Login, Reference};
-use inquisitor_values::Digest;
+use inquisitor_values::{Digest, TenantName};
 use tempfile::NamedTempFile;
 
 use super::install::Received;
@@ -62,7 +62,8 @@ impl<'a> Pull<'a> {
 
     async fn download(mut self, app: &App, principal: &Principal) -> Result<(Vec<u8>, Pulled)> {
         let reference: Reference = self.reference.parse()?;
-        let owner = self.tenant.or(principal.sees());
+        let asked = self.tenant.map(TenantName::from);
+        let owner = asked.as_ref().or(principal.sees());
         // Only an administrator or operator whose key has no tenant may choose any registry and use the
         // host's own logins.
         let way = if principal.tenant.is_none() && matches!(principal.role, Role::Admin | Role::Operator) {
@@ -77,7 +78,7 @@ impl<'a> Pull<'a> {
                 limited: None,
             }
         } else {
-            let tenant = owner.unwrap_or(DEFAULT_TENANT);
+            let tenant = owner.unwrap_or(default_tenant_name());
             let registry = Address { authority: reference.authority(), protocol: NetworkProtocol::Http };
             Admitted {
                 app,
@@ -114,11 +115,11 @@ impl<'a> Pull<'a> {
 
 /// Returns the digests of the OCI manifests of the plugins that were pulled from `reference` for the tenant
 /// `owner`. An `owner` of `None` selects the plugins that all tenants share.
-pub(crate) fn pinned(app: &App, owner: Option<&str>, reference: &Reference) -> Vec<String> {
+pub(crate) fn pinned(app: &App, owner: Option<&TenantName>, reference: &Reference) -> Vec<String> {
     let registry = app.conductor.registry();
     let tagged = reference.unpinned();
     let own =
-        registry.plugins().filter(|one| one.tenant.as_deref() == owner).filter_map(|one| one.pulled.as_ref());
+        registry.plugins().filter(|one| one.tenant.as_ref() == owner).filter_map(|one| one.pulled.as_ref());
     let same = own.filter(|one| {
         reference.digest.as_ref().map_or(one.reference == tagged, |digest| one.manifest == *digest)
     });

@@ -36,7 +36,7 @@ pub fn by_reference<'a>(
                 app.gate.permit(principal, Action::PluginRemove, &shown, principal.sees()).await.map(drop)?;
                 // The reference matches no uploaded plugin. If the plugin ships with the host, report that
                 // instead of a missing plugin.
-                let shipped = find(app, reference, sees.as_deref())?;
+                let shipped = find(app, reference, sees.as_ref())?;
                 return Err(AppError::conflict(format!(
                     "{} {} comes with this host; remove its file and start the host again",
                     shipped.plugin.description().name,
@@ -58,10 +58,8 @@ pub fn by_reference<'a>(
             },
         };
         // Removing a plugin that all tenants share requires a key that does not belong to a tenant.
-        let permit = app
-            .gate
-            .permit(principal, Action::PluginRemove, &record.digest, record.tenant.as_deref())
-            .await?;
+        let permit =
+            app.gate.permit(principal, Action::PluginRemove, &record.digest, record.tenant.as_ref()).await?;
         uninstall(app, permit, record).await?;
         Ok(())
     })

@@ -8,7 +8,7 @@ use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_declared::Wanted;
 use inquisitor_policy::Origin;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, TenantName};
 use sha2::{Digest as _, Sha256};
 
 use super::check::{DECLARED, validate};
@@ -35,7 +35,7 @@ pub(super) async fn cancel(
     app: &App,
     principal: &Principal,
     inquiry: &InquiryId,
-    tenant: &str,
+    tenant: &TenantName,
 ) -> Result<()> {
     let permit = app.gate.permit(principal, Action::InquiryCancel, inquiry, Some(tenant)).await?;
     admission::cancel(app, permit, inquiry).await

@@ -10,6 +10,7 @@ use inquisitor_manifest::{
     Code, Diagnostic, Diagnostics, Parsed, Severity, Style, Validated, parse_bytes, render,
 };
 use inquisitor_policy::{DEFAULT_TENANT, Role};
+use inquisitor_values::{TenantName, WatchId};
 
 use crate::admission::{self, Draft, Inputs, Validation};
 use crate::procedure::{Procedure, Source};
@@ -46,7 +47,7 @@ pub(super) struct Checked {
     /// SHA-256 of the text; `None` if it could not be read.
     pub(super) digest: Option<String>,
     /// The tenant, if the manifest could be parsed.
-    pub(super) tenant: Option<String>,
+    pub(super) tenant: Option<TenantName>,
     /// The manifest's id, if the manifest could be parsed.
     pub(super) manifest_id: Option<String>,
     /// Version of the registry that the file was checked against. `None` forces another check.
@@ -105,11 +106,10 @@ fn summarize(file: &str, text: &Bytes, registry: u64, validation: Result<Validat
     let (parsed, diagnostics, wanted, progress) = match validation {
         Ok(Validation { tenant, validated: Validated { parsed, plan, diagnostics }, .. }) => {
             let wanted = plan.map(|plan| Wanted {
-                tenant,
                 continuous: plan.is_continuous(),
                 takes_over: plan.monitoring.is_some() || plan.is_continuous(),
                 needs_operator: missing_input.is_some(),
-                manifest_id: plan.manifest_id,
+                watch: WatchId { tenant, id: plan.manifest_id },
                 digest: plan.manifest_digest,
             });
             match missing_plugin(&diagnostics) {
@@ -143,7 +143,7 @@ fn summarize(file: &str, text: &Bytes, registry: u64, validation: Result<Validat
     let manifest = parsed.manifest.as_ref();
     Checked {
         digest: Some(parsed.digest.clone()),
-        tenant: manifest.map(|manifest| manifest.tenant.as_deref().unwrap_or(DEFAULT_TENANT).to_owned()),
+        tenant: manifest.map(|manifest| manifest.tenant.as_deref().unwrap_or(DEFAULT_TENANT).into()),
         manifest_id: manifest.map(|manifest| manifest.id.clone()).filter(|id| !id.is_empty()),
         registry: Some(registry),
         wanted,

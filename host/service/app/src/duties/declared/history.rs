@@ -31,8 +31,7 @@ pub(super) fn live(summary: &Summary) -> Option<Live> {
     Some(Live {
         inquiry: summary.id.clone(),
         file: file.clone(),
-        tenant: summary.tenant.clone(),
-        manifest_id: summary.manifest_id.clone(),
+        watch: summary.watch(),
         digest: summary.manifest_digest.clone(),
         continuous: summary.continuous,
         stopping: summary.cancel_requested.is_some(),

@@ -281,14 +281,14 @@ impl Reconciler {
                 Ok(()) => {
                     tracing::info!(
                         inquiry = inquiry.as_str(),
-                        tenant,
+                        tenant = tenant.as_str(),
                         "declared manifest: the inquiry is ended, its file changed or went away"
                     );
                     acted = true;
                 }
                 Err(error) => tracing::warn!(
                     inquiry = inquiry.as_str(),
-                    tenant,
+                    tenant = tenant.as_str(),
                     "declared manifest: cannot end the inquiry: {}",
                     error.detail()
                 ),
@@ -333,7 +333,7 @@ impl Reconciler {
                     tracing::info!(
                         file,
                         inquiry = inquiry.as_str(),
-                        tenant = wanted.tenant,
+                        tenant = wanted.watch.tenant.as_str(),
                         "declared manifest: submitted"
                     );
                 }
@@ -376,7 +376,7 @@ impl Reconciler {
             let declaration = DeclaredManifest {
                 file: file.clone(),
                 state,
-                tenant: checked.tenant.clone(),
+                tenant: checked.tenant.as_deref().map(str::to_owned),
                 manifest: checked.manifest_id.clone(),
                 digest: checked.digest.clone(),
                 inquiry,

@@ -13,8 +13,8 @@ use inquisitor_model::finding::Finding;
 use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_model::units::Converter;
-use inquisitor_values::TimeSpan;
 use inquisitor_values::json::Json as _;
+use inquisitor_values::{TenantName, TimeSpan};
 
 use super::held;
 use super::protocol::{Label, Sample, TimeSeries};
@@ -162,7 +162,7 @@ impl Found {
     }
 
     /// Returns the series, which may have `room` samples together.
-    pub(super) fn into_series(self, tenant: &str, mut room: usize) -> Result<Vec<TimeSeries>> {
+    pub(super) fn into_series(self, tenant: &TenantName, mut room: usize) -> Result<Vec<TimeSeries>> {
         let times = self.selection.start.as_millis()..=self.selection.end.as_millis();
         let mut all = Vec::new();
         for (Labels { inquiry, instrument, quantity, unit }, Series { readings, max_gap }) in self.series {
@@ -174,7 +174,7 @@ impl Found {
                 ("inquiry", inquiry),
                 ("instrument", instrument),
                 ("quantity", quantity),
-                ("tenant", tenant.to_owned()),
+                ("tenant", tenant.to_string()),
                 ("unit", unit),
             ];
             if !samples.is_empty() {

@@ -56,7 +56,9 @@ pub async fn read(app: &App, principal: &Principal, tenant: Option<&str>, body: 
 /// Returns the newest inquiry of each selected watch, including those that have ended.
 async fn watches(app: &App, principal: &Principal, selection: &Selection) -> Result<Vec<Summary>> {
     let mut found = Vec::new();
-    if selection.end < selection.start || !selection.passes_tenant(principal.sees().unwrap_or_default()) {
+    if selection.end < selection.start
+        || !selection.passes_tenant(principal.tenant.as_deref().unwrap_or_default())
+    {
         return Ok(found);
     }
     let filter =

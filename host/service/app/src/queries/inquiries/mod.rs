@@ -21,7 +21,7 @@ use inquisitor_model::call::LogLine;
 use inquisitor_model::finding::Finding;
 use inquisitor_report::media_type;
 use inquisitor_values::json::Json as _;
-use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TenantName, TimeSpan, Timestamp};
 
 use super::entry::{CONCLUDED, Entry, UPDATED};
 use super::page;
@@ -78,8 +78,7 @@ pub async fn look_up(
         return Err(missing(id));
     }
     let summary = app.conductor.summary(id).await?;
-    let Some(summary) = summary.filter(|found| principal.sees_manifest(&found.tenant, &found.manifest_id))
-    else {
+    let Some(summary) = summary.filter(|found| principal.sees_manifest(&found.watch())) else {
         // The manifest of a removed inquiry is unknown, so a key that is limited to one manifest cannot see
         // removed inquiries.
         if principal.push_to.is_some() || principal.is_limited() {
@@ -99,7 +98,7 @@ pub(crate) async fn is_seen(app: &App, principal: &Principal, id: &InquiryId) ->
         return Ok(true);
     }
     let summary = app.conductor.summary(id).await?;
-    Ok(summary.is_some_and(|one| principal.sees_manifest(&one.tenant, &one.manifest_id)))
+    Ok(summary.is_some_and(|one| principal.sees_manifest(&one.watch())))
 }
 
 /// Finds an inquiry, and checks that the principal may read it.
@@ -131,11 +130,11 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         .as_deref()
         .map(|text| text.parse::<u64>().map_err(|_| page::bad_cursor()))
         .transpose()?;
-    let tenant = match (principal.sees(), query.tenant) {
+    let tenant = match (principal.sees(), query.tenant.map(TenantName::from)) {
         (None, asked) => asked,
         // Treat another tenant like a tenant that does not exist, and return an empty list.
-        (Some(own), Some(asked)) if own != asked => return Ok(Page { items: Vec::new(), next: None }),
-        (Some(own), _) => Some(own.to_owned()),
+        (Some(own), Some(asked)) if *own != asked => return Ok(Page { items: Vec::new(), next: None }),
+        (Some(own), _) => Some(own.clone()),
     };
     let filter = InquiryFilter {
         tenant,
@@ -162,8 +161,8 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
 
 /// Returns the running inquiries of one tenant or of all tenants, newest first. The flag is true if the list
 /// is incomplete.
-pub(crate) async fn running_of(app: &App, tenant: Option<&str>) -> Result<(Vec<Summary>, bool)> {
-    running(app, InquiryFilter { tenant: tenant.map(str::to_owned), ..InquiryFilter::default() }).await
+pub(crate) async fn running_of(app: &App, tenant: Option<&TenantName>) -> Result<(Vec<Summary>, bool)> {
+    running(app, InquiryFilter { tenant: tenant.cloned(), ..InquiryFilter::default() }).await
 }
 
 /// Like [`running_of`], for the inquiries that pass a filter.
@@ -333,7 +332,7 @@ pub async fn logs(
     // size.
     let _memory = match large {
         0 => None,
-        large => Some(app.budgets.reading.wait(principal.sees(), 2 * large).await),
+        large => Some(app.budgets.reading.wait(principal.tenant.as_deref(), 2 * large).await),
     };
     let mut attempts = Vec::with_capacity(last.len());
     for Attempted { round, record, .. } in last.into_iter().rev() {

@@ -4,7 +4,7 @@ use inquisitor_access::error::{AppError, Result, shortened};
 use inquisitor_access::gate::Principal;
 use inquisitor_conductor::InquiryFilter;
 use inquisitor_journal::LineageStore as _;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, WatchId};
 
 use crate::state::App;
 
@@ -19,26 +19,29 @@ pub async fn resolve(app: &App, principal: &Principal, name: String) -> Result<I
     }
     let registry = app.conductor.registry();
     let mut running = Vec::new();
-    let tenants = Vec::from_iter(
-        registry.tenants().map(|one| &one.name).filter(|tenant| principal.sees_manifest(tenant, &name)),
+    let watches = Vec::from_iter(
+        registry
+            .tenants()
+            .map(|one| WatchId::new(&one.name, &name))
+            .filter(|watch| principal.sees_manifest(watch)),
     );
-    for tenant in &tenants {
-        for id in app.conductor.all_running_of(tenant, &name, MAX_LISTED)? {
+    for watch in &watches {
+        for id in app.conductor.all_running_of(watch, MAX_LISTED)? {
             // Skip a predecessor, which keeps running briefly alongside its successor.
             if app.conductor.lineage(&id).await?.0.successor.is_none() {
-                running.push((id, *tenant));
+                running.push((id, &watch.tenant));
             }
         }
     }
-    if running.is_empty() && !tenants.is_empty() {
+    if running.is_empty() && !watches.is_empty() {
         let filter = InquiryFilter {
             tenant: principal.tenant.clone(),
             manifest: Some(name.clone()),
             ..Default::default()
         };
         let ended = app.conductor.inquiries(&filter, None, usize::MAX).await?.items;
-        running.extend(tenants.iter().filter_map(|tenant| {
-            Some((ended.iter().find(|one| one.tenant == **tenant)?.id.clone(), *tenant))
+        running.extend(watches.iter().filter_map(|watch| {
+            Some((ended.iter().find(|one| one.tenant == watch.tenant)?.id.clone(), &watch.tenant))
         }));
     }
     if running.len() > 1 {

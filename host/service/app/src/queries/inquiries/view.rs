@@ -15,7 +15,7 @@ use inquisitor_journal::{Inquiry, Status, StepRecord, StepResult, StepState};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Calendar;
 use inquisitor_report::certificate;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 use semver::Version;
 
 use crate::state::NO_SLOTS;
@@ -32,7 +32,7 @@ pub fn summary(summary: Summary) -> InquirySummary {
         manifest_id: summary.manifest_id,
         name: summary.name,
         manifest_digest: summary.manifest_digest,
-        tenant: summary.tenant,
+        tenant: summary.tenant.into(),
         kind: summary.kind,
         tags: summary.tags,
         inputs: summary.inputs,
@@ -53,13 +53,13 @@ pub fn summary(summary: Summary) -> InquirySummary {
 }
 
 /// The summary of an inquiry that is being submitted. The caller fills in its id and time.
-pub(crate) fn new_inquiry(plan: &Plan, tenant: &str, origin: InquiryOrigin) -> InquirySummary {
+pub(crate) fn new_inquiry(plan: &Plan, tenant: &TenantName, origin: InquiryOrigin) -> InquirySummary {
     InquirySummary {
         id: String::new(),
         manifest_id: plan.manifest_id.clone(),
         name: plan.name.clone(),
         manifest_digest: plan.manifest_digest.clone(),
-        tenant: tenant.to_owned(),
+        tenant: tenant.to_string(),
         kind: plan.kind.clone(),
         tags: plan.tags.clone(),
         inputs: plan.inputs.iter().map(|input| (input.name.clone(), input.text())).collect(),
@@ -216,12 +216,12 @@ pub(super) fn no_readings(removed: &Removed) -> String {
     format!("its readings and logs were removed at {at} ({}); the ledger keeps their digests", removed.rule)
 }
 
-pub(crate) fn plan_summary(plan: &Plan, tenant: String) -> PlanSummary {
+pub(crate) fn plan_summary(plan: &Plan, tenant: TenantName) -> PlanSummary {
     PlanSummary {
         manifest_id: plan.manifest_id.clone(),
         name: plan.name.clone(),
         manifest_digest: plan.manifest_digest.clone(),
-        tenant,
+        tenant: tenant.into(),
         kind: plan.kind.clone(),
         tags: plan.tags.clone(),
         continuous: plan.is_continuous(),

@@ -13,6 +13,7 @@ use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_conductor::{AlarmFilter, Summary, SummaryStage};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::TenantName;
 
 use super::inquiries::latest_finding;
 use super::plan::from_plan;
@@ -39,14 +40,14 @@ pub async fn text(app: &App, principal: &Principal, tenant: Option<&str>) -> Res
     Ok(Bytes::clone(&*app.caches.recent.get_or_make(&view, FRESH_SHARE, write).await?))
 }
 
-async fn write(app: &App, principal: &Principal, tenant: &str) -> Result<Bytes> {
+async fn write(app: &App, principal: &Principal, tenant: &TenantName) -> Result<Bytes> {
     let policy =
         app.conductor.registry().tenant(tenant).map(|known| known.policy.clone()).unwrap_or_default();
     let mut exposition = Exposition::new(tenant, policy.rates.series);
     let mut alarms = Vec::new();
     let mut next = Some(u64::MAX);
     while let Some(before) = next {
-        let filter = AlarmFilter { tenant: Some(tenant.to_owned()), ..AlarmFilter::default() };
+        let filter = AlarmFilter { tenant: Some(tenant.clone()), ..AlarmFilter::default() };
         let page = app.conductor.alarms(filter, before, usize::MAX).await?;
         alarms.extend(page.items);
         next = page.next;
@@ -116,7 +117,7 @@ mod tests {
             inputs: Default::default(),
             manifest_id: manifest.to_owned(),
             name: String::new(),
-            tenant: "t".to_owned(),
+            tenant: "t".into(),
             kind: None,
             tags: Vec::new(),
             origin: Origin::Local,

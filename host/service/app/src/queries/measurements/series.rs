@@ -12,7 +12,7 @@ use inquisitor_model::finding::{
 };
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_policy::Quota;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 
 use crate::queries::board::shortest_gaps;
@@ -96,7 +96,7 @@ impl Shown {
 
 /// The response to one Prometheus scrape.
 pub(super) struct Exposition {
-    tenant: String,
+    tenant: TenantName,
     limit: usize,
     /// The states and the alarms. Alerts rest on them, so they are the last to be left out.
     essential: Vec<Series>,
@@ -126,9 +126,9 @@ pub(super) fn intervals(plan: Plan) -> Vec<(String, TimeSpan)> {
 }
 
 impl Exposition {
-    pub(super) fn new(tenant: &str, limit: Option<u32>) -> Self {
+    pub(super) fn new(tenant: &TenantName, limit: Option<u32>) -> Self {
         let limit = limit.unwrap_or(DEFAULT_LIMIT) as usize;
-        Self { tenant: tenant.to_owned(), limit, essential: Vec::new(), others: Vec::new(), count: 0 }
+        Self { tenant: tenant.clone(), limit, essential: Vec::new(), others: Vec::new(), count: 0 }
     }
 
     pub(super) fn add(
@@ -187,8 +187,9 @@ impl Exposition {
             ("inquisitor_tenant_quota_bytes", "Bytes that the tenant may store.", quota.bytes),
         ] {
             let Some(value) = value else { continue };
-            let gauge =
-                prometheus::IntGauge::with_opts(Opts::new(name, help).const_label("tenant", &self.tenant))?;
+            let gauge = prometheus::IntGauge::with_opts(
+                Opts::new(name, help).const_label("tenant", self.tenant.as_str()),
+            )?;
             gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
             registry.register(Box::new(gauge))?;
         }
@@ -200,7 +201,7 @@ impl Exposition {
         let mut families: BTreeMap<&str, GaugeVec> = BTreeMap::new();
         for Series { family, labels, value } in self.essential.iter().chain(&self.others).take(self.limit) {
             if !families.contains_key(family.name) {
-                let opts = Opts::new(family.name, family.help).const_label("tenant", &self.tenant);
+                let opts = Opts::new(family.name, family.help).const_label("tenant", self.tenant.as_str());
                 let gauges = GaugeVec::new(opts, &[&["inquiry"], family.labels].concat())?;
                 registry.register(Box::new(gauges.clone()))?;
                 families.insert(family.name, gauges);

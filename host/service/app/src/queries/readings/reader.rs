@@ -14,7 +14,7 @@ use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::finding::{Exclusion, Finding};
 use inquisitor_model::reading::{Observation, Value};
 use inquisitor_resources::shares::Share;
-use inquisitor_values::{Digest, InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp};
 
 use crate::state::{App, off_thread};
 
@@ -154,14 +154,14 @@ const COLUMNS_IN_A_MIB: usize = 20_000;
 
 impl Reader {
     /// Loads the readings of a part. `tenant` is the key's tenant, or `None` for a key without a tenant.
-    pub(super) async fn open(app: &App, mut part: Part, tenant: Option<&str>) -> Result<Self> {
+    pub(super) async fn open(app: &App, mut part: Part, tenant: Option<&TenantName>) -> Result<Self> {
         let mut memory = None;
         let observation = match std::mem::replace(&mut part.content, Content::Here(Observation::default())) {
             Content::Here(observation) => observation,
             Content::Blob(digest, readings) => {
                 let in_json = readings.min(MAX_JSON_READINGS);
                 let mib = 1 + in_json / IN_A_MIB + (readings - in_json) / COLUMNS_IN_A_MIB;
-                memory = Some(app.budgets.reading.wait(tenant, mib).await);
+                memory = Some(app.budgets.reading.wait(tenant.map(TenantName::as_str), mib).await);
                 let bytes = app.conductor.blob(&digest).await?;
                 let parsed = off_thread(move || decode_readings(&bytes)).await?;
                 parsed.map_err(|message| AppError::internal(&std::io::Error::other(message)))?

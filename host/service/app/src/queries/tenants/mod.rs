@@ -9,6 +9,7 @@ use inquisitor_api_types::policy::Policy;
 use inquisitor_api_types::tenants::{ListQuery, Stored, Tenant};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_policy as stored;
+use inquisitor_values::TenantName;
 
 use super::page;
 use crate::state::App;
@@ -17,7 +18,7 @@ use crate::state::App;
 pub fn view(tenant: &stored::Tenant, app: &App) -> Tenant {
     let usage = app.quotas.of(&tenant.name);
     Tenant {
-        name: tenant.name.clone(),
+        name: tenant.name.to_string(),
         description: tenant.description.clone(),
         policy: policy::view(&tenant.policy),
         created: Rfc3339(tenant.created),
@@ -33,16 +34,16 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     let after = query.cursor.unwrap_or_default();
     let found: Vec<&stored::Tenant> = registry
         .tenants()
-        .filter(|tenant| tenant.name > after && principal.sees_tenant(&tenant.name))
+        .filter(|tenant| *tenant.name > *after && principal.sees_tenant(&tenant.name))
         .collect();
-    Ok(page::of(&found, limit, |tenant| view(tenant, app), |tenant| tenant.name.clone()))
+    Ok(page::of(&found, limit, |tenant| view(tenant, app), |tenant| tenant.name.to_string()))
 }
 
 /// The tenant of this name.
 pub async fn show(app: &App, principal: &Principal, name: &str) -> Result<Tenant> {
     let registry = app.conductor.registry();
     let tenant = principal.tenant(&registry, name)?;
-    let _permit = app.gate.permit(principal, Action::TenantRead, name, Some(name)).await?;
+    let _permit = app.gate.permit(principal, Action::TenantRead, name, Some(&tenant.name)).await?;
     Ok(view(tenant, app))
 }
 
@@ -52,7 +53,7 @@ pub fn find(app: &App, principal: &Principal, name: &str) -> Result<stored::Tena
 }
 
 /// Returns the names of the tenants that a host-wide key can choose from. Any other key has no choice.
-pub fn choices(app: &App, principal: &Principal) -> Vec<String> {
+pub fn choices(app: &App, principal: &Principal) -> Vec<TenantName> {
     if principal.sees().is_some() {
         return Vec::new();
     }

@@ -93,8 +93,8 @@ pub async fn read<T: Send + 'static>(
         Some(name) => Some(name),
         None => procedure.unit_input().map(str::to_owned),
     };
-    let memory = app.budgets.reading.wait(principal.sees(), MEMORY_MIB).await;
-    let filter = procedures::of_manifest(&procedure.tenant, manifest_id);
+    let memory = app.budgets.reading.wait(principal.tenant.as_deref(), MEMORY_MIB).await;
+    let filter = procedures::of_manifest(procedure.watch());
     let (inquiries, mut truncated) = procedures::search(app, &filter, MAX_RUNS).await?;
     let mut checks = Checks::default();
     let mut runs = Vec::new();

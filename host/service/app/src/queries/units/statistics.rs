@@ -110,7 +110,7 @@ pub(super) mod tests {
             manifest_digest: "cd".to_owned(),
             manifest_id: "supply".to_owned(),
             name: "Supply".to_owned(),
-            tenant: "default".to_owned(),
+            tenant: "default".into(),
             kind: None,
             tags: Vec::new(),
             inputs: [("serial".to_owned(), serial.to_owned())].into(),

@@ -15,7 +15,7 @@ use inquisitor_journal::Command;
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_substrate::file::TextFormat;
 use inquisitor_substrate::message::{self, Decoded, Message, Refused};
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -77,7 +77,7 @@ pub(super) async fn keep(
     app: &App,
     principal: &Principal,
     permit: Permit,
-    (tenant, inquiry): (&str, &InquiryId),
+    (tenant, inquiry): (&TenantName, &InquiryId),
     sent: Sent,
 ) -> Result<Pushed> {
     let Some(target) = pushes::target(app, inquiry).await? else {

@@ -6,6 +6,7 @@ use inquisitor_access::gate::{Action, Permit, Principal};
 use inquisitor_api_types::rows::Pushed;
 use inquisitor_app::queries::pushes;
 use inquisitor_app::{App, samples};
+use inquisitor_values::WatchId;
 
 use super::commit::{Sent, is_conflict, keep};
 use crate::problem::{HttpError, Result};
@@ -24,13 +25,14 @@ pub(super) async fn push(
     app.gate.may_push_to(principal, manifest).await?;
     let tenant = app.gate.tenant_of(principal, tenant)?;
     let permit = app.gate.permit(principal, Action::InquiryPush, manifest, Some(&tenant)).await?;
-    let Some(channel) = samples::awaited(app, &tenant, manifest)? else {
-        return give(app, principal, permit, (&tenant, manifest), sent).await;
+    let watch = WatchId { tenant, id: manifest.to_owned() };
+    let Some(channel) = samples::awaited(app, &watch)? else {
+        return give(app, principal, permit, &watch, sent).await;
     };
     let sent = sent.await?;
     let body = sent.body.clone();
-    let pushed = give(app, principal, permit, (&tenant, manifest), async { Ok(sent) }).await;
-    let shown = samples::keep_pushed(app, &tenant, &channel, body).await;
+    let pushed = give(app, principal, permit, &watch, async { Ok(sent) }).await;
+    let shown = samples::keep_pushed(app, &watch.tenant, &channel, body).await;
     // Report success even if no inquiry accepts the rows yet, because sensor gateways disable a webhook that
     // returns errors.
     if pushed
@@ -48,22 +50,22 @@ async fn give(
     app: &App,
     principal: &Principal,
     mut permit: Permit,
-    (tenant, manifest): (&str, &str),
+    watch: &WatchId,
     sent: impl Future<Output = Result<Sent>>,
 ) -> Result<Pushed> {
-    let mut inquiry = pushes::recipient_of_manifest(app, tenant, manifest).await?;
+    let mut inquiry = pushes::recipient_of_manifest(app, watch).await?;
     let sent = sent.await?;
     loop {
-        let kept = keep(app, principal, permit, (tenant, &inquiry), sent.clone()).await;
+        let kept = keep(app, principal, permit, (&watch.tenant, &inquiry), sent.clone()).await;
         if !kept.as_ref().is_err_and(is_conflict) {
             return kept;
         }
         // A successor may have replaced the inquiry in the meantime. Retry with the successor here, because a
         // sensor gateway does not resend its rows.
-        match pushes::next_recipient(app, tenant, manifest, &inquiry).await? {
+        match pushes::next_recipient(app, watch, &inquiry).await? {
             Some(successor) => inquiry = successor,
             None => return kept,
         }
-        permit = app.gate.permit(principal, Action::InquiryPush, manifest, Some(tenant)).await?;
+        permit = app.gate.permit(principal, Action::InquiryPush, &watch.id, Some(&watch.tenant)).await?;
     }
 }

@@ -1,7 +1,7 @@
 //! Adds inquiries to a lineage, and removes a lineage's data when they expire or their inquiry is removed.
 
 use inquisitor_journal::lineage::{Link, Takeover};
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp};
 
 use super::{alarms, periods};
 use crate::command::facts::PlanFacts;
@@ -29,10 +29,10 @@ pub(super) fn stored_link(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<L
 pub(in crate::state::apply) fn may_take_over(
     rows: &impl ReadRows,
     predecessor: &InquiryId,
-    tenant: &str,
+    tenant: &TenantName,
 ) -> Result<bool> {
     Ok(inquiry_row(rows, predecessor)?.is_some_and(|row| {
-        row.tenant == tenant
+        row.tenant == *tenant
             && row.rounds.is_some()
             && row.stage == InquiryStage::Running
             && row.cancel_requested.is_none()
@@ -47,8 +47,7 @@ pub(in crate::state::apply) fn may_resume(
     facts: &PlanFacts,
 ) -> Result<bool> {
     let Some(row) = inquiry_row(rows, predecessor)? else { return Ok(false) };
-    let is_same_watch = row.tenant == facts.tenant && row.manifest_id == facts.manifest_id;
-    Ok(is_same_watch
+    Ok(row.watch() == facts.watch()
         && row.stage != InquiryStage::Running
         && lineages::link(rows, predecessor)?.successor.is_none())
 }

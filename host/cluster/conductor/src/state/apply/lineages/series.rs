@@ -1,7 +1,7 @@
 //! Keeps the archived readings of inquiries without periods.
 
 use inquisitor_journal::lineage::{Chunk, SeriesChunk};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TenantName, Timestamp};
 
 use crate::error::Result;
 use crate::state::apply::effect::{Effect, already_done, done};
@@ -15,7 +15,7 @@ use crate::storage::encoding::decode;
 pub(super) fn append(
     rows: &mut RowWriter,
     id: &str,
-    tenant: &str,
+    tenant: &TenantName,
     chunk: &Chunk,
     archived: Timestamp,
     imported_for: Option<&str>,
@@ -23,7 +23,7 @@ pub(super) fn append(
     let mut lineage = lineages::lineage(rows, id)?;
     let row = SeriesChunk {
         number: lineage.next_chunk,
-        tenant: tenant.to_owned(),
+        tenant: tenant.clone(),
         archived,
         is_sealed: imported_for.is_some(),
         chunk: chunk.clone(),
