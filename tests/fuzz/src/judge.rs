@@ -77,5 +77,5 @@ fn observed() -> [Observed; 1] {
         reading("value", Value::Number(2.0)),
     ];
     let observation = Observation { readings: readings.to_vec(), series: vec![series] };
-    [Observed { instrument: "one".to_owned(), step: "s".to_owned(), time: Timestamp::EPOCH, observation }]
+    [Observed { instrument: "one".into(), step: "s".to_owned(), time: Timestamp::EPOCH, observation }]
 }

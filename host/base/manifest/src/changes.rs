@@ -96,8 +96,8 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
     outline["requirements"] =
         plan.requirements.iter().map(|asked| (asked.id.clone(), json!(asked))).collect();
     for id in plan.instruments.keys() {
-        outline["instruments"][id]["script_line"] = Value::Null;
-        outline["instruments"][id]["name"] = plan.name_of(id).into();
+        outline["instruments"][id.as_str()]["script_line"] = Value::Null;
+        outline["instruments"][id.as_str()]["name"] = plan.name_of(id).into();
     }
     outline["names"] = Value::Null;
     outline

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use inquisitor_values::{Digest, TenantName, TimeSpan, Timestamp, impl_json};
+use inquisitor_values::{Digest, InstrumentId, TenantName, TimeSpan, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -39,7 +39,7 @@ pub struct Plan {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub points: Vec<Point>,
     /// Instruments by id.
-    pub instruments: BTreeMap<String, PlannedInstrument>,
+    pub instruments: BTreeMap<InstrumentId, PlannedInstrument>,
     /// The names that people see instead of the ids of some instruments. They never affect a finding.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub names: BTreeMap<String, String>,
@@ -246,7 +246,7 @@ impl Plan {
 
     /// Returns when each instrument must be calibrated next, if its calibration says so. Only the latest calibration
     /// of each quantity counts.
-    pub fn calibrations_due(&self) -> Vec<(String, Timestamp)> {
+    pub fn calibrations_due(&self) -> Vec<(InstrumentId, Timestamp)> {
         let mut all = Vec::new();
         for (id, instrument) in &self.instruments {
             let own = &instrument.calibrations;
@@ -458,12 +458,12 @@ pub enum Action {
     /// Open and calibrate the instrument, to check that it is able to measure.
     SelfTest {
         /// Id of the instrument.
-        instrument: String,
+        instrument: InstrumentId,
     },
     /// Open the instrument, calibrate it and take readings.
     Observe {
         /// Id of the instrument.
-        instrument: String,
+        instrument: InstrumentId,
         /// Parameters of the step.
         parameters: Parameters,
         /// Whether the step's readings are used in the finding. Readings of diagnostic and calibration steps

@@ -4,7 +4,7 @@
 
 use inquisitor_model::call::{LogLine, Usage};
 use inquisitor_model::finding::{SubjectState, Verdict};
-use inquisitor_values::{InquiryId, TimeSpan};
+use inquisitor_values::{InquiryId, InstrumentId, TimeSpan};
 use serde::Serialize;
 
 use crate::inquiry::Abort;
@@ -46,7 +46,7 @@ pub enum Event {
         /// Name of the step.
         step: String,
         /// Id of its instrument.
-        instrument: String,
+        instrument: InstrumentId,
         /// Why the step failed.
         failure: String,
     },
@@ -55,7 +55,7 @@ pub enum Event {
         /// Name of the step.
         step: String,
         /// Id of its instrument, if it has one.
-        instrument: Option<String>,
+        instrument: Option<InstrumentId>,
         /// The executor that runs the attempt.
         executor: String,
         /// The round number. It is always 0 except in continuous inquiries.
@@ -85,7 +85,7 @@ pub enum Event {
         /// Name of the step.
         step: String,
         /// Id of the instrument.
-        instrument: String,
+        instrument: InstrumentId,
         /// The plugin's own name.
         plugin: String,
         /// The plugin's version.

@@ -11,7 +11,7 @@ use inquisitor_codec::archive::Commitment;
 use inquisitor_model::alarm::{Alarm, Pause, Signature, Transition};
 use inquisitor_model::finding::Verdict;
 use inquisitor_values::{
-    DataFormat, Digest, InquiryId, TenantName, TimeSpan, Timestamp, WatchId, default_at_end,
+    DataFormat, Digest, InquiryId, InstrumentId, TenantName, TimeSpan, Timestamp, WatchId, default_at_end,
 };
 use serde::{Deserialize, Serialize};
 
@@ -431,7 +431,7 @@ pub enum LineageChange {
     /// Adds readings from before the watch began. They belong to no period.
     Import {
         /// The instrument whose history the readings are.
-        instrument: String,
+        instrument: InstrumentId,
         /// The name of the file that they come from.
         file: String,
         /// The readings.

@@ -3,7 +3,7 @@
 //! The state stores them as JSON. They may hold secrets, so neither they nor their digests enter the ledger.
 
 use inquisitor_model::finding::Verdict;
-use inquisitor_values::{DataFormat, InquiryId, TenantName, Timestamp};
+use inquisitor_values::{DataFormat, InquiryId, InstrumentId, TenantName, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -170,7 +170,7 @@ pub struct FailedCleanup {
     /// The name of the step.
     pub step: String,
     /// The id of the step's instrument.
-    pub instrument: String,
+    pub instrument: InstrumentId,
     /// Why the step failed.
     pub failure: String,
 }

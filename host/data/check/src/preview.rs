@@ -73,7 +73,7 @@ pub(crate) async fn of(files: &Files) -> anyhow::Result<Preview> {
         let losses = read.losses.into_iter().chain(source.lost(0).into_iter().map(Loss::from));
         unread.losses.add_all(&feed.id, losses.collect());
         observed.push(Observed {
-            instrument: feed.id.clone(),
+            instrument: feed.id.as_str().into(),
             step: step.context("an instrument has no step")?.name.clone(),
             time: Timestamp::EPOCH,
             observation: Observation {

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Subject, Substrate};
 use inquisitor_model::reading::{CLOCK_TOLERANCE, Observed};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{InstrumentId, TimeSpan, Timestamp};
 
 use super::known_rows::KnownRows;
 use super::rounds::{Cursors, Round, RoundsByStep};
@@ -24,7 +24,7 @@ pub(super) struct Window {
     /// The new rounds, and the earlier ones that axioms and other instruments compare them with.
     pub(super) rounds: Vec<Observed>,
     /// For each instrument, the times of the rows that the judge has not seen before.
-    unseen: BTreeMap<String, BTreeMap<Timestamp, Novelty>>,
+    unseen: BTreeMap<InstrumentId, BTreeMap<Timestamp, Novelty>>,
     /// For each instrument in the window, how far ahead its clock was in its latest round, if at all.
     pub(super) clocks: BTreeMap<String, Option<TimeSpan>>,
 }
@@ -138,7 +138,7 @@ impl Window {
         let Some(last) = deliveries.last() else { return };
         let instrument = &last.rows.instrument;
         let latest = last.rows.times().max().filter(|date| last.round.is_ahead(*date));
-        self.clocks.insert(instrument.clone(), latest.map(|date| date.abs_diff(last.round.started)));
+        self.clocks.insert(instrument.to_string(), latest.map(|date| date.abs_diff(last.round.started)));
 
         let mut rounds: Vec<Observed> = deliveries.iter().map(|one| one.in_own_time()).collect();
         let unseen = self.unseen.entry(instrument.clone()).or_default();
@@ -162,7 +162,7 @@ impl Window {
 
     /// Returns whether one of the instruments has a row at this time that the judge has not seen, and of which kind.
     pub(super) fn novelty(&self, instruments: &[String], time: Timestamp) -> Option<Novelty> {
-        instruments.iter().filter_map(|id| self.unseen.get(id)?.get(&time).copied()).max()
+        instruments.iter().filter_map(|id| self.unseen.get(id.as_str())?.get(&time).copied()).max()
     }
 
     /// Returns the earliest time of a row that the judge has not seen.

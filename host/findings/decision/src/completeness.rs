@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use inquisitor_manifest::spec::Subject;
 use inquisitor_model::finding::{NotApplied, RequirementFinding};
 use inquisitor_model::reading::StepFailure;
+use inquisitor_values::InstrumentId;
 
 use crate::requirements::Evidence;
 
@@ -30,7 +31,7 @@ pub(crate) fn has_failed_step(
     let mut combined: BTreeSet<&str> = BTreeSet::new();
     if requirements.is_empty() {
         // No requirement counts the faulty instruments, so they are counted here.
-        let faulty: BTreeSet<&String> = failures.iter().map(|failure| &failure.instrument).collect();
+        let faulty: BTreeSet<&InstrumentId> = failures.iter().map(|failure| &failure.instrument).collect();
         if faulty.len() > max_faulty {
             return true;
         }
@@ -44,7 +45,8 @@ pub(crate) fn has_failed_step(
     }
     let is_covered = |failure: &StepFailure| {
         let is_listed = plan.requirements.iter().any(|asked| {
-            asked.of == Some(Subject::Consensus) && asked.instruments.contains(&failure.instrument)
+            asked.of == Some(Subject::Consensus)
+                && asked.instruments.iter().any(|id| failure.instrument == *id)
         });
         max_faulty > 0
             && failure.is_of_measurement(plan)

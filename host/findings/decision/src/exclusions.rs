@@ -173,7 +173,7 @@ impl Judged {
         let applied = &self.rules[ruling.rule as usize];
         let observed = table.observed(ruling.row);
         Exclusion {
-            instrument: observed.instrument.clone(),
+            instrument: observed.instrument.to_string(),
             step: observed.step.clone(),
             index: table.position(ruling.row),
             quantity: table.quantities[table.quantity[row] as usize].to_owned(),

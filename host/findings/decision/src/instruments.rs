@@ -20,13 +20,13 @@ pub(crate) fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, carryover: &C
         let Some(interval) = planned.probe_interval else { continue };
         let heard = latest.get(id.as_str()).copied().flatten();
         // An instrument that duplicates another has no readings in the table, but it is not silent.
-        if heard.is_none() && table.duplicates.keys().any(|(_, copy)| copy == id) {
+        if heard.is_none() && table.duplicates.keys().any(|(_, copy)| id == copy) {
             continue;
         }
         let heard = heard.max(carryover.heard(id));
         let since = heard.unwrap_or(clock.since);
         if since < clock.now && since.abs_diff(clock.now) > interval * INTERVALS_SEEN {
-            silent.push(Silence { instrument: id.clone(), since: heard });
+            silent.push(Silence { instrument: id.to_string(), since: heard });
         }
     }
     silent

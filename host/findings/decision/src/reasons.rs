@@ -199,7 +199,7 @@ fn failures(input: &ReasonInput<'_, '_>, reasons: &mut Vec<Reason>) {
         let step = failure.step.clone();
         let message = shorten(&failure.message, MAX_MESSAGE_CHARS);
         reasons.push(if failure.is_of_measurement(input.plan) {
-            Reason::StepFailed { step, instrument: failure.instrument.clone(), message }
+            Reason::StepFailed { step, instrument: failure.instrument.to_string(), message }
         } else {
             Reason::SettingFailed { step, message }
         });

@@ -11,7 +11,7 @@ use std::ops::Range;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Arbitration, Axiom, Calibration, Derived, Requirement, Subject};
 use inquisitor_model::subject::{Instruments as _, PRIME};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{InstrumentId, TimeSpan, Timestamp};
 
 /// For each requirement and instrument, the time during which the requirement applied to the instrument.
 pub type Stints = BTreeMap<String, BTreeMap<String, Range<Timestamp>>>;
@@ -93,7 +93,7 @@ pub(crate) struct Terms<'p> {
     axioms: Vec<&'p Axiom>,
     /// The arbitration and the formulas, if the judged value is a consensus or a derived quantity.
     combination: Option<(&'p Arbitration, &'p [Derived])>,
-    members: Vec<(&'p String, Setup<'p>)>,
+    members: Vec<(&'p InstrumentId, Setup<'p>)>,
 }
 
 /// The settings of an instrument that the decision rule depends on: its calibrations and its probe interval.
@@ -127,8 +127,10 @@ impl<'p> Terms<'p> {
 fn covered<'p>(
     plan: &'p Plan,
     asked: &'p Requirement,
-) -> impl Iterator<Item = (&'p String, &'p PlannedInstrument)> {
-    plan.instruments.iter().filter(|(id, _)| asked.instruments.is_empty() || asked.instruments.contains(id))
+) -> impl Iterator<Item = (&'p InstrumentId, &'p PlannedInstrument)> {
+    plan.instruments.iter().filter(|(id, _)| {
+        asked.instruments.is_empty() || asked.instruments.iter().any(|listed| listed == *id)
+    })
 }
 
 /// Whether an instrument has the same calibration and interval in two plans.
@@ -166,7 +168,7 @@ impl Combined {
         // An instrument that was added later takes its definition from the newest plan.
         for id in instruments {
             if let Some(added) = newest.instruments.get(*id).filter(|_| !plan.instruments.contains_key(*id)) {
-                plan.instruments.insert((*id).to_owned(), added.clone());
+                plan.instruments.insert((*id).into(), added.clone());
                 plan.steps
                     .extend(newest.steps.iter().filter(|step| step.action.instrument() == Some(id)).cloned());
                 let own = |asked: &&Requirement| asked.instruments == [*id];
@@ -204,7 +206,7 @@ impl Combined {
         let plan_at = |at: usize| replaced.get(at).map_or(newest, |one| &one.plan);
         let plans = || (0..=replaced.len()).map(plan_at);
         let instrument_ids: BTreeSet<&str> =
-            plans().flat_map(|plan| plan.instruments.keys()).map(String::as_str).collect();
+            plans().flat_map(|plan| plan.instruments.keys()).map(InstrumentId::as_str).collect();
         let requirement_ids: BTreeSet<&str> =
             plans().flat_map(|plan| &plan.requirements).map(|asked| asked.id.as_str()).collect();
         for at in (0..=replaced.len()).rev() {
@@ -217,10 +219,10 @@ impl Combined {
                 .keys()
                 .filter(|id| at == replaced.len() || !is_calibrated_alike(plan, next, id))
             {
-                let mut name = id.clone();
+                let mut name = id.to_string();
                 if names.contains_key(id.as_str()) {
                     name = revision(at + 1).name(id, |name| instrument_ids.contains(name));
-                    all.plan.earlier.instruments.insert(name.clone(), id.clone());
+                    all.plan.earlier.instruments.insert(name.clone(), id.to_string());
                 }
                 if at < replaced.len() {
                     all.add_instrument(plan, id, &name, time.end);
@@ -254,10 +256,10 @@ impl Combined {
         // Add an `until` parameter only to make the parameters differ. Otherwise this instrument would count
         // as a duplicate of the instrument that replaced it.
         instrument.parameters.insert("until".to_owned(), inquisitor_model::format::time(until).into());
-        self.plan.instruments.insert(name.to_owned(), instrument);
+        self.plan.instruments.insert(name.into(), instrument);
         for mut step in plan.steps.iter().filter(|step| step.action.instrument() == Some(id)).cloned() {
             if let Action::Observe { instrument, .. } = &mut step.action {
-                name.clone_into(instrument);
+                *instrument = name.into();
                 (step.after, step.needs) = Default::default();
                 self.plan.steps.push(step);
             }
@@ -308,7 +310,7 @@ impl Combined {
                     .get(id)
                     .is_some_and(|new| new.digest != old.digest || new.parameters != old.parameters)
                 {
-                    all.entry(id.clone()).or_default().push(*until);
+                    all.entry(id.to_string()).or_default().push(*until);
                 }
             }
         }

@@ -12,7 +12,7 @@ use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
 use inquisitor_model::reserved::Reserved;
 use inquisitor_statistics::column::Column;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{InstrumentId, Timestamp};
 
 use crate::duplicates::StandIns;
 
@@ -412,7 +412,7 @@ fn instrument_order<'a>(plan: &'a Plan, observed: &'a [Observed]) -> Vec<&'a str
         Action::Observe { instrument, .. } => Some(instrument.as_str()),
         _ => None,
     });
-    let declared = plan.instruments.keys().map(String::as_str);
+    let declared = plan.instruments.keys().map(InstrumentId::as_str);
     let mut others: Vec<&str> = observed.iter().map(|one| one.instrument.as_str()).collect();
     others.sort_unstable();
     let mut names = Names::default();

@@ -9,6 +9,7 @@
 //! | [`reserved`] | the attributes of a reading that the host understands |
 //! | [`loss`], [`cause`] | data that existed and were not read, and why |
 //! | [`files`], [`explanation`] | how a file was read, and messages about it |
+//! | [`series_key`] | the identity of a series |
 //! | [`subject`] | what a requirement judges, and its name |
 //! | [`finding`] | the answer to an inquiry |
 //! | [`alarm`] | alarms, acknowledgements and pauses |
@@ -31,5 +32,6 @@ pub mod legacy;
 pub mod loss;
 pub mod reading;
 pub mod reserved;
+pub mod series_key;
 pub mod subject;
 pub mod units;

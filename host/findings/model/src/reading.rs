@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Subject;
-use inquisitor_values::{TimeSpan, Timestamp, impl_json};
+use inquisitor_values::{InstrumentId, TimeSpan, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 /// Whether a value is ±9.9E37, which meters send for an input beyond their range (SCPI-1999, volume 1,
@@ -162,7 +162,7 @@ impl Observation {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Observed {
     /// Id of the instrument in the manifest.
-    pub instrument: String,
+    pub instrument: InstrumentId,
     /// Name of the step.
     pub step: String,
     /// When the step ran, in nanoseconds since the Unix epoch. Readings without their own time use this time.
@@ -193,7 +193,7 @@ pub const CLOCK_TOLERANCE: TimeSpan = TimeSpan::from_secs(5);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepFailure {
     /// Id of the instrument in the manifest. It is empty for a question to the operator.
-    pub instrument: String,
+    pub instrument: InstrumentId,
     /// Name of the step.
     pub step: String,
     /// The message that describes how the step ended.

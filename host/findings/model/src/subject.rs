@@ -4,6 +4,7 @@
 //! `INSTRUMENT@[CHANNEL]`. An id may be any text, so another instrument may have that very name. A declared id always
 //! keeps its name, and the channel gets primes instead, as in `a@'[x]`. So no two subjects of an inquiry share a name.
 
+use std::borrow::Borrow;
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
@@ -84,7 +85,7 @@ pub trait Instruments {
     }
 }
 
-impl<T> Instruments for BTreeMap<String, T> {
+impl<K: Borrow<str> + Ord, T> Instruments for BTreeMap<K, T> {
     fn has_instrument(&self, id: &str) -> bool {
         self.contains_key(id)
     }

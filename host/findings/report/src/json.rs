@@ -10,7 +10,7 @@ use inquisitor_model::finding::{
 };
 use inquisitor_model::format;
 use inquisitor_model::loss::InstrumentLoss;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, InstrumentId};
 use serde::Serialize;
 
 use crate::times::Times;
@@ -203,7 +203,7 @@ pub(crate) fn write(
     Ok(json)
 }
 
-fn instrument<'a>((id, planned): (&'a String, &'a PlannedInstrument)) -> Instrument<'a> {
+fn instrument<'a>((id, planned): (&'a InstrumentId, &'a PlannedInstrument)) -> Instrument<'a> {
     Instrument {
         id,
         plugin: &planned.plugin,

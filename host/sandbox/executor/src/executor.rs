@@ -490,7 +490,7 @@ impl LocalExecutor {
 fn called(call: &Call<'_>, report: &Report, since: Option<Instant>) -> Event {
     Event::Called {
         step: call.attempt.step.name.clone(),
-        instrument: call.id.to_owned(),
+        instrument: call.id.into(),
         plugin: call.instrument.plugin.clone(),
         version: call.instrument.version.clone(),
         outcome: report.result.as_ref().map_or_else(Failure::name, |_| "completed"),

@@ -15,7 +15,7 @@ use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
 use inquisitor_model::alarm::{AlarmCause, RenewalCause, Transition};
 use inquisitor_report::failed_cleanups;
-use inquisitor_values::{InquiryId, TenantName, TimeSpan};
+use inquisitor_values::{InquiryId, InstrumentId, TenantName, TimeSpan};
 use serde_json::json;
 
 use crate::alarms::{Ages, Chatter, Item, Situation, deliveries, ending_edit};
@@ -207,7 +207,7 @@ impl Outbox {
             remind: inquiry.plan.monitoring.as_ref().map_or(DEFAULT_REMIND, |monitoring| monitoring.remind),
             is_running: conductor.outline(&inquiry.id).await?.is_some_and(|outline| outline.running),
             pauses: &conductor.pauses(&inquiry.id, now).await?,
-            instruments: &Vec::from_iter(inquiry.plan.instruments.keys().map(String::as_str)),
+            instruments: &Vec::from_iter(inquiry.plan.instruments.keys().map(InstrumentId::as_str)),
             now,
             ages: &self.ages,
         };

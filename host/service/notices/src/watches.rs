@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::{AttemptStore as _, Inquiry, Journal as _, JournalError, LineageStore as _};
-use inquisitor_values::{InquiryId, TenantName, Timestamp};
+use inquisitor_values::{InquiryId, InstrumentId, TenantName, Timestamp};
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
@@ -19,7 +19,7 @@ pub(super) struct Watch {
     predecessor: Option<InquiryId>,
     pub(super) tenant: TenantName,
     pub(super) name: String,
-    pub(super) instruments: Vec<String>,
+    pub(super) instruments: Vec<InstrumentId>,
     pub(super) calibrations_due: Vec<(String, Timestamp)>,
     pub(super) first_seen: Instant,
     /// The whole plan is large, so it is kept only once a bulletin has needed its receivers.

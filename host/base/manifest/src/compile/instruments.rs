@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use inquisitor_values::InstrumentId;
 use inquisitor_values::serial_port::is_port_name;
 use serde_json::Value;
 
@@ -51,7 +52,7 @@ impl<'a> Compiler<'a> {
 
     /// Builds the instruments of the plan, keyed by id. Instruments whose plugin was not resolved are left
     /// out.
-    pub(super) fn planned(&self, resolved: &Resolved) -> BTreeMap<String, PlannedInstrument> {
+    pub(super) fn planned(&self, resolved: &Resolved) -> BTreeMap<InstrumentId, PlannedInstrument> {
         let mut planned = BTreeMap::new();
         for (index, (instrument, plugin)) in self.manifest.instruments.iter().zip(resolved).enumerate() {
             let Some(plugin) = plugin else { continue };
@@ -86,7 +87,7 @@ impl<'a> Compiler<'a> {
                     quantities: plugin.quantities.iter().map(|quantity| quantity.name.clone()).collect(),
                     capabilities: capabilities.clone(),
                 };
-                planned.insert(member.id.clone(), one);
+                planned.insert(InstrumentId::new(&member.id), one);
             }
         }
         planned

@@ -514,12 +514,12 @@ impl<'a> Compiler<'a> {
     fn expand(&self, source: &Source<'a>) -> Vec<(String, Action)> {
         let step = source.step.map(|(_, step)| step);
         let observe = |instrument: &str, counts: bool| Action::Observe {
-            instrument: instrument.to_owned(),
+            instrument: instrument.into(),
             parameters: self.step_parameters(step, instrument, source.point),
             counts,
         };
         let action = |instrument: &str| match source.work {
-            Work::SelfTest => Action::SelfTest { instrument: instrument.to_owned() },
+            Work::SelfTest => Action::SelfTest { instrument: instrument.into() },
             Work::Observe { counts } => observe(instrument, counts),
             Work::Cleanup => observe(instrument, false),
             Work::Ask => {

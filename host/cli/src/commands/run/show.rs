@@ -8,7 +8,7 @@ use inquisitor_conductor::Conductor;
 use inquisitor_engine::outcomes;
 use inquisitor_journal::{Checkpoint, Inquiry, Journal as _, Status};
 use inquisitor_report::{Audience, StepOutcome, Summary, failed_cleanups, printable};
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, InstrumentId};
 use serde::Serialize;
 
 use super::drive::Driven;
@@ -36,7 +36,7 @@ struct Document<'a> {
     #[serde(flatten)]
     status: &'a Status,
     steps: &'a [StepOutcome],
-    instruments: &'a std::collections::BTreeMap<String, inquisitor_manifest::plan::PlannedInstrument>,
+    instruments: &'a std::collections::BTreeMap<InstrumentId, inquisitor_manifest::plan::PlannedInstrument>,
     ledger: &'a Checkpoint,
 }
 

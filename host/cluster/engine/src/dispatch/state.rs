@@ -70,7 +70,12 @@ pub(super) struct Activity {
 impl Observer for Activity {
     fn event(&self, inquiry: &InquiryId, event: Event) {
         if let Event::CleanupFailed { step, instrument, failure } = &event {
-            tracing::error!(step, instrument, failure, "a cleanup failed, so a device may still be on");
+            tracing::error!(
+                step,
+                instrument = instrument.as_str(),
+                failure,
+                "a cleanup failed, so a device may still be on"
+            );
         }
         match event {
             Event::StepLog { .. } | Event::StepProgress { .. } => {}

@@ -248,7 +248,7 @@ pub(crate) fn observed(
         StepResult::Failed(failure) => Err(failure.to_string()),
         StepResult::Skipped { reason } => Err(format!("skipped: {reason}")),
         StepResult::Inline(_) | StepResult::Blob { .. } => Ok(Observed {
-            instrument: step.action.instrument().unwrap_or_default().to_owned(),
+            instrument: step.action.instrument().unwrap_or_default().into(),
             step: step.name.clone(),
             time: record.data_written.map_or(record.started, |written| written.min(record.started)),
             observation: readings.unwrap_or_default(),

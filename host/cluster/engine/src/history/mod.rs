@@ -363,12 +363,12 @@ impl History {
                 1 => last.clone(),
                 all => format!("{failed} of {all} rounds brought no readings; of the last of them: {last}"),
             };
-            let instrument = step.action.instrument()?.to_owned();
+            let instrument = step.action.instrument()?.into();
             Some(StepFailure { instrument, step: step.name.clone(), message })
         };
         let of_setting = |(position, message): (&usize, &String)| {
             let step = plan.steps.get(*position)?;
-            let instrument = step.action.instrument().unwrap_or_default().to_owned();
+            let instrument = step.action.instrument().unwrap_or_default().into();
             Some(StepFailure { instrument, step: step.name.clone(), message: message.clone() })
         };
         self.kept

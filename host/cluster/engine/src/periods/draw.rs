@@ -170,7 +170,7 @@ pub(super) async fn draw(
         let mut unread = unread_in(unread, &span, &question.plan, &own);
         if reaches_now {
             for entry in readings.filtered(|time| time > now + CLOCK_TOLERANCE).entries() {
-                unread.clocks_ahead.insert(entry.shape.instrument.clone(), entry.time.abs_diff(now));
+                unread.clocks_ahead.insert(entry.shape.instrument.to_string(), entry.time.abs_diff(now));
             }
         }
         let Judged { mut draft, own } = judge(&question, &times, own, &readings, lead, &unread, stop)

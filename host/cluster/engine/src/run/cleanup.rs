@@ -111,7 +111,7 @@ impl Run<'_> {
                         inquiry: stored.id.clone(),
                         manifest: stored.plan.name.clone(),
                         step: step.name.clone(),
-                        instrument: step.action.instrument().unwrap_or_default().to_owned(),
+                        instrument: step.action.instrument().unwrap_or_default().into(),
                         failure: bounded(failure.to_string()),
                     };
                     self.report_failed_cleanup(step, &failed.failure);
@@ -136,7 +136,7 @@ impl Run<'_> {
         let instrument = step.action.instrument().unwrap_or_default();
         self.emit(Event::CleanupFailed {
             step: step.name.clone(),
-            instrument: instrument.to_owned(),
+            instrument: instrument.into(),
             failure: failure.to_owned(),
         });
     }

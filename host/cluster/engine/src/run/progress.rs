@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_journal::{Inquiry, KeptState, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{InstrumentId, Timestamp};
 
 use crate::history::{Added, HistoryLocation};
 
@@ -110,7 +110,7 @@ impl Progress {
     }
 
     pub(crate) fn set_state(&mut self, step: &PlannedStep, state: Option<KeptState>) {
-        self.states.0.extend(step.action.instrument().map(str::to_owned).zip(state));
+        self.states.0.extend(step.action.instrument().map(InstrumentId::from).zip(state));
     }
 
     pub(crate) fn note(&mut self, step: &PlannedStep, recorded: &mut Recorded) {
@@ -146,7 +146,7 @@ impl Progress {
 }
 
 /// The state that each instrument saved most recently.
-struct LastStates(BTreeMap<String, KeptState>);
+struct LastStates(BTreeMap<InstrumentId, KeptState>);
 
 impl LastStates {
     fn new(inquiry: &Inquiry) -> Self {

@@ -87,10 +87,10 @@ mod tests {
         plan.steps.clear();
         for (name, counts) in steps {
             let parameters = serde_json::from_str(r#"{ "commands": ["ON"] }"#).unwrap();
-            plan.instruments.insert((*name).to_owned(), instrument.clone());
+            plan.instruments.insert((*name).into(), instrument.clone());
             plan.steps.push(PlannedStep {
                 name: (*name).to_owned(),
-                action: Action::Observe { instrument: (*name).to_owned(), parameters, counts: *counts },
+                action: Action::Observe { instrument: (*name).into(), parameters, counts: *counts },
                 after: Vec::from_iter(plan.steps.len().checked_sub(1)),
                 ..PlannedStep::default()
             });

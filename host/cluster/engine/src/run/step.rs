@@ -15,7 +15,7 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::cause::SkipReason;
 use inquisitor_sources::keeps_listening;
 use inquisitor_values::text::bounded;
-use inquisitor_values::{Digest, Failure, TimeSpan, Timestamp};
+use inquisitor_values::{Digest, Failure, InstrumentId, TimeSpan, Timestamp};
 
 use super::context::Run;
 use super::leases::{is_poll, tick};
@@ -246,7 +246,7 @@ impl Run<'_> {
         };
         self.emit(Event::StepStarted {
             step: step.name.clone(),
-            instrument: step.action.instrument().map(str::to_owned),
+            instrument: step.action.instrument().map(InstrumentId::from),
             executor: executor.clone(),
             round,
             attempt: number,

@@ -43,9 +43,7 @@ pub async fn imported_chunk(
     let mut imported_before = BTreeSet::new();
     let note_imports = |stored: &Archive| {
         for entry in stored.entries().filter(|entry| entry.shape.is_imported()) {
-            let is_alike = |own: &Shape| {
-                own.instrument == entry.shape.instrument && own.quantity == entry.shape.quantity
-            };
+            let is_alike = |own: &Shape| own.series() == entry.shape.series();
             if shape.as_ref().is_some_and(is_alike) {
                 imported_before.insert(entry.time);
             }

@@ -126,7 +126,7 @@ impl Executor for Loggers {
         let sent = |minute: i64| minute - self.1.map_or(0, |seed| 1 + drawn(seed, minute, 45));
         let observation = match &self.0.steps[assignment.step].action {
             Action::Observe { instrument, .. } => readings(
-                LOGGERS.iter().position(|id| id == instrument).unwrap(),
+                LOGGERS.iter().position(|id| instrument == id).unwrap(),
                 (sent(minute - 60) + 1).max(0)..=sent(minute),
             ),
             _ => Observation::default(),
@@ -249,7 +249,7 @@ fn as_run(record: &[Observed], period: &Period) -> Finding {
 
 fn record(minutes: i64) -> Vec<Observed> {
     let observed = |(logger, id): (usize, &str)| Observed {
-        instrument: id.to_owned(),
+        instrument: id.into(),
         step: format!("execution/{id}"),
         time: time_at(minutes),
         observation: readings(logger, 0..=minutes - 1),

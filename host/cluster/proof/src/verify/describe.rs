@@ -37,7 +37,7 @@ pub(super) fn setup(found: &mut Verification, plan: &Plan, when: &str) {
             .and_then(|source| parameters_in_words(source.parameters()))
             .map(|given| format!("; source with {given}"));
         Some((
-            id.clone(),
+            id.to_string(),
             format!(
                 "{}{}{}{}",
                 planned.plugin,

@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, HashMap};
 
 use inquisitor_model::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
 use inquisitor_model::reserved::Reserved;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_model::series_key::SeriesKey;
+use inquisitor_values::{InstrumentId, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 pub use self::commitment::Commitment;
@@ -24,7 +25,7 @@ const MAX_EXACT: u64 = 1 << 53;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Shape {
     /// Id of the instrument.
-    pub instrument: String,
+    pub instrument: InstrumentId,
     /// Name of the step.
     pub step: String,
     /// Name of the quantity.
@@ -41,6 +42,12 @@ pub struct Shape {
 }
 
 impl Shape {
+    /// Returns the series that the readings belong to.
+    pub fn series(&self) -> SeriesKey<'_> {
+        let channel = Reserved(&self.attributes).channel();
+        SeriesKey { instrument: &self.instrument, channel, quantity: &self.quantity }
+    }
+
     /// Returns whether the readings were imported from an earlier system.
     pub fn is_imported(&self) -> bool {
         Reserved(&self.attributes).is_imported()
@@ -201,7 +208,7 @@ impl Archive {
     /// Records a failed round, which produced no readings.
     pub fn add_failure(&mut self, instrument: &str, step: &str, time: Timestamp, message: String) {
         let shape = Shape {
-            instrument: instrument.to_owned(),
+            instrument: instrument.into(),
             step: step.to_owned(),
             quantity: String::new(),
             unit: String::new(),
@@ -311,7 +318,7 @@ impl Archive {
         let mut own = Self::default();
         self.columns
             .into_iter()
-            .filter(|column| id.is_none_or(|id| id == column.shape.instrument))
+            .filter(|column| id.is_none_or(|id| column.shape.instrument == id))
             .for_each(|column| own.add(column));
         own
     }
@@ -326,7 +333,7 @@ impl Archive {
                     (0..column.times.len()).partition(|row| column.times[*row] < until);
                 renamed.add(column.select(&after));
                 column = column.select(&before);
-                name.clone_into(&mut column.shape.instrument);
+                column.shape.instrument = name.into();
             }
             renamed.add(column);
         }
@@ -384,7 +391,7 @@ impl Archive {
 
     /// Converts the archive into one [`Observed`] for each step. Failed rounds are left out.
     pub fn into_observed(self) -> Vec<Observed> {
-        let mut steps: BTreeMap<(String, String), Observed> = BTreeMap::new();
+        let mut steps: BTreeMap<(InstrumentId, String), Observed> = BTreeMap::new();
         for Column { shape, times, numbers, others, mut uncertainties, .. } in self.columns {
             let Shape { instrument, step, quantity, unit, confidence, attributes, kind, .. } = shape;
             if kind == Kind::Failures {

@@ -265,11 +265,8 @@ fn an_id_with_brackets_is_no_channel() {
     }
     for id in ["export[1]", "export@[1]"] {
         let plan = Plan { requirements: vec![fridge()], ..plan(&[id]) };
-        let failure = StepFailure {
-            instrument: id.to_owned(),
-            step: "again".to_owned(),
-            message: "no answer".to_owned(),
-        };
+        let failure =
+            StepFailure { instrument: id.into(), step: "again".to_owned(), message: "no answer".to_owned() };
         let finding = conclude(&plan, &[of_readings(id, vec![unnamed(5.0)])], &[failure]);
         assert_eq!(decisions(&finding), [(id, Decision::Undecided)]);
     }
@@ -380,10 +377,10 @@ fn no_earlier_version_takes_the_place_of_an_instrument_with_a_similar_id() {
 
         for (id, declared) in &after.instruments {
             assert_eq!(&combined.plan.instruments[id], declared, "seed {seed}: {id}");
-            assert_eq!(combined.plan.earlier.instrument(id), id, "seed {seed}");
+            assert_eq!(combined.plan.earlier.instrument(id), id.as_str(), "seed {seed}");
         }
         for (id, _, name) in &combined.renamed {
-            assert!(!after.instruments.contains_key(name), "seed {seed}: {name}");
+            assert!(!after.instruments.contains_key(name.as_str()), "seed {seed}: {name}");
             assert_eq!(combined.plan.earlier.instrument(name), id, "seed {seed}");
         }
     }

@@ -57,7 +57,7 @@ impl Steps {
         for (position, step) in plan.steps.iter().enumerate() {
             origin.push(step.repeats.unwrap_or(position));
             if let Action::Observe { instrument, counts: true, .. } = &step.action {
-                counting.entry(instrument.clone()).or_default().push(position);
+                counting.entry(instrument.to_string()).or_default().push(position);
             }
             if failed.contains(step.name.as_str()) && plan.sets_device(step) {
                 failed_settings.insert(position);

@@ -101,7 +101,7 @@ fn a_cold_chain_as_a_whole() {
         &plan,
         &[of_readings("door", door), of_series("north", temperatures(&north, 0.1)), from_south],
         &[StepFailure {
-            instrument: "broken".to_owned(),
+            instrument: "broken".into(),
             step: "observe-broken".to_owned(),
             message: "memory limit: 65536 bytes allowed, 131072 needed".to_owned(),
         }],
@@ -199,7 +199,7 @@ fn nothing_left_is_inconclusive_and_never_a_number() {
 fn failed_steps_are_named() {
     let (mut plan, observed) = three_good(0.1);
     let failure = StepFailure {
-        instrument: "c".to_owned(),
+        instrument: "c".into(),
         step: "observe-c".to_owned(),
         message: "trapped: unreachable".to_owned(),
     };

@@ -120,7 +120,7 @@ fn find(case: &Value) -> Draft {
             let series: Vec<Series> = list(&one["series"]).iter().map(series).collect();
             let time = series.first()?.times.first().copied().unwrap_or_default();
             Some(Observed {
-                instrument: text(&one["id"]).to_owned(),
+                instrument: text(&one["id"]).into(),
                 step: steps(&one)?,
                 time,
                 observation: Observation { readings: Vec::new(), series },

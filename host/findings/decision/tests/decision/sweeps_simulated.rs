@@ -3,7 +3,7 @@
 
 use inquisitor_manifest::spec::{Requirement, Subject, Within};
 use inquisitor_model::finding::{Decision, Verdict};
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{InstrumentId, TimeSpan};
 
 use crate::common::bench::{Procedure, U, between, volts};
 use crate::common::{noise, why};
@@ -138,7 +138,7 @@ fn hunt(seeds: u64) {
         }
         // Where the readings leave no doubt, there is a decision. But a meter that never answered might have
         // read the setpoint as well.
-        let has_answered = |id: &String| bench.observed.iter().any(|one| one.instrument == *id);
+        let has_answered = |id: &InstrumentId| bench.observed.iter().any(|one| one.instrument == *id);
         if form == Form::Sequence && !bench.plan.instruments.keys().all(has_answered) {
             continue;
         }

@@ -18,7 +18,7 @@ pub(super) fn selected(plan: &Plan) -> Vec<(String, String)> {
     let selected = plan.instruments.keys().filter_map(|id| {
         let given =
             plan.source_of_id(id)?.parameters().iter().filter(|(name, _)| SELECTING.contains(&name.as_str()));
-        Some((id.clone(), format!("the source was read with {}", parameters_in_words(given)?)))
+        Some((id.to_string(), format!("the source was read with {}", parameters_in_words(given)?)))
     });
     selected.collect()
 }
@@ -61,18 +61,21 @@ pub(super) fn lost(finding: &Finding) -> Vec<(String, String)> {
     }
     all.into_iter()
         .map(|(id, (count, why))| {
-            (id.clone(), format!("{} of data, beginning with: {why}", counted_as(count, "loss", "losses")))
+            (
+                id.to_string(),
+                format!("{} of data, beginning with: {why}", counted_as(count, "loss", "losses")),
+            )
         })
         .collect()
 }
 
 /// Lists the instruments of which no reading counts, except those that a procedure only sets.
 pub(super) fn uncounted(plan: &Plan, observed: &[Observed], steps: &[StepOutcome]) -> Vec<(String, String)> {
-    let heard: BTreeSet<&str> = runs(observed).map(|run| run.of[0]).collect();
+    let heard: BTreeSet<&str> = runs(observed).map(|run| run.series.instrument.as_str()).collect();
     plan.instruments
         .keys()
         .filter(|id| !heard.contains(id.as_str()) && !is_only_set(plan, steps, id))
-        .map(|id| (id.clone(), "no reading went into the answer".to_owned()))
+        .map(|id| (id.to_string(), "no reading went into the answer".to_owned()))
         .collect()
 }
 

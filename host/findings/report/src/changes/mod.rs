@@ -53,7 +53,7 @@ fn in_all_revisions(
 ) -> Vec<(String, String)> {
     let own = statements(plan);
     let is_new = |(id, text): &(String, String)| {
-        plan.instruments.contains_key(id)
+        plan.instruments.contains_key(id.as_str())
             && !own.iter().any(|(part, known)| plan.earlier.instrument(part) == id && known == text)
     };
     let earlier = edits.replaced.iter().flat_map(|earlier| statements(&earlier.plan)).filter(is_new);

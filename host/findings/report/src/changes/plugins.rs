@@ -54,7 +54,8 @@ fn in_words(value: &Value) -> String {
 }
 
 pub(super) fn undeclared(plan: &Plan, observed: &[Observed]) -> Vec<(String, String)> {
-    let declaring: BTreeSet<&str> = runs(observed).filter(declares).map(|run| run.of[0]).collect();
+    let declaring: BTreeSet<&str> =
+        runs(observed).filter(declares).map(|run| run.series.instrument.as_str()).collect();
     let lines = plan.steps.iter().filter_map(|step| {
         let Action::Observe { instrument: id, parameters, counts: true } = &step.action else { return None };
         let planned = plan.instruments.get(id)?;
@@ -80,7 +81,7 @@ pub(super) fn undeclared(plan: &Plan, observed: &[Observed]) -> Vec<(String, Str
                 parameters_in_words(changing).filter(|_| !declaring.contains(id.as_str()))?
             )
         };
-        Some((id.clone(), text))
+        Some((id.to_string(), text))
     });
     lines.collect()
 }

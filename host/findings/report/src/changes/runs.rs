@@ -5,14 +5,16 @@ use std::collections::BTreeMap;
 
 use inquisitor_model::format;
 use inquisitor_model::reading::{Observed, Value, is_overload};
+use inquisitor_model::series_key::SeriesKey;
 
 /// The number of significant digits shown. More would only show rounding errors.
 const DIGITS: u8 = 8;
 
 /// A series, or a single reading.
 pub(super) struct Run<'a> {
-    /// The instrument, the quantity and the unit.
-    pub(super) of: [&'a str; 3],
+    /// The series of the instrument as a whole, because a report names no channels here.
+    pub(super) series: SeriesKey<'a>,
+    pub(super) unit: &'a str,
     pub(super) attributes: &'a BTreeMap<String, Value>,
     /// The numeric values. Empty for a reading that is not a number.
     pub(super) values: Cow<'a, [f64]>,
@@ -21,12 +23,14 @@ pub(super) struct Run<'a> {
 pub(super) fn runs(observed: &[Observed]) -> impl Iterator<Item = Run<'_>> {
     observed.iter().flat_map(|Observed { instrument, observation, .. }| {
         let single = observation.readings.iter().map(|one| Run {
-            of: [instrument, &one.quantity, &one.unit],
+            series: SeriesKey::whole(instrument, &one.quantity),
+            unit: &one.unit,
             attributes: &one.attributes,
             values: Cow::from_iter(one.value.as_f64()),
         });
         single.chain(observation.series.iter().map(|one| Run {
-            of: [instrument, &one.quantity, &one.unit],
+            series: SeriesKey::whole(instrument, &one.quantity),
+            unit: &one.unit,
             attributes: &one.attributes,
             values: Cow::from(&one.values),
         }))
@@ -61,10 +65,12 @@ impl Extremes {
 }
 
 /// Returns the minimum and maximum values for each combination of instrument, quantity and unit.
-pub(super) fn extremes<'a>(runs: impl Iterator<Item = Run<'a>>) -> BTreeMap<[&'a str; 3], Extremes> {
+pub(super) fn extremes<'a>(
+    runs: impl Iterator<Item = Run<'a>>,
+) -> BTreeMap<(SeriesKey<'a>, &'a str), Extremes> {
     let mut all: BTreeMap<_, Extremes> = BTreeMap::new();
     for run in runs.filter(|run| !run.values.is_empty()) {
-        let known = all.entry(run.of).or_default();
+        let known = all.entry((run.series, run.unit)).or_default();
         run.values.iter().for_each(|value| known.add(*value));
     }
     all
@@ -73,8 +79,8 @@ pub(super) fn extremes<'a>(runs: impl Iterator<Item = Run<'a>>) -> BTreeMap<[&'a
 /// Returns one line for each instrument, quantity and unit, with the minimum and maximum value. These are the
 /// values before the host corrected or excluded any.
 pub fn ranges(observed: &[Observed]) -> Vec<String> {
-    let line = |([id, quantity, unit], found): ([&str; 3], Extremes)| {
-        format!("{id}: {quantity} {}", found.in_words(unit))
+    let line = |((series, unit), found): ((SeriesKey<'_>, &str), Extremes)| {
+        format!("{}: {} {}", series.instrument, series.quantity, found.in_words(unit))
     };
     extremes(runs(observed)).into_iter().map(line).collect()
 }

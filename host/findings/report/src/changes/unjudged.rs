@@ -29,8 +29,10 @@ pub(super) fn readings(
     if limited.is_empty() {
         return lines;
     }
-    let judged: BTreeSet<&str> =
-        runs(numbers.observed()).filter(|run| limited.contains(run.of[1])).map(|run| run.of[0]).collect();
+    let judged: BTreeSet<&str> = runs(numbers.observed())
+        .filter(|run| limited.contains(run.series.quantity))
+        .map(|run| run.series.instrument.as_str())
+        .collect();
     for (quantity, unit) in numbers.quantities() {
         let is_limited = limited.contains(quantity);
         let mut periods = BTreeMap::new();

@@ -9,6 +9,7 @@ use inquisitor_manifest::spec::{Calibration, Substrate};
 use inquisitor_model::format::plain;
 use inquisitor_model::reading::Observed;
 use inquisitor_model::reserved::{Change, Reserved};
+use inquisitor_model::series_key::SeriesKey;
 
 use super::runs::{Extremes, Run, extremes, runs};
 
@@ -20,7 +21,7 @@ const MAX_WAYS: usize = 4;
 pub(super) fn generated(plan: &Plan) -> Vec<(String, String)> {
     let generated = plan.instruments.keys().filter_map(|id| match plan.source_of_id(id)? {
         Substrate::Synthetic { generator, .. } => {
-            Some((id.clone(), format!("the rows were simulated by {generator}, not measured")))
+            Some((id.to_string(), format!("the rows were simulated by {generator}, not measured")))
         }
         _ => None,
     });
@@ -54,7 +55,7 @@ pub(super) fn declared(observed: &[Observed]) -> Vec<(String, String)> {
             other.map(str::to_owned),
         ];
         let Some(way) = parts.into_iter().flatten().reduce(|a, b| format!("{a} and {b}")) else { continue };
-        let known = all.entry(run.of).or_default();
+        let known = all.entry((run.series, run.unit)).or_default();
         if known.ways.len() <= MAX_WAYS && !known.ways.contains(&way) {
             known.ways.push(if known.ways.len() < MAX_WAYS {
                 way
@@ -68,20 +69,27 @@ pub(super) fn declared(observed: &[Observed]) -> Vec<(String, String)> {
             known.changed.add(*value);
         }
     }
-    let line = |([id, quantity, unit], Declared { ways, raw, changed, is_rough }): ([&str; 3], _)| {
+    let line = |((series, unit), Declared { ways, raw, changed, is_rough }): ((SeriesKey<'_>, &str), _)| {
+        let SeriesKey { instrument, quantity, .. } = series;
         let before = if is_rough { format!("about {}", raw.to_digits(3, "1")) } else { raw.in_words("1") };
         let figures =
             (raw.count > 0).then(|| format!("; raw {before}, corrected {}", changed.in_words(unit)));
-        (id.to_owned(), format!("{quantity} was {}{}", ways.join(", or "), figures.unwrap_or_default()))
+        (
+            instrument.to_string(),
+            format!("{quantity} was {}{}", ways.join(", or "), figures.unwrap_or_default()),
+        )
     };
     all.into_iter().map(line).collect()
 }
 
 pub(super) fn calibrated(plan: &Plan, numbers: &Numbers<'_>) -> Vec<(String, String)> {
-    let correction_of = |[id, quantity, unit]: [&str; 3]| {
-        correction(calibration_of(&plan.instruments.get(id)?.calibrations, quantity)?, unit)
+    let correction_of = |series: SeriesKey<'_>, unit: &str| {
+        correction(
+            calibration_of(&plan.instruments.get(series.instrument)?.calibrations, series.quantity)?,
+            unit,
+        )
     };
-    let raw = extremes(runs(numbers.observed()).filter(|run| correction_of(run.of).is_some()));
+    let raw = extremes(runs(numbers.observed()).filter(|run| correction_of(run.series, run.unit).is_some()));
     if raw.is_empty() {
         return Vec::new();
     }
@@ -95,12 +103,13 @@ pub(super) fn calibrated(plan: &Plan, numbers: &Numbers<'_>) -> Vec<(String, Str
                 .add(one.value);
         });
     }
-    let line = |(of @ [id, quantity, raw_unit], raw): ([&str; 3], Extremes)| {
-        let (after, unit) = corrected.get(&[id, quantity])?;
+    let line = |((series, raw_unit), raw): ((SeriesKey<'_>, &str), Extremes)| {
+        let SeriesKey { instrument, quantity, .. } = series;
+        let (after, unit) = corrected.get(&[instrument.as_str(), quantity])?;
         let figures = format!("raw {}, corrected {}", raw.in_words(raw_unit), after.in_words(unit));
         Some((
-            id.to_owned(),
-            format!("the calibration corrects {quantity} by {}; {figures}", correction_of(of)?),
+            instrument.to_string(),
+            format!("the calibration corrects {quantity} by {}; {figures}", correction_of(series, raw_unit)?),
         ))
     };
     raw.into_iter().filter_map(line).collect()

@@ -34,8 +34,8 @@ impl Report<'_, '_> {
                 self.loggers(id).any(|logger| logger.calibrated.is_some() || logger.due.is_some());
             let otherwise = if is_in_file { "stated in the file" } else { "none stated" };
             rows.push(vec![
-                id.clone().into(),
-                self.input.plan.names.get(id).cloned().unwrap_or_default().into(),
+                id.to_string().into(),
+                self.input.plan.names.get(id.as_str()).cloned().unwrap_or_default().into(),
                 statuses.max_by_key(|status| status.tone).unwrap_or_else(|| otherwise.to_owned().into()),
                 alone.map_or_else(|| String::new().into(), Cell::from),
                 summary.map_or(0, |summary| summary.readings).to_string().into(),

@@ -62,12 +62,12 @@ fn of_many_instruments_those_that_need_attention_are_named() {
     let planned = case.plan.instruments["logger-a"].clone();
     for number in 0..30 {
         let mut one = first.clone();
-        one.instrument = format!("shelf-{number}");
+        one.instrument = format!("shelf-{number}").into();
         one.observation.series[0].values[70] =
             if number == 29 { 9.5 } else { 5.0 + f64::from(number) / 100.0 };
         one.observation.series[0].values[20] = if number == 7 { 3.0 } else { 5.0 };
         case.plan.instruments.insert(one.instrument.clone(), planned.clone());
-        one.step = one.instrument.clone();
+        one.step = one.instrument.to_string();
         let action = Action::Observe {
             instrument: one.instrument.clone(),
             parameters: Parameters::new(),

@@ -65,7 +65,8 @@ impl Importer {
             attributes: Default::default(),
         };
         let observation = Observation { readings: Vec::new(), series: vec![series] };
-        let observed = Observed { instrument: new.instrument.clone(), step, time: began, observation };
+        let observed =
+            Observed { instrument: new.instrument.as_str().into(), step, time: began, observation };
 
         let added = match imported_chunk(app.conductor.as_ref(), &inquiry, observed).await? {
             ImportedChunk::Known => 0,
@@ -80,7 +81,8 @@ impl Importer {
                 let readings = chunk.readings;
                 let bytes = usize::try_from(chunk.bytes).unwrap_or(usize::MAX);
                 admit_bytes(app, principal, Action::InquiryImport, &self.tenant, bytes).await?;
-                let change = LineageChange::Import { instrument: new.instrument, file: new.file, chunk };
+                let change =
+                    LineageChange::Import { instrument: new.instrument.into(), file: new.file, chunk };
                 app.gate
                     .commit(self.permit, Command::Lineage { inquiry, change, at: Timestamp::now() })
                     .await?;

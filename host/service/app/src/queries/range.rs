@@ -4,7 +4,7 @@
 use inquisitor_access::error::{AppError, Result, shortened};
 use inquisitor_engine::{Revisions, SeriesRange};
 use inquisitor_journal::LineageStore as _;
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, InstrumentId, Timestamp};
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
@@ -36,10 +36,11 @@ pub async fn find(app: &App, id: &InquiryId, name: &str) -> Result<(Revisions, S
     }
     let revisions = Revisions::of(app.conductor.as_ref(), &newest, &range.times).await?;
     if let Some(id) = &range.instrument
-        && revisions.iter().all(|one| !one.plan.instruments.contains_key(id))
+        && revisions.iter().all(|one| !one.plan.instruments.contains_key(id.as_str()))
     {
         let known =
-            Vec::from_iter(revisions.newest.plan.instruments.keys().take(10).map(String::as_str)).join(", ");
+            Vec::from_iter(revisions.newest.plan.instruments.keys().take(10).map(InstrumentId::as_str))
+                .join(", ");
         return Err(AppError::not_found(format!(
             "there was no instrument `{}` in this range; there were {known}",
             shortened(id)

@@ -11,7 +11,7 @@ use inquisitor_conductor::{Summary, SummaryStage};
 use inquisitor_engine::Revisions;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_manifest::plan::PlannedInstrument;
-use inquisitor_values::{InquiryId, TenantName, Timestamp, WatchId};
+use inquisitor_values::{InquiryId, InstrumentId, TenantName, Timestamp, WatchId};
 
 use super::inquiries;
 use super::search::natural_order;
@@ -79,7 +79,7 @@ pub async fn name_for_alarm(app: &App, alarm: &Alarm) -> Result<String> {
 }
 
 /// Returns the instruments that edits have removed from a watch, each with its last definition.
-pub async fn retired(app: &App, watch: &Summary) -> Result<BTreeMap<String, PlannedInstrument>> {
+pub async fn retired(app: &App, watch: &Summary) -> Result<BTreeMap<InstrumentId, PlannedInstrument>> {
     let all = Revisions::of(app.conductor.as_ref(), &watch.id, &(Timestamp::MIN..Timestamp::MAX)).await?;
     let earlier = all.earlier.iter().flat_map(|one| &one.plan.instruments);
     let removed = earlier.filter(|(id, _)| !all.newest.plan.instruments.contains_key(*id));

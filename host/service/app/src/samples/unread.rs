@@ -124,7 +124,7 @@ pub async fn unread(app: &App, watch: &Summary, sensor: &str) -> Result<Option<U
     }
     let sensor = sensor.to_owned();
     let reader = from_plan(app, &watch.id, move |plan| {
-        let instrument = plan.instruments.get(&sensor)?;
+        let instrument = plan.instruments.get(sensor.as_str())?;
         let source = plan.source_of(instrument).filter(|source| source.is_read_once())?;
         let types = source.parameters().get("types")?.as_object()?;
         let times = types.iter().filter(|(_, kind)| *kind == "timestamp");

@@ -89,7 +89,7 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, form: For
         let uncovered = receivers::uncovered(&app, &inquiry.tenant, &routes)?.into_iter().take(MAX_UNCOVERED);
         let uncovered =
             uncovered.map(|times| format!("{} to {}", frame.at(times.start), frame.at(times.end))).collect();
-        let retired = watches::retired(&app, inquiry).await?.into_keys().collect();
+        let retired = watches::retired(&app, inquiry).await?.into_keys().map(String::from).collect();
         rows.push(Row { watch: Watch::find(&app, &principal, &inquiry.id).await?, retired, told, uncovered });
     }
     let next = Some(first.saturating_add(SENSORS_ON_A_PAGE)).filter(|next| *next < found);

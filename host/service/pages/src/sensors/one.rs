@@ -22,8 +22,8 @@ use inquisitor_model::subject::Instruments as _;
 use inquisitor_report::{Plot, reading_in_words};
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::problem::Result;
-use inquisitor_values::Timestamp;
 use inquisitor_values::text::cut;
+use inquisitor_values::{InstrumentId, Timestamp};
 
 use super::list::told;
 use crate::alarms;
@@ -91,7 +91,7 @@ pub(crate) async fn page(
     let planned = from_plan(&app, id, move |mut plan| {
         let name = plan.instrument_of(&own);
         (
-            Vec::from_iter(plan.instruments.keys().cloned()),
+            Vec::from_iter(plan.instruments.keys().map(InstrumentId::to_string)),
             name.to_owned(),
             plan.instruments.remove(name),
             plan.time_zone(),
@@ -105,7 +105,7 @@ pub(crate) async fn page(
     if instrument.is_none() {
         let mut retired = watches::retired(&app, &watch.inquiry).await?;
         name = retired.instrument_of(subject).to_owned();
-        instrument = retired.remove(&name);
+        instrument = retired.remove(name.as_str());
     }
     // Redirect to the inquiry's page if there is no stored series to show. For example, a consensus or a
     // derived quantity has no series of its own.

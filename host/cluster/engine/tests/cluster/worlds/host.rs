@@ -90,7 +90,7 @@ impl Host {
         for _ in 0..2 {
             let inquiry = self.surroundings.newest.lock().unwrap().clone();
             let observed = reading::Observed {
-                instrument: PROBE.to_owned(),
+                instrument: PROBE.into(),
                 step: "import".to_owned(),
                 time: Timestamp::from_secs(START),
                 observation: self.surroundings.observation(PROBE, &rows),
@@ -99,7 +99,7 @@ impl Host {
                 imported_chunk(self.journal.as_ref(), &inquiry, observed).await.unwrap()
             {
                 let change =
-                    LineageChange::Import { instrument: PROBE.to_owned(), file: "old.csv".to_owned(), chunk };
+                    LineageChange::Import { instrument: PROBE.into(), file: "old.csv".to_owned(), chunk };
                 let import = Command::Lineage { inquiry, change, at: self.surroundings.calendar() };
                 self.journal.propose(import).await.unwrap();
             }

@@ -66,7 +66,7 @@ impl Procedure {
             name: name.clone(),
             phase,
             repeats,
-            action: Action::Observe { instrument: id.to_owned(), parameters, counts },
+            action: Action::Observe { instrument: id.into(), parameters, counts },
             after: Vec::from_iter(self.plan.steps.len().checked_sub(1)),
             point: self.point,
             ..PlannedStep::default()
@@ -74,10 +74,19 @@ impl Procedure {
         let instrument = id.to_owned();
         match observation {
             Some(observation) => {
-                self.observed.push(Observed { instrument, step: name, time: self.now, observation });
+                self.observed.push(Observed {
+                    instrument: instrument.into(),
+                    step: name,
+                    time: self.now,
+                    observation,
+                });
             }
             None => {
-                self.failures.push(StepFailure { instrument, step: name, message: "no answer".to_owned() });
+                self.failures.push(StepFailure {
+                    instrument: instrument.into(),
+                    step: name,
+                    message: "no answer".to_owned(),
+                });
             }
         }
         self.now += self.pace;

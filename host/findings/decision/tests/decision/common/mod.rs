@@ -45,14 +45,14 @@ pub fn plan(instruments: &[&str]) -> Plan {
         author: None,
         kind: None,
         tags: Vec::new(),
-        instruments: instruments.iter().map(|id| ((*id).to_owned(), planned.clone())).collect(),
+        instruments: instruments.iter().map(|id| ((*id).into(), planned.clone())).collect(),
         steps: instruments
             .iter()
             .map(|id| PlannedStep {
                 name: format!("observe-{id}"),
                 phase: "execution".to_owned(),
                 action: Action::Observe {
-                    instrument: (*id).to_owned(),
+                    instrument: (*id).into(),
                     parameters: Parameters::new(),
                     counts: true,
                 },
@@ -88,7 +88,7 @@ pub fn over_a_file(ids: &[&str]) -> Plan {
     let mut plan = plan(ids);
     plan.substrate = Some(Substrate::File { path: "rows.csv".to_owned(), parameters: Parameters::new() });
     for (id, instrument) in &mut plan.instruments {
-        instrument.parameters.insert("value".to_owned(), id.clone().into());
+        instrument.parameters.insert("value".to_owned(), id.as_str().into());
     }
     plan
 }
@@ -97,7 +97,7 @@ pub fn over_a_file(ids: &[&str]) -> Plan {
 pub fn observed(instrument: &str, observation: Observation) -> Observed {
     let times = observation.series.iter().flat_map(|series| series.times.iter().copied());
     Observed {
-        instrument: instrument.to_owned(),
+        instrument: instrument.into(),
         step: format!("observe-{instrument}"),
         time: times.max().unwrap_or(START),
         observation,

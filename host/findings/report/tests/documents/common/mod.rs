@@ -50,7 +50,7 @@ impl Case {
             let readings = observed.iter().find(|one| one.step == step.name).map(|one| one.observation.len());
             if readings.is_none() {
                 failures.push(StepFailure {
-                    instrument: instrument.clone(),
+                    instrument: instrument.as_str().into(),
                     step: step.name.clone(),
                     message: MESSAGE.into(),
                 });
@@ -126,7 +126,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
     let step = |id: &&str| PlannedStep {
         name: format!("observe-{id}"),
         phase: "execution".into(),
-        action: Action::Observe { instrument: (*id).to_owned(), parameters: Parameters::new(), counts: true },
+        action: Action::Observe { instrument: (*id).into(), parameters: Parameters::new(), counts: true },
         after: Vec::new(),
         needs: Vec::new(),
         break_on_failure: false,
@@ -142,7 +142,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         author: None,
         kind: None,
         tags: Vec::new(),
-        instruments: instruments.iter().map(|id| ((*id).to_owned(), planned.clone())).collect(),
+        instruments: instruments.iter().map(|id| ((*id).into(), planned.clone())).collect(),
         steps: instruments.iter().map(step).collect(),
         substrate: None,
         execution: Execution::default(),
@@ -393,7 +393,7 @@ pub(crate) fn loggers(
     plan.requirements[0].max_gap = None;
     plan.substrate = Some(Substrate::File { path: "loggers.csv".to_owned(), parameters: Parameters::new() });
     for (id, instrument) in &mut plan.instruments {
-        instrument.parameters.insert("value".to_owned(), id.clone().into());
+        instrument.parameters.insert("value".to_owned(), id.as_str().into());
     }
     let mut all = Vec::new();
     for (id, values) in records {
@@ -497,7 +497,7 @@ pub(crate) fn silent() -> Case {
     for planned in case.plan.instruments.values_mut() {
         planned.probe_interval = Some(INTERVAL);
     }
-    case.plan.instruments.retain(|id, _| id < &"logger-c".to_owned());
+    case.plan.instruments.retain(|id, _| id.as_str() < "logger-c");
     let clock = Clock { since: START, now: START + 60 * INTERVAL, has_ended: false };
     case.observed.truncate(2);
     case.steps.truncate(2);
@@ -526,7 +526,7 @@ pub(crate) fn hostile(case: &Case) -> Case {
         calibration.serial = Some(HOSTILE.into());
         calibration.certificate = Some(HOSTILE.into());
     }
-    plan.instruments = BTreeMap::from([(HOSTILE.to_owned(), planned)]);
+    plan.instruments = BTreeMap::from([(HOSTILE.into(), planned)]);
     for asked in &mut plan.requirements {
         asked.id = HOSTILE.into();
         asked.unit = Some(HOSTILE.into());

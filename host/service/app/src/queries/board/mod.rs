@@ -94,7 +94,7 @@ async fn read(app: &App, principal: &Principal, search: &Search, order: Order, p
         let planned = if inquiry.continuous { Planned::of(app, &inquiry.id).await? } else { Arc::default() };
         for (instrument, due) in &planned.calibrations_due {
             if *due < Timestamp::now() + CALIBRATION_NOTICE {
-                board.calibrations.push((inquiry.clone(), instrument.clone(), *due));
+                board.calibrations.push((inquiry.clone(), instrument.to_string(), *due));
             }
         }
         let Some((mut gauges, silent, drawn)) = present(app, inquiry.clone()).await? else {

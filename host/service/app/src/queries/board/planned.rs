@@ -6,7 +6,7 @@ use std::sync::Arc;
 use inquisitor_access::error::Result;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::subject::Instruments as _;
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, InstrumentId, Timestamp};
 
 use crate::queries::plan::from_plan;
 use crate::state::App;
@@ -19,7 +19,7 @@ pub(in crate::queries) struct Planned {
     /// The name of each instrument, by id.
     pub(in crate::queries) names: BTreeMap<String, String>,
     pub(super) has_receivers: bool,
-    pub(in crate::queries) calibrations_due: Vec<(String, Timestamp)>,
+    pub(in crate::queries) calibrations_due: Vec<(InstrumentId, Timestamp)>,
 }
 
 impl Planned {
@@ -30,7 +30,7 @@ impl Planned {
 
     pub(in crate::queries) async fn of(app: &App, id: &InquiryId) -> Result<Arc<Self>> {
         let take = |plan: Plan| Self {
-            names: plan.instruments.keys().map(|id| (id.clone(), plan.name_of(id).to_owned())).collect(),
+            names: plan.instruments.keys().map(|id| (id.to_string(), plan.name_of(id).to_owned())).collect(),
             has_receivers: !plan.receivers().is_empty() || !plan.notify.is_empty(),
             calibrations_due: plan.calibrations_due(),
         };

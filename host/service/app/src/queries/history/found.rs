@@ -10,7 +10,6 @@ use inquisitor_conductor::Summary;
 use inquisitor_engine::{Revisions, SeriesReader};
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_model::finding::Finding;
-use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_model::units::Converter;
 use inquisitor_values::json::Json as _;
@@ -124,10 +123,10 @@ impl Found {
     fn add_window(&mut self, watch: &Watch, readings: &Archive) -> Result<()> {
         let entries = Vec::from_iter(readings.entries());
         for run in entries.chunk_by(|one, next| std::ptr::eq(one.shape, next.shape)) {
-            let shape = run[0].shape;
-            self.add_run(watch, shape.instrument.clone(), run)?;
-            if let Some(channel) = Reserved(&shape.attributes).channel() {
-                let name = watch.revisions.newest.plan.channel_name(&shape.instrument, channel);
+            let series = run[0].shape.series();
+            self.add_run(watch, series.instrument.to_string(), run)?;
+            if let Some(channel) = series.channel {
+                let name = watch.revisions.newest.plan.channel_name(series.instrument, channel);
                 self.add_run(watch, name, run)?;
             }
         }
@@ -151,7 +150,8 @@ impl Found {
             return Ok(());
         }
         let series = self.series.entry(labels).or_default();
-        series.max_gap = watch.known.max_gaps.get(&shape.instrument).copied().unwrap_or(series.max_gap);
+        series.max_gap =
+            watch.known.max_gaps.get(shape.instrument.as_str()).copied().unwrap_or(series.max_gap);
         for entry in run {
             let Some(value) = corrected(entry, &watch.revisions, &watch.corrections) else { continue };
             let value = converter.as_ref().map_or(value, |converter| converter.value(value));

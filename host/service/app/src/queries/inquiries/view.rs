@@ -241,7 +241,7 @@ fn instruments(plan: &Plan) -> BTreeMap<String, InquiryInstrument> {
                 digest: instrument.digest.to_string(),
                 probe_interval_seconds: instrument.probe_interval.map(seconds),
             };
-            (id.clone(), view)
+            (id.to_string(), view)
         })
         .collect()
 }

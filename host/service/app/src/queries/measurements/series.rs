@@ -12,7 +12,7 @@ use inquisitor_model::finding::{
 };
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_policy::Quota;
-use inquisitor_values::{TenantName, TimeSpan, Timestamp};
+use inquisitor_values::{InstrumentId, TenantName, TimeSpan, Timestamp};
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 
 use crate::queries::board::shortest_gaps;
@@ -121,7 +121,7 @@ pub(super) enum ExpositionError {
 }
 
 /// The probe interval of each instrument that has one.
-pub(super) fn intervals(plan: Plan) -> Vec<(String, TimeSpan)> {
+pub(super) fn intervals(plan: Plan) -> Vec<(InstrumentId, TimeSpan)> {
     plan.instruments.into_iter().filter_map(|(id, planned)| Some((id, planned.probe_interval?))).collect()
 }
 
@@ -135,7 +135,7 @@ impl Exposition {
         &mut self,
         shown: &Shown,
         stored: Option<&StoredFinding>,
-        intervals: &[(String, TimeSpan)],
+        intervals: &[(InstrumentId, TimeSpan)],
     ) -> Result<(), ExpositionError> {
         let inquiry = &shown.inquiry;
         let mut of = ManifestSeries { exposition: self, inquiry: &inquiry.manifest_id };
@@ -244,7 +244,7 @@ impl ManifestSeries<'_> {
     fn reading_times(
         &mut self,
         finding: Option<&Finding>,
-        intervals: &[(String, TimeSpan)],
+        intervals: &[(InstrumentId, TimeSpan)],
         submitted: Timestamp,
     ) {
         let gaps = finding.map(shortest_gaps).unwrap_or_default();

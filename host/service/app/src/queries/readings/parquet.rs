@@ -8,7 +8,6 @@ use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::Principal;
 use inquisitor_codec::archive::Archive;
 use inquisitor_engine::Revisions;
-use inquisitor_model::reserved::Reserved;
 use inquisitor_resources::shares::Share;
 use parquet::basic::Compression;
 use parquet::data_type::{ByteArray, ByteArrayType, DataType, DoubleType, Int64Type};
@@ -111,10 +110,7 @@ fn add_group(
     add_column::<DoubleType>(&mut group, all().map(|one| one.uncertainty))?;
     add_column::<DoubleType>(&mut group, all().map(|one| corrected(&one, revisions, corrections)))?;
     add_column::<Int64Type>(&mut group, all().map(|one| Some(one.time.as_nanos())))?;
-    add_column::<ByteArrayType>(
-        &mut group,
-        all().map(|one| Reserved(&one.shape.attributes).channel().and_then(text)),
-    )?;
+    add_column::<ByteArrayType>(&mut group, all().map(|one| one.shape.series().channel.and_then(text)))?;
     group.close().map(drop)
 }
 

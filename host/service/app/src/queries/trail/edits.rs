@@ -77,7 +77,7 @@ pub(super) async fn of(
 
 /// Returns the plan that a new watch is compared with, so that its sensors count as added.
 fn without_sensors(mut plan: Plan) -> Plan {
-    plan.requirements.retain(|asked| !plan.instruments.contains_key(&asked.id));
+    plan.requirements.retain(|asked| !plan.instruments.contains_key(asked.id.as_str()));
     plan.instruments.clear();
     plan
 }
