@@ -392,7 +392,7 @@ impl LocalExecutor {
             let granted = inquiry.plan.capabilities_of_step(attempt.step);
             granted.serial.is_empty() && granted.exclusive.is_empty()
         };
-        let _slot = self.call_slots.wait((!is_counted).then_some(&of.tenant), 1).await;
+        let _slot = self.call_slots.wait((!is_counted).then_some(of.tenant.as_str()), 1).await;
         let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
         let mut prepared =
             prepared.map_err(|_| timed_out(timeout))?.map_err(|error| progress.failed(error, &secrets()))?;
@@ -442,7 +442,7 @@ impl LocalExecutor {
         if let Some(cool_down) = opened {
             tracing::warn!(
                 plugin = instrument.plugin,
-                tenant = of.tenant,
+                tenant = of.tenant.as_str(),
                 inquiry = inquiry.id.as_str(),
                 seconds = cool_down.as_secs(),
                 "a plugin failed too often in a row, and is left alone for a while"
@@ -490,7 +490,7 @@ impl LocalExecutor {
 fn called(call: &Call<'_>, report: &Report, since: Option<Instant>) -> Event {
     Event::Called {
         step: call.attempt.step.name.clone(),
-        instrument: call.id.to_owned(),
+        instrument: call.id.into(),
         plugin: call.instrument.plugin.clone(),
         version: call.instrument.version.clone(),
         outcome: report.result.as_ref().map_or_else(Failure::name, |_| "completed"),
