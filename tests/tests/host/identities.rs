@@ -23,6 +23,14 @@ fn stop(server: &Server, id: &str) {
     server.until("the end", || running(server).iter().all(|one| one["id"] != id).then_some(()));
 }
 
+/// Runs the watch `fridge` for one good reading, and returns the id of that inquiry.
+fn stop_after_a_reading(server: &Server, manifest: &str) -> String {
+    let id = submit(server, manifest, &[]);
+    read(server, &id, 4.5);
+    stop(server, &id);
+    id
+}
+
 #[test]
 fn a_watch_whose_file_is_renamed_keeps_its_series_and_its_open_alarm() {
     let declared = tempfile::tempdir().unwrap();
@@ -40,7 +48,7 @@ fn a_watch_whose_file_is_renamed_keeps_its_series_and_its_open_alarm() {
     });
     read(&server, "fridge", 12.5);
 
-    assert_eq!(series(&server, "fridge"), ["12", "12.5"]);
+    assert_eq!(series(&server, "fridge"), ["12.0", "12.5"]);
     let alarms = json(&server, "alarm list --all");
     assert_eq!(alarms.as_array().unwrap().len(), 1, "{alarms:#}");
     assert_eq!(json!([alarms[0]["id"], alarms[0]["until"]]), json!([alarm["id"], null]));
@@ -61,6 +69,7 @@ fn a_watch_that_is_submitted_again_keeps_its_series_and_the_time_between_is_unse
     let predecessor = json!({ "id": first, "changes": [], "resumed": true });
     assert_eq!(json(&server, "inquiry show fridge")["predecessor"], predecessor);
     assert_eq!(entries(&server, "inquiry-submitted")[1]["resumed"], true);
+    assert!(text(&server, "/audit-trail").contains("Resumed the watch"));
     let finding = &json(&server, "period show fridge 1h..")["finding"];
     assert_eq!(finding["verdict"], "INCONCLUSIVE", "{finding:#}");
     assert_eq!(finding["losses"][0]["why_detail"]["code"], "watch_stopped", "{finding:#}");
@@ -97,11 +106,47 @@ fn a_sensor_that_is_still_too_warm_after_a_stop_raises_a_new_alarm() {
 }
 
 #[test]
+fn a_stop_hides_neither_its_time_nor_the_warm_rows_that_a_gateway_has_kept() {
+    let server = Server::start();
+    let manifest = format!("{FRIDGE}alarms: {{}}\n");
+    stop_after_a_reading(&server, &manifest);
+    let within_stop = jiff::Timestamp::now();
+    submit(&server, &manifest, &[]);
+
+    let finding = &json(&server, &format!("period show fridge 1h..{within_stop}"))["finding"];
+    assert_eq!(finding["verdict"], "INCONCLUSIVE", "{finding:#}");
+    push(&server, "fridge", &json!({ "time": within_stop, "temperature": 15 }));
+    read(&server, "fridge", 5.5);
+    let alarm = server.until("the alarm", || json(&server, "alarm list").get(0).cloned());
+    assert_eq!(alarm["value"], 15.0);
+}
+
+#[test]
+fn a_stop_is_no_edit_and_an_earlier_edit_is_not_blamed_for_it() {
+    let server = Server::start();
+    let manifest = format!("{FRIDGE}alarms: {{}}\n");
+    stop_after_a_reading(&server, &manifest);
+    submit(&server, &manifest, &[]);
+    read(&server, "fridge", 12.0);
+    server.until("the alarm", || json(&server, "alarm list").get(0).cloned());
+    let edited = submit(&server, &manifest.replace("max: 8", "max: 9"), &["--replace"]);
+    read(&server, "fridge", 12.5);
+    stop(&server, &edited);
+
+    let id = &json(&server, "alarm list")[0]["id"];
+    let alarm = json(&server, &format!("alarm show {id}"));
+    assert!(alarm["until"].is_string() && alarm["ended_by_edit"].is_null(), "{alarm:#}");
+    let finding = &json(&server, "period show fridge 1h..")["finding"];
+    let parts =
+        Value::from_iter(finding["requirements"].as_array().unwrap().iter().map(|part| part["id"].clone()));
+    assert_eq!(parts, json!(["storage", "storage (before edit 1)"]));
+    assert!(finding["remarks"].to_string().contains("edit 1, at"), "{finding:#}");
+}
+
+#[test]
 fn inquiries_that_run_together_under_one_id_stay_separate() {
     let server = Server::start();
-    let ended = submit(&server, FRIDGE, &[]);
-    read(&server, &ended, 4.5);
-    stop(&server, &ended);
+    let ended = stop_after_a_reading(&server, FRIDGE);
     let resumed = submit(&server, FRIDGE, &[]);
     let twin = submit(&server, FRIDGE, &[]);
     assert_eq!(json(&server, &format!("inquiry show {resumed}"))["predecessor"]["id"], ended);
@@ -119,7 +164,7 @@ fn a_pause_of_one_instrument_does_not_silence_another_with_a_similar_id() {
     let source = json!({ "type": "push", "parameters": { "types": { "probe": "text", "t": "number" }, "units": { "t": "Cel" } } });
     let manifest = json!({
         "id": "rack", "name": "Rack", "substrate": { "source": source }, "instruments": instruments, "alarms": {},
-        "requirements": [{ "id": "storage", "quantity": "temperature", "unit": "Cel", "max": 8, "max_gap": "1h" }],
+        "requirements": [{ "id": "storage", "quantity": "temperature", "unit": "Cel", "max": 8, "of": "each_instrument", "max_gap": "1h" }],
     });
     let server = Server::start();
     submit(&server, &manifest.to_string(), &[]);

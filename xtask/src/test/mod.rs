@@ -147,23 +147,27 @@ fn tiers(repository: &Path, left_out: &LeftOut, all: bool) -> anyhow::Result<()>
         || {
             part("lints of Python", || python::lints(repository))?;
             part("SDK for Python", || python::sdk(repository))?;
-            if has_browser {
-                part("pages in a browser", || {
-                    pages::in_browser(repository, if all { "" } else { "not slow" })
-                })?;
-            }
             if left_out.can_run("chart and manifests", deployment::no_helm(repository))? {
                 part("chart and manifests", || deployment::rendered(repository))?;
             }
             if no_clippy(repository)?.is_none() {
                 part("lints of drivers", || rust::lint_drivers(repository))?;
             }
+            Ok(())
+        },
+        || part("compiled plugins", || compile_ahead(repository)),
+    )?;
+    // Hosts start only now. Otherwise they would compile the plugins too, and an upload would wait behind that.
+    side_by_side(
+        || {
+            if has_browser {
+                part("pages in a browser", || {
+                    pages::in_browser(repository, if all { "" } else { "not slow" })
+                })?;
+            }
             part("documentation tests", || rust::documentation_tests(repository))
         },
-        || {
-            part("compiled plugins", || compile_ahead(repository))?;
-            part("tests", || rust::tests(repository, is_complete, &[]))
-        },
+        || part("tests", || rust::tests(repository, is_complete, &[])),
     )?;
     if all { slow_tier(repository, left_out, is_complete) } else { Ok(()) }
 }

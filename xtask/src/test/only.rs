@@ -15,7 +15,7 @@ const END_TO_END: &str = "tests";
 
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
-    /// The folder name of a crate, such as `findings` or `tests`, or a part of a test's name, such as `devices::`.
+    /// The folder name of a crate, such as `decision` or `tests`, or a part of a test's name, such as `devices::`.
     /// A crate and a name together select that name in that crate.
     #[arg(required = true)]
     filter: Vec<String>,

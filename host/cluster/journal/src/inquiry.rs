@@ -132,6 +132,14 @@ pub enum Status {
 }
 
 impl Status {
+    /// When the inquiry ended; `None` while it runs.
+    pub fn ended(&self) -> Option<Timestamp> {
+        match self {
+            Self::Running => None,
+            Self::Concluded { at, .. } | Self::Aborted { at, .. } => Some(*at),
+        }
+    }
+
     /// The verdict; `None` if there is none.
     pub fn verdict(&self) -> Option<Verdict> {
         match self {

@@ -75,6 +75,11 @@ impl Link {
         Some(if self.is_resumption { Succession::Resumption(from) } else { Succession::Takeover(from) })
     }
 
+    /// Returns the edit with which this inquiry began. Resuming a watch with the same settings is no edit.
+    pub fn edit(&self) -> Option<&Takeover> {
+        self.takeover.as_ref().filter(|earlier| !self.is_resumption || !earlier.changes.is_empty())
+    }
+
     /// Returns the inquiry that was still running when this one replaced it.
     pub fn replaced(&self) -> Option<&InquiryId> {
         if self.is_resumption { None } else { Some(&self.takeover.as_ref()?.predecessor) }

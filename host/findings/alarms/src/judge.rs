@@ -82,6 +82,15 @@ impl Summary {
         }
     }
 
+    /// Returns the summary of an inquiry that resumes, at `since`, a watch that had stopped at `stopped`. Rows from
+    /// the time between are news, and no backlog from before the watch.
+    pub fn resuming(stopped: Timestamp, since: Timestamp, carryover: &Carryover) -> Self {
+        let mut summary = Self::new(since, carryover);
+        summary.timeline.began = stopped.min(since);
+        summary.timeline.stopped = Some(stopped);
+        summary
+    }
+
     /// Returns the calendar time at which the summary was made.
     pub fn time(&self) -> Timestamp {
         self.timeline.skew.to_calendar(self.timeline.now)

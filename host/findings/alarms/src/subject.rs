@@ -206,7 +206,9 @@ impl Subject {
         news.samples = course.samples.iter().filter(is_new).copied().collect();
         if !self.has_caught_up {
             let has_current = !news.in_order().is_empty();
-            let backlog = news.samples.partition_point(|sample| sample.time < news.from);
+            let stopped = context.timeline.stopped.filter(|_| context.asked.from.is_none());
+            let answers_from = stopped.map_or(news.from, |stopped| stopped.min(news.from));
+            let backlog = news.samples.partition_point(|sample| sample.time < answers_from);
             self.has_caught_up = has_current && backlog == 0 && self.latest.is_some();
             // A first backlog raises no alarm, unless such dates keep arriving as the newest.
             let has_just_begun = self.stale.is_none() && news.now < news.from + interval * INTERVALS_SEEN;

@@ -42,6 +42,9 @@ pub(super) struct Timeline {
     pub(super) began: Timestamp,
     /// The watch's time at which the inquiry began.
     pub(super) since: Timestamp,
+    /// When the watch had stopped, if this inquiry has resumed it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) stopped: Option<Timestamp>,
     /// The watch's time of the judge's last call.
     pub(super) now: Timestamp,
     pub(super) skew: Skew,
@@ -68,12 +71,12 @@ impl ClockStep {
 
 impl Timeline {
     pub(super) fn new(since: Timestamp) -> Self {
-        Self { began: since, since, now: since, skew: Skew::default(), steps: Vec::new() }
+        Self { began: since, since, stopped: None, now: since, skew: Skew::default(), steps: Vec::new() }
     }
 
     /// Returns the timeline of the inquiry that takes over at the calendar time `at`.
     pub(super) fn handed_over(&self, at: Timestamp) -> Self {
-        Self { since: self.skew.to_own(at).min(self.now), steps: Vec::new(), ..*self }
+        Self { since: self.skew.to_own(at).min(self.now), stopped: None, steps: Vec::new(), ..*self }
     }
 
     /// Moves on to the calendar time `now`. Returns the step if the clock was set.

@@ -55,7 +55,7 @@ impl Queue {
     /// Finds the first tenant in turn order for which `may` returns true, and removes and returns that
     /// tenant's next inquiry.
     pub(super) fn pop(&mut self, may: impl Fn(&TenantName) -> bool) -> Option<Waiting> {
-        let turn = self.turns.iter().position(|tenant| may(tenant))?;
+        let turn = self.turns.iter().position(may)?;
         let tenant = self.turns.remove(turn)?;
         let line = self.by_tenant.get_mut(&tenant)?;
         let waiting = line.pop_front()?;

@@ -7,9 +7,10 @@ use std::num::NonZeroUsize;
 
 use inquisitor_alarms::Summary;
 use inquisitor_decision::Carryover;
+use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::{Inquiry, Journal, Status};
 use inquisitor_resources::blocking::spawn_blocking;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, Timestamp};
 use lru::LruCache;
 use parking_lot::Mutex;
 
@@ -66,6 +67,12 @@ impl Inheritances {
         {
             history.inherit(inheritance);
         }
+        if is_continuous
+            && history.judge.is_none()
+            && let Some(stopped) = stop_before(journal, &inquiry.id).await?
+        {
+            history.judge = Some(Summary::resuming(stopped, inquiry.submitted, &history.memory));
+        }
         Ok(history)
     }
 
@@ -120,6 +127,14 @@ impl Inheritances {
         }
         Ok(inheritance)
     }
+}
+
+/// Returns when the watch had stopped, if this inquiry has resumed it.
+async fn stop_before(journal: &dyn Journal, id: &InquiryId) -> Result<Option<Timestamp>, EngineError> {
+    let Some(Succession::Resumption(earlier)) = journal.lineage(id).await?.0.succession() else {
+        return Ok(None);
+    };
+    Ok(journal.definition(&earlier.predecessor).await?.and_then(|predecessor| predecessor.status.ended()))
 }
 
 async fn hand_over(

@@ -100,7 +100,7 @@ pub(super) async fn draw(
     let memory = &executor.host().memory;
     let slot = concluder.slots.wait(Some(tenant), 1).await;
     let times = span.from..span.until;
-    let replaced = span.revisions.replaced();
+    let replaced = span.revisions.edited(journal).await?;
     let mut question = question(Combined::of(&inquiry.plan, &replaced), &times);
     let (steps, mut unread): (_, Carryover) = match extent {
         Extent::Range { is_chart: true, .. } => Default::default(),

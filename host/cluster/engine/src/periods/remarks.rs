@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use inquisitor_codec::archive::{Archive, Shape};
 use inquisitor_journal::LineageStore;
-use inquisitor_journal::lineage::{Succession, Takeover};
+use inquisitor_journal::lineage::Takeover;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::finding::{Editor, Finding, MovedLimit, Remark};
 use inquisitor_model::legacy::changes::is_about;
@@ -29,14 +29,14 @@ pub(super) async fn edits(
     let concerns = |change: &String| {
         own.iter().any(|entry| is_about(change, entry)) || !all.iter().any(|entry| is_about(change, entry))
     };
-    for (number, inquiry) in span.revisions.iter().enumerate() {
+    let mut number = 0;
+    for (position, inquiry) in span.revisions.iter().enumerate() {
         let (link, _) = store.lineage(&inquiry.id).await?;
-        let edit = match link.succession() {
-            Some(Succession::Takeover(edit)) => Some(edit),
-            // A resumption is an edit only if the span has the manifest before it, and that was another one.
-            Some(Succession::Resumption(edit)) if number > 0 && !edit.changes.is_empty() => Some(edit),
-            Some(Succession::Resumption(_)) | None => None,
-        };
+        // A span that begins with a resumption has no manifest before it.
+        let edit = link.edit().filter(|_| position > 0 || !link.is_resumption).cloned();
+        if position > 0 && edit.is_some() {
+            number += 1;
+        }
         if let Some(Takeover { predecessor, changes }) = edit
             && inquiry.submitted >= span.from
             && (number == 0 || changes.is_empty() || changes.iter().any(concerns))
@@ -50,12 +50,12 @@ pub(super) async fn edits(
             remarks.push(match number {
                 0 => Remark::PeriodBeginsWithEdit { predecessor: predecessor.to_string(), editor, changes },
                 _ => {
-                    let limits = moved_limits(&span.revisions.earlier[number - 1].plan, &inquiry.plan);
+                    let limits = moved_limits(&span.revisions.earlier[position - 1].plan, &inquiry.plan);
                     Remark::Edit { number, at, editor, changes, limits }
                 }
             });
         }
-        if let Some(successor) = link.successor.filter(|_| number == span.revisions.earlier.len())
+        if let Some(successor) = link.successor.filter(|_| position == span.revisions.earlier.len())
             && store.definition(&successor).await?.is_some_and(|next| next.submitted == span.until)
         {
             remarks.push(Remark::TakenOver { successor: successor.to_string() });

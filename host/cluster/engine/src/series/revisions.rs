@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use inquisitor_decision::revisions::Replaced;
-use inquisitor_journal::{Inquiry, LineageStore, Status};
+use inquisitor_journal::{Inquiry, LineageStore};
 use inquisitor_model::cause::Cause;
 use inquisitor_model::loss::{Loss, Losses, Part};
 use inquisitor_values::{InquiryId, Timestamp};
@@ -57,22 +57,36 @@ impl Revisions {
         self.iter().rfind(|one| one.submitted <= time).or(self.earlier.first()).unwrap_or(&self.newest)
     }
 
-    /// Returns the times between the end of one inquiry and the start of the next as losses. A short stop may be
+    /// Returns as losses the times from the end of each inquiry until the watch was resumed. A short stop may be
     /// within `max_gap`, but a sensor that reports only changes may have sent one then.
     pub(crate) async fn stops(&self, store: &dyn LineageStore) -> Result<Losses, EngineError> {
         let mut losses = Losses::default();
-        for (before, after) in self.earlier.iter().zip(self.iter().skip(1)) {
-            let (Status::Concluded { at: ended, .. } | Status::Aborted { at: ended, .. }) = before.status
-            else {
-                continue;
-            };
-            if store.lineage(&after.id).await?.0.is_resumption {
-                for id in before.plan.instruments.keys() {
-                    losses.add(id, Loss::new(Part::Window, ended, after.submitted, Cause::WatchStopped));
+        for inquiry in self.iter() {
+            if let Some(stop) = stop_after(store, inquiry).await? {
+                for id in inquiry.plan.instruments.keys() {
+                    losses.add(id, Loss::new(Part::Window, stop.start, stop.end, Cause::WatchStopped));
                 }
             }
         }
         Ok(losses)
+    }
+
+    /// Returns when the record of these inquiries ends, or `None` if the newest is running. A stop after the newest
+    /// belongs to the record if the watch was resumed.
+    pub(crate) async fn end(&self, store: &dyn LineageStore) -> Result<Option<Timestamp>, EngineError> {
+        let stop = stop_after(store, &self.newest).await?;
+        Ok(stop.map(|stop| stop.end).or(self.newest.status.ended()))
+    }
+
+    /// Like [`Self::replaced`], but without the plans that were only resumed unchanged.
+    pub(crate) async fn edited(&self, store: &dyn LineageStore) -> Result<Vec<Replaced>, EngineError> {
+        let mut edited = Vec::new();
+        for (replaced, successor) in self.replaced().into_iter().zip(self.iter().skip(1)) {
+            if store.lineage(&successor.id).await?.0.edit().is_some() {
+                edited.push(replaced);
+            }
+        }
+        Ok(edited)
     }
 
     /// Returns the plan of each earlier inquiry, with the time at which it was replaced.
@@ -80,4 +94,17 @@ impl Revisions {
         let edits = self.earlier.iter().zip(self.iter().skip(1));
         edits.map(|(before, after)| Replaced { plan: before.plan.clone(), until: after.submitted }).collect()
     }
+}
+
+/// Returns the time from the end of an inquiry until the start of the one that has resumed its watch.
+async fn stop_after(
+    store: &dyn LineageStore,
+    inquiry: &Inquiry,
+) -> Result<Option<Range<Timestamp>>, EngineError> {
+    let Some(ended) = inquiry.status.ended() else { return Ok(None) };
+    let Some(successor) = store.lineage(&inquiry.id).await?.0.successor else { return Ok(None) };
+    if !store.lineage(&successor).await?.0.is_resumption {
+        return Ok(None);
+    }
+    Ok(store.definition(&successor).await?.map(|successor| ended..successor.submitted.max(ended)))
 }

@@ -1,4 +1,4 @@
-//! Draws a scatter plot of one quantity against another. `findings` pairs the readings of points, steps and
+//! Draws a scatter plot of one quantity against another. `decision` pairs the readings of points, steps and
 //! rows. Two time series are paired here, where one instrument read both at the same time.
 
 use std::collections::{BTreeSet, HashMap};
@@ -17,7 +17,7 @@ use crate::drawing::{Drawing, Ink};
 /// Diameter of a dot.
 const DOT: f64 = 4.5;
 
-/// Draws readings that `findings` has paired. `instruments` selects among the instruments. A series that
+/// Draws readings that `decision` has paired. `instruments` selects among the instruments. A series that
 /// belongs to no single instrument is always drawn.
 pub(super) fn draw_paired(
     title: &str,

@@ -1,6 +1,6 @@
 //! Findings and losses as earlier releases stored them.
 //!
-//! These tests are not in the `findings` crate, because that crate is compiled with optimizations even for
+//! These tests are not in the `decision` crate, because that crate is compiled with optimizations even for
 //! tests, and the code that deserializes a finding is slow to optimize.
 
 use inquisitor_model::cause::Cause;

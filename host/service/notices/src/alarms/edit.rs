@@ -1,6 +1,6 @@
 //! Finds the edit that has ended an alarm. Such an end is no all-clear, because the readings may be as before.
 
-use inquisitor_conductor::Conductor;
+use inquisitor_conductor::{Conductor, SummaryStage};
 use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_journal::{Inquiry, JournalError, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
@@ -93,6 +93,13 @@ pub async fn ending_edit(conductor: &Conductor, stored: &StoredAlarm) -> Result<
         && let Some(summary) = conductor.summary(&id).await?
         && summary.submitted >= alarm.opened
     {
+        // The end of a watch closes its alarms, whatever was edited before.
+        if closing.value.is_none()
+            && let SummaryStage::Concluded { at, .. } | SummaryStage::Aborted { at, .. } = summary.stage
+            && at == closing.until
+        {
+            return Ok(None);
+        }
         // The closing reading may have been taken a moment before the edit under which it was judged.
         if summary.submitted <= closing.until + inquisitor_values::TimeSpan::MINUTE
             && conductor.replaced(&id).await?.is_some()

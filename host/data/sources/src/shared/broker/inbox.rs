@@ -358,7 +358,7 @@ mod tests {
             inbox.disconnected(Timestamp::from_nanos(2), cut(), true);
             inbox.connected(Timestamp::from_nanos(7), true, 3);
             (0..kept).for_each(|_| {
-                inbox.push(heard("a", true), Timestamp::from_nanos(7), &memory(), &"acme".into())
+                inbox.push(heard("a", true), Timestamp::from_nanos(7), &memory(), &"acme".into());
             });
             inbox.end_outage(Timestamp::from_nanos(8));
             assert_eq!(take(&mut inbox, Timestamp::from_nanos(9)).1.len(), losses);

@@ -36,6 +36,6 @@ pub(crate) fn assert_table(page: &str, name: &str, table: &str) {
     assert!(
         &text[range] == table,
         "the table `{name}` of {page} is out of date; regenerate it with `UPDATE_DOCS=1 cargo xtask \
-         test only findings --all`"
+         test only decision --all`"
     );
 }

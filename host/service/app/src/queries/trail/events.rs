@@ -110,6 +110,12 @@ pub(super) async fn of(app: &App, entry: &Entry, neighbours: &[Option<Entry>; 2]
         }
         REVOKED => Vec::new(),
         ACCESS => Vec::from_iter(of_access(app, entry, event)),
+        "inquiry-submitted" if entry.body.contains_key("resumed") => {
+            let predecessor = InquiryId::new(text(entry, "predecessor"));
+            let mut events = edits::of(app, &event, Some(&predecessor), &inquiry).await?.unwrap_or_default();
+            events.push(Event { what: "Resumed the watch".to_owned(), ..event });
+            events
+        }
         "inquiry-submitted" if entry.body.contains_key("predecessor") => {
             let predecessor = InquiryId::new(text(entry, "predecessor"));
             match edits::of(app, &event, Some(&predecessor), &inquiry).await? {
