@@ -71,7 +71,13 @@ fn assert_whole(folder: TempDir, format: u16) {
     let server = Server::on(folder, &secrets_key);
 
     for (path, then) in expected["documents"].as_object().unwrap() {
-        assert_says(&document(&server, path), then, path);
+        let now = document(&server, path);
+        let mut then = then.clone();
+        // The release of format 10 blamed an edit for the alarm that a later cancel had ended.
+        if format == 10 && then.as_object_mut().and_then(|fields| fields.remove("ended_by_edit")).is_some() {
+            assert_eq!(now["ended_by_edit"], Value::Null, "{path}");
+        }
+        assert_says(&now, &then, path);
     }
     for (path, then) in expected["texts"].as_object().unwrap() {
         let (mut now, then) = (String::from_utf8(body(&server, path)).unwrap(), then.as_str().unwrap());

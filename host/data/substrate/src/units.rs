@@ -11,8 +11,8 @@ const DEGREES: &[&str] =
 /// The UCUM code of a unit as a person writes it: `°C`, `C`, `°F`, `F`, `%RH`, a currency, or any valid UCUM code.
 ///
 /// ```
-/// assert_eq!(crate::ucum_of("°F").as_deref(), Some("[degF]"));
-/// assert_eq!(crate::ucum_of("kg/m3").as_deref(), Some("kg/m3"));
+/// assert_eq!(inquisitor_substrate::ucum_of("°F").as_deref(), Some("[degF]"));
+/// assert_eq!(inquisitor_substrate::ucum_of("kg/m3").as_deref(), Some("kg/m3"));
 /// ```
 pub fn ucum_of(text: &str) -> Option<String> {
     let text = text.trim();

@@ -197,8 +197,12 @@ impl Subject {
         {
             news.from = news.from.min(previous.time);
         }
+        // Nor does a stop, so rows from it are news although they lie before this inquiry.
+        let stopped = context.timeline.stopped.filter(|_| context.asked.from.is_none());
+        let answers_from = stopped.map_or(news.from, |stopped| stopped.min(news.from));
         let is_new = |sample: &&Sample| match context.window.novelty(&course.instruments, sample.time) {
             Some(Novelty::New) => true,
+            Some(Novelty::FirstDelivery) if news.previous.is_none() => sample.time >= answers_from,
             Some(Novelty::FirstDelivery) => news.is_in_order(sample),
             // Until a reading has settled, an axiom may still accept it.
             None => news.is_in_order(sample) && Some(sample.time) > context.settled,
@@ -206,8 +210,6 @@ impl Subject {
         news.samples = course.samples.iter().filter(is_new).copied().collect();
         if !self.has_caught_up {
             let has_current = !news.in_order().is_empty();
-            let stopped = context.timeline.stopped.filter(|_| context.asked.from.is_none());
-            let answers_from = stopped.map_or(news.from, |stopped| stopped.min(news.from));
             let backlog = news.samples.partition_point(|sample| sample.time < answers_from);
             self.has_caught_up = has_current && backlog == 0 && self.latest.is_some();
             // A first backlog raises no alarm, unless such dates keep arriving as the newest.

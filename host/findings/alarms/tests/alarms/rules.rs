@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use inquisitor_alarms::Summary;
 use inquisitor_decision::{Carryover, Refill};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{AlarmRule, Allowance, Axiom, Requirement, Substrate};
@@ -580,4 +581,19 @@ fn a_backlog_fills_a_gap_in_which_the_limits_were_edited() {
     refill(&mut after, inherited, &backlog);
     after.round(51, &[(51, 5.0)]);
     assert_eq!(after.finding.unwrap().verdict, Verdict::Verified);
+}
+
+#[test]
+fn warm_rows_from_a_stop_raise_an_alarm_and_those_from_before_it_do_not() {
+    let alarms = |rounds: [&[(u64, f64)]; 2]| {
+        let mut watch = Fridge::new(fridge()).beginning_at(20);
+        watch.judge = Summary::resuming(START + MINUTE * 10, watch.since, &Carryover::default());
+        watch.round(20, rounds[0]);
+        watch.round(21, rounds[1]);
+        Vec::from_iter(watch.alarms.iter().map(|(cause, minute, _)| (*cause, *minute)))
+    };
+    assert_eq!(alarms([&[(15, 15.0)], &[(21, 5.0)]]), [(Above, 15)]);
+    assert_eq!(alarms([&[(15, 15.0), (20, 5.0)], &[(21, 5.0)]]), [(Above, 15)]);
+    assert_eq!(alarms([&[(20, 5.0)], &[(15, 15.0), (21, 5.0)]]), [(Above, 15)]);
+    assert_eq!(alarms([&[(5, 15.0), (20, 5.0)], &[(21, 5.0)]]), []);
 }
