@@ -94,10 +94,10 @@ pub fn within(program: impl AsRef<OsStr>) -> Command {
 ///
 /// ```no_run
 /// # fn test() {
-/// if !crate::netns::entered("members_that_lose_each_other") {
+/// if !inquisitor_tests::netns::entered("members_that_lose_each_other") {
 ///     return;
 /// }
-/// let mut network = crate::netns::Network::new();
+/// let mut network = inquisitor_tests::netns::Network::new();
 /// # }
 /// ```
 ///
