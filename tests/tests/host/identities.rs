@@ -73,6 +73,7 @@ fn a_watch_that_is_submitted_again_keeps_its_series_and_the_time_between_is_unse
     let finding = &json(&server, "period show fridge 1h..")["finding"];
     assert_eq!(finding["verdict"], "INCONCLUSIVE", "{finding:#}");
     assert_eq!(finding["losses"][0]["why_detail"]["code"], "watch_stopped", "{finding:#}");
+    assert!(finding["remarks"].to_string().contains("the readings of "), "{finding:#}");
 
     stop(&server, &second);
     for period in periods(&server, "fridge", 2) {

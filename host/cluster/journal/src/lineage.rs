@@ -33,10 +33,33 @@ pub enum Succession {
 }
 
 impl Succession {
+    /// Joins the two fields in which links and commands store a succession.
+    pub fn from_stored(earlier: Option<Takeover>, is_resumption: bool) -> Option<Self> {
+        earlier.map(if is_resumption { Self::Resumption } else { Self::Takeover })
+    }
+
     /// Returns the inquiry before the new one, and what has changed since.
     pub fn earlier(&self) -> &Takeover {
         let (Self::Takeover(from) | Self::Resumption(from)) = self;
         from
+    }
+
+    /// Returns whether the earlier inquiry had already ended.
+    pub fn is_resumption(&self) -> bool {
+        matches!(self, Self::Resumption(_))
+    }
+
+    /// Returns whether the new inquiry begins with an edit. Resuming a watch with the same settings is no edit.
+    pub fn is_edit(&self) -> bool {
+        !self.is_resumption() || !self.earlier().changes.is_empty()
+    }
+
+    /// Returns the earlier inquiry if it was still running, so that the new one has ended it.
+    pub fn replaced(&self) -> Option<&InquiryId> {
+        match self {
+            Self::Takeover(earlier) => Some(&earlier.predecessor),
+            Self::Resumption(_) => None,
+        }
     }
 }
 
@@ -71,18 +94,12 @@ pub struct Link {
 impl Link {
     /// Returns how this inquiry has continued its watch, or `None` if it has begun it.
     pub fn succession(&self) -> Option<Succession> {
-        let from = self.takeover.clone()?;
-        Some(if self.is_resumption { Succession::Resumption(from) } else { Succession::Takeover(from) })
+        Succession::from_stored(self.takeover.clone(), self.is_resumption)
     }
 
-    /// Returns the edit with which this inquiry began. Resuming a watch with the same settings is no edit.
-    pub fn edit(&self) -> Option<&Takeover> {
-        self.takeover.as_ref().filter(|earlier| !self.is_resumption || !earlier.changes.is_empty())
-    }
-
-    /// Returns the inquiry that was still running when this one replaced it.
-    pub fn replaced(&self) -> Option<&InquiryId> {
-        if self.is_resumption { None } else { Some(&self.takeover.as_ref()?.predecessor) }
+    /// Returns the inquiry that this one has [replaced](Succession::replaced).
+    pub fn replaced(&self) -> Option<InquiryId> {
+        self.succession()?.replaced().cloned()
     }
 }
 

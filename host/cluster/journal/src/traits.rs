@@ -156,7 +156,7 @@ pub trait LineageStore: Send + Sync {
     /// Returns the inquiry that this one has taken over from, if an edit made it.
     async fn replaced(&self, inquiry: &InquiryId) -> Result<Option<InquiryId>, JournalError> {
         let (link, _) = self.lineage(inquiry).await?;
-        Ok(link.replaced().cloned())
+        Ok(link.replaced())
     }
 
     /// Returns the inquiry without the states of its steps and without its interim finding.

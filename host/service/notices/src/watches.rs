@@ -79,7 +79,7 @@ async fn describe(conductor: &Conductor, id: &InquiryId) -> Result<Option<Watch>
     let calibrations_due = inquiry.plan.calibrations_due().into_iter();
     Ok(Some(Watch {
         id: id.clone(),
-        predecessor: link.replaced().cloned(),
+        predecessor: link.replaced(),
         lineage: link.lineage,
 
         calibrations_due: calibrations_due

@@ -87,14 +87,14 @@ impl Change {
                 if !additions.inputs.is_empty() {
                     body["inputs"] = json!(additions.inputs);
                 }
-                if let Some(takeover) = &additions.takeover
+                if let Some(succession) = &additions.succession
                     && *note != Note::NotResumed
                 {
-                    if additions.is_resumption {
+                    if succession.is_resumption() {
                         body["resumed"] = json!(true);
                     }
-                    body["predecessor"] = json!(takeover.predecessor);
-                    body["changes"] = json!(takeover.changes);
+                    body["predecessor"] = json!(succession.earlier().predecessor);
+                    body["changes"] = json!(succession.earlier().changes);
                 }
                 ("inquiry-submitted", body)
             }

@@ -1,9 +1,11 @@
 //! Commands, which are proposed and stored in the log.
 //!
-//! `change` defines all commands. `facts` has the data that members need to apply them. `parts` and `key`
+//! `change` defines all commands, and `additions` the newer fields of a submission.
+//! `facts` has the data that members need to apply them. `parts` and `key`
 //! have the types that commands share with the rows of the state. `check` refuses commands that cannot be
 //! applied, `logged` encodes commands for the log, and `entry` builds their ledger entries.
 
+pub(crate) mod additions;
 pub(crate) mod change;
 pub(crate) mod check;
 pub(crate) mod entry;

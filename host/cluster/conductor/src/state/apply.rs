@@ -124,7 +124,8 @@ fn apply_and_tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change
     }
     tell(rows, progress, change, &effect.note)?;
     if let Change::Submit { inquiry, additions, at, .. } = change
-        && let Some(replaced) = additions.replaced()
+        && let Some(succession) = &additions.succession
+        && let Some(replaced) = succession.replaced()
     {
         let cancel = Change::Cancel { inquiry: replaced.clone(), at: *at };
         apply_change(rows, progress, &cancel)?;

@@ -81,7 +81,7 @@ pub(crate) async fn range(
 ) -> Result<PeriodWithReport, EngineError> {
     let SeriesRange { name, times, instrument } = range;
     let id = revisions.newest.id.clone();
-    let ended = revisions.end(concluder.journal.as_ref()).await?.unwrap_or_else(|| concluder.clock.now());
+    let ended = revisions.end().unwrap_or_else(|| concluder.clock.now());
     let until = times.end.min(ended);
     let lead = revisions.iter().map(|one| lead_in(&one.plan)).max().unwrap_or(TimeSpan::ZERO);
     let reaches_now = revisions.newest.status == Status::Running && until > ended - CLOCK_TOLERANCE;

@@ -100,7 +100,7 @@ pub(super) async fn draw(
     let memory = &executor.host().memory;
     let slot = concluder.slots.wait(Some(tenant), 1).await;
     let times = span.from..span.until;
-    let replaced = span.revisions.edited(journal).await?;
+    let replaced = span.revisions.replaced();
     let mut question = question(Combined::of(&inquiry.plan, &replaced), &times);
     let (steps, mut unread): (_, Carryover) = match extent {
         Extent::Range { is_chart: true, .. } => Default::default(),
@@ -155,7 +155,7 @@ pub(super) async fn draw(
             Default::default()
         }
     };
-    let edits = remarks::edits(journal, &span, &question.plan).await?;
+    let edits = remarks::edits(journal, &span, &question.plan);
     // The finding of an arbitrary range is not in the ledger and has no bundle, so it gets no checkpoint and
     // no signer.
     let checkpoint = journal.checkpoint().await?;
@@ -236,7 +236,7 @@ async fn of_rounds(concluder: &Concluder, span: &Span) -> Result<(Vec<StepOutcom
     let executor = &concluder.executor;
     let mut steps = Vec::<StepOutcome>::new();
     let mut unread = Carryover::default();
-    unread.losses = span.revisions.stops(journal).await?;
+    unread.losses = span.revisions.stops();
     for revision in span.revisions.iter().rev() {
         let inquiry = load(journal, &revision.id).await?;
         let memory = &executor.host().memory;

@@ -12,16 +12,11 @@ use inquisitor_model::legacy::changes::is_about;
 use inquisitor_policy::Origin;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::error::EngineError;
 use crate::series::spans::Span;
 
 /// Returns remarks that list the manifest edits within the span, and that note an edit which begins or ends
 /// the span. `judged` is the plan that the finding uses, which may be limited to one instrument.
-pub(super) async fn edits(
-    store: &dyn LineageStore,
-    span: &Span,
-    judged: &Plan,
-) -> Result<Vec<Remark>, EngineError> {
+pub(super) fn edits(store: &dyn LineageStore, span: &Span, judged: &Plan) -> Vec<Remark> {
     let mut remarks = Vec::new();
     let own = Vec::from_iter(entries(judged));
     let all = BTreeSet::from_iter(span.revisions.iter().flat_map(|one| entries(&one.plan)));
@@ -31,14 +26,16 @@ pub(super) async fn edits(
     };
     let mut number = 0;
     for (position, inquiry) in span.revisions.iter().enumerate() {
-        let (link, _) = store.lineage(&inquiry.id).await?;
+        let Some(succession) = span.revisions.succession(inquiry) else { continue };
         // A span that begins with a resumption has no manifest before it.
-        let edit = link.edit().filter(|_| position > 0 || !link.is_resumption).cloned();
-        if position > 0 && edit.is_some() {
+        if !succession.is_edit() || (position == 0 && succession.is_resumption()) {
+            continue;
+        }
+        if position > 0 {
             number += 1;
         }
-        if let Some(Takeover { predecessor, changes }) = edit
-            && inquiry.submitted >= span.from
+        let Takeover { predecessor, changes } = succession.earlier().clone();
+        if inquiry.submitted >= span.from
             && (number == 0 || changes.is_empty() || changes.iter().any(concerns))
         {
             let editor = match &inquiry.origin {
@@ -55,13 +52,13 @@ pub(super) async fn edits(
                 }
             });
         }
-        if let Some(successor) = link.successor.filter(|_| position == span.revisions.earlier.len())
-            && store.definition(&successor).await?.is_some_and(|next| next.submitted == span.until)
-        {
-            remarks.push(Remark::TakenOver { successor: successor.to_string() });
-        }
     }
-    Ok(remarks)
+    if let Some(successor) = &span.revisions.successor
+        && successor.submitted == span.until
+    {
+        remarks.push(Remark::TakenOver { successor: successor.id.to_string() });
+    }
+    remarks
 }
 
 /// Returns the limits that have another value after an edit, in the same unit.

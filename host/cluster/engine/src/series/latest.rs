@@ -107,8 +107,9 @@ async fn before_the_edit(
     let mut revisions = Revisions::of(journal, id, &(from..Timestamp::MAX)).await?;
     let question = Combined::of(plan, &revisions.replaced());
     let times = from..revisions.newest.submitted;
-    let Some(predecessor) = revisions.earlier.pop() else { return Ok(Vec::new()) };
-    revisions.newest = predecessor;
+    if !revisions.drop_newest() {
+        return Ok(Vec::new());
+    }
 
     let reader = SeriesReader::open(journal, &revisions, Chunks::Touching(times.clone()), None).await?;
     let latest = reader.latest_window(&times);

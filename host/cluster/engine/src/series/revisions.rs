@@ -1,9 +1,11 @@
 //! The inquiries of a lineage that cover a range of time. Each edit of a manifest creates a new inquiry.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
 use inquisitor_decision::revisions::Replaced;
+use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::{Inquiry, LineageStore};
 use inquisitor_model::cause::Cause;
 use inquisitor_model::loss::{Loss, Losses, Part};
@@ -19,6 +21,10 @@ pub struct Revisions {
     pub earlier: Vec<Arc<Inquiry>>,
     /// The last inquiry of the chain.
     pub newest: Arc<Inquiry>,
+    /// The inquiry after `newest`, which is not part of the chain.
+    pub(crate) successor: Option<Arc<Inquiry>>,
+    /// How each of these inquiries has continued the watch.
+    successions: BTreeMap<InquiryId, Succession>,
 }
 
 impl Revisions {
@@ -32,19 +38,43 @@ impl Revisions {
         id: &InquiryId,
         times: &Range<Timestamp>,
     ) -> Result<Self, EngineError> {
-        let mut all = Vec::<Arc<Inquiry>>::new();
+        let mut chain = Vec::<Arc<Inquiry>>::new();
+        let mut successor = None;
+        let mut successions = BTreeMap::new();
         let mut next = Some(id.to_owned());
-        while let Some(id) = next
+        while let Some(id) = next.take()
             && let Some(inquiry) = store.definition(&id).await?
         {
-            next = if inquiry.submitted > times.start { store.predecessor(&id).await? } else { None };
-            all.retain(|later| later.submitted < times.end);
-            all.insert(0, Arc::new(inquiry));
+            let (link, _) = store.lineage(&id).await?;
+            if let Some(succession) = link.succession() {
+                if inquiry.submitted > times.start {
+                    next = Some(succession.earlier().predecessor.clone());
+                }
+                successions.insert(id, succession);
+            }
+            if chain.is_empty()
+                && let Some(later) = link.successor
+            {
+                successor = store.definition(&later).await?.map(Arc::new);
+                if let Some(succession) = store.lineage(&later).await?.0.succession() {
+                    successions.insert(later, succession);
+                }
+            }
+            if let Some(later) = chain.pop_if(|later| later.submitted >= times.end) {
+                successor = Some(later);
+            }
+            chain.push(Arc::new(inquiry));
         }
-        Ok(Self {
-            newest: all.pop().ok_or_else(|| EngineError::NoSuchInquiry(id.to_string()))?,
-            earlier: all,
-        })
+        chain.reverse();
+        let newest = chain.pop().ok_or_else(|| EngineError::NoSuchInquiry(id.to_string()))?;
+        Ok(Self { earlier: chain, newest, successor, successions })
+    }
+
+    /// Ends the chain one inquiry earlier. Returns `false` and changes nothing if it has only one.
+    pub(crate) fn drop_newest(&mut self) -> bool {
+        let Some(predecessor) = self.earlier.pop() else { return false };
+        self.successor = Some(std::mem::replace(&mut self.newest, predecessor));
+        true
     }
 
     /// Iterates over all inquiries of the chain, oldest first.
@@ -59,52 +89,51 @@ impl Revisions {
 
     /// Returns as losses the times from the end of each inquiry until the watch was resumed. A short stop may be
     /// within `max_gap`, but a sensor that reports only changes may have sent one then.
-    pub(crate) async fn stops(&self, store: &dyn LineageStore) -> Result<Losses, EngineError> {
+    pub(crate) fn stops(&self) -> Losses {
         let mut losses = Losses::default();
-        for inquiry in self.iter() {
-            if let Some(stop) = stop_after(store, inquiry).await? {
-                for id in inquiry.plan.instruments.keys() {
-                    losses.add(id, Loss::new(Part::Window, stop.start, stop.end, Cause::WatchStopped));
+        for (before, after) in self.iter().zip(self.iter().skip(1).chain(&self.successor)) {
+            if let Some(stop) = self.stop_between(before, after) {
+                for id in before.plan.instruments.keys() {
+                    losses.add(id, Loss::new(Part::Stop, stop.start, stop.end, Cause::WatchStopped));
                 }
             }
         }
-        Ok(losses)
+        losses
     }
 
     /// Returns when the record of these inquiries ends, or `None` if the newest is running. A stop after the newest
     /// belongs to the record if the watch was resumed.
-    pub(crate) async fn end(&self, store: &dyn LineageStore) -> Result<Option<Timestamp>, EngineError> {
-        let stop = stop_after(store, &self.newest).await?;
-        Ok(stop.map(|stop| stop.end).or(self.newest.status.ended()))
+    pub(crate) fn end(&self) -> Option<Timestamp> {
+        if let Some(successor) = &self.successor
+            && let Some(stop) = self.stop_between(&self.newest, successor)
+        {
+            return Some(stop.end);
+        }
+        self.newest.status.ended()
     }
 
-    /// Like [`Self::replaced`], but without the plans that were only resumed unchanged.
-    pub(crate) async fn edited(&self, store: &dyn LineageStore) -> Result<Vec<Replaced>, EngineError> {
-        let mut edited = Vec::new();
-        for (replaced, successor) in self.replaced().into_iter().zip(self.iter().skip(1)) {
-            if store.lineage(&successor.id).await?.0.edit().is_some() {
-                edited.push(replaced);
+    /// Returns each plan that an edit has replaced, with the time of the edit.
+    pub fn replaced(&self) -> Vec<Replaced> {
+        let mut replaced = Vec::new();
+        for (before, after) in self.iter().zip(self.iter().skip(1)) {
+            if self.succession(after).is_some_and(Succession::is_edit) {
+                replaced.push(Replaced { plan: before.plan.clone(), until: after.submitted });
             }
         }
-        Ok(edited)
+        replaced
     }
 
-    /// Returns the plan of each earlier inquiry, with the time at which it was replaced.
-    pub fn replaced(&self) -> Vec<Replaced> {
-        let edits = self.earlier.iter().zip(self.iter().skip(1));
-        edits.map(|(before, after)| Replaced { plan: before.plan.clone(), until: after.submitted }).collect()
+    /// Returns how one of these inquiries has continued the watch, or `None` if it has begun it.
+    pub(crate) fn succession(&self, inquiry: &Inquiry) -> Option<&Succession> {
+        self.successions.get(&inquiry.id)
     }
-}
 
-/// Returns the time from the end of an inquiry until the start of the one that has resumed its watch.
-async fn stop_after(
-    store: &dyn LineageStore,
-    inquiry: &Inquiry,
-) -> Result<Option<Range<Timestamp>>, EngineError> {
-    let Some(ended) = inquiry.status.ended() else { return Ok(None) };
-    let Some(successor) = store.lineage(&inquiry.id).await?.0.successor else { return Ok(None) };
-    if !store.lineage(&successor).await?.0.is_resumption {
-        return Ok(None);
+    /// Returns the time between two inquiries, if the second has resumed the watch.
+    fn stop_between(&self, before: &Inquiry, after: &Inquiry) -> Option<Range<Timestamp>> {
+        let ended = before.status.ended()?;
+        match self.succession(after)? {
+            Succession::Resumption(_) => Some(ended..after.submitted.max(ended)),
+            Succession::Takeover(_) => None,
+        }
     }
-    Ok(store.definition(&successor).await?.map(|successor| ended..successor.submitted.max(ended)))
 }

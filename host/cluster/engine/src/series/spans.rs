@@ -30,10 +30,10 @@ impl Span {
     /// Returns the span cut off at `end`.
     pub(crate) fn ending_at(mut self, end: Timestamp) -> Self {
         self.until = self.until.min(end);
-        while self.revisions.newest.submitted >= self.until
-            && let Some(before) = self.revisions.earlier.pop()
-        {
-            self.revisions.newest = before;
+        while self.revisions.newest.submitted >= self.until {
+            if !self.revisions.drop_newest() {
+                break;
+            }
         }
         self
     }

@@ -47,6 +47,8 @@ pub enum Part {
     Message,
     /// The rows that a round received and failed to read.
     Round,
+    /// The readings that a watch would have had while it was stopped. This exists since data format 11.
+    Stop,
 }
 
 impl Loss {

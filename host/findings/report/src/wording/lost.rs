@@ -20,6 +20,7 @@ pub(crate) fn data(lost: &LostData, reader: Reader<'_>) -> String {
         Part::Page if lost.is_open() => format!("the rest of an answer at {until}"),
         Part::Page => format!("some rows of the {length} from {from}"),
         Part::Window | Part::Message => format!("the messages of {length} from {from}"),
+        Part::Stop => format!("the readings of {length} from {from}"),
         Part::Round => format!("the rows of {length} from {from}"),
     }
 }

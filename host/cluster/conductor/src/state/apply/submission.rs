@@ -1,5 +1,6 @@
 //! Accepting a submitted inquiry.
 
+use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::Hash;
 use inquisitor_manifest::plan::memory_of;
@@ -10,7 +11,8 @@ use super::effect::{Effect, already_done, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
 use super::lineages;
 use super::progress::Progress;
-use crate::command::change::{Additions, Change, Proposal};
+use crate::command::additions::Additions;
+use crate::command::change::{Change, Proposal};
 use crate::command::entry::Note;
 use crate::command::facts::PlanFacts;
 use crate::command::parts::{OriginRow, digest};
@@ -43,7 +45,7 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
     else {
         return Err(ConductorError::damaged("a command in the log", "it is no submission"));
     };
-    let Additions { takeover, inputs, is_resumption } = additions;
+    let Additions { succession, inputs } = additions;
     if let Some(there) = inquiry_row(rows, id)? {
         // Compare only the content hash, because a repeated submission may have a later time.
         return if there.content == facts.content { already_done() } else { refused(Refusal::IdTaken) };
@@ -54,7 +56,7 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
     if let Some(answer) = made_before(rows, facts)? {
         return Ok(answer);
     }
-    let predecessor = additions.replaced();
+    let predecessor = succession.as_ref().and_then(Succession::replaced);
     if let Some(predecessor) = predecessor
         && !lineages::may_take_over(rows, predecessor, &facts.tenant)?
     {
@@ -76,9 +78,8 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
         }
     }
     let mut note = Note::None;
-    if let Some(takeover) = takeover
-        && *is_resumption
-        && !lineages::may_resume(rows, &takeover.predecessor, facts)?
+    if let Some(Succession::Resumption(earlier)) = succession
+        && !lineages::may_resume(rows, &earlier.predecessor, facts)?
     {
         note = Note::NotResumed;
     }
@@ -140,10 +141,10 @@ pub(super) fn submit(rows: &mut RowWriter, progress: &mut Progress, change: &Cha
         rows.put(Table::Idempotency, key, &made)?;
         rows.put(Table::Idempotency, id.as_bytes(), key)?;
     }
-    if let Some(takeover) = takeover
+    if let Some(succession) = succession
         && note != Note::NotResumed
     {
-        lineages::append(rows, id, takeover, *is_resumption)?;
+        lineages::append(rows, id, succession)?;
     }
     tenant.unfinished += 1;
     rows.put_row(Table::TenantUse, row.tenant.as_bytes(), &tenant)?;

@@ -1,6 +1,6 @@
 //! Adds inquiries to a lineage, and removes a lineage's data when they expire or their inquiry is removed.
 
-use inquisitor_journal::lineage::{Link, Takeover};
+use inquisitor_journal::lineage::{Link, Succession};
 use inquisitor_values::{InquiryId, TenantName, Timestamp};
 
 use super::{alarms, periods};
@@ -56,16 +56,17 @@ pub(in crate::state::apply) fn may_resume(
 pub(in crate::state::apply) fn append(
     rows: &mut RowWriter,
     inquiry: &InquiryId,
-    takeover: &Takeover,
-    is_resumption: bool,
+    succession: &Succession,
 ) -> Result<()> {
+    let takeover = succession.earlier();
     let (mut before, mut lineage) = lineages::link_and_lineage(rows, &takeover.predecessor)?;
     before.successor = Some(inquiry.to_owned());
-    (lineage.newest, lineage.inquiries) = (inquiry.to_owned(), lineage.inquiries + 1);
+    lineage.newest = inquiry.to_owned();
+    lineage.inquiries += 1;
     let link = Link {
         lineage: before.lineage.clone(),
         takeover: Some(takeover.clone()),
-        is_resumption,
+        is_resumption: succession.is_resumption(),
         ..lineages::link(rows, inquiry)?
     };
     rows.put_row(Table::Links, takeover.predecessor.as_bytes(), &before)?;
