@@ -53,6 +53,7 @@ pub fn thermometer(digest: &str) -> PlannedInstrument {
         version: "1.0.0".into(),
         digest: digest.into(),
         parameters: Default::default(),
+        only_reads_pushed_rows: false,
         signer: None,
         script_line: None,
         probe_interval: None,

@@ -37,6 +37,11 @@ enum Mode {
 /// Parameters of the instrument.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(extend("x-inquisitor-columns" = {
+    "parameters": {
+        "column": { "type": "text", "default": "message" }
+    }
+}))]
 struct Parameters {
     /// Whether to repeat the texts (`echo`) or to say how long it took instead (`timed`).
     mode: Mode,

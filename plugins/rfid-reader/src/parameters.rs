@@ -23,6 +23,14 @@ pub(crate) enum Source {
 /// Parameters of the instrument.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(extend("x-inquisitor-columns" = {
+    "parameters": {
+        "tag": { "type": "text", "default": "tag" },
+        "rssi": { "type": "number", "default": "rssi" },
+        "time": { "type": "timestamp", "default": "time" }
+    },
+    "unless": { "source": "simulated" }
+}))]
 pub(crate) struct Parameters {
     /// `substrate` or `simulated`. By default the substrate where the inquiry has one, else a simulation.
     source: Option<Source>,

@@ -1,5 +1,7 @@
 //! The parameters: what to ask the device.
 
+pub(crate) mod waveform;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -7,7 +9,7 @@ use inquisitor_sdk::{Accuracy, Error, tcp};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::waveform::Waveform;
+use self::waveform::Waveform;
 
 /// Parameters of the instrument.
 #[derive(Debug, Deserialize, JsonSchema)]

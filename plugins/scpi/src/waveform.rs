@@ -2,12 +2,11 @@
 
 use inquisitor_payload::OVERLOAD;
 use inquisitor_sdk::{Context, Error, Series};
-use schemars::JsonSchema;
-use serde::Deserialize;
 
 use crate::answer::start_of;
 use crate::meter::Meter;
 use crate::parameters::Query;
+use crate::parameters::waveform::{ByteOrder, Format, Number, Waveform};
 
 /// Most samples of a waveform. Each takes up to 32 bytes of the sandbox's memory.
 const MAX_SAMPLES: usize = 1_000_000;
@@ -16,81 +15,7 @@ const LEAST_OVERLOAD: f64 = 9.895e37;
 /// The samples that stand for 9.91E37, which means "not a number".
 const NOT_A_NUMBER: std::ops::Range<f64> = 9.905e37..9.915e37;
 
-/// The samples of a binary block. A value is `(sample - reference) * scale + offset`.
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Waveform {
-    /// The type of each sample: `u8`, `i8`, `u16`, `i16`, `u32`, `i32`, `f32` or `f64`.
-    format: Format,
-    /// Whether a sample begins with its most significant byte (`big`, the default) or its least significant one (`little`).
-    #[serde(default)]
-    byte_order: ByteOrder,
-    /// The seconds between two samples, as `sample_interval: 1.0e-9` or `sample_interval: ":WAV:XINC?"`.
-    sample_interval: Number,
-    /// The size of one step of a sample, in the query's unit. The default is 1.
-    scale: Option<Number>,
-    /// The value of a sample that equals `reference`, in the query's unit. The default is 0.
-    offset: Option<Number>,
-    /// The sample that stands for `offset`. The default is 0.
-    reference: Option<Number>,
-    /// The lowest and the highest sample of the device's range, as `clipped_at: [0, 255]`. A sample that reaches one is an overload.
-    clipped_at: Option<[f64; 2]>,
-}
-
-/// A number, or the query that the device answers with the number.
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(untagged, expecting = "write a number, or a query such as \":WAV:XINC?\"")]
-enum Number {
-    Given(f64),
-    Asked(String),
-}
-
-/// The type of a sample.
-#[derive(Debug, Clone, Copy, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-enum Format {
-    U8,
-    I8,
-    U16,
-    I16,
-    U32,
-    I32,
-    F32,
-    F64,
-}
-
-/// The order of the bytes of a sample.
-#[derive(Debug, Clone, Copy, Default, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-enum ByteOrder {
-    #[default]
-    Big,
-    Little,
-}
-
 impl Waveform {
-    /// Checks that the schema cannot express. `pointer` leads to the waveform in the parameters.
-    pub(crate) fn check(&self, pointer: &str) -> Result<(), Error> {
-        let invalid = |field: &str, message: &str| Err(Error::invalid(format!("{pointer}/{field}"), message));
-        for (field, number) in [
-            ("sample_interval", Some(&self.sample_interval)),
-            ("scale", self.scale.as_ref()),
-            ("offset", self.offset.as_ref()),
-            ("reference", self.reference.as_ref()),
-        ] {
-            if matches!(number, Some(Number::Asked(query)) if !query.contains('?')) {
-                return invalid(field, "is neither a number nor a query, which has a question mark");
-            }
-        }
-        if matches!(self.sample_interval, Number::Given(seconds) if seconds <= 0.0) {
-            return invalid("sample_interval", "must be above zero");
-        }
-        if self.clipped_at.is_some_and(|[lowest, highest]| lowest >= highest) {
-            return invalid("clipped_at", "must begin with the lower sample, as `clipped_at: [0, 255]`");
-        }
-        Ok(())
-    }
-
     /// Ask for the block and its scales. The last sample gets the time `end`.
     pub(crate) fn read(
         &self,

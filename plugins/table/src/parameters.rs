@@ -82,6 +82,16 @@ impl Wanted {
 /// Parameters of the instrument.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-only-reads-rows" = true))]
+#[schemars(extend("x-inquisitor-columns" = {
+    "parameters": {
+        "value": { "type": "number" },
+        "extremes": { "type": "number" },
+        "uncertainty": { "type": "number" },
+        "where": { "type": "text" },
+        "time": { "type": "timestamp", "default": "time" }
+    }
+}))]
 pub(crate) struct Parameters {
     /// The column that holds the values, or a list of columns.
     pub(crate) value: Names,

@@ -18,6 +18,14 @@ pub enum Source {
 // `A` is the type of the accuracy: a plain number, or any [`Accuracy`].
 #[derive(Debug, Clone, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default = "Parameters::<A>::unset")]
+#[schemars(extend("x-inquisitor-columns" = {
+    "parameters": {
+        "column": { "type": "number", "default_is_quantity": true },
+        "sensor_column": { "type": "text", "default": "sensor", "with": "sensor" },
+        "time": { "type": "timestamp", "default": "time" }
+    },
+    "unless": { "source": "simulated" }
+}))]
 pub struct Parameters<A = f64> {
     /// `substrate` or `simulated`. By default the substrate where the inquiry has one, else a simulation.
     pub source: Option<Source>,

@@ -6,7 +6,7 @@ use std::time::Duration;
 #[cfg(not(target_arch = "wasm32"))]
 use crate::error::Error;
 #[cfg(not(target_arch = "wasm32"))]
-use crate::http::message::{Request, Response};
+use crate::http_message::{Request, Response};
 use crate::substrate::{Column, ColumnInfo, Selection, SubstrateError};
 
 /// Facts about the running step.

@@ -1,12 +1,10 @@
 //! HTTP requests. The host sends them: it does TLS, and adds the secrets that the manifest sets for an address.
 
-pub(crate) mod message;
-
 use std::time::Duration;
 
-pub use self::message::{MAX_BODY, Request, Response};
 use crate::context::Context;
 use crate::error::Error;
+pub use crate::http_message::{MAX_BODY, Request, Response};
 
 /// Default of [`Request::timeout`].
 const TIMEOUT: Duration = Duration::from_secs(10);

@@ -50,7 +50,7 @@ impl Request {
 /// The answer to a request.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Response {
-    pub(super) url: String,
+    pub(crate) url: String,
     /// The status code.
     pub status: u16,
     /// Names, in lower case, and values.

@@ -23,6 +23,7 @@ mod error;
 pub mod guest;
 mod host;
 pub mod http;
+mod http_message;
 mod instrument;
 mod listing;
 mod logging;

@@ -97,6 +97,7 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
         plan.requirements.iter().map(|asked| (asked.id.clone(), json!(asked))).collect();
     for id in plan.instruments.keys() {
         outline["instruments"][id.as_str()]["script_line"] = Value::Null;
+        outline["instruments"][id.as_str()]["only_reads_pushed_rows"] = Value::Null;
         outline["instruments"][id.as_str()]["name"] = plan.name_of(id).into();
     }
     outline["names"] = Value::Null;

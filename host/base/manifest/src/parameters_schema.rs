@@ -9,6 +9,7 @@ use std::sync::{Arc, OnceLock};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
+use crate::column_parameters::ColumnParameters;
 use crate::schema_guard::{Guarded, guard};
 
 /// The size limit of the validator cache, as the total number of JSON values in the cached schemas. A value
@@ -26,6 +27,7 @@ pub struct ParametersSchema(Arc<Inner>);
 
 struct Inner {
     schema: Value,
+    columns: Result<Option<ColumnParameters>, String>,
     validator: OnceLock<Kept>,
 }
 
@@ -51,7 +53,21 @@ impl Drop for Kept {
 impl ParametersSchema {
     /// The validator, or why the schema cannot be used.
     pub(crate) fn validator(&self) -> Result<Arc<Guarded>, String> {
+        if let Err(reason) = &self.0.columns {
+            return Err(reason.clone());
+        }
         self.validator_within(MAX_KEPT)
+    }
+
+    /// Returns the parameters that name columns, if the plugin declares them. [`Self::validator`] reports a mistake
+    /// in that declaration.
+    pub(crate) fn column_parameters(&self) -> Option<&ColumnParameters> {
+        self.0.columns.as_ref().ok()?.as_ref()
+    }
+
+    /// Returns whether the plugin declares that it does nothing but turn rows into readings.
+    pub(crate) fn only_reads_rows(&self) -> bool {
+        self.0.schema["x-inquisitor-only-reads-rows"] == true
     }
 
     fn validator_within(&self, limit: usize) -> Result<Arc<Guarded>, String> {
@@ -69,7 +85,8 @@ impl ParametersSchema {
 
 impl From<Value> for ParametersSchema {
     fn from(schema: Value) -> Self {
-        Self(Arc::new(Inner { schema, validator: OnceLock::new() }))
+        let columns = ColumnParameters::from_schema(&schema);
+        Self(Arc::new(Inner { schema, columns, validator: OnceLock::new() }))
     }
 }
 

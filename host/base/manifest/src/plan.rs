@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::earlier::EarlierVersions;
+use crate::released_plugins;
 use crate::spec::{
     Analysis, Arbitration, ArtifactFormat, Axiom, Belief, Calendar, Calibration, Capabilities, Derived,
     Execution, Falsification, InputValue, Limits, Monitoring, Notice, Parameters, Point, PreflightCheck,
@@ -163,7 +164,8 @@ impl Plan {
     /// needs only the rows that its `where` selects, and needs no round while it has no rows.
     pub fn only_reads_pushed_rows(&self, step: &PlannedStep) -> bool {
         let instrument = step.action.instrument().and_then(|id| self.instruments.get(id));
-        instrument.is_some_and(|instrument| instrument.plugin == "table")
+        instrument
+            .is_some_and(|one| one.only_reads_pushed_rows || released_plugins::only_reads_rows(&one.plugin))
             && self.probe_interval(step).is_some()
             && matches!(self.source_of_step(step), Some(Substrate::Push { .. }))
     }
@@ -395,6 +397,10 @@ pub struct PlannedInstrument {
     /// The capabilities of this instrument alone, in addition to [`Plan::capabilities`].
     #[serde(default, skip_serializing_if = "Capabilities::is_empty")]
     pub capabilities: Capabilities,
+    /// Whether the plugin declares that it only turns rows into readings, and those rows are pushed. A member that
+    /// does not know this field runs needless rounds, with the same readings. So it needs no data format.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub only_reads_pushed_rows: bool,
 }
 
 impl PlannedInstrument {

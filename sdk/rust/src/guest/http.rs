@@ -9,7 +9,7 @@ use wasip2::io::streams::{OutputStream, StreamError};
 use super::waiting::Until;
 use crate::duration::Words;
 use crate::error::Error;
-use crate::http::message::{MAX_BODY, Request, Response};
+use crate::http_message::{MAX_BODY, Request, Response};
 
 /// Bytes that are requested at once.
 const CHUNK: u64 = 64 << 10;

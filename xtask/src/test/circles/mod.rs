@@ -1,6 +1,6 @@
 //! Refuses import circles between the top-level modules of a crate.
 //!
-//! The lint covers the libraries and binaries in `host/`, `sdk/component-build` and `xtask`. Test code does not count.
+//! The lint covers the libraries and binaries of the main workspace. Test code does not count.
 //!
 //! `syntax` recognizes attributes and paths in tokens, `sources` collects the paths in a crate's files, and `graph`
 //! turns those paths into imports between modules and finds the shortest circle.
@@ -20,7 +20,7 @@ use self::sources::Sources;
 use super::members::{self, Member};
 
 /// The folders whose crates are checked.
-const COVERED: [&str; 3] = ["host", "sdk/component-build", "xtask"];
+const COVERED: [&str; 4] = ["host", "plugins", "sdk", "xtask"];
 
 /// Check every covered crate.
 ///

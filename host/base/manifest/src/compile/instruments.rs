@@ -14,7 +14,8 @@ use crate::diagnostic::{Code, Diagnostic, list, list_all, nearest, quote};
 use crate::plan::{ANY_QUANTITY, Plan, PlannedInstrument};
 use crate::shape::TextRule;
 use crate::spec::{
-    Axiom, Capabilities, Falsification, Instrument, Limits, Manifest, Observe, Parameters, WrittenBelief,
+    Axiom, Capabilities, Falsification, Instrument, Limits, Manifest, Observe, Parameters, Substrate,
+    WrittenBelief,
 };
 use crate::tree::At;
 
@@ -73,6 +74,7 @@ impl<'a> Compiler<'a> {
             let script = plugin.parameters_schema.script();
             let granted = self.manifest.capabilities.and(capabilities);
             let broker = broker::source(plugin, parameters, &granted);
+            let is_pushed = matches!(self.manifest.source_of(instrument), Some(Substrate::Push { .. }));
             for member in &self.members[index] {
                 let one = PlannedInstrument {
                     plugin: plugin.name.clone(),
@@ -86,6 +88,7 @@ impl<'a> Compiler<'a> {
                     calibrations: calibrations.clone(),
                     quantities: plugin.quantities.iter().map(|quantity| quantity.name.clone()).collect(),
                     capabilities: capabilities.clone(),
+                    only_reads_pushed_rows: is_pushed && plugin.parameters_schema.only_reads_rows(),
                 };
                 planned.insert(InstrumentId::new(&member.id), one);
             }

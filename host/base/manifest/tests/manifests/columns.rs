@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_manifest::{Code, Validated, validate};
+use inquisitor_manifest::{Code, Quantity, Validated, validate};
 use serde_json::{Value, json};
 
 use crate::common::{Installed, plugin};
@@ -47,7 +47,7 @@ fn a_table_names_its_columns() {
 }
 
 #[test]
-fn other_built_in_plugins_name_theirs() {
+fn released_builds_of_other_built_in_plugins_name_theirs() {
     let of = |kind, parameters| types(&push(), &[(kind, parameters)]);
     assert_eq!(
         of("humidity", json!({ "sensor": "a" })),
@@ -102,4 +102,71 @@ fn copies_of_the_union_are_limited() {
     };
     let text = json!({ "instruments": (0..200).map(instrument).collect::<Vec<_>>() }).to_string();
     assert!(validated(&text).diagnostics.has(Code::PlanTooLarge));
+}
+
+/// Validates one instrument of a plugin that the host knows only by its schema.
+fn with_own_plugin(schema: &Value, source: &Value, parameters: &Value) -> Validated {
+    let mut tank = plugin("tank", "1.0.0", '5');
+    tank.parameters_schema = schema.clone().into();
+    tank.quantities = vec![Quantity { name: "level".into(), unit: "%".into() }];
+    let instrument =
+        json!({ "type": "tank", "probeInterval": "1s", "source": source, "parameters": parameters });
+    validate(
+        "inquiry.yaml",
+        &json!({ "instruments": [instrument] }).to_string(),
+        &Installed(vec![Arc::new(tank)]),
+    )
+}
+
+#[test]
+fn any_plugin_can_declare_the_parameters_that_name_columns() {
+    let parameters = json!({
+        "gauge": { "type": "number", "default_is_quantity": true },
+        "label": { "type": "text", "default": "tank", "with": "tank" },
+        "clock": { "type": "timestamp", "default": "time" },
+    });
+    let schema = json!({ "x-inquisitor-columns": { "parameters": parameters, "unless": { "dry": true } } });
+    let typed = json!({ "type": "push", "parameters": { "types": { "a": "integer" } } });
+    for (source, parameters, expected) in [
+        (push(), json!({}), json!({ "level": "number", "time": "timestamp" })),
+        (
+            push(),
+            json!({ "gauge": "a", "tank": 7, "clock": false }),
+            json!({ "a": "number", "tank": "text" }),
+        ),
+        (push(), json!({ "dry": true }), Value::Null),
+        (typed, json!({ "gauge": ["a", "b"], "tank": 7 }), json!({ "a": "integer", "b": "number" })),
+    ] {
+        let plan = with_own_plugin(&schema, &source, &parameters).plan.unwrap();
+        assert_eq!(json!(plan.pushed_source().unwrap().parameters())["types"], expected, "{parameters}");
+    }
+}
+
+#[test]
+fn a_mistake_in_that_declaration_is_blamed_on_the_plugin() {
+    let many = Value::from_iter((0..33).map(|number| (number.to_string(), json!({ "type": "text" }))));
+    for (declaration, expected) in [
+        (json!({ "parameters": { "gauge": { "type": "float" } } }), "unknown variant `float`"),
+        (json!(true), "an object with `parameters`"),
+        (json!({ "parameters": many }), "more than 32 parameters"),
+    ] {
+        let found = with_own_plugin(&json!({ "x-inquisitor-columns": declaration }), &push(), &json!({}));
+        assert!(found.diagnostics.has(Code::InvalidPluginSchema));
+        assert!(json!(found.diagnostics).to_string().contains(expected), "{:#?}", found.diagnostics);
+    }
+}
+
+#[test]
+fn only_a_plugin_that_declares_it_waits_for_pushed_rows() {
+    let declared = json!({ "x-inquisitor-only-reads-rows": true });
+    for (schema, source, expected) in
+        [(&declared, push(), true), (&declared, json!("levels.csv"), false), (&json!({}), push(), false)]
+    {
+        let plan = with_own_plugin(schema, &source, &json!({})).plan.unwrap();
+        assert_eq!(
+            plan.steps.iter().any(|step| plan.only_reads_pushed_rows(step)),
+            expected,
+            "{schema}, {source}"
+        );
+    }
 }

@@ -89,7 +89,7 @@ mod tests {
         let mut plan = inquisitor_testing::plan(", probeInterval: 1s", "");
         let types = json!({ "sensor": "text", "port": "integer", "t": "number" });
         for instrument in plan.instruments.values_mut() {
-            instrument.plugin = "table".to_owned();
+            instrument.only_reads_pushed_rows = true;
             instrument.source = Some(Substrate::Push {
                 parameters: [("types".to_owned(), types.clone())].into_iter().collect(),
             });

@@ -71,18 +71,29 @@ pub struct Contact<'a> {
     pub grants: bool,
 }
 
+/// How the host gets the samples of a device that it polls.
+#[derive(Clone, Copy)]
+pub enum Sampling<'a> {
+    /// The instrument lists the device's values, narrowed by this text.
+    List(&'a str),
+    /// The host fetches the document at the instrument's `url`.
+    Fetch,
+    /// The instrument observes once.
+    Observe,
+}
+
 fn unreachable(why: impl std::fmt::Display) -> AppError {
     AppError::conflict(format!("the sensor could not be read: {why}"))
 }
 
 impl Contact<'_> {
     /// Saves a sensor draft, and then either fetches its samples or starts listening for them. Returns the
-    /// name of the draft. With `list`, the samples are the values that the device lists, narrowed by that text.
+    /// name of the draft.
     pub fn begin<'a>(
         &'a self,
         mut draft: SensorDraft,
         secrets: NewSecrets,
-        list: Option<&'a str>,
+        sampling: Sampling<'a>,
     ) -> BoxFuture<'a, Result<String>> {
         Box::pin(async move {
             let name = uuid::Uuid::new_v4().simple().to_string();
@@ -95,19 +106,21 @@ impl Contact<'_> {
                 draft.listens_until = Timestamp::now() + LISTENS.into();
             }
             let mut found = Vec::new();
-            match (draft.instrument["source"]["type"].as_str(), list) {
+            match (draft.instrument["source"]["type"].as_str(), sampling) {
                 (Some("push"), _) => {
                     draft.channel = samples::pushed_channel(&draft.watch.0);
                     self.commit(&draft, Command::save(self.tenant, &draft.channel, &draft)).await?;
                 }
                 (Some(_), _) => self.listen(draft.clone()).await?,
-                (None, Some(narrowed)) => {
+                (None, Sampling::List(narrowed)) => {
                     found = Box::pin(self.list(draft.instrument.clone(), narrowed)).await?;
                 }
-                (None, None) if draft.instrument["type"] == "json" => {
+                (None, Sampling::Fetch) => {
                     found.push(self.fetch(&draft.instrument).await?);
                 }
-                (None, None) => found.push(Box::pin(self.observe(draft.instrument.clone())).await?),
+                (None, Sampling::Observe) => {
+                    found.push(Box::pin(self.observe(draft.instrument.clone())).await?)
+                }
             }
             samples::keep(&self.app.conductor, self.tenant, &draft.channel, found).await?;
             self.commit(&draft, Command::save(self.tenant, &name, &draft)).await.map(|()| name)

@@ -201,7 +201,7 @@ pub(crate) async fn connect(
             channel: String::new(),
         };
         let contact = Contact { app: &app, principal: &principal, tenant: &tenant, grants: form.grants() };
-        Ok(format!("/sensors/new/{}", contact.begin(draft, secrets, way.list(&form)).await?))
+        Ok(format!("/sensors/new/{}", contact.begin(draft, secrets, way.sampling(&form)).await?))
     };
     FormPage {
         title,

@@ -1,7 +1,7 @@
 //! The section of the sensor forms that describes how to connect to a sensor.
 
 use inquisitor_api_types::plugins::PluginDetails;
-use inquisitor_app::admission::sampling::NewSecrets;
+use inquisitor_app::admission::sampling::{NewSecrets, Sampling};
 use inquisitor_journal::saved::SecretHolder;
 use inquisitor_manifest::secret::{escape, is_sensitive};
 use inquisitor_manifest::show_duration;
@@ -161,11 +161,12 @@ impl Way {
         [Group::open("Connection", usual), Group::folded("More settings", rare)]
     }
 
-    /// If the device lists its own values, returns the text that narrows that list.
-    pub(super) fn list<'a>(&self, form: &'a Form) -> Option<&'a str> {
+    /// Returns how the host gets samples, unless the sensor sends them by itself.
+    pub(super) fn sampling<'a>(&self, form: &'a Form) -> Sampling<'a> {
         match self {
-            Self::Driver(_) => Some(form.get(NARROW)),
-            _ => None,
+            Self::Driver(_) => Sampling::List(form.get(NARROW)),
+            Self::Http => Sampling::Fetch,
+            Self::Webhook | Self::Mqtt | Self::Modbus | Self::Plugin(_) => Sampling::Observe,
         }
     }
 

@@ -29,6 +29,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
         version: "1.0.0".to_owned(),
         digest: Digest::from_hex("0".repeat(64)),
         parameters: Parameters::new(),
+        only_reads_pushed_rows: false,
         signer: None,
         script_line: None,
         probe_interval: None,

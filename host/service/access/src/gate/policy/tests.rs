@@ -19,6 +19,7 @@ fn plan() -> Plan {
         version: "1.2.0".into(),
         digest: Digest::from_hex("ab".repeat(32)),
         parameters: Parameters::from_iter([("token".into(), json!("${TOKEN}"))]),
+        only_reads_pushed_rows: false,
         signer: None,
         script_line: None,
         probe_interval: None,
