@@ -1,7 +1,9 @@
 //! The JSON of large types, compiled once.
 //!
 //! serde's functions are generic, so each crate that calls `serde_json` on a type compiles that type's whole codec
-//! again. For a finding, a plan or a record, that is up to a megabyte of machine code.
+//! again. For a finding, a plan or a record, that is up to two megabytes of machine code.
+
+use serde::{Deserialize as _, Deserializer, de};
 
 /// A type whose JSON codec is compiled only in its own crate. Implement it with [`impl_json!`](crate::impl_json).
 pub trait Json: Sized {
@@ -59,34 +61,15 @@ impl<T: Json> Json for Option<T> {
     }
 }
 
-/// Uses a field's own codec inside another type: `#[serde(with = "json::embedded")]`. The field's JSON is always
-/// compact, and reading it takes an extra pass.
-pub mod embedded {
-    use serde::{Deserialize as _, Deserializer, Serialize as _, Serializer, de, ser};
-    use serde_json::Value;
-    use serde_json::value::RawValue;
-
-    use super::Json;
-
-    /// Writes the field.
-    ///
-    /// # Errors
-    /// If the value has no JSON.
-    pub fn serialize<T: Json, S: Serializer>(value: &T, serializer: S) -> Result<S::Ok, S::Error> {
-        let json = value.to_json().map_err(ser::Error::custom)?;
-        let raw: &RawValue = serde_json::from_slice(&json).map_err(ser::Error::custom)?;
-        raw.serialize(serializer)
-    }
-
-    /// Reads the field.
-    ///
-    /// # Errors
-    /// If the field is not the JSON of such a value.
-    pub fn deserialize<'de, T: Json, D: Deserializer<'de>>(deserializer: D) -> Result<T, D::Error> {
-        // A tagged enum has already parsed its fields, so their text is not available.
-        let json = Value::deserialize(deserializer)?.to_string();
-        T::from_json(json.as_bytes()).map_err(de::Error::custom)
-    }
+/// Reads a field of another type with the field's own codec: `#[serde(deserialize_with = "embedded")]`. That takes
+/// extra passes, so it suits only types that are read rarely.
+///
+/// # Errors
+/// If the field is not the JSON of such a value.
+pub fn embedded<'de, T: Json, D: Deserializer<'de>>(deserializer: D) -> Result<T, D::Error> {
+    // A tagged enum has already parsed its fields, so their text is not available.
+    let json = serde_json::Value::deserialize(deserializer)?.to_string();
+    T::from_json(json.as_bytes()).map_err(de::Error::custom)
 }
 
 #[cfg(test)]
@@ -107,7 +90,7 @@ mod tests {
     #[serde(tag = "status")]
     enum Outer {
         Ended {
-            #[serde(with = "embedded")]
+            #[serde(deserialize_with = "embedded")]
             large: Option<Box<Large>>,
         },
     }

@@ -26,7 +26,7 @@ pub struct Inquiry {
     /// Identifier.
     pub id: InquiryId,
     /// The plan.
-    #[serde(with = "embedded")]
+    #[serde(deserialize_with = "embedded")]
     pub plan: Plan,
     /// The digest of the blob that holds the manifest's text.
     pub manifest: Digest,
@@ -100,7 +100,7 @@ impl From<Inquiry> for Outline {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Interim {
     /// The finding.
-    #[serde(with = "embedded")]
+    #[serde(deserialize_with = "embedded")]
     pub finding: Finding,
     /// When the finding was computed.
     pub at: Timestamp,
@@ -115,7 +115,7 @@ pub enum Status {
     /// Ended with a finding.
     Concluded {
         /// The finding.
-        #[serde(with = "embedded")]
+        #[serde(deserialize_with = "embedded")]
         finding: Box<Finding>,
         /// The name and blob digest of each report.
         artifacts: Vec<(String, Digest)>,

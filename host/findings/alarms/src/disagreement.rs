@@ -31,11 +31,8 @@ impl Disagreement {
         settling: TimeSpan,
     ) -> Vec<Transition> {
         let Context { asked, finding, watch, timeline, window, .. } = *context;
-        let topic = Topic {
-            requirement: asked.id.clone(),
-            subject: instrument.to_owned(),
-            cause: AlarmCause::Disagrees,
-        };
+        let topic =
+            Topic { requirement: asked.id.clone(), subject: instrument.into(), cause: AlarmCause::Disagrees };
         let mut alarms = TopicAlarms::new(
             context.plan,
             finding,

@@ -10,7 +10,7 @@ use inquisitor_decision::{Followed, follow};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::alarm::{Closing, Transition, Watch};
 use inquisitor_model::subject::Instruments as _;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::disagreement::Disagreement;
@@ -31,10 +31,10 @@ pub struct Summary {
     /// The subjects' courses in the watch's time. They determine the states.
     courses: Carryover,
     /// By requirement, and then by subject.
-    subjects: BTreeMap<String, BTreeMap<String, Subject>>,
+    subjects: BTreeMap<String, BTreeMap<SubjectName, Subject>>,
     /// By requirement, and then by instrument.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    disagreements: BTreeMap<String, BTreeMap<String, Disagreement>>,
+    disagreements: BTreeMap<String, BTreeMap<SubjectName, Disagreement>>,
     #[serde(default, skip_serializing_if = "BegunPauses::is_empty")]
     pauses: BegunPauses,
     #[serde(default, skip_serializing_if = "KnownRows::is_empty")]
@@ -244,7 +244,7 @@ impl Summary {
 }
 
 /// Returns the states of the subjects that go on after an edit, by the names that they have then.
-fn going_on<T>(before: &Plan, after: &Plan, states: BTreeMap<String, T>) -> BTreeMap<String, T> {
+fn going_on<T>(before: &Plan, after: &Plan, states: BTreeMap<SubjectName, T>) -> BTreeMap<SubjectName, T> {
     let mut kept = BTreeMap::new();
     for (name, state) in states {
         let id = before.instrument_of(&name);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_decision::Draft;
 use inquisitor_model::finding::{Decision, MAX_OF_ONE_KIND, Remark, RequirementFinding, Silence, State};
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{SubjectName, TimeSpan};
 
 /// The states of all subjects and instruments. All times are those of the calendar.
 #[derive(Debug, Clone, Default)]
@@ -13,7 +13,7 @@ pub struct Status {
     pub(super) silent: Vec<Silence>,
     pub(super) clocks_ahead: BTreeMap<String, TimeSpan>,
     /// For each subject whose values arrive but are never fresh, how old they get.
-    pub(super) stale: BTreeMap<String, TimeSpan>,
+    pub(super) stale: BTreeMap<SubjectName, TimeSpan>,
 }
 
 impl Status {

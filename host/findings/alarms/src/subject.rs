@@ -224,7 +224,7 @@ impl Subject {
     }
 
     fn alarms<'a>(&self, context: &Context<'a>, name: &str, cause: AlarmCause) -> TopicAlarms<'a> {
-        let topic = Topic { requirement: context.asked.id.clone(), subject: name.to_owned(), cause };
+        let topic = Topic { requirement: context.asked.id.clone(), subject: name.into(), cause };
         let known = self.transitions.get(&cause).copied();
         let Timeline { skew, now, .. } = *context.timeline;
         TopicAlarms::new(context.plan, context.finding, topic, context.watch, known, skew, now)

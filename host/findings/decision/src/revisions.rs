@@ -11,7 +11,7 @@ use std::ops::Range;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Arbitration, Axiom, Calibration, Derived, Requirement, Subject};
 use inquisitor_model::subject::{Instruments as _, PRIME};
-use inquisitor_values::{InstrumentId, TimeSpan, Timestamp};
+use inquisitor_values::{InstrumentId, SubjectName, TimeSpan, Timestamp};
 
 /// For each requirement and instrument, the time during which the requirement applied to the instrument.
 pub type Stints = BTreeMap<String, BTreeMap<String, Range<Timestamp>>>;
@@ -40,9 +40,9 @@ impl Revision {
 }
 
 /// Returns the name that a subject has after an edit. A new instrument may have taken the name of a channel.
-pub fn name_after_edit(before: &Plan, after: &Plan, name: &str) -> String {
+pub fn name_after_edit(before: &Plan, after: &Plan, name: &str) -> SubjectName {
     let subject = before.subject(name);
-    subject.channel.map_or_else(|| name.to_owned(), |channel| after.channel_name(subject.instrument, channel))
+    subject.channel.map_or_else(|| name.into(), |channel| after.channel_name(subject.instrument, channel))
 }
 
 /// A plan that an edit replaced.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp, default_at_end};
+use inquisitor_values::{InquiryId, SubjectName, TimeSpan, Timestamp, default_at_end};
 use serde::ser::SerializeStruct as _;
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -47,7 +47,7 @@ pub struct Topic {
     /// Id of the requirement.
     pub requirement: String,
     /// Id of the instrument, `consensus`, or the name of a derived quantity.
-    pub subject: String,
+    pub subject: SubjectName,
     /// Why the alarm opens.
     pub cause: AlarmCause,
 }
@@ -313,14 +313,14 @@ pub struct Pause {
     /// Its end, exclusive.
     pub until: Timestamp,
     /// The subjects that the pause covers. An empty list means all subjects.
-    pub subjects: Vec<String>,
+    pub subjects: Vec<SubjectName>,
     /// Who planned it, and why.
     pub signature: Signature,
 }
 
 impl Pause {
     /// Whether the pause applies to a subject of an inquiry with these instruments.
-    pub fn covers(&self, subject: &str, instruments: &(impl Instruments + ?Sized)) -> bool {
+    pub fn covers(&self, subject: &SubjectName, instruments: &(impl Instruments + ?Sized)) -> bool {
         self.subjects.is_empty() || self.subjects.iter().any(|own| instruments.is_part_of(subject, own))
     }
 

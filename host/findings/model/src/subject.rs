@@ -8,6 +8,7 @@ use std::borrow::Borrow;
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
+use inquisitor_values::SubjectName;
 
 use crate::finding::Finding;
 
@@ -47,14 +48,14 @@ pub trait Instruments {
     }
 
     /// Returns the name of an instrument's channel.
-    fn channel_name(&self, instrument: &str, channel: &str) -> String {
+    fn channel_name(&self, instrument: &str, channel: &str) -> SubjectName {
         let channel = channel.replace(char::is_control, "\u{fffd}");
         let mut primes = String::new();
         loop {
             let name = format!("{instrument}{MARK}{primes}[{channel}]");
             let is_of_other = self.instrument_of(&name).len() > instrument.len();
             if !is_of_other {
-                return name;
+                return name.into();
             }
             primes.push(PRIME);
         }
@@ -79,7 +80,7 @@ pub trait Instruments {
     fn renamed<'n>(&self, name: &'n str, name_of: impl FnOnce(&'n str) -> &'n str) -> String {
         let Subject { instrument, channel } = self.subject(name);
         match channel {
-            Some(channel) => self.channel_name(name_of(instrument), channel),
+            Some(channel) => self.channel_name(name_of(instrument), channel).into(),
             None => name_of(instrument).to_owned(),
         }
     }

@@ -136,7 +136,7 @@ fn write_readings(
     let records = finding.requirements.iter().flat_map(|asked| &asked.records);
     let untimed: HashSet<(&str, &str)> = records
         .filter(|one| one.max_gap.is_none())
-        .map(|one| (one.instrument.as_str(), one.quantity.as_str()))
+        .map(|one| (one.subject.as_str(), one.quantity.as_str()))
         .collect();
     for (quantity, own) in numbers.quantities() {
         let scale = finding.requirements.iter().find(|asked| asked.quantity == quantity).map(Scale::of);

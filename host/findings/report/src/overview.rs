@@ -156,7 +156,7 @@ fn requirement(
     let with_unit = |number: String| format::with_unit(&number, scale.unit());
     let is_by_point = points::is_judged_by_point(finding, asked);
     let over_time = |figures: KeyFigures<'_>| SubjectOverview {
-        subject: figures.subject.subject.clone(),
+        subject: figures.subject.subject.to_string(),
         decision: figures.subject.decision,
         range: figures.range(),
         mean: figures.mean().map(with_unit),

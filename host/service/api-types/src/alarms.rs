@@ -173,7 +173,7 @@ impl From<StoredAlarm> for Alarm {
             latest: if alarm.closing.is_none() { readings.map(|own| own.latest) } else { None },
             peak: readings.map(|own| own.peak),
             requirement: incident.topic.requirement,
-            subject: incident.topic.subject,
+            subject: incident.topic.subject.into(),
             subject_name: None,
             cause: incident.topic.cause,
             quantity: incident.quantity,

@@ -121,11 +121,7 @@ pub struct Predecessor {
 impl From<Succession> for Predecessor {
     fn from(succession: Succession) -> Self {
         let Takeover { predecessor, changes } = succession.earlier().clone();
-        Self {
-            id: predecessor.to_string(),
-            changes,
-            resumed: matches!(succession, Succession::Resumption(_)),
-        }
+        Self { id: predecessor.to_string(), changes, resumed: succession.is_resumption() }
     }
 }
 
@@ -269,7 +265,7 @@ pub struct InquiryDetails {
     pub certificate_refusals: Vec<String>,
     /// The finding, once it is concluded.
     #[schema(value_type = Option<Object>)]
-    #[serde(default, with = "embedded")]
+    #[serde(default, deserialize_with = "embedded")]
     pub finding: Option<Finding>,
     /// The last finding of a continuous inquiry that has not ended.
     pub interim: Option<InterimFinding>,
@@ -333,7 +329,7 @@ pub struct NewAnswer {
 pub struct InterimFinding {
     /// The finding.
     #[schema(value_type = BTreeMap<String, serde_json::Value>)]
-    #[serde(with = "embedded")]
+    #[serde(deserialize_with = "embedded")]
     pub finding: Finding,
     /// When the finding was computed (RFC 3339).
     #[schema(value_type = String)]
@@ -436,7 +432,7 @@ pub struct FindingDocument {
     pub at: Rfc3339,
     /// The finding.
     #[schema(value_type = BTreeMap<String, serde_json::Value>)]
-    #[serde(with = "embedded")]
+    #[serde(deserialize_with = "embedded")]
     pub finding: Finding,
     /// Where the ledger records the finding.
     pub provenance: Provenance,
@@ -540,7 +536,14 @@ pub struct RequirementState {
 
 impl From<SubjectState> for RequirementState {
     fn from(SubjectState { requirement, subject, present, value, unit }: SubjectState) -> Self {
-        Self { requirement, subject, state: present.state, since: Rfc3339(present.since), value, unit }
+        Self {
+            requirement,
+            subject: subject.into(),
+            state: present.state,
+            since: Rfc3339(present.since),
+            value,
+            unit,
+        }
     }
 }
 

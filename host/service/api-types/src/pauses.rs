@@ -26,6 +26,7 @@ pub struct Pause {
 
 impl From<alarm::Pause> for Pause {
     fn from(alarm::Pause { id, from, until, subjects, signature }: alarm::Pause) -> Self {
+        let subjects = subjects.into_iter().map(String::from).collect();
         Self { id, from: Rfc3339(from), until: Rfc3339(until), subjects, planned: signature.into() }
     }
 }

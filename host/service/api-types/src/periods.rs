@@ -61,7 +61,7 @@ pub struct PeriodDetails {
     pub period: Period,
     /// Its finding.
     #[schema(value_type = Object)]
-    #[serde(with = "embedded")]
+    #[serde(deserialize_with = "embedded")]
     pub finding: Finding,
     /// How many readings of a closed period's time arrived after it had closed. The period's finding does not have
     /// them, but the finding of a range does.

@@ -29,7 +29,7 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let client = connect(remote, settings)?;
     let finding = client.get(&["v1", "inquiries", &args.id, "findings"], &[]).await?.value["finding"].take();
-    let finding = embedded::deserialize(finding)?;
+    let finding = embedded(finding)?;
     let prepared = async {
         let target = Target::choose(&finding, args)?;
         let all = read::series(global, settings, args, &target).await?;

@@ -24,9 +24,10 @@ impl<'f> Target<'f> {
         let mut all: BTreeMap<(&str, &str), &RequirementFinding> = BTreeMap::new();
         for asked in finding.requirements.iter().filter(|asked| asked.expression.is_none()) {
             let subjects = asked.subjects.iter().map(|one| &one.subject).filter(|name| *name != "consensus");
-            let records = asked.records.iter().map(|record| &record.instrument);
-            for instrument in subjects.chain(records).chain(&asked.instruments) {
-                all.entry((finding.instrument_of(instrument), &asked.quantity)).or_insert(asked);
+            let records = asked.records.iter().map(|record| &record.subject);
+            let named = subjects.chain(records).map(|subject| finding.instrument_of(subject));
+            for instrument in named.chain(asked.instruments.iter().map(String::as_str)) {
+                all.entry((instrument, &asked.quantity)).or_insert(asked);
             }
         }
         if all.is_empty() {

@@ -12,7 +12,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_model::alarm::Transition;
 use inquisitor_model::finding::{Decision, Finding, Remark, State, SubjectState, Verdict};
 use inquisitor_values::json::Json as _;
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, SubjectName, TimeSpan, Timestamp};
 use tokio_util::sync::CancellationToken;
 
 use super::concluder::Concluder;
@@ -68,7 +68,7 @@ struct UpdateKey {
     subjects: Vec<(Decision, Option<State>)>,
     silent: Vec<String>,
     /// The subjects whose readings arrive too old. The notice of a silence takes that from the stored finding.
-    stale: Vec<String>,
+    stale: Vec<SubjectName>,
 }
 
 impl UpdateKey {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use inquisitor_journal::events::Event;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::finding::{State, SubjectState};
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{SubjectName, TimeSpan};
 use tokio_util::sync::CancellationToken;
 
 use super::present::Readers;
@@ -73,7 +73,7 @@ pub(super) struct Updates<'a> {
     /// The finding that was stored last.
     last: Option<Arc<Updated>>,
     /// The state that each pair of requirement and subject had in the last finding.
-    states: BTreeMap<(String, String), State>,
+    states: BTreeMap<(String, SubjectName), State>,
 }
 
 impl<'a> Updates<'a> {

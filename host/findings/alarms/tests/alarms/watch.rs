@@ -174,6 +174,6 @@ pub(crate) fn delayed(minutes: u64) -> Requirement {
 
 pub(crate) fn pause(from: u64, until: u64, subjects: &[&str]) -> Pause {
     let signature = Signature { key: "k".into(), name: "Ada".into(), reason: "cleaning".into(), at: START };
-    let subjects = subjects.iter().map(|subject| (*subject).to_owned()).collect();
+    let subjects = subjects.iter().map(|subject| (*subject).into()).collect();
     Pause { id: 1, from: START + from * MINUTE, until: START + until * MINUTE, subjects, signature }
 }

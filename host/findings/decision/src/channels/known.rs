@@ -6,7 +6,7 @@ use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::finding::Unjudged;
 use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{SubjectName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use crate::revisions::{name_after_edit, reads_alike};
@@ -25,7 +25,7 @@ pub(crate) struct Channels(BTreeMap<String, BTreeMap<String, OfInstrument>>);
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 struct OfInstrument {
     /// The subject of each channel, with the earliest time at which it is known to have existed.
-    subjects: BTreeMap<String, Timestamp>,
+    subjects: BTreeMap<SubjectName, Timestamp>,
     /// The number of channels that the instrument has stated. Some may never have given a reading.
     stated: usize,
     /// Whether a channel has no subject because it exceeds a limit.
@@ -36,7 +36,7 @@ struct OfInstrument {
 
 impl OfInstrument {
     /// Adds the channel of a row, if it is within the limits. `room` counts down from [`MAX_CHANNELS`].
-    fn add(&mut self, subject: String, channel: &str, time: Timestamp, room: &mut usize) {
+    fn add(&mut self, subject: SubjectName, channel: &str, time: Timestamp, room: &mut usize) {
         if self.subjects.contains_key(&subject) {
             return;
         }
@@ -101,7 +101,7 @@ impl Channels {
     pub(crate) fn expect(&mut self, quantity: &str, id: &str, subject: &str, time: Timestamp) {
         let instruments = self.0.entry(quantity.to_owned()).or_default();
         let own = instruments.entry(id.to_owned()).or_default();
-        let since = own.subjects.entry(subject.to_owned()).or_insert(time);
+        let since = own.subjects.entry(subject.into()).or_insert(time);
         *since = time.min(*since);
     }
 
@@ -145,7 +145,7 @@ impl Channels {
     /// Returns the subjects of an instrument. Its own id stands for all that has no channel's name.
     pub(crate) fn subjects<'s>(&'s self, quantity: &str, id: &'s str) -> Vec<&'s str> {
         let Some(own) = self.several(quantity, id) else { return vec![id] };
-        let mut subjects: Vec<&str> = own.subjects.keys().map(String::as_str).collect();
+        let mut subjects: Vec<&str> = own.subjects.keys().map(SubjectName::as_str).collect();
         if own.has_unnamed || own.missing() > 0 {
             subjects.push(id);
         }

@@ -8,7 +8,7 @@ use inquisitor_model::finding::{RequirementFinding, Unjudged};
 use inquisitor_model::loss::Losses;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_statistics::belief::Departures;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::episode::Episode;
@@ -58,7 +58,7 @@ pub struct Carryover {
     #[serde(default)]
     first_call: Option<Timestamp>,
     /// The summary of each subject's values over time, keyed by requirement and then by subject.
-    pub(super) courses: BTreeMap<String, BTreeMap<String, Tally>>,
+    pub(super) courses: BTreeMap<String, BTreeMap<SubjectName, Tally>>,
     /// For each quantity, the instruments that have given a reading of it. They are still expected to measure
     /// it, even if they stop giving readings.
     #[serde(default)]
@@ -233,7 +233,7 @@ impl Carryover {
         if let [Ok(before), Ok(after)] =
             [old, new].map(|part| Limits::new(part, &judged.unit, judged.expression.is_some()))
         {
-            let passed = |(subject, tally): (&String, &Tally)| {
+            let passed = |(subject, tally): (&SubjectName, &Tally)| {
                 Some((subject.clone(), tally.handed_over(&before, &after, false)?))
             };
             self.courses.insert(

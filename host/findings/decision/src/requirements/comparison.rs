@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Center, Requirement};
+use inquisitor_values::SubjectName;
 
 use super::sample::Sample;
 use crate::axioms::agreement::{Demand, disagreeing, value_at};
@@ -29,7 +30,7 @@ pub(super) fn compare(
     channels: &Channels,
     asked: &Requirement,
     within: f64,
-) -> BTreeMap<String, Vec<Comparison>> {
+) -> BTreeMap<SubjectName, Vec<Comparison>> {
     let quantity = table.quantity_named(&asked.quantity);
     let name = |instrument: u32| table.instruments[instrument as usize];
     let takes_part = |row: Row| {
@@ -64,7 +65,7 @@ pub(super) fn compare(
                 comparisons.push(Comparison { sample: Sample { time, value, uncertainty: 0.0 }, disagrees });
             }
         }
-        all.insert(subject.to_owned(), comparisons);
+        all.insert(subject.into(), comparisons);
     }
     all
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{SubjectName, TimeSpan};
 
 use super::comparison::Comparison;
 use super::limits::Limits;
@@ -16,9 +16,9 @@ pub struct Courses {
     /// The subjects that were judged, in the order of the requirement's finding.
     pub subjects: Vec<SubjectCourse>,
     /// The comparisons of each instrument, if the requirement's alarm asks for agreement.
-    pub comparisons: BTreeMap<String, Vec<Comparison>>,
+    pub comparisons: BTreeMap<SubjectName, Vec<Comparison>>,
     /// The instruments and channels that have to agree with each other, silent ones included.
-    pub peers: Vec<String>,
+    pub peers: Vec<SubjectName>,
 }
 
 /// The values of one subject, after calibration and axioms.

@@ -46,7 +46,7 @@ pub(super) fn of(
     };
     let max_gap = judged.records.iter().map(|record| record.max_gap).max().unwrap_or(TimeSpan::ZERO);
     SubjectFinding {
-        subject: judged.name.clone(),
+        subject: judged.name.as_str().into(),
         decision: decide(&judged.causes),
         present: tally.present,
         paused: Vec::new(),

@@ -55,7 +55,7 @@ use inquisitor_model::finding::{
 };
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_statistics::arbitration;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 
 pub(crate) use self::advice::max_loss_for;
 pub use self::carryover::{Carryover, Clock, ClockSet};
@@ -130,7 +130,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         position: usize,
         carryover: &'t Carryover,
         settled: Option<Timestamp>,
-        courses: &mut BTreeMap<String, Tally>,
+        courses: &mut BTreeMap<SubjectName, Tally>,
         values: &mut Courses,
         checks: &mut Vec<(usize, PointCheck)>,
     ) -> (RequirementFinding, Vec<Remark>) {
@@ -294,7 +294,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             }
             .all();
             finding.records.extend(judged.records.iter().map(|record| RecordFinding {
-                instrument: record.subject.to_owned(),
+                subject: record.subject.into(),
                 quantity: self.table.quantities[record.of.1 as usize].to_owned(),
                 max_gap: (record.kind != Kind::Untimed).then_some(record.max_gap),
                 holds: record.holds,
@@ -316,7 +316,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         {
             values.comparisons = comparison::compare(self.plan, self.table, self.channels, asked, within);
             let shared = inputs.iter().filter(|input| input.ids.len() > 1);
-            values.peers = shared.flat_map(|input| &input.ids).map(|id| (*id).to_owned()).collect();
+            values.peers = shared.flat_map(|input| &input.ids).map(|id| (*id).into()).collect();
         }
         values.limits = Some(limits);
         (finding, remarks)
@@ -434,5 +434,5 @@ fn derived_subjects<'r, 't, 'a>(
 
 /// The finding of a subject that could not be judged.
 fn unanswered(name: &str, reason: SubjectReason) -> SubjectFinding {
-    SubjectFinding { subject: name.to_owned(), reasons_details: vec![reason], ..SubjectFinding::default() }
+    SubjectFinding { subject: name.into(), reasons_details: vec![reason], ..SubjectFinding::default() }
 }

@@ -139,7 +139,7 @@ impl<'r> Paired<'r, '_, '_> {
         let points: BTreeSet<usize> = steps.filter_map(|step| step.point).collect();
         let check = PointCheck {
             requirement: self.asked.id.clone(),
-            subject: self.asked.quantity.clone(),
+            subject: self.asked.quantity.as_str().into(),
             value: None,
             standard_uncertainty: None,
             min: self.limits.min,
@@ -153,7 +153,7 @@ impl<'r> Paired<'r, '_, '_> {
         for (index, term) in self.terms.iter().enumerate() {
             for id in selection.readers(index) {
                 let record = RecordFinding {
-                    instrument: id.to_owned(),
+                    subject: id.into(),
                     quantity: term.quantity.to_owned(),
                     max_gap: None,
                     holds: false,
@@ -308,7 +308,7 @@ impl<'r> Paired<'r, '_, '_> {
             [tally.least, tally.greatest].into_iter().flatten().max_by(|a, b| depth(a).total_cmp(&depth(b)));
         let check = PointCheck {
             requirement: self.asked.id.clone(),
-            subject: name.to_owned(),
+            subject: name.into(),
             value: worst.map(|sample| sample.value),
             standard_uncertainty: worst.filter(|_| tally.accuracy_is_known).map(|sample| sample.uncertainty),
             min: limits.min,

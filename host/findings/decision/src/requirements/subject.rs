@@ -9,7 +9,7 @@ use inquisitor_model::loss::Span;
 use inquisitor_model::reading::{CLOCK_TOLERANCE, is_overload};
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_statistics::course::Thinning;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 
 use super::carryover::Carryover;
 use super::combined::{self, Group};
@@ -37,7 +37,7 @@ pub(super) struct Judge<'r, 't, 'a> {
     /// The time for which a subject answers, if an edit may have added or removed it as a channel.
     pub(super) channel_times: &'r BTreeMap<&'r str, Range<Timestamp>>,
     /// For each subject, the summary that a running inquiry carries over.
-    pub(super) courses: &'r mut BTreeMap<String, Tally>,
+    pub(super) courses: &'r mut BTreeMap<SubjectName, Tally>,
 }
 
 /// A subject that was judged.
@@ -287,7 +287,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             && !self.courses.contains_key(name)
             && let Some(tally) = self.courses.remove(id)
         {
-            self.courses.insert(name.to_owned(), tally);
+            self.courses.insert(name.into(), tally);
         }
         let mut period = self.period_of(records);
         let stint =
@@ -417,9 +417,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     }
 
     /// Returns the name that a subject has in all revisions of the manifest.
-    fn declared_name(&self, subject: &str) -> String {
+    fn declared_name(&self, subject: &str) -> SubjectName {
         let plan = self.evidence.plan;
-        plan.renamed(subject, |id| plan.earlier.instrument(id))
+        plan.renamed(subject, |id| plan.earlier.instrument(id)).into()
     }
 
     fn lost(&self, subject: &str) -> Vec<&'t Span> {

@@ -40,7 +40,7 @@ pub(super) fn summarize(
     };
     let floor = if doubts.is_empty() { Decision::Conforms } else { Decision::Undecided };
     let mut subject = SubjectFinding {
-        subject: name.to_owned(),
+        subject: name.into(),
         decision: all().map(|one| one.decision).fold(floor, Decision::max),
         probability: all().filter_map(|one| one.probability).reduce(f64::min),
         guard_band: all().filter_map(|one| one.guard_band).reduce(f64::max),

@@ -380,7 +380,7 @@ proptest! {
                 let finding = decide(asked, observed);
                 let subjects = only(&finding).subjects.iter();
                 let mut decisions: Vec<(String, Decision)> =
-                    subjects.map(|subject| (subject.subject.clone(), subject.decision)).collect();
+                    subjects.map(|subject| (subject.subject.to_string(), subject.decision)).collect();
                 decisions.sort();
                 (finding.verdict, decisions)
             };

@@ -142,7 +142,7 @@ impl Finding {
 /// Without timestamps, the time of a loss is meaningless.
 pub fn has_times(requirements: &[RequirementFinding], instrument: &str) -> bool {
     let mut records = requirements.iter().flat_map(|asked| &asked.records);
-    !records.any(|record| record.instrument == instrument && record.max_gap.is_none())
+    !records.any(|record| record.subject == instrument && record.max_gap.is_none())
 }
 
 /// The maximum number of excluded readings that a finding lists individually. Further exclusions are only

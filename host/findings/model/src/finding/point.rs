@@ -1,6 +1,7 @@
 //! The results at the points of a sweep.
 
 use inquisitor_manifest::spec::Variable;
+use inquisitor_values::SubjectName;
 use serde::{Deserialize, Serialize};
 
 use super::requirement::Decision;
@@ -48,7 +49,7 @@ pub struct PointCheck {
     /// The id of the requirement.
     pub requirement: String,
     /// The name of the subject, as in the requirement's finding.
-    pub subject: String,
+    pub subject: SubjectName,
     /// The value that decided, in the unit of the requirement's finding. For several readings, it is the
     /// worst one. `None` if the point has no value.
     pub value: Option<f64>,

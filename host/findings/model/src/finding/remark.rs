@@ -1,6 +1,6 @@
 //! Remarks: facts that need attention whatever the verdict is.
 
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::exclusion::OverdueCalibration;
@@ -21,7 +21,7 @@ pub enum Remark {
     /// Values of a subject arrive, but they are too old to show the present.
     StaleReadings {
         /// The id of the instrument, `consensus`, or the name of a derived quantity.
-        subject: String,
+        subject: SubjectName,
         /// How old the values get before the next ones arrive, in nanoseconds.
         age: TimeSpan,
     },
@@ -91,7 +91,7 @@ pub enum Remark {
     /// The lowest reading is a value that many loggers write when the probe is missing.
     ErrorCode {
         /// The subject (an instrument, the consensus or a derived quantity) that reported the value.
-        subject: String,
+        subject: SubjectName,
         /// The suspected error value.
         value: f64,
     },
@@ -105,7 +105,7 @@ pub enum Remark {
     /// A record starts late or ends early.
     ShortRecord {
         /// The subject that the record belongs to.
-        subject: String,
+        subject: SubjectName,
         /// The start of the record, if it starts late.
         start: Option<RecordEnd>,
         /// The end of the record, if it ends early.

@@ -1,7 +1,7 @@
 //! The answer to one requirement, with every number that its rule uses.
 
 use inquisitor_manifest::spec::Within;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::advice::{Advice, Remedy};
@@ -147,8 +147,9 @@ pub struct Permitted {
 /// A description of one record that was judged. A record is one instrument's readings of one quantity.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RecordFinding {
-    /// Id of the instrument.
-    pub instrument: String,
+    /// The instrument, or the channel if the instrument has several.
+    #[serde(rename = "instrument")]
+    pub subject: SubjectName,
     /// Name of the quantity.
     pub quantity: String,
     /// The longest time between two readings that does not count as a gap, in nanoseconds. `None` for rows
@@ -208,7 +209,7 @@ impl Decision {
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct SubjectFinding {
     /// Id of the instrument, `consensus`, or the name of a derived quantity.
-    pub subject: String,
+    pub subject: SubjectName,
     /// The decision on whether this subject met the requirement.
     pub decision: Decision,
     /// The subject's current state, while the inquiry is running. `decision` does not depend on it.

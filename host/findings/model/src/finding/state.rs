@@ -1,6 +1,6 @@
 //! The current state of a requirement's subject. A running inquiry reports it in addition to its verdict.
 
-use inquisitor_values::Timestamp;
+use inquisitor_values::{SubjectName, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// The current state of a subject. The variants are ordered from best to worst.
@@ -44,7 +44,7 @@ pub struct SubjectState {
     /// Id of the requirement.
     pub requirement: String,
     /// Id of the instrument, `consensus`, or the name of a derived quantity.
-    pub subject: String,
+    pub subject: SubjectName,
     /// The state.
     pub present: Present,
     /// The latest value; `None` without data.

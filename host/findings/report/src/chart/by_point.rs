@@ -73,13 +73,13 @@ fn curves(checks: &[(&PointFinding, &PointCheck)], abscissa: &Abscissa, scale: &
     for (point, check) in checks {
         let mut parts = Vec::new();
         if has_subjects {
-            parts.push(check.subject.clone());
+            parts.push(check.subject.to_string());
         }
         if has_phases {
             parts.push(point.phase.clone());
         }
         parts.extend(abscissa.other_variables(point).map(variable_in_words));
-        let name = if parts.is_empty() { check.subject.clone() } else { parts.join(", ") };
+        let name = if parts.is_empty() { check.subject.to_string() } else { parts.join(", ") };
         let standard = check.value.zip(check.standard_uncertainty);
         let spot = Spot {
             x: abscissa.at(point),

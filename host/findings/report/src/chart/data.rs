@@ -114,7 +114,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
             estimate: None,
             instruments: Some(
                 records()
-                    .map(|record| record.instrument.as_str())
+                    .map(|record| record.subject.as_str())
                     .chain(subjects)
                     .map(|subject| finding.instrument_of(subject))
                     .collect(),
@@ -267,14 +267,14 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
     /// as steps.
     pub(super) fn holds(&self, series: &Series<'_>) -> bool {
         let mut records = self.requirements.iter().flat_map(|asked| &asked.records);
-        records.any(|record| record.instrument == series.name && record.holds)
+        records.any(|record| record.subject == series.name && record.holds)
     }
 
     /// Splits `series` at its gaps and returns the continuous parts.
     pub(super) fn parts<'s>(&'s self, series: &'s Series<'_>) -> impl Iterator<Item = &'s [Reading]> {
         let parts = self.first_parts();
         let records =
-            parts.iter().flat_map(|part| &part.records).filter(|record| record.instrument == series.name);
+            parts.iter().flat_map(|part| &part.records).filter(|record| record.subject == series.name);
         let subjects =
             || parts.iter().flat_map(|part| &part.subjects).filter(|one| one.subject == series.name);
         // The curve of a derived quantity is already downsampled, so only the finding knows its gaps.

@@ -66,7 +66,7 @@ impl Report<'_, '_> {
                 None => format!("{} (no longer watched)", self.second(closing.until)),
             },
         );
-        let subject = incident.topic.subject.clone();
+        let subject = incident.topic.subject.to_string();
         vec![
             alarm.id.to_string(),
             subject,

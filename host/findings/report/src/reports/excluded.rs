@@ -107,7 +107,7 @@ impl Report<'_, '_> {
                     && asked
                         .records
                         .iter()
-                        .any(|record| self.input.plan.is_part_of(&record.instrument, one.instrument))
+                        .any(|record| self.input.plan.is_part_of(&record.subject, one.instrument))
             });
             let is_beyond = |value: f64| {
                 asked.max.is_some_and(|max| value > max) || asked.min.is_some_and(|min| value < min)

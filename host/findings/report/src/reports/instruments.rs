@@ -25,7 +25,7 @@ impl Report<'_, '_> {
             let summary = finding.instruments.iter().find(|summary| summary.instrument == *id);
             let records = finding.requirements.iter().flat_map(|asked| &asked.records);
             let alone = records
-                .filter(|record| self.input.plan.is_part_of(&record.instrument, id))
+                .filter(|record| self.input.plan.is_part_of(&record.subject, id))
                 .filter_map(|record| record.alone)
                 .max();
             let statuses =

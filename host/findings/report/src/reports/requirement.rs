@@ -243,7 +243,7 @@ impl Report<'_, '_> {
                 subject.readings.map(|readings| readings.to_string()),
             ];
             let figures = figures.into_iter().map(|figure| figure.unwrap_or_default().into());
-            [subject.subject.clone().into(), subject.decision.into()].into_iter().chain(figures).collect()
+            [subject.subject.to_string().into(), subject.decision.into()].into_iter().chain(figures).collect()
         };
         let unit = Some(format::unit(scale.unit())).filter(|unit| !unit.is_empty());
         let unit = unit.map(|unit| format!(" ({unit})")).unwrap_or_default();

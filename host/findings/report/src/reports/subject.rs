@@ -80,7 +80,7 @@ impl Report<'_, '_> {
         const DIGITS: u8 = 6;
         let mut requirements = self.finding.requirements.iter().filter(|asked| asked.expression.is_none());
         let scale = Scale::of(requirements.find(|asked| {
-            asked.records.iter().any(|record| self.input.plan.is_part_of(&record.instrument, id))
+            asked.records.iter().any(|record| self.input.plan.is_part_of(&record.subject, id))
         })?);
         let none = Calibration::default();
         let from = unit(self.numbers.observed(), id, &none);

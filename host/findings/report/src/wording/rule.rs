@@ -200,8 +200,8 @@ fn gaps(finding: &RequirementFinding) -> Vec<String> {
     for record in &finding.records {
         let Some(max_gap) = record.max_gap else { continue };
         let ids = gaps.entry(elapsed_in_full(max_gap)).or_default();
-        if !ids.contains(&record.instrument.as_str()) {
-            ids.push(&record.instrument);
+        if !ids.contains(&record.subject.as_str()) {
+            ids.push(&record.subject);
         }
     }
     let course = match finding.records.iter().any(|record| record.holds) {
@@ -266,7 +266,7 @@ fn uncertainties(finding: &RequirementFinding, scale: &Scale) -> Option<String> 
         values
             .entry(value.unwrap_or_else(|| "that of each reading".to_owned()))
             .or_default()
-            .push(&record.instrument);
+            .push(&record.subject);
     }
     by_value(&values)
         .filter(|_| finding.risk.is_some() || values.len() > 1)

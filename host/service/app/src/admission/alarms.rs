@@ -10,7 +10,7 @@ use inquisitor_journal::{Command, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::alarm::{self, DEFAULT_COVER, Signature};
 use inquisitor_model::subject::{Instruments as _, Subject};
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, SubjectName, TimeSpan, Timestamp};
 
 use crate::queries::plan::from_plan;
 use crate::queries::{alarms, inquiries};
@@ -95,7 +95,7 @@ pub async fn pause(app: &App, principal: &Principal, id: &InquiryId, new: NewPau
         id: 0,
         from,
         until,
-        subjects: new.subjects,
+        subjects: new.subjects.into_iter().map(SubjectName::from).collect(),
         signature: signature.clone(),
     });
     app.gate.commit(permit, Command::Lineage { inquiry, change, at }).await?;

@@ -16,6 +16,7 @@ use inquisitor_journal::{AttemptStore as _, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::finding::Finding;
 use inquisitor_model::reading::Observed;
+use inquisitor_values::json::Json as _;
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::range::{self, is_range};
@@ -145,7 +146,9 @@ async fn late_readings(
 async fn finding(app: &App, id: &InquiryId, period: &lineage::Period) -> Result<Finding> {
     let stored =
         app.conductor.period_finding(id, period.until).await?.ok_or_else(|| removed(period, "finding"))?;
-    off_thread(move || serde_json::from_str(&stored.json)).await?.map_err(|error| AppError::internal(&error))
+    off_thread(move || Finding::from_json(stored.json.as_bytes()))
+        .await?
+        .map_err(|error| AppError::internal(&error))
 }
 
 async fn chunk(app: &App, id: &InquiryId, period: &lineage::Period) -> Result<Chunk> {

@@ -13,7 +13,7 @@ use inquisitor_model::reading::Value;
 use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::text::cut;
-use inquisitor_values::{InquiryId, TimeSpan};
+use inquisitor_values::{InquiryId, SubjectName, TimeSpan};
 use serde::Deserialize;
 
 use super::item::Item;
@@ -58,7 +58,7 @@ pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item]) -> Vec<It
 }
 
 /// Returns how old the values of each subject are, if they are too old.
-async fn ages(conductor: &Conductor, id: &InquiryId) -> Option<HashMap<String, TimeSpan>> {
+async fn ages(conductor: &Conductor, id: &InquiryId) -> Option<HashMap<SubjectName, TimeSpan>> {
     let stored = conductor.finding(id).await.ok()??;
     let remarks: Remarks = serde_json::from_slice(&stored.json).ok()?;
     let mut ages = HashMap::new();
@@ -97,7 +97,7 @@ fn failure_in(record: &StepRecord, plan: &Plan, incident: &Incident) -> Option<S
     let id = plan.instrument_of(subject);
     match (&record.result, &record.logs) {
         (StepResult::Failed(failure), _) => Some(failure.to_string()),
-        (StepResult::Inline(observation), _) if id != subject => {
+        (StepResult::Inline(observation), _) if plan.is_channel(subject) => {
             observation.readings.iter().find_map(|reading| {
                 let Value::Text(why) = &reading.value else { return None };
                 let is_own = reading.quantity == incident.quantity
@@ -105,7 +105,7 @@ fn failure_in(record: &StepRecord, plan: &Plan, incident: &Incident) -> Option<S
                 if is_own { Some(why.clone()) } else { None }
             })
         }
-        (_, Some(Attached::Inline(lines))) if id == subject => {
+        (_, Some(Attached::Inline(lines))) if !plan.is_channel(subject) => {
             lines.iter().find(|line| line.level == LogLevel::Warn).map(|line| line.message.clone())
         }
         _ => None,

@@ -13,7 +13,7 @@ use inquisitor_model::subject::Instruments as _;
 use inquisitor_model::units::Converter;
 use inquisitor_report::reading_in_words;
 use inquisitor_report::wording::{Scale, answer};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 
 use super::STUCK_AFTER;
 
@@ -26,7 +26,7 @@ pub struct Gauge {
     /// The inquiry that measures it.
     pub inquiry: Arc<Summary>,
     /// The id of the instrument, one of its channels, `consensus`, or the name of a derived quantity.
-    pub subject: String,
+    pub subject: SubjectName,
     /// The subject without its channel.
     pub instrument: String,
     /// The name by which people know the subject.
@@ -71,7 +71,7 @@ pub struct Gauge {
 pub(super) fn of(
     inquiry: &Arc<Summary>,
     finding: &Finding,
-    open: &BTreeSet<(String, String)>,
+    open: &BTreeSet<(String, SubjectName)>,
     drawn: Timestamp,
     now: Timestamp,
 ) -> Vec<Gauge> {
@@ -91,7 +91,7 @@ pub(super) fn of(
     }
     let records = finding.requirements.iter().flat_map(|asked| &asked.records);
     let watched: HashSet<(&str, &String)> =
-        records.map(|record| (finding.instrument_of(&record.instrument), &record.quantity)).collect();
+        records.map(|record| (finding.instrument_of(&record.subject), &record.quantity)).collect();
     let covered: HashSet<&str> = watched.iter().map(|(instrument, _)| *instrument).collect();
     let silent: HashSet<&String> = finding.silent.iter().map(|silence| &silence.instrument).collect();
     for instrument in &finding.instruments {
@@ -104,7 +104,7 @@ pub(super) fn of(
             .filter(|latest| !watched.contains(&(instrument.instrument.as_str(), &latest.quantity)));
         gauges.extend(others.map(|latest| Gauge {
             inquiry: inquiry.clone(),
-            subject: instrument.instrument.clone(),
+            subject: instrument.instrument.as_str().into(),
             instrument: instrument.instrument.clone(),
             name: instrument.instrument.clone(),
             inputs: Vec::new(),
@@ -146,7 +146,7 @@ impl<'a> Requirement<'a> {
     fn new(asked: &'a RequirementFinding) -> Self {
         let mut positions = HashMap::new();
         for (position, record) in asked.records.iter().enumerate() {
-            positions.entry(record.instrument.as_str()).or_insert(position);
+            positions.entry(record.subject.as_str()).or_insert(position);
         }
         Self { asked, scale: Scale::of(asked), limits: answer::limits(asked), positions }
     }
@@ -163,13 +163,13 @@ fn watched(
     let own = positions.get(subject.subject.as_str());
     let records = own.map_or(&asked.records[..], |&at| &asked.records[at..=at]);
     let read = records.iter().filter_map(|record| {
-        let instrument = instruments.get(record.instrument.as_str())?;
+        let instrument = instruments.get(record.subject.as_str())?;
         Some(instrument.latest.iter().find(|latest| latest.quantity == record.quantity)?.usable?.time)
     });
     let estimate =
         finding.estimates.iter().find(|one| one.quantity == asked.quantity && subject.subject == "consensus");
     let is_paused = subject.paused.iter().any(|paused| asked.until < paused.until);
-    let own = records.iter().filter_map(|record| instruments.get(finding.instrument_of(&record.instrument)));
+    let own = records.iter().filter_map(|record| instruments.get(finding.instrument_of(&record.subject)));
     let mut notes = Vec::new();
     if is_paused {
         notes.push("Alarms are paused".to_owned());
@@ -186,7 +186,7 @@ fn watched(
     }
     let mut inputs = Vec::new();
     if subject.subject == "consensus" || (asked.expression.is_some() && subject.subject == asked.quantity) {
-        inputs.extend(records.iter().map(|record| finding.instrument_of(&record.instrument).to_owned()));
+        inputs.extend(records.iter().map(|record| finding.instrument_of(&record.subject).to_owned()));
     }
     let combined = estimate.map(|estimate| {
         let moments = estimate.course.iter().map(|moment| Spot { time: moment.time, value: moment.value });
@@ -196,7 +196,7 @@ fn watched(
         inquiry: inquiry.clone(),
         subject: subject.subject.clone(),
         instrument: finding.instrument_of(&subject.subject).to_owned(),
-        name: subject.subject.clone(),
+        name: subject.subject.to_string(),
         inputs,
         quantity: asked.quantity.clone(),
         state: subject.present.map(|present| present.state),
@@ -233,7 +233,7 @@ impl Gauge {
             return Vec::new();
         };
         let own =
-            numbers.of(&self.quantity).filter(|number| number.subject == self.subject && !number.is_excluded);
+            numbers.of(&self.quantity).filter(|number| self.subject == number.subject && !number.is_excluded);
         last_in(&self.unit, unit, own.map(|number| Spot { time: number.time, value: number.value }))
     }
 }

@@ -140,7 +140,7 @@ pub async fn present(
 ) -> Result<Option<(Vec<Gauge>, Vec<Silence>, Timestamp)>> {
     let Some(stored) = inquiries::latest_finding(app, &inquiry.id).await? else { return Ok(None) };
     let standings = app.conductor.watch(&inquiry.id, Timestamp::MAX).await?.standings;
-    let open: BTreeSet<(String, String)> = standings
+    let open: BTreeSet<_> = standings
         .into_iter()
         .filter(|(_, standing)| standing.is_open)
         .map(|(topic, _)| (topic.requirement, topic.subject))
@@ -174,7 +174,7 @@ pub(super) fn shortest_gaps(finding: &Finding) -> BTreeMap<&str, TimeSpan> {
     let mut shortest_gaps: BTreeMap<&str, TimeSpan> = BTreeMap::new();
     for record in finding.requirements.iter().flat_map(|asked| &asked.records) {
         if let Some(max_gap) = record.max_gap {
-            let shortest = shortest_gaps.entry(finding.instrument_of(&record.instrument)).or_insert(max_gap);
+            let shortest = shortest_gaps.entry(finding.instrument_of(&record.subject)).or_insert(max_gap);
             *shortest = max_gap.min(*shortest);
         }
     }

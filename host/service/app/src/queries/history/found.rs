@@ -127,7 +127,7 @@ impl Found {
             self.add_run(watch, series.instrument.to_string(), run)?;
             if let Some(channel) = series.channel {
                 let name = watch.revisions.newest.plan.channel_name(series.instrument, channel);
-                self.add_run(watch, name, run)?;
+                self.add_run(watch, name.into(), run)?;
             }
         }
         Ok(())

@@ -12,6 +12,7 @@ use inquisitor_model::finding::{
 };
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_policy::Quota;
+use inquisitor_values::json::Json as _;
 use inquisitor_values::{InstrumentId, TenantName, TimeSpan, Timestamp};
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 
@@ -145,8 +146,7 @@ impl Exposition {
             of.states(&VERDICT, &[], &VERDICTS, "aborted");
             return Ok(());
         }
-        let finding: Option<Finding> =
-            stored.map(|stored| serde_json::from_slice(&stored.json)).transpose()?;
+        let finding = stored.map(|stored| Finding::from_json(&stored.json)).transpose()?;
         of.reading_times(finding.as_ref(), intervals, inquiry.submitted);
         if let (Some(stored), Some(finding)) = (stored, &finding) {
             of.set(&FINDING_TIME, &[], seconds(stored.at));

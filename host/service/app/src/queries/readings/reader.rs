@@ -14,6 +14,7 @@ use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::finding::{Exclusion, Finding};
 use inquisitor_model::reading::{Observation, Value};
 use inquisitor_resources::shares::Share;
+use inquisitor_values::json::Json as _;
 use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp};
 
 use crate::state::{App, off_thread};
@@ -270,7 +271,7 @@ impl Exclusions {
     pub(super) async fn of(finding: Option<StoredFinding>) -> Result<Self> {
         let Some(StoredFinding { json, interim, at }) = finding else { return Ok(Self::default()) };
         let until = if interim { at } else { Timestamp::MAX };
-        let judged = off_thread(move || Ok(Self::by(&serde_json::from_slice(&json)?, until))).await?;
+        let judged = off_thread(move || Ok(Self::by(&Finding::from_json(&json)?, until))).await?;
         judged.map_err(|error: serde_json::Error| AppError::internal(&error))
     }
 

@@ -199,7 +199,7 @@ fn of_change(app: &App, entry: &Entry, mut event: Event) -> Result<Option<Event>
         }
         "alarm-acknowledged" => {
             let alarm = field("alarm").parse().ok().map(|id| app.conductor.alarm(id)).transpose()?.flatten();
-            sensors.extend(alarm.map(|stored| stored.alarm.incident.topic.subject));
+            sensors.extend(alarm.map(|stored| stored.alarm.incident.topic.subject.into()));
             format!("Acknowledged alarm {}", field("alarm"))
         }
         "pause-planned" => {
