@@ -119,7 +119,7 @@ impl Contact<'_> {
                     found.push(self.fetch(&draft.instrument).await?);
                 }
                 (None, Sampling::Observe) => {
-                    found.push(Box::pin(self.observe(draft.instrument.clone())).await?)
+                    found.push(Box::pin(self.observe(draft.instrument.clone())).await?);
                 }
             }
             samples::keep(&self.app.conductor, self.tenant, &draft.channel, found).await?;
