@@ -9,10 +9,17 @@ use anyhow::{Context as _, ensure};
 use crate::process::{cargo, run};
 use crate::profile::Profile;
 
-/// With `--examples`, cargo gives the dependencies the features that the tests use, so the tests reuse them. Incremental
-/// compilation and optimized findings only pay when our crates are edited and tested.
-const BUILD: &str = "build --package=inquisitor --bins --examples --config=profile.dev.incremental=false \
-                     --config=profile.dev.package.inquisitor-decision.opt-level=0";
+/// With `--examples`, cargo gives the dependencies the features that the tests use, so the tests reuse them.
+const BUILD: &str = "build --package=inquisitor --bins --examples";
+
+/// Turns off what only pays when our crates are edited and tested. No setting of a dependency changes.
+const PROFILE: [&str; 5] = [
+    "incremental=false",
+    "debug-assertions=false",
+    "codegen-units=2",
+    "package.inquisitor-decision.opt-level=0",
+    "package.inquisitor-statistics.opt-level=0",
+];
 
 const CHECK: &str = "check logger-a.csv logger-b.csv logger-c.csv --min 2 --max 8 --unit °C --accuracy 0.5";
 
@@ -27,7 +34,8 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run_demo(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
-    run(cargo(repository).args(BUILD.split_whitespace()))?;
+    let settings = PROFILE.map(|setting| format!("--config=profile.dev.{setting}"));
+    run(cargo(repository).args(BUILD.split_whitespace()).args(settings))?;
     let binary = Profile::Dev.binary(repository);
     let cannot_run = || format!("cannot run {}", binary.display());
 

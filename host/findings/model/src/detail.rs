@@ -18,8 +18,13 @@ where
     D: Deserializer<'de>,
     T: DeserializeOwned + Default,
 {
-    let json = Value::deserialize(deserializer)?;
-    Ok(serde_json::from_value(json).unwrap_or_default())
+    Value::deserialize(deserializer).map(known_or_default)
+}
+
+// Without this attribute, an optimized crate compiles its own copy of each detail's parser.
+#[inline(never)]
+fn known_or_default<T: DeserializeOwned + Default>(json: Value) -> T {
+    serde_json::from_value(json).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -40,7 +40,7 @@ pub(crate) struct Attachments {
 impl Attachments {
     pub(crate) fn of(finding: &Finding, numbers: &Numbers<'_>, times: &Times) -> Result<Self, ReportError> {
         let failed = |error: io::Error| ReportError::Pdf(error.to_string());
-        let json = |to: &mut dyn Write| Ok(serde_json::to_writer_pretty(to, finding)?);
+        let json = |to: &mut dyn Write| to.write_all(&serde_json::to_vec_pretty(finding)?);
         let finding_file =
             attachment("finding.json", "application/json", "The finding", Compression::default(), json)
                 .map_err(failed)?;

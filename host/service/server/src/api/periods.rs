@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use axum::Json;
-use axum::response::Response;
+use axum::http::header;
+use axum::response::{IntoResponse as _, Response};
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::periods::{ListQuery, Period, PeriodDetails};
 use inquisitor_app::App;
@@ -16,7 +17,7 @@ use super::binary::Binary;
 use super::download;
 use super::extract::{NoQuery, Path, Query};
 use super::problems::OfSomething;
-use crate::problem::Result;
+use crate::problem::{HttpError, Result};
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()
@@ -57,8 +58,11 @@ async fn details(
     Named(id): Named,
     Path((_id, period)): Path<(String, String)>,
     _: NoQuery,
-) -> Result<Json<PeriodDetails>> {
-    Ok(Json(periods::details(&app, &principal, &id, &period).await?))
+) -> Result<Response> {
+    let details = periods::details(&app, &principal, &id, &period).await?;
+    // axum's `Json` has a writer of its own, for which the serializer of findings would be compiled again.
+    let json = serde_json::to_vec(&details).map_err(|error| HttpError::internal(&error))?;
+    Ok(([(header::CONTENT_TYPE, "application/json")], json).into_response())
 }
 
 /// Download a report of a period.
