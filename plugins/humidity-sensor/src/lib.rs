@@ -5,8 +5,8 @@
 
 #![deny(missing_docs, unsafe_code)]
 
-use inquisitor_probe::{Kind, Parameters, Probe};
-use inquisitor_sdk::{About, Accuracy, Calibration, Context, Error, Instrument, NoParameters, Observation};
+use inquisitor_probe::{Kind, Parameters, Probe, Step};
+use inquisitor_sdk::{About, Accuracy, Calibration, Context, Error, Instrument, Observation};
 
 /// Simulates a room, with relative humidity in percent.
 const KIND: Kind =
@@ -16,7 +16,7 @@ struct HumiditySensor(Probe);
 
 impl Instrument for HumiditySensor {
     type Parameters = Parameters<Accuracy>;
-    type Step = NoParameters;
+    type Step = Step;
 
     fn about() -> About {
         About::new("humidity-sensor")
@@ -33,8 +33,8 @@ impl Instrument for HumiditySensor {
         self.0.calibrate(context)
     }
 
-    fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
-        self.0.observe(context)
+    fn observe(&mut self, step: Step, context: &Context) -> Result<Observation, Error> {
+        self.0.observe_step(step, context)
     }
 }
 

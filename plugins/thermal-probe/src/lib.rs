@@ -5,8 +5,8 @@
 
 #![deny(missing_docs, unsafe_code)]
 
-use inquisitor_probe::{Kind, Parameters, Probe};
-use inquisitor_sdk::{About, Accuracy, Calibration, Context, Error, Instrument, NoParameters, Observation};
+use inquisitor_probe::{Kind, Parameters, Probe, Step};
+use inquisitor_sdk::{About, Accuracy, Calibration, Context, Error, Instrument, Observation};
 
 /// Simulates a room. The range is that of a common silicon sensor.
 const KIND: Kind =
@@ -16,7 +16,7 @@ struct ThermalProbe(Probe);
 
 impl Instrument for ThermalProbe {
     type Parameters = Parameters<Accuracy>;
-    type Step = NoParameters;
+    type Step = Step;
 
     fn about() -> About {
         About::new("thermal-probe")
@@ -33,8 +33,8 @@ impl Instrument for ThermalProbe {
         self.0.calibrate(context)
     }
 
-    fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
-        self.0.observe(context)
+    fn observe(&mut self, step: Step, context: &Context) -> Result<Observation, Error> {
+        self.0.observe_step(step, context)
     }
 }
 

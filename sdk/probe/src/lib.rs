@@ -33,7 +33,7 @@ use inquisitor_sdk::{
     Series, SeriesBuilder, Value, log,
 };
 
-pub use parameters::{Parameters, Source};
+pub use parameters::{Parameters, Source, Step};
 use response::Response;
 
 /// Rows that are requested at a time.
@@ -111,9 +111,17 @@ impl Probe {
     /// # Errors
     /// Points to the parameter that does not fit the substrate; errors of the substrate.
     pub fn observe(&self, context: &Context) -> Result<Observation, Error> {
+        self.observe_step(Step::default(), context)
+    }
+
+    /// Like [`Probe::observe`], but a round of a watch may be without a row of this probe.
+    ///
+    /// # Errors
+    /// Points to the parameter that does not fit the substrate; errors of the substrate.
+    pub fn observe_step(&self, step: Step, context: &Context) -> Result<Observation, Error> {
         match self.origin(context)? {
             Origin::Column { name, unit, time, sensor } => {
-                self.measure(&name, &unit, time.as_deref(), sensor.as_deref(), context)
+                self.measure(&name, &unit, time.as_deref(), sensor.as_deref(), step, context)
             }
             Origin::Simulation => self.simulate(context),
         }
@@ -162,6 +170,7 @@ impl Probe {
         unit: &str,
         time: Option<&str>,
         sensor_column: Option<&str>,
+        step: Step,
         context: &Context,
     ) -> Result<Observation, Error> {
         let mut selection = Selection::columns([name].into_iter().chain(time));
@@ -208,6 +217,10 @@ impl Probe {
             log::warn!(rows = absent; "{absent} rows have no {name}; they are left out");
         }
         if series.is_empty() {
+            // A round often has only the rows of other sensors. After a failure, those would count as unread.
+            if step.is_round {
+                return Ok(context.observation());
+            }
             return Err(Error::failed(match &self.parameters.sensor {
                 Some(sensor) => format!("the substrate has no {name} of the sensor `{sensor}`"),
                 None => format!("the substrate has no {name}"),

@@ -14,6 +14,17 @@ pub enum Source {
     Simulated,
 }
 
+/// A step of a probe takes no parameters from the manifest.
+#[derive(Debug, Clone, Copy, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-round" = true))]
+pub struct Step {
+    /// The host sets this for a round of a watch, because the schema has `x-inquisitor-round`.
+    #[serde(default, rename = "inquisitor:round")]
+    #[schemars(skip)]
+    pub(crate) is_round: bool,
+}
+
 /// Parameters of a probe.
 // `A` is the type of the accuracy: a plain number, or any [`Accuracy`].
 #[derive(Debug, Clone, PartialEq, Deserialize, JsonSchema)]

@@ -74,6 +74,9 @@ fn a_watch_that_is_submitted_again_keeps_its_series_and_the_time_between_is_unse
     assert_eq!(finding["verdict"], "INCONCLUSIVE", "{finding:#}");
     assert_eq!(finding["losses"][0]["why_detail"]["code"], "watch_stopped", "{finding:#}");
     assert!(finding["remarks"].to_string().contains("the readings of "), "{finding:#}");
+    let chart = text(&server, &format!("/inquiries/{second}/chart.json?quantity=temperature&period=1h.."));
+    let chart: Value = serde_json::from_str(&chart).unwrap();
+    assert_eq!(chart["gaps"].as_array().unwrap().len(), 1, "{chart:#}");
 
     stop(&server, &second);
     for period in periods(&server, "fridge", 2) {
@@ -207,4 +210,28 @@ fn an_escalation_is_sent_although_an_earlier_route_has_the_same_url() {
     let mut teams = Vec::from_iter(lines.filter_map(|line| line.strip_prefix("x-team: ")));
     teams.sort_unstable();
     assert_eq!(teams, ["day", "day", "night"]);
+}
+
+#[test]
+fn the_row_of_one_probe_costs_another_probe_nothing_and_does_not_stand_in_for_it() {
+    let instruments = ["a", "b"].map(|id| {
+        json!({ "id": id, "type": "thermal", "probeInterval": "200ms", "parameters": { "sensor": id, "accuracy": 0.1 } })
+    });
+    let server = Server::start();
+    for (watch, sensors, verdict) in [("both", ["a", "b"], "VERIFIED"), ("one", ["a", "a"], "INCONCLUSIVE")] {
+        let manifest = json!({
+            "id": watch, "substrate": { "source": { "type": "push" } }, "instruments": instruments,
+            "requirements": [{ "quantity": "temperature", "unit": "Cel", "max": 8, "of": "each_instrument", "max_gap": "1h" }],
+        });
+        let id = submit(&server, &manifest.to_string(), &[]);
+        for (number, sensor) in sensors.iter().enumerate() {
+            push(&server, watch, &json!({ "sensor": sensor, "temperature": 4 + number }));
+            server.until("the reading", || (series(&server, watch).len() > number).then_some(()));
+        }
+        stop(&server, &id);
+        let finding = &json(&server, &format!("inquiry show {id}"))["finding"];
+        assert_eq!(finding["verdict"], verdict, "{finding:#}");
+        let proved = verify(&export(&server, &id, &[]), &[]);
+        assert_eq!(proved["outcome"], "agrees", "{proved:#}");
+    }
 }

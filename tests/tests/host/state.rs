@@ -78,10 +78,11 @@ fn the_logs_say_why_an_attempt_failed() {
     let server = Server::start();
     let id = submit(
         &server,
-        "substrate: { source: { type: push, parameters: { types: { level: number } } } }\n\
-         instruments: [{ type: thermal, probeInterval: 1s }]",
+        "substrate: { source: { type: push, parameters: { types: { level: number, sensor: text } } } }\n\
+         instruments: [{ type: thermal, probeInterval: 1s, parameters: { column: level, sensor: a } }]",
     );
+    crate::fridge::push(&server, &id, &serde_json::json!({ "level": 1 }));
     let logs = || server.run(["inquiry", "logs", &id]).stdout;
-    let logs = server.until("an attempt", || Some(logs()).filter(|logs| logs.contains("execution/")));
-    assert!(logs.contains("failed  the substrate has no level"), "{logs}");
+    let logs = server.until("a failure", || Some(logs()).filter(|logs| logs.contains("failed")));
+    assert!(logs.contains("failed  row 1 has a level and no `sensor`"), "{logs}");
 }

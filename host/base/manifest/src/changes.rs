@@ -52,6 +52,9 @@ pub fn changes(before: &Plan, after: &Plan) -> Vec<String> {
             (Shown::Text(before), Shown::Text(after)) => format!("{before} → {after}"),
             (Shown::Absent, _) => "added".to_owned(),
             (_, Shown::Absent) => "removed".to_owned(),
+            _ if matches!(&path[..], [part, _, field] if part == "instruments" && field == "digest") => {
+                "changed to another build of the plugin".to_owned()
+            }
             _ => "changed".to_owned(),
         };
         cut(&format!("{}: {change}", path.join(".")), MAX_LINE)

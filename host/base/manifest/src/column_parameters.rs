@@ -6,6 +6,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use crate::diagnostic::quote;
+
 const KEYWORD: &str = "x-inquisitor-columns";
 
 /// Each of them is looked up for each instrument, and a manifest may have thousands of instruments.
@@ -60,6 +62,13 @@ impl ColumnParameters {
         let declared = Self::deserialize(keyword).map_err(|error| format!("in `{KEYWORD}`: {error}"))?;
         if declared.parameters.len() + declared.unless.len() > MAX_PARAMETERS {
             return Err(format!("`{KEYWORD}` lists more than {MAX_PARAMETERS} parameters"));
+        }
+        if let Some(known) = schema["properties"].as_object() {
+            let others = declared.parameters.values().filter_map(|parameter| parameter.with.as_ref());
+            let mut names = declared.parameters.keys().chain(declared.unless.keys()).chain(others);
+            if let Some(unknown) = names.find(|name| !known.contains_key(*name)) {
+                return Err(format!("`{KEYWORD}` names {}, which is none of the parameters", quote(unknown)));
+            }
         }
         Ok(Some(declared))
     }

@@ -12,6 +12,9 @@ use serde_json::Value;
 use crate::column_parameters::ColumnParameters;
 use crate::schema_guard::{Guarded, guard};
 
+/// `docs/reference/contract.md` describes this keyword.
+const ONLY_READS_ROWS: &str = "x-inquisitor-only-reads-rows";
+
 /// The size limit of the validator cache, as the total number of JSON values in the cached schemas. A value
 /// that `$ref` points to counts once for each reference. A typical plugin's schemas have a few hundred
 /// values. Once the cache is full, further validators are rebuilt for each manifest, so that uploading many
@@ -53,10 +56,18 @@ impl Drop for Kept {
 impl ParametersSchema {
     /// The validator, or why the schema cannot be used.
     pub(crate) fn validator(&self) -> Result<Arc<Guarded>, String> {
-        if let Err(reason) = &self.0.columns {
-            return Err(reason.clone());
+        if let Some(mistake) = self.mistake_in_keywords() {
+            return Err(mistake);
         }
         self.validator_within(MAX_KEPT)
+    }
+
+    /// Describes the first mistake in the keywords that say how the plugin reads rows.
+    pub fn mistake_in_keywords(&self) -> Option<String> {
+        if self.0.schema.get(ONLY_READS_ROWS).is_some_and(|value| !value.is_boolean()) {
+            return Some(format!("`{ONLY_READS_ROWS}` must be true or false"));
+        }
+        self.0.columns.as_ref().err().cloned()
     }
 
     /// Returns the parameters that name columns, if the plugin declares them. [`Self::validator`] reports a mistake
@@ -67,7 +78,7 @@ impl ParametersSchema {
 
     /// Returns whether the plugin declares that it does nothing but turn rows into readings.
     pub(crate) fn only_reads_rows(&self) -> bool {
-        self.0.schema["x-inquisitor-only-reads-rows"] == true
+        self.0.schema[ONLY_READS_ROWS] == true
     }
 
     fn validator_within(&self, limit: usize) -> Result<Arc<Guarded>, String> {

@@ -408,6 +408,12 @@ impl LocalExecutor {
         {
             plugin.description().mark_cleanup(&mut prepared.request.parameters);
         }
+        if let Ok(plugin) = &plugin
+            && let Some(parameters) = &mut prepared.step_parameters
+            && inquiry.plan.probe_interval(attempt.step).is_some()
+        {
+            plugin.description().mark_round(parameters);
+        }
         let mut report = match plugin {
             Ok(plugin) => self.sandbox.call(call, &plugin, &prepared, &mut progress.running).await,
             Err(message) => Report::failed(Failure::Host { message }),

@@ -120,13 +120,18 @@ impl Replay<'_> {
         }
         let continued = open.take().filter(|_| matches!(self.session, SessionUse::Continues(_)));
         let mut report = match &self.step.action {
-            Action::Observe { parameters, .. } if self.session == SessionUse::Once => {
-                plugin.run(request, &with_placeholders(parameters)?).await
-            }
             Action::Observe { parameters, .. } => {
-                let report;
-                (report, *open) = plugin.run_again(continued, request, &with_placeholders(parameters)?).await;
-                report
+                let mut parameters = with_placeholders(parameters)?;
+                if self.plan.probe_interval(self.step).is_some() {
+                    plugin.description().mark_round(&mut parameters);
+                }
+                if self.session == SessionUse::Once {
+                    plugin.run(request, &parameters).await
+                } else {
+                    let report;
+                    (report, *open) = plugin.run_again(continued, request, &parameters).await;
+                    report
+                }
             }
             _ => plugin.self_test(request).await,
         };

@@ -1,6 +1,7 @@
 //! Checks that readings and metadata follow the plugin contract. Only their form is checked. A reading of a
 //! thousand degrees is well-formed, and its plausibility is judged later, when the finding is computed.
 
+use inquisitor_manifest::ParametersSchema;
 use inquisitor_model::reading::{Observation, Reading, Series, Value};
 use inquisitor_values::Failure;
 use serde_json::Map;
@@ -182,6 +183,10 @@ pub(crate) fn check_description(description: &Description) -> Result<(), String>
         format!("`version` is `{version}`, not a semantic version such as 1.0.0: {error}")
     })?;
     check_prose("summary", &description.summary)?;
+    let schema = ParametersSchema::from(serde_json::Value::Object(description.parameters_schema.clone()));
+    if let Some(mistake) = schema.mistake_in_keywords() {
+        return Err(inquisitor_values::text::escape(&mistake, MAX_PROSE));
+    }
     check_count("aliases", description.aliases.len(), MAX_ALIASES)?;
     for alias in &description.aliases {
         check_alias(alias)?;
@@ -382,5 +387,21 @@ mod tests {
         assert!(
             schema("parameters-schema", &" ".repeat(MAX_SCHEMA + 1)).unwrap_err().contains("are allowed")
         );
+    }
+
+    #[test]
+    fn a_mistake_in_a_keyword_for_rows_is_found_before_any_manifest() {
+        let columns = serde_json::json!({ "parameters": { "colum": { "type": "number" } } });
+        for (keyword, value, expected) in [
+            ("x-inquisitor-columns", columns, "names `colum`, which is none of the parameters"),
+            ("x-inquisitor-only-reads-rows", "true".into(), "must be true or false"),
+        ] {
+            let mut description = description();
+            description
+                .parameters_schema
+                .insert("properties".to_owned(), serde_json::json!({ "column": {} }));
+            description.parameters_schema.insert(keyword.to_owned(), value);
+            assert_eq!(check_description(&description), Err(format!("`{keyword}` {expected}")));
+        }
     }
 }

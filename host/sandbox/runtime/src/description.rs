@@ -49,6 +49,13 @@ impl Description {
             parameters.insert("inquisitor:cleanup".to_owned(), true.into());
         }
     }
+
+    /// Marks the parameters of a step as those of a round, if the plugin's schema of steps asks for that.
+    pub fn mark_round(&self, parameters: &mut Map<String, serde_json::Value>) {
+        if self.step_parameters_schema.get("x-inquisitor-round") == Some(&serde_json::Value::Bool(true)) {
+            parameters.insert("inquisitor:round".to_owned(), true.into());
+        }
+    }
 }
 
 /// The wildcard quantity name. An instrument declares it if its parameters determine which quantities it

@@ -64,7 +64,7 @@ pub(super) enum Extent {
     /// late, or come from a clock that is far ahead.
     Period { open: Range<Timestamp> },
     /// The reader provides the readings of the span and of its lead-in (the readings just before it). For a
-    /// chart the losses are skipped, because charts do not show them and reading them is slow.
+    /// chart the losses of rounds are skipped, because reading them is slow.
     Range { instrument: Option<String>, is_chart: bool },
 }
 
@@ -102,9 +102,11 @@ pub(super) async fn draw(
     let times = span.from..span.until;
     let replaced = span.revisions.replaced();
     let mut question = question(Combined::of(&inquiry.plan, &replaced), &times);
-    let (steps, mut unread): (_, Carryover) = match extent {
-        Extent::Range { is_chart: true, .. } => Default::default(),
-        _ => of_rounds(concluder, &span).await?,
+    let mut stops = Carryover::default();
+    stops.losses = span.revisions.stops();
+    let (steps, mut unread) = match extent {
+        Extent::Range { is_chart: true, .. } => (Vec::new(), stops),
+        _ => of_rounds(concluder, &span, stops).await?,
     };
     let (wanted, most) = match extent {
         Extent::Period { .. } => (Timestamp::MIN..Timestamp::MAX, u64::MAX),
@@ -229,14 +231,16 @@ pub(super) async fn draw(
     concluder.draw(work, std::future::pending()).await?
 }
 
-/// Returns the step outcomes of the span's inquiries, and a summary of the data that these inquiries did not
+/// Returns the step outcomes of the span's inquiries, and `unread` with the data that these inquiries did not
 /// read.
-async fn of_rounds(concluder: &Concluder, span: &Span) -> Result<(Vec<StepOutcome>, Carryover), EngineError> {
+async fn of_rounds(
+    concluder: &Concluder,
+    span: &Span,
+    mut unread: Carryover,
+) -> Result<(Vec<StepOutcome>, Carryover), EngineError> {
     let journal = concluder.journal.as_ref();
     let executor = &concluder.executor;
     let mut steps = Vec::<StepOutcome>::new();
-    let mut unread = Carryover::default();
-    unread.losses = span.revisions.stops();
     for revision in span.revisions.iter().rev() {
         let inquiry = load(journal, &revision.id).await?;
         let memory = &executor.host().memory;

@@ -140,7 +140,13 @@ impl Plot {
 
     fn add(&mut self, limits: &Limits<'_>, selection: &Selection<'_, '_>) {
         let asked = limits.asked;
-        self.levels.extend(limits.levels().into_iter().map(|level| (level.value, level.label)));
+        for level in limits.levels() {
+            let level = (level.value, level.label);
+            // An edit of one limit leaves the other in both versions of the requirement.
+            if !self.levels.contains(&level) {
+                self.levels.push(level);
+            }
+        }
         let convert = selection.converter(&asked.unit);
         if let Some(band) = asked.subjects.iter().filter_map(|subject| subject.guard_band).reduce(f64::max) {
             let around = |limit: f64| (convert(limit - band), convert(limit + band));

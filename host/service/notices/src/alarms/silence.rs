@@ -27,7 +27,7 @@ const ROUNDS: usize = 8;
 /// The part of a stored finding that is needed here.
 #[derive(Deserialize)]
 struct Remarks {
-    #[serde(default)]
+    #[serde(default, deserialize_with = "inquisitor_model::detail::or_default")]
     remarks_details: Vec<Remark>,
 }
 

@@ -60,8 +60,8 @@ impl Schema {
         parameters.remove("columns");
         let mut options = Options { is_message: true, ..options::read(NAME, &parameters, Origin::Live)? };
         if !(1..MAX_COLUMNS).contains(&options.types.len()) {
-            let message = "names the columns with their types, as { time: timestamp, level: number }, unless a `table` \
-                           instrument names them";
+            let message = "the source needs its columns with their types, as { time: timestamp, level: number }, unless \
+                           a plugin with `x-inquisitor-columns`, such as `table`, names them";
             return Err(problem("/parameters/types", message.to_owned()));
         }
         let (parts, joined) =
