@@ -13,10 +13,8 @@ use crate::profile::Profile;
 const BUILD: &str = "build --package=inquisitor --bins --examples";
 
 /// Turns off what only pays when our crates are edited and tested. No setting of a dependency changes.
-const PROFILE: [&str; 5] = [
+const PROFILE: [&str; 3] = [
     "incremental=false",
-    "debug-assertions=false",
-    "codegen-units=2",
     "package.inquisitor-decision.opt-level=0",
     "package.inquisitor-statistics.opt-level=0",
 ];
