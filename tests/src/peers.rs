@@ -1,11 +1,13 @@
 //! Third-party programs that tests and benchmarks run beside the host.
 #![allow(clippy::unwrap_used, reason = "a test ends there")]
 
+use std::fs::File;
 use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -30,13 +32,28 @@ pub fn start(command: &mut Command) -> Peer {
     Peer(started.unwrap_or_else(|error| panic!("cannot run {command:?}: {error}")))
 }
 
-/// A port that was free a moment ago, for programs that cannot choose a free port themselves.
+/// Reserves a port until the test's process ends, for programs that cannot choose a free port themselves.
+///
+/// A program may take seconds to bind its port. So the port lies below the range from which Linux serves a bind to port 0,
+/// and a lock file keeps other tests from choosing it.
 ///
 /// # Panics
 /// If there is none.
 pub fn free_port() -> u16 {
-    let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
-    free.unwrap_or_else(|error| panic!("no free port: {error}")).port()
+    static LOCKS: Mutex<Vec<File>> = Mutex::new(Vec::new());
+    let folder = crate::target().join("tmp/ports");
+    std::fs::create_dir_all(&folder).unwrap();
+    // Each process begins elsewhere, so that a port is seldom used again while its last connections linger.
+    let ports = 20_000_u16..26_000;
+    let first = std::process::id() as usize * 16 % ports.len();
+    for port in ports.clone().skip(first).chain(ports) {
+        let lock = File::create(folder.join(port.to_string())).unwrap();
+        if lock.try_lock().is_ok() && TcpListener::bind(("127.0.0.1", port)).is_ok() {
+            LOCKS.lock().unwrap().push(lock);
+            return port;
+        }
+    }
+    panic!("no free port")
 }
 
 /// Wait until a program listens on this port.

@@ -1,10 +1,11 @@
 //! A real Prometheus reads a real host.
 
 use std::io::{Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
+use inquisitor_tests::peers::free_port;
 use inquisitor_tests::server::{PATIENCE, Server};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
@@ -37,7 +38,7 @@ fn prometheus(folder: &Path, config: &str) -> (Running, String) {
     let file = folder.join("prometheus.yml");
     std::fs::write(&file, config).unwrap();
     // A port that was free a moment ago, because Prometheus does not report which port it has chosen.
-    let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let free = format!("127.0.0.1:{}", free_port());
     let child = Command::new("prometheus")
         .arg(format!("--config.file={}", file.display()))
         .arg(format!("--storage.tsdb.path={}", folder.join("tsdb").display()))

@@ -1,18 +1,18 @@
 //! A member that has only the variables of plain Kubernetes manifests. `tests/deployment` runs them in a real Kubernetes.
 
-use std::net::TcpListener;
 use std::process::Stdio;
 
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::http::{Answer, Request, ask};
 use inquisitor_tests::inquisitor;
+use inquisitor_tests::peers::free_port;
 use inquisitor_tests::server::PATIENCE;
 
 /// The first answer of `/ready` after the plugins are loaded that passes the test, and the log until then.
 fn probe(options: &[&str], passes: impl Fn(&Answer) -> bool) -> (Answer, String) {
     let folder = Cluster::prepare(0);
     let path = |name: &str| folder.folder().join(name);
-    let raft = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let raft = format!("127.0.0.1:{}", free_port());
     // With no attempts, the resolver fails without asking a name server.
     let mut pod = inquisitor()
         .args(["serve", "--http-listen", "127.0.0.1:0", "--raft-listen", &raft, "--plugin-dir"])

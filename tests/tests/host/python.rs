@@ -2,10 +2,11 @@
 //! followed to the letter.
 
 use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
+use inquisitor_tests::peers::free_port;
 use inquisitor_tests::server::{API_KEY, Server};
 use inquisitor_tests::{
     Ended, inquisitor, inquisitor_by, plugin, repository, run_manifest, target, test_component,
@@ -270,7 +271,7 @@ fn shell(command: &str, folder: &Path) -> Ended {
 fn the_tutorial_for_scripts_leads_from_nothing_to_a_finding() {
     plugin("python");
     // The page uses a fixed port. Replace it with a free one.
-    let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port().to_string();
+    let port = free_port().to_string();
     let blocks = blocks("docs/tutorials/python-script.md", "\n## Start a meter\n", "\n## Next steps\n");
     let here = |text: String| text.replace("5025", &port);
     let folder = tempfile::tempdir().unwrap();
