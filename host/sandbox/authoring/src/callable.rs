@@ -231,6 +231,7 @@ impl Callable {
                 instrument: INSTRUMENT.to_owned(),
                 attempt: 1,
                 started: Timestamp::now(),
+                ..Facts::default()
             },
             limits: limits(&plan),
             grants: Grants {

@@ -394,7 +394,7 @@ impl LocalExecutor {
         };
         let _slot = self.call_slots.wait((!is_counted).then_some(of.tenant.as_str()), 1).await;
         let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
-        let mut prepared =
+        let prepared =
             prepared.map_err(|_| timed_out(timeout))?.map_err(|error| progress.failed(error, &secrets()))?;
         progress.data_written = prepared.data.as_ref().and_then(|data| data.written);
 
@@ -403,17 +403,6 @@ impl LocalExecutor {
             .catalogue
             .plugin(&self.sandbox.runtime, self.host().store.as_ref(), &instrument.digest)
             .await;
-        if let Ok(plugin) = &plugin
-            && attempt.step.is_cleanup
-        {
-            plugin.description().mark_cleanup(&mut prepared.request.parameters);
-        }
-        if let Ok(plugin) = &plugin
-            && let Some(parameters) = &mut prepared.step_parameters
-            && inquiry.plan.probe_interval(attempt.step).is_some()
-        {
-            plugin.description().mark_round(parameters);
-        }
         let mut report = match plugin {
             Ok(plugin) => self.sandbox.call(call, &plugin, &prepared, &mut progress.running).await,
             Err(message) => Report::failed(Failure::Host { message }),

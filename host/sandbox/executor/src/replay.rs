@@ -12,7 +12,7 @@ use inquisitor_model::reading::Observation;
 use inquisitor_net::Grants;
 use inquisitor_net::redact::REDACTED;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
-use inquisitor_runtime::{Plugin, Session, Tape};
+use inquisitor_runtime::{Plugin, Purpose, Session, Tape};
 use inquisitor_sources::seed;
 use inquisitor_substrate::batch::Source;
 use inquisitor_values::{Failure, InquiryId, Timestamp};
@@ -94,7 +94,7 @@ impl Replay<'_> {
             })
         };
         let tape = Tape::playing(self.tape);
-        let mut request = SessionRequest {
+        let request = SessionRequest {
             parameters: with_placeholders(&instrument.parameters)?,
             facts: Facts {
                 inquiry: self.inquiry.to_owned(),
@@ -102,6 +102,7 @@ impl Replay<'_> {
                 instrument: id.to_owned(),
                 attempt: self.attempt,
                 started: self.started,
+                purpose: Purpose::of(self.plan, self.step),
             },
             // Use the highest possible time limit, because this machine may be slower than the original host.
             // The other limits come from the tape.
@@ -115,16 +116,10 @@ impl Replay<'_> {
             cancel: CancellationToken::new(),
             listener: None,
         };
-        if self.step.is_cleanup {
-            plugin.description().mark_cleanup(&mut request.parameters);
-        }
         let continued = open.take().filter(|_| matches!(self.session, SessionUse::Continues(_)));
         let mut report = match &self.step.action {
             Action::Observe { parameters, .. } => {
-                let mut parameters = with_placeholders(parameters)?;
-                if self.plan.probe_interval(self.step).is_some() {
-                    plugin.description().mark_round(&mut parameters);
-                }
+                let parameters = with_placeholders(parameters)?;
                 if self.session == SessionUse::Once {
                     plugin.run(request, &parameters).await
                 } else {

@@ -15,8 +15,8 @@ use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::ResolveError;
 use inquisitor_net::serial::Ports;
 use inquisitor_policy::Origin;
-use inquisitor_runtime::Tape;
 use inquisitor_runtime::request::{Facts, Listener, SessionRequest};
+use inquisitor_runtime::{Purpose, Tape};
 use inquisitor_sources::{Data, Host, Opening, ReadError, file_failure, seed};
 use inquisitor_values::text::bounded;
 use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
@@ -124,6 +124,7 @@ impl RequestBuilder {
                     instrument: call.id.to_owned(),
                     attempt: attempt.number,
                     started: call.started,
+                    purpose: Purpose::of(plan, attempt.step),
                 },
                 limits: self.limits.of_call(inquiry, data.as_ref().map_or(0, |data| data.bytes)),
                 grants: Grants {

@@ -41,21 +41,6 @@ impl Description {
     pub fn declares(&self, quantity: &str) -> bool {
         self.quantities.iter().any(|declared| declared.name == quantity || declared.name == ANY_QUANTITY)
     }
-
-    /// Marks the parameters of a session as those of a cleanup step, if the plugin's schema asks for that.
-    /// Other plugins may refuse a parameter that they do not know.
-    pub fn mark_cleanup(&self, parameters: &mut Map<String, serde_json::Value>) {
-        if self.parameters_schema.get("x-inquisitor-cleanup") == Some(&serde_json::Value::Bool(true)) {
-            parameters.insert("inquisitor:cleanup".to_owned(), true.into());
-        }
-    }
-
-    /// Marks the parameters of a step as those of a round, if the plugin's schema of steps asks for that.
-    pub fn mark_round(&self, parameters: &mut Map<String, serde_json::Value>) {
-        if self.step_parameters_schema.get("x-inquisitor-round") == Some(&serde_json::Value::Bool(true)) {
-            parameters.insert("inquisitor:round".to_owned(), true.into());
-        }
-    }
 }
 
 /// The wildcard quantity name. An instrument declares it if its parameters determine which quantities it

@@ -18,6 +18,7 @@
 //! | `resident` | the `unsafe` call that gives back the pages of unused code |
 //! | `engine`, `ticker`, `budget` | wasmtime's settings, the thread that interrupts guests, the machine's memory |
 //! | `guest`, `limiter`, `call` | what a session owns, its memory limits, one call from start to outcome |
+//! | `purpose` | telling a plugin that a call is a round or a cleanup |
 //! | `kept` | what is kept of an instrument between two steps |
 //! | `tape`, `linking` | the answers of the host, recorded or replayed; linking a function through them |
 //! | `wasi` | all of WASI 0.2, interface by interface: granted, denied, recorded |
@@ -49,6 +50,7 @@ mod linking;
 mod loaded;
 mod logs;
 mod plugin;
+mod purpose;
 pub mod request;
 mod resident;
 mod rows_digest;
@@ -70,6 +72,7 @@ pub use config::{CompileLimits, CompilerCommand, RuntimeConfig};
 pub use description::{Calibration, Capability, Description, Lifecycle, Quantity};
 pub use error::{LoadError, RuntimeError, UnknownImport};
 pub use plugin::Plugin;
+pub use purpose::Purpose;
 pub use resident::release_program;
 pub use runtime::{CacheStatus, Runtime};
 pub use session::{Session, SessionEnd};

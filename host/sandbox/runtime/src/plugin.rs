@@ -114,6 +114,9 @@ impl Plugin {
     ) -> Result<(Result<Observation, Failure>, Session), Report> {
         // Hide the step's name while the session opens. The guest must learn it only in `observe`.
         let step = std::mem::take(&mut request.facts.step);
+        let mut step_parameters = step_parameters.clone();
+        let purpose = request.facts.purpose;
+        purpose.mark(self.description(), &mut request.parameters, &mut step_parameters, &request.tape);
         restore_state(&mut request)?;
         let mut checkpoint = None;
         if self.0.description.lifecycle.checkpoint {
@@ -133,7 +136,7 @@ impl Plugin {
         if !is_again {
             session.pack_result();
         }
-        let result = session.observe(&step, step_parameters).await;
+        let result = session.observe(&step, &step_parameters).await;
         Ok((result, session))
     }
 

@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::ended::Ended;
 use crate::handles::{FEW_SOCKETS, MAX_RESOURCES, MAX_SOCKETS};
+use crate::purpose::Purpose;
 use crate::tape::Tape;
 
 /// The inputs and permissions of a session. The session has no access to anything else.
@@ -76,6 +77,8 @@ pub struct Facts {
     pub attempt: u32,
     /// When the step was started.
     pub started: Timestamp,
+    /// The part that the step has in its inquiry.
+    pub purpose: Purpose,
 }
 
 /// The result size in bytes that every guest is allowed, however little memory it has.

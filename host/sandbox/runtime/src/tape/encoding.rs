@@ -71,6 +71,11 @@ impl Reader {
         reader
     }
 
+    /// Returns the next byte of the first part, without consuming it.
+    pub(super) fn peek(&self) -> Option<u8> {
+        self.tape[self.numbers.clone()].first().copied()
+    }
+
     fn numbers(&mut self, length: usize) -> Option<&[u8]> {
         advance(&self.tape, &mut self.numbers, length)
     }

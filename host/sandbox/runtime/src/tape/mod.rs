@@ -34,6 +34,21 @@ enum State {
     Skipping(Tape),
 }
 
+/// An entry that the tapes of earlier releases lack. A replay recognizes it by its tag.
+#[derive(Clone, Copy)]
+pub(crate) enum Optional {
+    /// The plugin was told that the call is a round.
+    Round,
+}
+
+impl Optional {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Round => "round",
+        }
+    }
+}
+
 impl Tape {
     /// Creates a tape that records up to `room` bytes. If the tape overflows, the step continues without
     /// being recorded.
@@ -128,6 +143,17 @@ impl Tape {
             self.record(call, &answer);
             Ok(answer)
         })
+    }
+
+    /// Like [`Self::answer`], but a replay gets `None` if the tape does not have this entry next.
+    pub(crate) fn optional<T: Taped>(&self, entry: Optional, live: T) -> Option<T> {
+        if let Some(state) = &self.0
+            && let State::Playing { reader, .. } = &*state.lock()
+            && reader.peek() != Some(tag(entry.name()))
+        {
+            return None;
+        }
+        self.answer(entry.name(), || live).ok()
     }
 }
 

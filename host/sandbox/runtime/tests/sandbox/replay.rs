@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use inquisitor_net::Grants;
-use inquisitor_runtime::Tape;
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};
+use inquisitor_runtime::{Purpose, Tape};
 use inquisitor_values::Failure;
 use serde_json::{Value, json};
 
 use crate::outside::{files, granted, server, tcp};
-use crate::support::{Numbers, misbehave, number, parameters, plain, request};
+use crate::support::{Numbers, misbehave, number, parameters, plain, request, runtime};
 
 async fn recorded(request: SessionRequest, step: &Value) -> (Report, Vec<u8>) {
     let tape = Tape::recording(1 << 20);
@@ -94,4 +94,27 @@ async fn a_step_goes_on_when_its_tape_is_full() {
     let request = SessionRequest { tape: tape.clone(), ..request() };
     assert!(misbehave(request, json!({"behaviour": "clocks", "count": 1000})).await.result.is_ok());
     assert!(tape.has_overflowed());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_round_is_replayed_with_its_mark_only_if_it_ran_with_it() {
+    let thermal =
+        runtime().load(include_bytes!("../../../../../plugins/built/thermal-probe.wasm")).await.unwrap();
+    let run_without_rows = async |purpose, tape| {
+        let mut request = SessionRequest {
+            parameters: parameters(json!({ "column": "n", "unit": "Cel" })),
+            substrate: Some(Arc::new(Numbers { rows: 0, blocking: false })),
+            tape,
+            ..request()
+        };
+        request.facts.purpose = purpose;
+        thermal.run(request, &parameters(json!({}))).await.result
+    };
+    // A member of an earlier release calls a round as it calls a step that runs once.
+    for (purpose, completes) in [(Purpose::Round, true), (Purpose::Once, false)] {
+        let tape = Tape::recording(1 << 20);
+        let live = run_without_rows(purpose, tape.clone()).await;
+        assert_eq!(live.is_ok(), completes, "{live:?}");
+        assert_eq!(run_without_rows(Purpose::Round, Tape::playing(tape.take().unwrap())).await, live);
+    }
 }

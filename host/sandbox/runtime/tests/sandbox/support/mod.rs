@@ -120,6 +120,7 @@ pub(crate) fn request() -> SessionRequest {
             instrument: "instrument".to_owned(),
             attempt: 1,
             started: Timestamp::EPOCH,
+            ..Facts::default()
         },
         limits: Limits { wall: Duration::from_secs(120), ..Limits::default() },
         grants: Grants::default(),
