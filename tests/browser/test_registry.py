@@ -34,5 +34,5 @@ def test_a_new_version_is_pulled_and_takes_over(visitor, host, tenant, tmp_path)
         assert auditor.request.post(path).status == 403
         assert page.request.post(path, headers={"origin": "https://other.example", "sec-fetch-site": "cross-site"}).status == 403
     send(page, "Move them to 1.1.0")
-    expect(page.locator("#rollout li")).to_have_text(f"{markup('doors')} Moved from 1.0.0")
+    expect(page.locator("#rollout li")).to_contain_text(f"{markup('doors')} Moved from 1.0.0")
     host.api("POST", "/v1/inquiries/doors/cancel", {}, key=tenant.key)

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 use inquisitor_journal::lineage::{
-    Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings,
+    Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings, SuccessionKind,
 };
 use inquisitor_journal::{AttemptStore as _, Inquiry, JournalError, LineageStore, StepRecord};
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
@@ -30,7 +30,7 @@ impl LineageStore for MemoryJournal {
             successor: None,
             batches,
             archived,
-            is_resumption: false,
+            kind: SuccessionKind::default(),
         };
         let lineage = Lineage {
             newest: id.clone(),

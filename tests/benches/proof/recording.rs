@@ -9,7 +9,7 @@ use std::time::Instant;
 use inquisitor_journal::recording::{COMPRESSION_LEVEL, MAX_TAPE_BYTES};
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
-use inquisitor_runtime::{CompilerCommand, Runtime, RuntimeConfig, Tape};
+use inquisitor_runtime::{CompilerCommand, Entropy, Runtime, RuntimeConfig, Tape};
 use inquisitor_tests::plugin;
 use serde_json::{Map, Value, json};
 use tokio_util::sync::CancellationToken;
@@ -61,6 +61,7 @@ fn request((parameters, address): &(Value, String), tape: &Tape) -> SessionReque
         substrate: None,
         state: None,
         seed: None,
+        entropy: Entropy::FromSeed,
         tape: tape.clone(),
         tapes_rows: true,
         cancel: CancellationToken::new(),

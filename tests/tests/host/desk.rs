@@ -129,13 +129,19 @@ impl Desk {
 
     /// Writes a small plugin, `bench-thermal`, as `VERSION.wasm`. It is a built-in one with other texts of the same length.
     pub(crate) fn component(&self, version: &str) {
-        let mut bytes = std::fs::read(inquisitor_tests::plugin("thermal-probe")).unwrap();
-        for (old, new) in [("thermal-probe", "bench-thermal"), ("0.1.0", version)] {
-            while let Some(at) = bytes.windows(old.len()).position(|part| part == old.as_bytes()) {
-                bytes[at..at + old.len()].copy_from_slice(new.as_bytes());
-            }
+        let file = format!("{version}.wasm");
+        self.write(&file, std::fs::read(inquisitor_tests::plugin("thermal-probe")).unwrap());
+        self.patch(&file, b"thermal-probe", b"bench-thermal");
+        self.patch(&file, b"0.1.0", version.as_bytes());
+    }
+
+    /// Replaces bytes of a file with others of the same length, wherever they occur.
+    pub(crate) fn patch(&self, file: &str, old: &[u8], new: &[u8]) {
+        let mut bytes = std::fs::read(self.path(file)).unwrap();
+        while let Some(at) = bytes.windows(old.len()).position(|part| part == old) {
+            bytes[at..at + old.len()].copy_from_slice(new);
         }
-        self.write(&format!("{version}.wasm"), bytes);
+        self.write(file, bytes);
     }
 }
 

@@ -12,7 +12,11 @@ pub(crate) const ATTACKS: &[Attack] = &[
         not_there(host, "GET", &["", "/readings", "/findings"]);
     }),
     (Submitter, "a submitter reads another tenant's manifest, logs and events", |host| {
-        not_there(host, "GET", &["/manifest", "/steps/0/logs", "/events?follow=false", "/artifacts"]);
+        not_there(
+            host,
+            "GET",
+            &["/manifest", "/steps/0/logs", "/events?follow=false", "/artifacts", "/failures", "/capture"],
+        );
     }),
     (Submitter, "a submitter cancels another tenant's inquiry", |host| not_there(host, "POST", &["/cancel"])),
     (Submitter, "a submitter finds another tenant in a list or in the ledger", in_lists),

@@ -157,16 +157,7 @@ pub(crate) enum InquiryCommand {
         after_help = "Examples:\n  inquisitor inquiry readings ID --quantity temperature\n  inquisitor inquiry readings ID --csv > readings.csv"
     )]
     Readings(Readings),
-    /// Print the logs of an inquiry's instruments.
-    #[command(
-        after_help = "Examples:\n  inquisitor inquiry logs ID\n  inquisitor inquiry logs ID execution/probe"
-    )]
-    Logs {
-        /// Id of the inquiry, or of its manifest.
-        id: String,
-        /// Name of a step. Without it, the logs of all steps are printed.
-        step: Option<String>,
-    },
+    Logs(InquiryLogs),
     /// Push rows to an inquiry whose substrate has the type `push`.
     #[command(after_help = "\
 Examples:
@@ -194,6 +185,24 @@ Examples:
         /// Id of the inquiry, or of its manifest.
         id: String,
     },
+}
+
+/// Print the logs of an inquiry's instruments.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Examples:\n  inquisitor inquiry logs ID\n  inquisitor inquiry logs ID execution/probe --failed --follow"
+)]
+pub(crate) struct InquiryLogs {
+    /// Id of the inquiry, or of its manifest.
+    pub(crate) id: String,
+    /// Name of a step. Without it, the logs of all steps are printed.
+    pub(crate) step: Option<String>,
+    /// Print only the latest failed rounds, however old they are.
+    #[arg(long)]
+    pub(crate) failed: bool,
+    /// Look for new rounds each second, until the inquiry ends. JSON output has one line for each.
+    #[arg(long)]
+    pub(crate) follow: bool,
 }
 
 /// List inquiries, newest first.

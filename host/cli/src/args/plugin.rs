@@ -22,16 +22,8 @@ pub(crate) enum Plugin {
     Publish(PluginPublish),
     List(Box<PluginList>),
     Push(PluginPush),
-    /// Move the running inquiries that use an older version of a plugin to the given version. Exits 1 if an
-    /// inquiry cannot be moved.
-    #[command(after_help = "Example:\n  inquisitor plugin rollout ph-meter")]
-    Rollout {
-        /// The plugin: `name` for its newest version, `name@version`, or its digest.
-        reference: String,
-        /// Only the inquiries of this tenant.
-        #[arg(long, value_name = "NAME")]
-        tenant: Option<String>,
-    },
+    Capture(PluginCapture),
+    Rollout(PluginRollout),
     /// Remove a plugin from a host. Refused while an unfinished inquiry uses the plugin.
     #[command(after_help = "Example:\n  inquisitor plugin rm ph-meter@1.2.0")]
     Rm {
@@ -259,14 +251,69 @@ pub(crate) struct PluginDev {
     after_help = "Examples:\n  inquisitor plugin test\n  inquisitor plugin test target/ph-meter.wasm bench.yaml"
 )]
 pub(crate) struct PluginTest {
-    /// The plugin, as for `plugin call`, followed by the recordings. [default: the project in the current
+    /// The plugin, as for `plugin call`, followed by recordings or bundles. [default: the project in the current
     /// folder, and its tests/*.yaml]
     #[arg(value_hint = ValueHint::AnyPath)]
     pub(crate) paths: Vec<PathBuf>,
 
+    /// Make the recordings expect the outcome and the readings that the plugin gives now.
+    #[arg(long)]
+    pub(crate) accept: bool,
+
     /// Where compiled code is kept between runs.
     #[arg(long, value_name = "DIR", env = "INQUISITOR_CACHE_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) cache_dir: Option<PathBuf>,
+}
+
+/// Write the latest failure of an instrument on a host as a recording for `plugin test`.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Examples:\n  inquisitor plugin capture tank --instrument ph\n  inquisitor plugin capture tank --instrument ph --round 4711 --out tests/calm.yaml"
+)]
+pub(crate) struct PluginCapture {
+    /// Id of the inquiry, or of its manifest.
+    pub(crate) watch: String,
+
+    /// The instrument. It may be left out if the inquiry has only one.
+    #[arg(long, value_name = "ID")]
+    pub(crate) instrument: Option<String>,
+
+    /// Capture this round instead. `inquiry logs` shows the numbers.
+    #[arg(long, value_name = "NUMBER")]
+    pub(crate) round: Option<u32>,
+
+    /// The file to write. [default: a file in `tests`, named after the outcome and the time]
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    pub(crate) out: Option<PathBuf>,
+}
+
+/// Move the running inquiries that use a plugin to a newer or an older version.
+///
+/// The host replays recent rounds with that version, moves one inquiry, waits for its first round, and moves the others.
+/// If an instrument that worked now fails, they all go back. Exits 1 unless every inquiry has moved.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Examples:\n  inquisitor plugin rollout ph-meter --dry-run\n  inquisitor plugin rollout ph-meter\n  inquisitor plugin rollout ph-meter@1.0.0"
+)]
+pub(crate) struct PluginRollout {
+    /// The plugin: `name` for its newest version, `name@version`, or its digest.
+    pub(crate) reference: String,
+
+    /// Only the inquiries of this tenant.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) tenant: Option<String>,
+
+    /// Only replay recent rounds, and move nothing.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+
+    /// Move all inquiries at once, without a replay and without going back.
+    #[arg(long, conflicts_with_all = ["dry_run", "wait"])]
+    pub(crate) force: bool,
+
+    /// How long to wait for a first round. [default: 120]
+    #[arg(long, value_name = "SECONDS")]
+    pub(crate) wait: Option<u64>,
 }
 
 /// Publish a component to an OCI registry, using the login that `docker login` has stored.

@@ -4,17 +4,16 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
 
-use anyhow::{Context as _, bail};
+use anyhow::Context as _;
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_api_types::inquiries::{
     Artifacts, FindingDocument, INPUT_PREFIX, InquiryDetails, InquiryOrigin, InquiryStatus, InquirySummary,
-    NewAnswer, StepLogs,
+    NewAnswer,
 };
 use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
 use inquisitor_api_types::rows::Pushed;
 use inquisitor_client::{Client, Following, HostEvent};
 use inquisitor_model::format::significant;
-use inquisitor_model::legacy::steps::without_outcome;
 use inquisitor_report::{Audience, printable};
 use jiff::Timestamp;
 use reqwest::Method;
@@ -24,7 +23,7 @@ use serde_json::{Value, json};
 use crate::args::client::{InquiryArgs, InquiryCommand, InquiryList, InquiryRemoval, Readings};
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
-use crate::commands::{alarm, download, units, watch};
+use crate::commands::{alarm, download, logs, units, watch};
 use crate::connection::connect;
 use crate::settings::Settings;
 use crate::table::{Table, fields, time};
@@ -55,7 +54,7 @@ pub(crate) async fn run(
         InquiryCommand::Findings { id } => return findings(global, &client, id).await,
         InquiryCommand::Readings(args) if args.csv => readings_csv(&client, args).await?,
         InquiryCommand::Readings(args) => readings(global, &client, args).await?,
-        InquiryCommand::Logs { id, step } => logs(global, &client, id, step.as_deref()).await?,
+        InquiryCommand::Logs(args) => logs::run(global, &client, args).await?,
         InquiryCommand::Push { id, file } => push(global, &client, id, file).await?,
         InquiryCommand::Artifacts { id, dir } => artifacts(global, &client, id, dir.as_deref()).await?,
         InquiryCommand::Manifest { id } => {
@@ -438,44 +437,6 @@ fn reading_table(readings: &[ReadingItem]) -> String {
         ]);
     }
     table.text("no readings")
-}
-
-async fn logs(global: &Global, client: &Client, id: &str, step: Option<&str>) -> anyhow::Result<()> {
-    let details: InquiryDetails = client.get(&["v1", "inquiries", id], &[]).await?.typed()?;
-    let steps = details.step_details.iter().map(|details| &details.step);
-    let wanted: Vec<_> =
-        steps.clone().filter(|planned| step.is_none_or(|step| planned.name == step)).collect();
-    if let (Some(step), true) = (step, wanted.is_empty()) {
-        let names: Vec<&str> = steps.map(|planned| planned.name.as_str()).collect();
-        bail!("the inquiry has no step `{step}`; it has {}", names.join(", "));
-    }
-    let mut found = Vec::new();
-    for planned in wanted.into_iter().filter(|planned| planned.instrument.is_some()) {
-        let position = planned.position.to_string();
-        let answer = client.get(&["v1", "inquiries", id, "steps", &position, "logs"], &[]).await?;
-        found.push(answer.typed::<StepLogs>()?);
-    }
-    print::result(global.output, &found, || {
-        let mut text = String::new();
-        for step in &found {
-            for attempt in &step.attempts {
-                let why = attempt.message.as_deref().unwrap_or_default();
-                let why = without_outcome(why, &attempt.outcome);
-                let why = if why.is_empty() { String::new() } else { format!("  {}", printable(why)) };
-                let _ = writeln!(text, "{}  {}  {}{why}", time(&attempt.started), step.step, attempt.outcome);
-                for line in &attempt.lines {
-                    let attributes = line.attributes.iter().map(|(name, value)| format!("  {name}={value}"));
-                    let said = format!("{}{}", line.message, attributes.collect::<String>());
-                    let _ = writeln!(text, "  {:5}  {}", line.level, printable(&said));
-                }
-            }
-        }
-        Ok(if text.is_empty() {
-            "no attempt was recorded yet".to_owned()
-        } else {
-            text.trim_end().to_owned()
-        })
-    })
 }
 
 /// Prints the readings as they arrive.

@@ -14,6 +14,7 @@ mod import;
 mod inquiry;
 mod key;
 mod ledger;
+mod logs;
 mod man;
 mod pause;
 mod period;

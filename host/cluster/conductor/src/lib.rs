@@ -52,7 +52,7 @@ pub use inquisitor_peer::{
 pub use state::apply::progress::Gathered;
 pub use state::lineages::{AlarmFilter, Unsettled};
 pub use state::list::{InquiryFilter, InquiryState, MAX_PAGE_SCAN, Page, Summary, SummaryStage};
-pub use state::read::{Attempted, MAX_PAGE, StoredFinding, StoredRecord};
+pub use state::read::{MAX_PAGE, StoredFinding, StoredRecord};
 pub use state::record::Removed;
 pub use state::registry::Registry;
 pub use state::sweep::{MIN_SWEEP_AGE, Swept};

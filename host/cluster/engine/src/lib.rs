@@ -39,6 +39,7 @@ mod files;
 mod history;
 mod periods;
 pub mod placement;
+pub mod plugin_state;
 pub mod redraw;
 mod run;
 mod series;

@@ -202,6 +202,16 @@ pub enum Command {
         /// When the command was proposed.
         at: Timestamp,
     },
+    /// Remove a plugin, and add another with the same owner, name and version. If either part is refused, nothing
+    /// changes.
+    ReplacePlugin {
+        /// The digest of the plugin that is removed.
+        replaced: Digest,
+        /// The new plugin.
+        plugin: Box<PluginRecord>,
+        /// When the command was proposed.
+        at: Timestamp,
+    },
     /// Remove a plugin. Refused while the plan of an unfinished inquiry uses it.
     RemovePlugin {
         /// The digest of the plugin.
@@ -319,7 +329,10 @@ impl Command {
     pub fn format(&self) -> DataFormat {
         match self {
             Self::Authorized { change, .. } => change.format(),
-            Self::Submit { succession: Some(Succession::Resumption(_)), .. } => DataFormat::V11,
+            Self::Submit {
+                succession: Some(Succession::Resumption(_) | Succession::Reversal(_)), ..
+            }
+            | Self::ReplacePlugin { .. } => DataFormat::V11,
             Self::Submit { plan, .. } if plan.needs_format_10() => DataFormat::V10,
             Self::Abort { reason: Abort::Interrupted, .. }
             | Self::Push { routes: Some(_), .. }

@@ -11,8 +11,11 @@ use inquisitor_codec::archive::Commitment;
 use inquisitor_model::alarm::{Alarm, Pause, Signature, Transition};
 use inquisitor_model::finding::Verdict;
 use inquisitor_values::{
-    DataFormat, Digest, InquiryId, InstrumentId, TenantName, TimeSpan, Timestamp, WatchId, default_at_end,
+    AppendedField, DataFormat, Digest, InquiryId, InstrumentId, TenantName, TimeSpan, Timestamp, WatchId,
+    default_at_end,
 };
+use serde::de::SeqAccess;
+use serde::de::value::U32Deserializer;
 use serde::{Deserialize, Serialize};
 
 use crate::reports::InlineReports;
@@ -30,17 +33,57 @@ pub enum Succession {
     /// It follows an inquiry that has ended, and inherits only the record. If another inquiry has continued the watch
     /// in the meantime, the new one runs by itself.
     Resumption(Takeover),
+    /// It takes over to undo a rollout. The plugins that go back get the state from before that rollout.
+    Reversal(Takeover),
+}
+
+/// The variant of a [`Succession`], as links and commands store it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SuccessionKind {
+    /// See [`Succession::Takeover`]. It is the only kind below data format 11.
+    #[default]
+    Takeover,
+    /// See [`Succession::Resumption`].
+    Resumption,
+    /// See [`Succession::Reversal`].
+    Reversal,
+}
+
+impl SuccessionKind {
+    fn is_takeover(&self) -> bool {
+        *self == Self::Takeover
+    }
+}
+
+impl<'de> AppendedField<'de> for SuccessionKind {
+    fn read_after<A: SeqAccess<'de>>(first_byte: u8, _: A) -> Result<Self, A::Error> {
+        Self::deserialize(U32Deserializer::new(first_byte.into()))
+    }
 }
 
 impl Succession {
     /// Joins the two fields in which links and commands store a succession.
-    pub fn from_stored(earlier: Option<Takeover>, is_resumption: bool) -> Option<Self> {
-        earlier.map(if is_resumption { Self::Resumption } else { Self::Takeover })
+    pub fn from_stored(earlier: Option<Takeover>, kind: SuccessionKind) -> Option<Self> {
+        earlier.map(match kind {
+            SuccessionKind::Takeover => Self::Takeover,
+            SuccessionKind::Resumption => Self::Resumption,
+            SuccessionKind::Reversal => Self::Reversal,
+        })
+    }
+
+    /// Returns the variant.
+    pub fn kind(&self) -> SuccessionKind {
+        match self {
+            Self::Takeover(_) => SuccessionKind::Takeover,
+            Self::Resumption(_) => SuccessionKind::Resumption,
+            Self::Reversal(_) => SuccessionKind::Reversal,
+        }
     }
 
     /// Returns the inquiry before the new one, and what has changed since.
     pub fn earlier(&self) -> &Takeover {
-        let (Self::Takeover(from) | Self::Resumption(from)) = self;
+        let (Self::Takeover(from) | Self::Resumption(from) | Self::Reversal(from)) = self;
         from
     }
 
@@ -57,7 +100,7 @@ impl Succession {
     /// Returns the earlier inquiry if it was still running, so that the new one has ended it.
     pub fn replaced(&self) -> Option<&InquiryId> {
         match self {
-            Self::Takeover(earlier) => Some(&earlier.predecessor),
+            Self::Takeover(earlier) | Self::Reversal(earlier) => Some(&earlier.predecessor),
             Self::Resumption(_) => None,
         }
     }
@@ -86,15 +129,19 @@ pub struct Link {
     pub batches: u64,
     /// The last archived round of each step, keyed by the step's position in the plan.
     pub archived: BTreeMap<usize, u32>,
-    /// Whether the inquiry before had already ended. This field exists since data format 11.
-    #[serde(default, deserialize_with = "default_at_end", skip_serializing_if = "std::ops::Not::not")]
-    pub is_resumption: bool,
+    /// How this inquiry followed the one before. This field exists since data format 11.
+    #[serde(
+        default,
+        deserialize_with = "default_at_end",
+        skip_serializing_if = "SuccessionKind::is_takeover"
+    )]
+    pub kind: SuccessionKind,
 }
 
 impl Link {
     /// Returns how this inquiry has continued its watch, or `None` if it has begun it.
     pub fn succession(&self) -> Option<Succession> {
-        Succession::from_stored(self.takeover.clone(), self.is_resumption)
+        Succession::from_stored(self.takeover.clone(), self.kind)
     }
 
     /// Returns the inquiry that this one has [replaced](Succession::replaced).

@@ -12,7 +12,7 @@ use inquisitor_model::reading::Observation;
 use inquisitor_values::{Digest, Failure, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
-use crate::recording::Recording;
+use crate::recording::{Recording, SessionUse};
 
 /// How an attempt ended.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -64,6 +64,19 @@ pub struct StepRecord {
 
 impl_json!(StepRecord);
 
+/// The record of an attempt, with its place among the attempts at its step.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Attempted {
+    /// The round.
+    pub round: u32,
+    /// The number of the attempt, from 1, counted over all rounds.
+    pub attempt: u32,
+    /// Whether this was the last attempt of its round.
+    pub is_final: bool,
+    /// The record.
+    pub record: StepRecord,
+}
+
 impl StepRecord {
     /// The record of a step that called no instrument.
     pub fn without_call(result: StepResult, started: Timestamp, ended: Timestamp) -> Self {
@@ -99,6 +112,23 @@ impl StepRecord {
             .into_iter()
             .flatten()
             .chain(recording)
+    }
+
+    /// Returns why the attempt failed. A cancellation is no failure of the instrument.
+    pub fn failure(&self) -> Option<&Failure> {
+        match &self.result {
+            StepResult::Failed(Failure::Cancelled) => None,
+            StepResult::Failed(failure) => Some(failure),
+            _ => None,
+        }
+    }
+
+    /// Returns how the attempt used its session, if it can be replayed.
+    pub fn session(&self) -> Option<SessionUse> {
+        match self.recording {
+            Some(Recording::Kept { session, .. }) => Some(session),
+            _ => None,
+        }
     }
 
     /// Whether the attempt failed because the host could not parse a row that had arrived.

@@ -43,6 +43,10 @@ pub enum SavedKind {
     Session,
     /// The reports that a person is about to sign. It needs data format 10.
     Signing,
+    /// A watch whose new version of a plugin has yet to prove that it works. It needs data format 11.
+    Trial,
+    /// A version of a plugin that a rollout has taken back. It needs data format 11.
+    WithdrawnVersion,
 }
 
 impl SavedKind {
@@ -63,6 +67,7 @@ impl SavedKind {
             Self::FailedCleanup | Self::Bulletins | Self::Account | Self::Session | Self::Signing => {
                 DataFormat::V10
             }
+            Self::Trial | Self::WithdrawnVersion => DataFormat::V11,
             _ => DataFormat::V9,
         }
     }
@@ -83,6 +88,8 @@ impl SavedKind {
             Self::Account => "accounts",
             Self::Session => "sessions",
             Self::Signing => "pending signatures",
+            Self::Trial => "trials of plugins",
+            Self::WithdrawnVersion => "withdrawn versions",
         }
     }
 }

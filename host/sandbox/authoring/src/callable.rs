@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use futures::future::LocalBoxFuture;
+use inquisitor_captures::{Played, Recording, Schemas, play};
 use inquisitor_component_build::Python;
 use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_executor::offers::LIST;
@@ -21,11 +22,11 @@ use inquisitor_net::serial::Ports;
 use inquisitor_net::{Grants, Trust};
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_runtime::request::{Facts, Limits, Report, SessionRequest};
-use inquisitor_runtime::{Plugin, Tape};
+use inquisitor_runtime::{Entropy, Plugin, Tape};
 use inquisitor_values::Timestamp;
 use inquisitor_values::text::escape;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
 use crate::project::{Language, Project};
@@ -94,16 +95,10 @@ impl CallParameters {
     }
 }
 
-/// The JSON Schemas of a call's parameters. `staged.json` has them as an array, in the order of these fields.
-#[derive(Deserialize)]
-pub(crate) struct Schemas {
-    pub(crate) instrument: Value,
-    pub(crate) step: Value,
-}
-
 /// A plugin that is ready to be called.
 pub struct Callable {
     plugin: Plugin,
+    name: String,
     pub(crate) schemas: Schemas,
     /// The file of its component; `None` for a staged project.
     pub file: Option<PathBuf>,
@@ -111,6 +106,13 @@ pub struct Callable {
     /// The prepared folder from which a Python project runs, or `None` for other plugins. The `python` plugin
     /// also stores compiled modules in that folder.
     staged: Option<FileGrant>,
+}
+
+struct PreparedCall {
+    request: SessionRequest,
+    step: Parameters,
+    /// The URL of the broker to which the host listens for the plugin.
+    broker: Option<String>,
 }
 
 /// The part of `staged.json` that the host needs.
@@ -141,11 +143,9 @@ impl Callable {
 
     async fn of_component(loader: &dyn Loader, path: &Path) -> anyhow::Result<Self> {
         let plugin = loader.load(path).await?;
-        let schemas = Schemas {
-            instrument: json!(plugin.description().parameters_schema),
-            step: json!(plugin.description().step_parameters_schema),
-        };
-        Ok(Self { plugin, schemas, file: Some(path.to_owned()), script: None, staged: None })
+        let schemas = Schemas::of(&plugin);
+        let name = plugin.description().name.clone();
+        Ok(Self { plugin, name, schemas, file: Some(path.to_owned()), script: None, staged: None })
     }
 
     /// Loads the project in `dir`, and builds it if that is necessary.
@@ -167,6 +167,7 @@ impl Callable {
                         json!(path)
                     );
                     return Ok(Self {
+                        name: project.package()?.name,
                         schemas,
                         script: Some(script),
                         file: None,
@@ -193,13 +194,49 @@ impl Callable {
         Box::pin(self.call_tapped(options, given, None))
     }
 
-    /// Like [`Callable::call`]. `tap` records or plays the plugin's traffic.
+    /// Like [`Callable::call`]. `tap` records the plugin's traffic.
     pub(crate) async fn call_tapped(
         &self,
         options: &CallOptions,
         given: CallParameters,
         tap: Option<Tap>,
     ) -> anyhow::Result<Report> {
+        let PreparedCall { mut request, step, broker } = self.prepare(options, given)?;
+        // A recording must fit its replay, so it keeps to the seed.
+        let reaches_out = request.grants.may_connect() || !request.grants.http.is_empty();
+        if reaches_out && tap.is_none() {
+            request.entropy = Entropy::Fresh;
+        }
+        request.grants.tap = tap;
+        match broker {
+            Some(_) if request.grants.tap.is_some() => bail!(
+                "the host listens to the broker for this plugin, so there is no conversation to record or replay"
+            ),
+            Some(broker) => Ok(run_on_messages(&self.plugin, &broker, request, &step).await),
+            None => Ok(self.plugin.run(request, &step).await),
+        }
+    }
+
+    /// Plays a recording to the plugin.
+    pub fn play<'a>(&'a self, recording: &'a Recording) -> LocalBoxFuture<'a, anyhow::Result<Played>> {
+        Box::pin(async move {
+            let options = CallOptions {
+                substrate: recording.substrate.clone(),
+                seed: recording.seed.unwrap_or(0),
+                ..CallOptions::default()
+            };
+            let given =
+                CallParameters { instrument: recording.parameters.clone(), step: recording.step.clone() };
+            Ok(play(&self.plugin, recording, self.prepare(&options, given)?.request).await)
+        })
+    }
+
+    /// Returns the plugin's name, as manifests write it.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn prepare(&self, options: &CallOptions, given: CallParameters) -> anyhow::Result<PreparedCall> {
         let CallParameters { instrument: own, step } = given;
         let plugin = &self.plugin;
         let mut parameters = own.clone();
@@ -243,25 +280,20 @@ impl Callable {
                 tls: trusted(&plan.capabilities.tls)?,
                 serial,
                 files,
-                tap,
                 ..Grants::default()
             },
             substrate,
             state: None,
             seed: Some(seed(options.seed)),
+            entropy: Entropy::FromSeed,
             tape: Tape::default(),
             tapes_rows: false,
             cancel: CancellationToken::new(),
             listener: None,
         };
         let own_source = plan.instruments.get(INSTRUMENT).and_then(|one| one.source.as_ref());
-        match own_source.filter(|source| source.is_of_instrument()).and_then(spec::Substrate::url) {
-            Some(_) if request.grants.tap.is_some() => bail!(
-                "the host listens to the broker for this plugin, so there is no conversation to record or replay"
-            ),
-            Some(broker) => Ok(run_on_messages(plugin, broker, request, &step).await),
-            None => Ok(plugin.run(request, &step).await),
-        }
+        let broker = own_source.filter(|source| source.is_of_instrument()).and_then(spec::Substrate::url);
+        Ok(PreparedCall { request, step, broker: broker.map(str::to_owned) })
     }
 }
 

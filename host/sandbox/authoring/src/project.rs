@@ -37,8 +37,8 @@ struct ProjectFile {
 }
 
 #[derive(Deserialize)]
-struct Package {
-    name: String,
+pub(crate) struct Package {
+    pub(crate) name: String,
     /// The version. It is not always a string, because a crate can inherit its version from its workspace.
     #[serde(default)]
     version: serde_json::Value,
@@ -72,7 +72,7 @@ impl Project {
         Ok(Self { dir: dir.to_owned(), language, file: dir.join(file), target })
     }
 
-    fn package(&self) -> anyhow::Result<Package> {
+    pub(crate) fn package(&self) -> anyhow::Result<Package> {
         let text = std::fs::read_to_string(&self.file)?;
         match self.language {
             Language::Typescript => Ok(serde_json::from_str(&text)?),

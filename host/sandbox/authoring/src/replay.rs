@@ -1,17 +1,12 @@
 //! Replays recorded calls against a plugin.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
-use anyhow::ensure;
+use anyhow::{bail, ensure};
 use futures::future::LocalBoxFuture;
-use inquisitor_net::conversation::{Player, Tap};
 
-use crate::callable::{CallOptions, CallParameters, Callable};
-use crate::recording::{Expected, Recording};
-
-/// The maximum number of differing readings that are listed for one recording.
-const MAX_LISTED: usize = 10;
+use crate::callable::Callable;
+use crate::recording::{read, write};
 
 /// A plugin, and the recordings to replay against it.
 pub struct Suite {
@@ -69,44 +64,25 @@ pub fn differences<'a>(
     file: &'a Path,
 ) -> LocalBoxFuture<'a, anyhow::Result<Vec<String>>> {
     Box::pin(async move {
-        let Recording { parameters, step, substrate, seed, conversation, outcome, readings } =
-            Recording::read(file)?;
-        let options = CallOptions { substrate, seed: seed.unwrap_or(0), ..CallOptions::default() };
-        let given = CallParameters { instrument: parameters, step };
-        let player = Arc::new(Player::new(conversation));
-        let report = callable.call_tapped(&options, given, Some(Tap::Player(player.clone()))).await?;
-        let (outcome_now, readings_now) = Expected::all(&report);
-        let mut found = Vec::from_iter(player.difference());
-        if outcome_now == outcome {
-            found.extend(differing_readings(&readings, &readings_now));
-        } else {
-            let now = report.result.err().map_or(outcome_now, |failure| failure.to_string());
-            found.push(difference("outcome", &outcome, &now));
-        }
-        Ok(found)
+        let recording = read(file)?;
+        Ok(callable.play(&recording).await?.differences(&recording))
     })
 }
 
-fn differing_readings(recorded: &[Expected], now: &[Expected]) -> Vec<String> {
-    let mut found = Vec::new();
-    for index in 0..recorded.len().max(now.len()) {
-        match (recorded.get(index), now.get(index)) {
-            (Some(recorded), Some(now)) if recorded.fits(now) => {}
-            (recorded, now) => {
-                found.push(difference(&format!("reading {}", index + 1), &shown(recorded), &shown(now)));
-            }
+/// Makes the recording in `file` expect what the plugin now does with its traffic. Returns whether it has changed.
+pub fn accept<'a>(callable: &'a Callable, file: &'a Path) -> LocalBoxFuture<'a, anyhow::Result<bool>> {
+    Box::pin(async move {
+        let mut recording = read(file)?;
+        let played = callable.play(&recording).await?;
+        if let Some(place) = played.other_traffic {
+            bail!("the traffic differs, so edit the file or record it again: {place}");
         }
-        if found.len() == MAX_LISTED {
-            break;
+        let before = recording.to_text()?;
+        recording.expect(&played.result, &played.during);
+        let after = recording.to_text()?;
+        if after != before {
+            write(file, &after)?;
         }
-    }
-    found
-}
-
-fn shown(reading: Option<&Expected>) -> String {
-    reading.map_or("nothing".to_owned(), ToString::to_string)
-}
-
-fn difference(what: &str, recorded: &str, now: &str) -> String {
-    format!("{what}\n  recorded: {recorded}\n  now:      {now}")
+        Ok(after != before)
+    })
 }

@@ -1,13 +1,13 @@
-//! Circuit breakers. If a plugin keeps trapping or hitting limits, the host stops calling it for a while.
+//! Circuit breakers. If an instrument keeps trapping or hitting limits, the host stops calling it for a while.
 
 use std::collections::HashMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::{Duration, Instant};
 
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Limits;
-use inquisitor_values::{Failure, TenantName};
+use inquisitor_values::{Failure, InstrumentId, WatchId};
 use parking_lot::Mutex;
-use serde_json::Value;
 
 /// The rules for when a breaker opens, and for how long.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,35 +27,30 @@ impl Default for BreakerPolicy {
     }
 }
 
-/// The key of a circuit breaker: one plugin as used by one tenant. The failures of one tenant do not affect
-/// another tenant.
+/// The key of a circuit breaker: one instrument of one watch. Another plugin or other parameters may mend the
+/// instrument, so they get a closed breaker.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(crate) struct PluginUse {
-    /// The tenant.
-    pub(crate) tenant: TenantName,
-    /// The plugin's digest. For a script, the digest of its parameters is appended.
-    pub(crate) digest: String,
+pub(crate) struct BreakerKey {
+    watch: WatchId,
+    instrument: InstrumentId,
+    /// A hash of the plugin's digest and the parameters.
+    setup: u64,
 }
 
-impl PluginUse {
-    /// Creates the breaker key for a tenant's instrument. Each script gets its own key, because a failing
-    /// script implies nothing about other scripts that the same plugin runs.
-    pub(crate) fn new(tenant: &TenantName, instrument: &PlannedInstrument) -> Self {
-        let mut digest = instrument.digest.to_string();
-        if instrument.script_line.is_some() {
-            let parameters = Value::Object(instrument.parameters.clone()).to_string();
-            digest.push_str(&inquisitor_manifest::digest(parameters.as_bytes()));
-        }
-        Self { tenant: tenant.clone(), digest }
+impl BreakerKey {
+    pub(crate) fn new(watch: WatchId, id: &str, instrument: &PlannedInstrument) -> Self {
+        let mut setup = DefaultHasher::new();
+        (&instrument.digest, &instrument.parameters).hash(&mut setup);
+        Self { watch, instrument: id.into(), setup: setup.finish() }
     }
 }
 
-/// The circuit breakers, one for each [`PluginUse`]. Breakers are local to this process: they protect the
+/// The circuit breakers, one for each [`BreakerKey`]. Breakers are local to this process: they protect the
 /// host and are not stored in the journal.
 #[derive(Debug)]
 pub(crate) struct Breakers {
     policy: BreakerPolicy,
-    states: Mutex<HashMap<PluginUse, State>>,
+    states: Mutex<HashMap<BreakerKey, State>>,
 }
 
 /// The number of tracked breakers at which the map is pruned. Pruning drops every breaker that is not open.
@@ -87,7 +82,7 @@ impl Breakers {
     ///
     /// # Errors
     /// If the breaker is open. The error is the time to wait.
-    pub(crate) fn admit(&self, of: &PluginUse, now: Instant) -> Result<(), Duration> {
+    pub(crate) fn admit(&self, of: &BreakerKey, now: Instant) -> Result<(), Duration> {
         let mut states = self.states.lock();
         match states.get(of).copied() {
             None | Some(State::Closed { .. }) => Ok(()),
@@ -107,7 +102,7 @@ impl Breakers {
     /// breaker stays open.
     pub(crate) fn record(
         &self,
-        of: &PluginUse,
+        of: &BreakerKey,
         failure: Option<&Failure>,
         own: &Limits,
         now: Instant,
@@ -154,8 +149,8 @@ impl Breakers {
         states.values().filter(|state| state.open_for(now).is_some()).count()
     }
 
-    /// How long the plugin's breaker stays open from `now`; `None` if it is not open.
-    pub(crate) fn open_for(&self, of: &PluginUse, now: Instant) -> Option<Duration> {
+    /// How long a breaker stays open from `now`; `None` if it is not open.
+    pub(crate) fn open_for(&self, of: &BreakerKey, now: Instant) -> Option<Duration> {
         let states = self.states.lock();
         states.get(of)?.open_for(now)
     }
@@ -166,7 +161,7 @@ pub(crate) fn open_message(instrument: &PlannedInstrument, wait: Duration) -> St
     let PlannedInstrument { plugin, version, .. } = instrument;
     let seconds = wait.as_secs() + 1;
     format!(
-        "plugin {plugin} {version} failed too often in a row for this tenant, and is left alone for another {seconds} s"
+        "the circuit breaker is open: {plugin} {version} failed too often in a row for this instrument, and is left alone for another {seconds} s"
     )
 }
 
@@ -186,8 +181,8 @@ fn costs_the_host(failure: &Failure) -> bool {
 mod tests {
     use super::*;
 
-    fn plugin(tenant: &str) -> PluginUse {
-        PluginUse { tenant: tenant.into(), digest: "digest".to_owned() }
+    fn instrument(id: &str) -> BreakerKey {
+        BreakerKey { watch: WatchId::new(&"lab".into(), "room"), instrument: id.into(), setup: 0 }
     }
 
     const NONE: Limits = Limits { memory: None, fuel: None, wall: None };
@@ -208,37 +203,41 @@ mod tests {
     fn opens_after_failures_in_a_row_and_tries_once_after_the_cool_down() {
         let breakers = breakers();
         let start = Instant::now();
-        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
-        assert_eq!(breakers.admit(&plugin("a"), start), Ok(()));
-        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
-        assert_eq!(breakers.admit(&plugin("a"), start), Err(Duration::from_secs(10)));
+        breakers.record(&instrument("a"), Some(&trap()), &NONE, start);
+        assert_eq!(breakers.admit(&instrument("a"), start), Ok(()));
+        breakers.record(&instrument("a"), Some(&trap()), &NONE, start);
+        assert_eq!(breakers.admit(&instrument("a"), start), Err(Duration::from_secs(10)));
         let later = start + Duration::from_secs(10);
-        assert_eq!(breakers.admit(&plugin("a"), later), Ok(()));
-        assert_eq!(breakers.admit(&plugin("a"), later), Err(Duration::from_secs(10)), "only one call tries");
-        breakers.record(&plugin("a"), None, &NONE, later);
-        assert_eq!(breakers.admit(&plugin("a"), later), Ok(()));
+        assert_eq!(breakers.admit(&instrument("a"), later), Ok(()));
+        assert_eq!(
+            breakers.admit(&instrument("a"), later),
+            Err(Duration::from_secs(10)),
+            "only one call tries"
+        );
+        breakers.record(&instrument("a"), None, &NONE, later);
+        assert_eq!(breakers.admit(&instrument("a"), later), Ok(()));
     }
 
     #[test]
     fn opens_again_when_the_trial_fails() {
         let breakers = breakers();
         let start = Instant::now();
-        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
-        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
+        breakers.record(&instrument("a"), Some(&trap()), &NONE, start);
+        breakers.record(&instrument("a"), Some(&trap()), &NONE, start);
         let later = start + Duration::from_secs(11);
-        assert_eq!(breakers.admit(&plugin("a"), later), Ok(()));
-        breakers.record(&plugin("a"), Some(&trap()), &NONE, later);
-        assert_eq!(breakers.admit(&plugin("a"), later), Err(Duration::from_secs(15)), "for longer");
+        assert_eq!(breakers.admit(&instrument("a"), later), Ok(()));
+        breakers.record(&instrument("a"), Some(&trap()), &NONE, later);
+        assert_eq!(breakers.admit(&instrument("a"), later), Err(Duration::from_secs(15)), "for longer");
     }
 
     #[test]
     fn a_success_between_failures_starts_the_count_anew() {
         let breakers = breakers();
         let start = Instant::now();
-        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
-        breakers.record(&plugin("a"), None, &NONE, start);
-        breakers.record(&plugin("a"), Some(&trap()), &NONE, start);
-        assert_eq!(breakers.admit(&plugin("a"), start), Ok(()));
+        breakers.record(&instrument("a"), Some(&trap()), &NONE, start);
+        breakers.record(&instrument("a"), None, &NONE, start);
+        breakers.record(&instrument("a"), Some(&trap()), &NONE, start);
+        assert_eq!(breakers.admit(&instrument("a"), start), Ok(()));
     }
 
     #[test]
@@ -246,24 +245,29 @@ mod tests {
         let breakers = breakers();
         let start = Instant::now();
         for _ in 0..10 {
-            breakers.record(&plugin("a"), Some(&Failure::Failed { message: String::new() }), &NONE, start);
+            breakers.record(
+                &instrument("a"),
+                Some(&Failure::Failed { message: String::new() }),
+                &NONE,
+                start,
+            );
         }
-        assert_eq!(breakers.open_for(&plugin("a"), start), None);
+        assert_eq!(breakers.open_for(&instrument("a"), start), None);
     }
 
     #[test]
-    fn a_tenants_failures_and_its_own_limits_are_no_other_tenants_matter() {
+    fn neither_the_manifests_limits_nor_the_failures_of_another_instrument_count() {
         let breakers = breakers();
         let start = Instant::now();
         let own = Limits { fuel: Some(1), ..NONE };
         for _ in 0..10 {
-            breakers.record(&plugin("a"), Some(&Failure::FuelLimit { limit: 1 }), &own, start);
+            breakers.record(&instrument("a"), Some(&Failure::FuelLimit { limit: 1 }), &own, start);
         }
-        assert_eq!(breakers.open_for(&plugin("a"), start), None);
+        assert_eq!(breakers.open_for(&instrument("a"), start), None);
         for _ in 0..10 {
-            breakers.record(&plugin("a"), Some(&trap()), &own, start);
+            breakers.record(&instrument("a"), Some(&trap()), &own, start);
         }
-        assert!(breakers.open_for(&plugin("a"), start).is_some());
-        assert_eq!(breakers.open_for(&plugin("b"), start), None);
+        assert!(breakers.open_for(&instrument("a"), start).is_some());
+        assert_eq!(breakers.open_for(&instrument("b"), start), None);
     }
 }

@@ -26,7 +26,7 @@ pub struct ExecutorConfig {
     /// Whether this host accepts ordinary steps. If false, it runs only the attempts that no other host can
     /// run.
     pub takes_steps: bool,
-    /// When the circuit breaker of a plugin opens.
+    /// When the circuit breaker of an instrument opens.
     pub breaker: BreakerPolicy,
     /// Where secrets are looked up.
     pub secrets: Arc<dyn Secrets>,

@@ -9,7 +9,7 @@ use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::Propagation;
 use inquisitor_journal::{AttemptStore, Inquiry, KeptState, StepRecord, StepResult};
 use inquisitor_manifest::line_and_rest;
-use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
+use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::{FileGrant, Substrate};
 use inquisitor_model::files::FileRead;
 use inquisitor_model::loss::Loss;
@@ -21,13 +21,13 @@ use inquisitor_net::serial::Ports;
 use inquisitor_policy::Origin;
 use inquisitor_resources::shares::Shares;
 use inquisitor_resources::threads::Threads;
-use inquisitor_runtime::Runtime;
-use inquisitor_runtime::request::Report;
+use inquisitor_runtime::request::{Limits, Report};
+use inquisitor_runtime::{Plugin, Runtime};
 use inquisitor_sources::{Data, Host, Opening, ReadError, Request, Sources, Wanted};
-use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{Digest, Failure, InquiryId, TimeSpan, Timestamp};
 
 use crate::attempt::{Attempt, AttemptError};
-use crate::breaker::{Breakers, PluginUse, open_message};
+use crate::breaker::{BreakerKey, Breakers, open_message};
 use crate::catalogue::Catalogue;
 use crate::config::ExecutorConfig;
 use crate::crash_guard::CrashGuard;
@@ -195,16 +195,16 @@ impl LocalExecutor {
         self.traces.as_ref()
     }
 
-    /// The number of open circuit breakers. There is one breaker for each plugin and tenant.
+    /// The number of open circuit breakers. There is one breaker for each instrument.
     pub fn open_breakers(&self) -> usize {
         self.breakers.count_open(Instant::now())
     }
 
     /// A message for the user if an instrument's circuit breaker is open.
-    pub fn open_breaker(&self, inquiry: &Inquiry, instrument: &str) -> Option<String> {
-        let instrument = inquiry.plan.instruments.get(instrument)?;
+    pub fn open_breaker(&self, inquiry: &Inquiry, id: &str) -> Option<String> {
+        let instrument = inquiry.plan.instruments.get(id)?;
         let wait =
-            self.breakers.open_for(&PluginUse::new(&inquiry.bounds.tenant, instrument), Instant::now())?;
+            self.breakers.open_for(&BreakerKey::new(inquiry.watch(), id, instrument), Instant::now())?;
         Some(open_message(instrument, wait))
     }
 
@@ -234,9 +234,22 @@ impl LocalExecutor {
         self.sandbox.calls_ended(inquiry).await;
     }
 
+    /// Returns the limits of one call of an inquiry.
+    pub fn call_limits(&self, inquiry: &Inquiry) -> Limits {
+        self.requests.limits.of_call(inquiry, 0)
+    }
+
+    /// Loads the component that a plan names, even if it is no longer installed.
+    ///
+    /// # Errors
+    /// The reason why it cannot be read or compiled.
+    pub fn plugin<'a>(&'a self, digest: &'a Digest) -> BoxFuture<'a, Result<Plugin, String>> {
+        Box::pin(self.catalogue.plugin(&self.sandbox.runtime, self.host().store.as_ref(), digest))
+    }
+
     /// Returns the time limit of one attempt of an inquiry.
     pub fn attempt_timeout(&self, inquiry: &Inquiry) -> Duration {
-        attempt_timeout(inquiry, &self.requests.limits.of_call(inquiry, 0))
+        attempt_timeout(inquiry, &self.call_limits(inquiry))
     }
 
     /// Transfers a step's open session, if this host has one, to the same step of the successor inquiry.
@@ -260,7 +273,7 @@ impl LocalExecutor {
         source: &'a Substrate,
     ) -> BoxFuture<'a, Result<(), Failure>> {
         Box::pin(async move {
-            let timeout = self.requests.limits.of_call(inquiry, 0).wall;
+            let timeout = self.call_limits(inquiry).wall;
             let request = Request {
                 inquiry,
                 source,
@@ -356,12 +369,13 @@ impl LocalExecutor {
     ) -> Result<Report, Failure> {
         let Call { attempt, instrument, .. } = *call;
         let inquiry = attempt.inquiry;
-        let of = PluginUse::new(&inquiry.bounds.tenant, instrument);
-        let limits = self.requests.limits.of_call(inquiry, 0);
+        let tenant = inquiry.bounds.tenant.as_str();
+        let breaker = BreakerKey::new(inquiry.watch(), call.id, instrument);
+        let limits = self.call_limits(inquiry);
         let timeout = attempt_timeout(inquiry, &limits);
         // A device may be on, so a cleanup is tried even if its plugin keeps failing.
         if !attempt.step.is_cleanup {
-            self.wait_for_breaker(instrument, &of, timeout).await?;
+            self.wait_for_breaker(call, &breaker, timeout).await?;
         }
 
         let secrets =
@@ -392,18 +406,14 @@ impl LocalExecutor {
             let granted = inquiry.plan.capabilities_of_step(attempt.step);
             granted.serial.is_empty() && granted.exclusive.is_empty()
         };
-        let _slot = self.call_slots.wait((!is_counted).then_some(of.tenant.as_str()), 1).await;
+        let _slot = self.call_slots.wait((!is_counted).then_some(tenant), 1).await;
         let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
         let prepared =
             prepared.map_err(|_| timed_out(timeout))?.map_err(|error| progress.failed(error, &secrets()))?;
         progress.data_written = prepared.data.as_ref().and_then(|data| data.written);
 
         // Load the plugin before taking memory for the call, because compiling takes memory too.
-        let plugin = self
-            .catalogue
-            .plugin(&self.sandbox.runtime, self.host().store.as_ref(), &instrument.digest)
-            .await;
-        let mut report = match plugin {
+        let mut report = match self.plugin(&instrument.digest).await {
             Ok(plugin) => self.sandbox.call(call, &plugin, &prepared, &mut progress.running).await,
             Err(message) => Report::failed(Failure::Host { message }),
         };
@@ -429,7 +439,7 @@ impl LocalExecutor {
             in_manifest(failure, first);
         }
         let opened = self.breakers.record(
-            &of,
+            &breaker,
             report.result.as_ref().err(),
             &limits::declared(inquiry),
             Instant::now(),
@@ -437,7 +447,8 @@ impl LocalExecutor {
         if let Some(cool_down) = opened {
             tracing::warn!(
                 plugin = instrument.plugin,
-                tenant = of.tenant.as_str(),
+                instrument = call.id,
+                tenant,
                 inquiry = inquiry.id.as_str(),
                 seconds = cool_down.as_secs(),
                 "a plugin failed too often in a row, and is left alone for a while"
@@ -462,16 +473,19 @@ impl LocalExecutor {
     /// Waits until the circuit breaker allows a call to the plugin, but no longer than the attempt's timeout.
     async fn wait_for_breaker(
         &self,
-        instrument: &PlannedInstrument,
-        of: &PluginUse,
+        call: &Call<'_>,
+        breaker: &BreakerKey,
         timeout: Duration,
     ) -> Result<(), Failure> {
+        let Call { attempt, instrument, .. } = *call;
+        // A poll that waited would keep other instruments from a worker. Its next round tries again anyway.
+        let is_poll = attempt.round > 0 && attempt.inquiry.plan.source_of(instrument).is_none();
         let began = tokio::time::Instant::now();
-        while let Err(wait) = self.breakers.admit(of, Instant::now()) {
-            if began.elapsed() + wait > timeout {
+        while let Err(wait) = self.breakers.admit(breaker, Instant::now()) {
+            if is_poll || began.elapsed() + wait > timeout {
                 return Err(Failure::Unavailable {
                     message: open_message(instrument, wait),
-                    retry_after: Some(wait.into()),
+                    retry_after: if is_poll { instrument.probe_interval } else { Some(wait.into()) },
                 });
             }
             tokio::time::sleep(wait).await;

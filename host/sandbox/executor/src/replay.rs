@@ -2,6 +2,7 @@
 //! the tape that was recorded during the attempt.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use inquisitor_journal::recording::SessionUse;
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
@@ -10,9 +11,8 @@ use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::loss::Loss;
 use inquisitor_model::reading::Observation;
 use inquisitor_net::Grants;
-use inquisitor_net::redact::REDACTED;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
-use inquisitor_runtime::{Plugin, Purpose, Session, Tape};
+use inquisitor_runtime::{Entropy, Plugin, Purpose, Session, Tape};
 use inquisitor_sources::seed;
 use inquisitor_substrate::batch::Source;
 use inquisitor_values::{Failure, InquiryId, Timestamp};
@@ -35,8 +35,12 @@ pub struct Replay<'a> {
     pub attempt: u32,
     /// When the attempt began.
     pub started: Timestamp,
-    /// The tape, decompressed.
-    pub tape: Vec<u8>,
+    /// The tape that plays the recording.
+    pub tape: Tape,
+    /// The text that the instrument gets in place of each secret.
+    pub placeholder: &'a str,
+    /// The time limit. `None` is the highest possible, because this machine may be slower than the original host.
+    pub wall: Option<Duration>,
     /// How the attempt used its session.
     pub session: SessionUse,
     /// Whether the rows of the data source are recorded on the tape.
@@ -84,16 +88,14 @@ impl Replay<'_> {
         let id = self.step.action.instrument().ok_or(ReplayError::NoCall)?;
         let instrument = self.plan.instruments.get(id).ok_or(ReplayError::NoInstrument)?;
         let mut secrets = Vec::new();
-        // Use the redaction text as the placeholder, because the recorded readings have that text in place of
-        // a secret.
         let mut with_placeholders = |parameters: &Parameters| {
-            let resolved = secret::resolve(parameters, &mut |_| Some(REDACTED.to_owned()));
+            let resolved = secret::resolve(parameters, &mut |_| Some(self.placeholder.to_owned()));
             resolved.map(|resolved| {
                 secrets.extend(resolved.used);
                 resolved.value
             })
         };
-        let tape = Tape::playing(self.tape);
+        let tape = self.tape;
         let request = SessionRequest {
             parameters: with_placeholders(&instrument.parameters)?,
             facts: Facts {
@@ -104,14 +106,14 @@ impl Replay<'_> {
                 started: self.started,
                 purpose: Purpose::of(self.plan, self.step),
             },
-            // Use the highest possible time limit, because this machine may be slower than the original host.
             // The other limits come from the tape.
-            limits: Limits { wall: LONGEST_CALL, ..Limits::default() },
+            limits: Limits { wall: self.wall.unwrap_or(LONGEST_CALL), ..Limits::default() },
             grants: Grants::default(),
             tapes_rows: self.tapes_rows,
             substrate: self.rows,
             state: None,
             seed: Some(seed(&self.plan.manifest_digest, id, &self.step.name, self.round)),
+            entropy: Entropy::of(self.plan, self.step),
             tape: tape.clone(),
             cancel: CancellationToken::new(),
             listener: None,

@@ -16,7 +16,7 @@ use inquisitor_net::secrets::ResolveError;
 use inquisitor_net::serial::Ports;
 use inquisitor_policy::Origin;
 use inquisitor_runtime::request::{Facts, Listener, SessionRequest};
-use inquisitor_runtime::{Purpose, Tape};
+use inquisitor_runtime::{Entropy, Purpose, Tape};
 use inquisitor_sources::{Data, Host, Opening, ReadError, file_failure, seed};
 use inquisitor_values::text::bounded;
 use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
@@ -148,6 +148,7 @@ impl RequestBuilder {
                 substrate: data.as_ref().map(|data| data.rows.clone()),
                 state,
                 seed: Some(seed),
+                entropy: Entropy::of(plan, attempt.step),
                 // This tape is only a placeholder. The call may run more than once, and each run gets its own
                 // tape.
                 tape: Tape::default(),

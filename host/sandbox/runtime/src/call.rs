@@ -3,24 +3,24 @@
 use std::future::Future;
 use std::time::{Duration, Instant};
 
+use inquisitor_model::call::LogLevel;
 use inquisitor_values::Failure;
 use tokio_util::sync::CancellationToken;
 use wasmtime::component::ResourceTableError;
-use wasmtime::{PoolConcurrencyLimitError, Store, Trap, WasmBacktrace};
+use wasmtime::{PoolConcurrencyLimitError, Store, Trap};
 use wasmtime_wasi::I32Exit;
 
 use crate::ended::Ended;
 use crate::engine::GUEST_STACK;
 use crate::guest::Guest;
 use crate::handles::MAX_RESOURCES;
+use crate::stack;
 use crate::ticker::{Running, Ticker};
 
 /// How long a guest may continue after cancellation, so that a guest that checks `cancelled` can return by
 /// itself.
 pub const CANCEL_GRACE: Duration = Duration::from_secs(2);
 
-/// The number of frames from the top of the guest's stack that a trap message lists.
-const TRAP_FRAMES: usize = 8;
 /// The maximum length of a trap's message, in bytes.
 const MAX_TRAP_TEXT: usize = 2 << 10;
 
@@ -106,13 +106,18 @@ impl Call {
 pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::Infallible>) -> Failure {
     let guest = store.data_mut();
     let limits = &guest.limits;
-    let limit_ms = u64::try_from(limits.wall.as_millis()).unwrap_or(u64::MAX);
     let error = match outcome {
         CallEnd::Returned(never) => match never {},
-        CallEnd::OutOfTime => return Failure::WallLimit { limit_ms },
+        CallEnd::OutOfTime => return limits.out_of_time(),
         CallEnd::Cancelled => return Failure::Cancelled,
         CallEnd::Error(error) => error,
     };
+    // The failures of limits have no message, so the log gets the stack.
+    let is_stopped = matches!(error.downcast_ref(), Some(Ended(Failure::WallLimit { .. })))
+        || matches!(error.downcast_ref(), Some(Trap::OutOfFuel | Trap::StackOverflow));
+    if is_stopped && let Some(frames) = stack::top(&error) {
+        guest.logs.line(LogLevel::Error, &format!("stopped in {frames}"), Vec::new());
+    }
     if let Some(Ended(failure)) = error.downcast_ref::<Ended>() {
         return failure.clone();
     }
@@ -122,7 +127,7 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::I
     match error.downcast_ref::<Trap>() {
         Some(Trap::OutOfFuel) => return Failure::FuelLimit { limit: limits.fuel.unwrap_or(u64::MAX) },
         Some(Trap::StackOverflow) => return Failure::StackLimit { limit: GUEST_STACK as u64 },
-        Some(Trap::Interrupt) => return Failure::WallLimit { limit_ms },
+        Some(Trap::Interrupt) => return limits.out_of_time(),
         _ => {}
     }
     if error.is::<PoolConcurrencyLimitError>() {
@@ -150,7 +155,11 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::I
         return Failure::CapabilityDenied { asked };
     }
     let message = match guest.logs.last_words() {
-        Some(words) => inquisitor_values::text::escape(&format!("{words} ({text})"), MAX_TRAP_TEXT),
+        Some(words) => {
+            // The log has escaped the line break between the place of a panic and its message.
+            let words = words.replacen(":\\n", ": ", 1);
+            inquisitor_values::text::escape(&format!("{words} ({text})"), MAX_TRAP_TEXT)
+        }
         None => text,
     };
     Failure::Trap { message }
@@ -187,20 +196,9 @@ fn trap_text(error: &wasmtime::Error) -> String {
         Some(trap) => trap.to_string(),
         None => format!("{:#}", error.root_cause()),
     };
-    if let Some(backtrace) = error.downcast_ref::<WasmBacktrace>() {
-        let names: Vec<String> = backtrace
-            .frames()
-            .iter()
-            .take(TRAP_FRAMES)
-            .map(|frame| match frame.func_name() {
-                Some(name) => format!("{:#}", rustc_demangle::demangle(name)),
-                None => format!("function {}", frame.func_index()),
-            })
-            .collect();
-        if !names.is_empty() {
-            text.push_str(", in ");
-            text.push_str(&names.join(" < "));
-        }
+    if let Some(frames) = stack::top(error) {
+        text.push_str(", in ");
+        text.push_str(&frames);
     }
     inquisitor_values::text::escape(&text, MAX_TRAP_TEXT)
 }

@@ -4,13 +4,14 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use inquisitor_substrate::batch::Source;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TimeSpan};
 use rand_chacha::ChaCha20Rng;
 use tokio_util::sync::CancellationToken;
 use wasmtime::component::ResourceTable;
 use wasmtime::{CallHook, Store, StoreContextMut, UpdateDeadline};
 
 use crate::ended::Ended;
+use crate::entropy::Entropy;
 use crate::handles::MAX_RESOURCES;
 use crate::limiter::Limiter;
 use crate::logs::Logs;
@@ -38,9 +39,13 @@ pub(crate) struct Guest {
     /// The instant at which the guest's monotonic clock reads zero.
     pub(crate) opened: Instant,
     pub(crate) seed: Option<[u8; 32]>,
-    // The next two fields are boxed because they are large and `Guest` is moved several times. Both are
+    pub(crate) calendar_lag: TimeSpan,
+    /// `None` once the step has asked for secure random bytes.
+    pub(crate) entropy: Option<Entropy>,
+    // The next three fields are boxed because they are large and `Guest` is moved several times. They are
     // created on first use.
     pub(crate) random: Option<Box<ChaCha20Rng>>,
+    pub(crate) secure_random: Option<Box<ChaCha20Rng>>,
     pub(crate) rows_digest: Option<Box<blake3::Hasher>>,
     pub(crate) logs: Logs,
     pub(crate) facts: Facts,
@@ -81,13 +86,16 @@ impl Guest {
         Self {
             table,
             rows_tape: request.rows_tape(),
+            calendar_lag: request.calendar_lag(),
             wasi: Wasi::new(request.grants),
             limiter: Limiter::new(&request.limits),
             meter: Meter { host_calls: 0, host_calls_end: 0, rows: 0, deadline: Instant::now() },
             tape: request.tape,
             opened: Instant::now(),
             seed: request.seed,
+            entropy: Some(request.entropy),
             random: None,
+            secure_random: None,
             rows_digest: None,
             logs: Logs::new(request.listener.clone()),
             facts: request.facts,
@@ -109,6 +117,8 @@ impl Guest {
     pub(crate) fn resume(&mut self, request: SessionRequest) {
         self.wasi.forget_denials();
         self.rows_tape = request.rows_tape();
+        self.calendar_lag = request.calendar_lag();
+        self.entropy = Some(request.entropy);
         (self.tape, self.rows_digest) = (request.tape, None);
         self.logs.resume(request.listener.clone());
         (self.meter.host_calls, self.meter.rows) = (0, 0);
@@ -156,8 +166,7 @@ pub(crate) fn store(engine: &wasmtime::Engine, guest: Guest) -> Store<Guest> {
     store.epoch_deadline_callback(|context| {
         let guest = context.data();
         if Instant::now() >= guest.meter.deadline {
-            let limit_ms = u64::try_from(guest.limits.wall.as_millis()).unwrap_or(u64::MAX);
-            return Err(Ended(Failure::WallLimit { limit_ms }).into());
+            return Err(Ended(guest.limits.out_of_time()).into());
         }
         // Let other tasks on this thread run, so that the caller can notice a cancellation.
         Ok(UpdateDeadline::YieldCustom(1, Box::pin(tokio::task::yield_now())))

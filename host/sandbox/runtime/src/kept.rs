@@ -36,6 +36,11 @@ impl Kept {
     }
 }
 
+/// Returns what another version of the plugin may get of the kept bytes. A checkpoint is only for its own version.
+pub fn without_checkpoint(kept: Vec<u8>) -> Option<Vec<u8>> {
+    Kept::read(kept).state
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

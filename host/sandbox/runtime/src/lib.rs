@@ -21,6 +21,8 @@
 //! | `purpose` | telling a plugin that a call is a round or a cleanup |
 //! | `kept` | what is kept of an instrument between two steps |
 //! | `tape`, `linking` | the answers of the host, recorded or replayed; linking a function through them |
+//! | `transcriber` | the traffic of a call, recovered from its replay |
+//! | `entropy`, `stack` | the source of secure random bytes; where a guest was when it ended |
 //! | `wasi` | all of WASI 0.2, interface by interface: granted, denied, recorded |
 //! | `wasi_state` | a session's WASI state, and the checks of its requests and sockets |
 //! | `world_v1` | everything that depends on `inquisitor:instrument@1`; another world gets its own module |
@@ -39,6 +41,7 @@ mod description;
 mod deserialize;
 mod ended;
 mod engine;
+mod entropy;
 mod error;
 mod guest;
 mod handles;
@@ -57,8 +60,10 @@ mod rows_digest;
 mod runtime;
 mod session;
 mod shipped;
+mod stack;
 mod tape;
 mod ticker;
+pub mod transcriber;
 mod version;
 mod wasi;
 mod wasi_state;
@@ -70,7 +75,9 @@ pub use check::{CheckReport, Finding, Severity};
 pub use child::{compile_child_if_requested, compile_child_main};
 pub use config::{CompileLimits, CompilerCommand, RuntimeConfig};
 pub use description::{Calibration, Capability, Description, Lifecycle, Quantity};
+pub use entropy::Entropy;
 pub use error::{LoadError, RuntimeError, UnknownImport};
+pub use kept::without_checkpoint;
 pub use plugin::Plugin;
 pub use purpose::Purpose;
 pub use resident::release_program;

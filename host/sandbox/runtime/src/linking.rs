@@ -1,12 +1,16 @@
 //! Links host functions so that their results go through the tape, which records or replays them. During a
 //! replay, the host functions themselves are not called.
 
+use std::future::poll_fn;
 use std::pin::Pin;
+use std::task::Poll;
+use std::time::Instant;
 
 use wasmtime::component::{ComponentNamedList, Lift, Linker, LinkerInstance, Lower, Resource, ResourceType};
 
+use crate::ended::Ended;
 use crate::guest::Guest;
-use crate::tape::{Tape, Taped};
+use crate::tape::{Optional, Tape, Taped};
 
 /// The return type of a host function. It is converted into either a value for the component or a trap.
 pub(crate) trait Returned: 'static {
@@ -55,7 +59,7 @@ impl<'a> Interface<'a> {
     {
         let tape = self.tape;
         self.instance.func_wrap(&wit_name(prefix, call), move |mut store, parameters| {
-            answer(store.data_mut(), tape, call, |guest| live(guest, parameters)).map(results)
+            answer(store.data_mut(), tape, call, live, parameters).map(results)
         })
     }
 
@@ -87,7 +91,7 @@ impl<'a> Interface<'a> {
     ) -> wasmtime::Result<()> {
         let tape = self.tape;
         self.instance.resource(name, ResourceType::host::<T>(), move |mut store, rep| {
-            answer(store.data_mut(), tape, "drop", |guest| drop(guest, Resource::new_own(rep)))
+            answer(store.data_mut(), tape, "drop", drop, Resource::new_own(rep))
         })
     }
 
@@ -106,34 +110,51 @@ impl<'a> Interface<'a> {
     }
 }
 
-fn answer<R: Returned>(
+fn answer<P: 'static, R: Returned>(
     guest: &mut Guest,
     tape: fn(&Guest) -> &Tape,
     call: &str,
-    live: impl FnOnce(&mut Guest) -> R,
+    live: fn(&mut Guest, P) -> R,
+    parameters: P,
 ) -> wasmtime::Result<R::Value> {
-    if let Some(played) = tape(guest).play(call) {
+    if let Some(played) = tape(guest).play(call, &parameters) {
         return Ok(played?);
     }
-    live(guest).value(guest).inspect(|value| tape(guest).record(call, value))
+    live(guest, parameters).value(guest).inspect(|value| tape(guest).record(call, value))
 }
 
-async fn await_answer<P, R: Returned>(
+async fn await_answer<P: 'static, R: Returned>(
     guest: &mut Guest,
     tape: fn(&Guest) -> &Tape,
     call: &str,
     live: for<'g> fn(&'g mut Guest, P) -> Waiting<'g, R>,
     parameters: P,
 ) -> wasmtime::Result<R::Value> {
-    if let Some(played) = tape(guest).play(call) {
+    if let Some(played) = tape(guest).play(call, &parameters) {
         return Ok(played?);
     }
-    live(guest, parameters).await.value(guest).inspect(|value| tape(guest).record(call, value))
+    let deadline = guest.meter.deadline;
+    let Some(returned) = until(deadline, live(guest, parameters)).await else {
+        return Err(Ended(guest.limits.out_of_time()).into());
+    };
+    returned.value(guest).inspect(|value| tape(guest).record(call, value))
+}
+
+/// Gives up waiting at the deadline. The guest then ends with an error, to which wasmtime adds the guest's stack.
+///
+/// No timer is needed, because the timer of the whole call polls the guest at the deadline.
+async fn until<R>(deadline: Instant, mut waiting: Waiting<'_, R>) -> Option<R> {
+    poll_fn(|context| match waiting.as_mut().poll(context) {
+        Poll::Pending if Instant::now() >= deadline => Poll::Ready(None),
+        polled => polled.map(Some),
+    })
+    .await
 }
 
 /// Returns the WIT name of a function. For a constructor this is only the prefix, because a constructor has
 /// no name of its own in WIT.
 fn wit_name(prefix: &str, call: &str) -> String {
+    debug_assert!(!Optional::Entropy.shares_tag_with(call), "a replay would misread `{call}`");
     if call == "new" { prefix.to_owned() } else { format!("{prefix}{}", call.replace('_', "-")) }
 }
 

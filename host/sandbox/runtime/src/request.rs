@@ -7,12 +7,14 @@ use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::call::{LogLine, Transcript, Usage};
 use inquisitor_model::reading::Observation;
 use inquisitor_net::Grants;
+use inquisitor_net::conversation::Tap;
 use inquisitor_substrate::batch::Source;
-use inquisitor_values::{Failure, InquiryId, Timestamp};
+use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 
 use crate::ended::Ended;
+use crate::entropy::Entropy;
 use crate::handles::{FEW_SOCKETS, MAX_RESOURCES, MAX_SOCKETS};
 use crate::purpose::Purpose;
 use crate::tape::Tape;
@@ -32,8 +34,10 @@ pub struct SessionRequest {
     pub substrate: Option<Arc<dyn Source>>,
     /// The state that the instrument stored in an earlier step.
     pub state: Option<Vec<u8>>,
-    /// The seed of all random bytes. With `None`, a random seed is generated.
+    /// The seed of the random bytes. With `None`, a random seed is generated.
     pub seed: Option<[u8; 32]>,
+    /// The source of the secure random bytes.
+    pub entropy: Entropy,
     /// The tape, which records the host's responses or supplies them in a replay.
     pub tape: Tape,
     /// Whether the rows are recorded on the tape too. If not, a replay needs the same `substrate`. A replay
@@ -52,6 +56,14 @@ impl SessionRequest {
             (true, false) => FEW_SOCKETS,
             (true, true) => MAX_SOCKETS,
             (false, _) => MAX_RESOURCES,
+        }
+    }
+
+    /// Returns how far the guest's calendar is behind. A recorded conversation is played at the time of its step.
+    pub(crate) fn calendar_lag(&self) -> TimeSpan {
+        match self.grants.tap {
+            Some(Tap::Player(_)) => Timestamp::now().since(self.facts.started),
+            _ => TimeSpan::ZERO,
         }
     }
 
@@ -156,6 +168,11 @@ impl Limits {
             (self.instances, self.fuel, self.host_calls, self.readings),
         ) = tape.answer("limits", || (sizes, counts))?;
         Ok(())
+    }
+
+    /// Returns the failure of a call that has used up its wall time.
+    pub(crate) fn out_of_time(&self) -> Failure {
+        Failure::WallLimit { limit_ms: u64::try_from(self.wall.as_millis()).unwrap_or(u64::MAX) }
     }
 
     /// Extends the wall time by enough to read a file of this size.

@@ -23,6 +23,7 @@ use crate::call::{self, CallEnd};
 use crate::check::{self, CheckReport};
 use crate::config::RuntimeConfig;
 use crate::engine::{self, MAX_CORE_INSTANCES, PoolSize};
+use crate::entropy::Entropy;
 use crate::error::{LoadError, RuntimeError};
 use crate::guest::{self, Guest};
 use crate::inspect::{Inspection, inspect};
@@ -418,6 +419,7 @@ impl Shared {
             substrate: None,
             state: None,
             seed: None,
+            entropy: Entropy::FromSeed,
             tape: Tape::default(),
             tapes_rows: false,
             cancel: CancellationToken::new(),

@@ -223,6 +223,11 @@ impl Session {
         self.store.data().tape.answer("connections", || connections).unwrap_or(0)
     }
 
+    /// Returns the SHA-256 of the session's component, in lower-case hex.
+    pub fn plugin_digest(&self) -> &str {
+        &self.plugin.digest_hex
+    }
+
     /// Returns the number of the step attempt that used the session last.
     pub fn attempt(&self) -> u32 {
         self.store.data().facts.attempt
@@ -242,7 +247,7 @@ impl Session {
         end
     }
 
-    /// Resumes the session for another step. Grants, limits, the clock and the random generator carry over
+    /// Resumes the session for another step. Grants, limits, the clock and the seeded generator carry over
     /// from when the session was opened.
     pub(crate) fn resume(&mut self, request: SessionRequest) {
         self.store.data_mut().resume(request);

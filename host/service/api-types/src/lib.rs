@@ -5,6 +5,7 @@
 
 pub mod alarms;
 pub mod events;
+pub mod failures;
 pub mod imports;
 pub mod inquiries;
 pub mod keys;
@@ -20,6 +21,7 @@ pub mod raft;
 pub mod readings;
 pub mod receivers;
 pub mod roles;
+pub mod rollouts;
 pub mod rows;
 pub mod signatures;
 pub mod status;

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::problem::Problem;
+use crate::rollouts::Outdated;
 use crate::time::Rfc3339;
 
 /// Where a plugin comes from.
@@ -59,23 +60,10 @@ pub struct Plugin {
     /// upload.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outdated: Vec<Outdated>,
-}
-
-/// A continuous inquiry that uses an older version of a plugin.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct Outdated {
-    /// Its id.
-    pub inquiry: String,
-    /// Its name.
-    pub name: String,
-    /// The version that it uses.
-    pub version: String,
-    /// After a rollout, the id of the inquiry that has taken over from this one.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub successor: Option<String>,
-    /// After a rollout, the reason why the inquiry keeps its old version.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub error: Option<String>,
+    /// Whether a rollout has taken this version back, so that only a manifest that names it gets it. Present only in the
+    /// response to an upload.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub withdrawn: bool,
 }
 
 /// A capability that a plugin requests.
@@ -146,13 +134,6 @@ pub struct Upload {
     /// Why the plugin was not installed, if the upload has failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem: Option<Problem>,
-}
-
-/// The result of a rollout, which moves running inquiries to a newer version of a plugin.
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct Rollout {
-    /// The inquiries that used an older version.
-    pub items: Vec<Outdated>,
 }
 
 /// A page of plugins.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_journal::sign_off::SignedReport;
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// The reports that a person is about to sign.
@@ -63,4 +63,25 @@ impl Savable for Sample {
 
 impl Savable for Signing {
     const KIND: SavedKind = SavedKind::Signing;
+}
+
+/// A watch that a rollout moves to another version. Its name is the id of the inquiry before the move.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Trial {
+    /// The component on trial.
+    pub(crate) digest: Digest,
+    /// Whether a failure withdraws the version for the whole tenant.
+    pub(crate) withdraws: bool,
+}
+
+impl Savable for Trial {
+    const KIND: SavedKind = SavedKind::Trial;
+}
+
+/// A version that a manifest gets only if it names it. Its name is the digest of the component.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct WithdrawnVersion {}
+
+impl Savable for WithdrawnVersion {
+    const KIND: SavedKind = SavedKind::WithdrawnVersion;
 }

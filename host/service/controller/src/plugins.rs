@@ -1,10 +1,13 @@
-//! Installs the plugin that each `InstrumentPlugin` names, once for each generation.
+//! Installs the plugin that each `InstrumentPlugin` names, once for each generation. If a resource goes back to an
+//! earlier reference, the running inquiries go back too.
 
 use std::collections::HashMap;
 
 use inquisitor_api_types::plugins::Plugin;
+use inquisitor_api_types::rollouts::Rollout;
 use inquisitor_client::{Client, ClientError};
 use reqwest::Method;
+use semver::Version;
 
 use super::backoff::Backoff;
 use super::kubernetes::{Kind, Kubernetes, Resource};
@@ -37,12 +40,12 @@ impl<'k> Plugins<'k> {
             }
             attempts.count_attempt();
             let status = match self.install(resource).await {
-                Ok(Plugin { name, version, digest, .. }) => Status {
+                Ok((Plugin { name, version, digest, .. }, rollout)) => Status {
                     conditions: vec![Condition::new(
                         READY,
                         Some(true),
                         "Installed",
-                        &format!("its SHA-256 is {digest}"),
+                        &format!("its SHA-256 is {digest}{}", problems_of(&rollout)),
                     )],
                     plugin: Some(format!("{name}@{version}")),
                     ..Status::default()
@@ -62,11 +65,41 @@ impl<'k> Plugins<'k> {
         problems
     }
 
-    async fn install(&self, resource: &Resource) -> Result<Plugin, ClientError> {
+    async fn install(&self, resource: &Resource) -> Result<(Plugin, Rollout), ClientError> {
         let reference = resource.spec["reference"].as_str().unwrap_or_default();
-        let query =
-            [("from", reference.to_owned()), ("tenant", self.kubernetes.tenant_of(resource).to_owned())];
-        self.host.answer(&self.host.request(Method::POST, &["v1", "plugins"], &query)?).await?.typed()
+        let tenant = ("tenant", self.kubernetes.tenant_of(resource).to_owned());
+        let upload = self.host.request(
+            Method::POST,
+            &["v1", "plugins"],
+            &[("from", reference.to_owned()), tenant.clone()],
+        )?;
+        let plugin: Plugin = self.host.answer(&upload).await?.typed()?;
+        // Only a rollout brings a withdrawn version back.
+        if !goes_back(resource, &plugin) && !plugin.withdrawn {
+            return Ok((plugin, Rollout::default()));
+        }
+        let rollout =
+            self.host.request(Method::POST, &["v1", "plugins", &plugin.digest, "rollout"], &[tenant])?;
+        Ok((plugin, self.host.answer(&rollout).await?.typed()?))
+    }
+}
+
+/// Returns whether the resource had a newer version of this plugin.
+fn goes_back(resource: &Resource, plugin: &Plugin) -> bool {
+    let Some((name, version)) = resource.status.plugin.as_deref().and_then(|before| before.split_once('@'))
+    else {
+        return false;
+    };
+    name == plugin.name && Version::parse(&plugin.version).ok() < Version::parse(version).ok()
+}
+
+/// Returns a clause about the first problem of a rollout, or an empty text.
+fn problems_of(rollout: &Rollout) -> String {
+    let of_watch =
+        rollout.items.iter().find_map(|one| Some(format!("{}: {}", one.name, one.error.as_ref()?)));
+    match rollout.failure.clone().or(of_watch) {
+        Some(problem) => format!("; not all inquiries have moved to it: {problem}"),
+        None => String::new(),
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use super::format::{Data, Turn};
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Peer {
     turns: Vec<Turn>,
     /// The index of the next turn in which the plugin must send.
@@ -15,8 +15,12 @@ pub(super) struct Peer {
 }
 
 impl Peer {
-    pub(super) fn new(turns: Vec<Turn>) -> Self {
-        Self { turns, position: 0, answers: VecDeque::new() }
+    pub(super) fn add(&mut self, turns: Vec<Turn>) {
+        self.turns.extend(turns);
+    }
+
+    pub(super) fn has_ended(&self) -> bool {
+        self.position >= self.turns.len()
     }
 
     /// Takes a datagram from the plugin, and queues the answers that were recorded before its next one.

@@ -43,6 +43,13 @@ pub struct Turn {
     pub close: bool,
 }
 
+impl Turn {
+    /// Returns whether only the device acts in this turn.
+    pub(super) fn is_answer(&self) -> bool {
+        !self.connect && self.send.0.is_empty()
+    }
+}
+
 /// An HTTP request and its response. The request headers are omitted, because they contain credentials and
 /// differ between HTTP libraries.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

@@ -4,7 +4,7 @@
 //! It does not matter how a plugin divides its bytes into writes, or in which order it talks to different
 //! devices.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
@@ -26,6 +26,8 @@ pub struct Player {
     peers: BTreeMap<String, Mutex<Peer>>,
     /// The recorded requests that the plugin has not made yet.
     requests: Mutex<Vec<Exchange>>,
+    /// The rounds that have not begun.
+    rounds: Mutex<VecDeque<Conversation>>,
     names: Mutex<Vec<String>>,
     difference: OnceLock<String>,
 }
@@ -43,6 +45,18 @@ struct Device {
 }
 
 impl Device {
+    fn new() -> Self {
+        Self {
+            turns: Vec::new(),
+            position: 0,
+            sent: Vec::new(),
+            last_event: Instant::now(),
+            unread: Vec::new(),
+            has_answered: false,
+            is_closed: false,
+        }
+    }
+
     /// Answers each request that the plugin has sent completely. If the next answer is held back only by its
     /// recorded delay, returns the time at which that answer is due.
     fn advance(&mut self) -> Option<Instant> {
@@ -92,19 +106,50 @@ impl Device {
 
 impl Player {
     /// Creates a player that starts at the beginning of the conversation.
-    pub fn new(Conversation { devices, datagrams, requests }: Conversation) -> Self {
-        let device = |turns| Device {
-            turns,
-            position: 0,
-            sent: Vec::new(),
-            last_event: Instant::now(),
-            unread: Vec::new(),
-            has_answered: false,
-            is_closed: false,
+    pub fn new(conversation: Conversation) -> Self {
+        let player = Self::of_rounds(vec![conversation]);
+        player.begin_round();
+        player
+    }
+
+    /// Creates a player for several rounds of one session. Call [`Self::begin_round`] before each.
+    pub fn of_rounds(rounds: Vec<Conversation>) -> Self {
+        let mut player = Self::default();
+        for round in &rounds {
+            player.devices.extend(round.devices.keys().map(|name| (name.clone(), Mutex::new(Device::new()))));
+            player.peers.extend(round.datagrams.keys().map(|name| (name.clone(), Mutex::default())));
+        }
+        player.rounds = Mutex::new(rounds.into());
+        player
+    }
+
+    /// Lets the devices go on with the next round. Until then, they send nothing of it.
+    pub fn begin_round(&self) {
+        let Some(Conversation { devices, datagrams, requests }) = self.rounds.lock().pop_front() else {
+            return;
         };
-        let devices = devices.into_iter().map(|(name, turns)| (name, Mutex::new(device(turns)))).collect();
-        let peers = datagrams.into_iter().map(|(name, turns)| (name, Mutex::new(Peer::new(turns)))).collect();
-        Self { devices, peers, requests: requests.into(), ..Self::default() }
+        for (name, turns) in devices {
+            let mut device = self.devices[&name].lock();
+            device.turns.extend(turns);
+            device.last_event = Instant::now();
+        }
+        for (name, turns) in datagrams {
+            self.peers[&name].lock().add(turns);
+        }
+        self.requests.lock().extend(requests);
+    }
+
+    /// Returns whether the plugin has sent anything that the recording does not have.
+    pub fn has_departed(&self) -> bool {
+        self.difference.get().is_some() || self.devices.values().any(|device| device.lock().has_departed())
+    }
+
+    /// Returns whether the devices have given all their recorded answers.
+    pub fn has_ended(&self) -> bool {
+        self.rounds.lock().is_empty()
+            && self.requests.lock().is_empty()
+            && self.peers.values().all(|peer| peer.lock().has_ended())
+            && self.devices.values().map(Mutex::lock).all(|device| device.position >= device.turns.len())
     }
 
     /// Returns a fake address for a name, without asking a name server.

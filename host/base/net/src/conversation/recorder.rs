@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::Read as _;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use flate2::read::MultiGzDecoder;
 use parking_lot::Mutex;
@@ -17,6 +17,9 @@ const RESOLUTION_MS: u32 = 50;
 /// wait, for example while it drained its input.
 const NOTICED_MS: u32 = 10;
 const MAX_UNPACKED: u64 = 64 << 20;
+/// The headers of a response that say nothing about its content.
+const OF_TRANSPORT: [&str; 6] =
+    ["connection", "content-length", "date", "keep-alive", "server", "transfer-encoding"];
 
 /// Records the events of a session, grouped by the name of the device.
 #[derive(Debug, Default)]
@@ -39,6 +42,20 @@ struct Device {
 }
 
 impl Device {
+    /// Adds an event. It is merged into the previous turn if that preserves the order of events.
+    fn add(&mut self, next: Turn) {
+        let is_answer = next.is_answer();
+        match self.turns.last_mut().filter(|_| !next.connect) {
+            Some(last) if last.close && is_answer => {}
+            Some(last) if !last.close && (last.receive.0.is_empty() || (is_answer && next.wait_ms == 0)) => {
+                last.send.0.extend(next.send.0);
+                last.receive.0.extend(next.receive.0);
+                (last.wait_ms, last.close) = (last.wait_ms + next.wait_ms, next.close);
+            }
+            _ => self.turns.push(next),
+        }
+    }
+
     fn silence_ms(&self) -> u32 {
         self.last_event.map_or(0, |at| at.elapsed().as_millis() as u32) / RESOLUTION_MS * RESOLUTION_MS
     }
@@ -59,24 +76,24 @@ impl Recorder {
         self.devices.lock().entry(name.to_owned()).or_default().waits += 1;
     }
 
-    /// Records one event, given as a [`Turn`] with only one field set. The event is merged into the previous
-    /// turn if that preserves the order of events.
+    /// Records one event, given as a [`Turn`] with only one field set.
     pub fn event(&self, name: &str, mut next: Turn) {
         let mut devices = self.devices.lock();
         let device = devices.entry(name.to_owned()).or_default();
-        let is_answer = !next.connect && next.send.0.is_empty();
         let noticed = if std::mem::take(&mut device.waits) > 1 { NOTICED_MS } else { 0 };
-        next.wait_ms = if is_answer { device.silent_ms.max(noticed) } else { 0 };
+        next.wait_ms = if next.is_answer() { device.silent_ms.max(noticed) } else { 0 };
         (device.last_event, device.silent_ms) = (Some(Instant::now()), 0);
-        match device.turns.last_mut().filter(|_| !next.connect) {
-            Some(last) if last.close && is_answer => {}
-            Some(last) if !last.close && (last.receive.0.is_empty() || (is_answer && next.wait_ms == 0)) => {
-                last.send.0.extend(next.send.0);
-                last.receive.0.extend(next.receive.0);
-                (last.wait_ms, last.close) = (last.wait_ms + next.wait_ms, next.close);
-            }
-            _ => device.turns.push(next),
+        device.add(next);
+    }
+
+    /// Like [`Self::event`], for an event of the past. `given_up` is how long the plugin has waited for it in vain.
+    pub fn past_event(&self, name: &str, mut next: Turn, given_up: Option<Duration>) {
+        if let Some(waited) = given_up
+            && next.is_answer()
+        {
+            next.wait_ms = u32::try_from(waited.as_millis()).unwrap_or(u32::MAX).saturating_add(NOTICED_MS);
         }
+        self.devices.lock().entry(name.to_owned()).or_default().add(next);
     }
 
     /// Records a datagram that the plugin has sent.
@@ -100,6 +117,7 @@ impl Recorder {
 
     /// Records a finished HTTP exchange.
     pub fn exchange(&self, mut exchange: Exchange) {
+        exchange.headers.retain(|name, _| !OF_TRANSPORT.contains(&name.as_str()));
         // Decompress the body. Some servers compress without being asked, and secrets cannot be found in
         // compressed data.
         let mut plain = Vec::new();

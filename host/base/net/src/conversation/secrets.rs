@@ -124,13 +124,15 @@ impl Secrets {
         }
     }
 
-    fn hide_in_text(&self, text: &mut String) {
+    /// Hides the secrets in a text.
+    pub fn hide_in_text(&self, text: &mut String) {
         let mut data = Data(std::mem::take(text).into());
         self.hide_in_bytes(&mut data);
         *text = String::from_utf8_lossy(&data.0).into();
     }
 
-    fn hide_in_bytes(&self, Data(bytes): &mut Data) {
+    /// Hides the secrets in a byte string.
+    pub fn hide_in_bytes(&self, Data(bytes): &mut Data) {
         for (redactor, word) in [(&self.redactor, HIDDEN), (&self.numbers, HIDDEN_NUMBER)] {
             redactor.redact_bytes(bytes);
             *bytes = bytes
@@ -158,7 +160,7 @@ fn without_labels(answer: Value) -> Value {
 }
 
 fn join_answers(next: &mut Turn, last: &mut Turn) -> bool {
-    let goes_on = !next.connect && next.send.0.is_empty();
+    let goes_on = next.is_answer();
     if goes_on {
         last.receive.0.append(&mut next.receive.0);
         last.close = next.close;

@@ -3,6 +3,7 @@
 mod build;
 mod call;
 mod calling;
+mod capture;
 mod check;
 mod compile;
 mod dev;
@@ -13,6 +14,7 @@ mod new;
 mod outcome;
 mod publish;
 mod push;
+mod rollout;
 mod test;
 
 use std::process::ExitCode;
@@ -38,9 +40,8 @@ pub(crate) fn run(
         Plugin::Dev(args) => block_on(dev::run(global, settings, remote, args))?,
         Plugin::Test(args) => block_on(test::run(global, settings, args))?,
         Plugin::Publish(args) => block_on(publish::run(global, settings, args))?,
-        Plugin::Rollout { reference, tenant } => {
-            block_on(push::roll_out(global, settings, remote, reference, tenant.clone()))?
-        }
+        Plugin::Capture(args) => block_on(capture::run(global, settings, remote, args))?,
+        Plugin::Rollout(args) => block_on(rollout::run(global, settings, remote, args))?,
         Plugin::Inspect(args) => block_on(inspect::run(global, settings, args))?,
         Plugin::Call(args) => block_on(call::run(global, settings, args))?,
         Plugin::List(args) if remote.is_named() => block_on(push::list(global, settings, remote, args))?,

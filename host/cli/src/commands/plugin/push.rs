@@ -1,18 +1,18 @@
-//! The commands that manage the plugins of a host: `inquisitor plugin push`, `rollout`, `rm` and `list`.
+//! The commands that manage the plugins of a host: `inquisitor plugin push`, `rm` and `list`.
 
 use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use futures::TryStreamExt as _;
-use inquisitor_api_types::plugins::{Outdated, Plugin, PluginSource, Rollout, Upload};
+use inquisitor_api_types::plugins::{Plugin, PluginSource, Upload};
 use inquisitor_client::{Client, JsonResponse, Request};
 use inquisitor_registry::Login;
 use inquisitor_report::printable;
 use reqwest::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderName};
 use reqwest::{Method, StatusCode};
 
-use super::build;
+use super::{build, rollout};
 use crate::args::Global;
 use crate::args::plugin::{PluginList, PluginPush};
 use crate::args::remote::Remote;
@@ -20,7 +20,7 @@ use crate::connection::connect;
 use crate::progress::{of_bytes, style};
 use crate::settings::Settings;
 use crate::table::Table;
-use crate::{exit, host, print, registry};
+use crate::{host, print, registry};
 
 /// Time limit of an upload, including compiling on the host.
 const PATIENCE: Duration = Duration::from_secs(1800);
@@ -84,11 +84,14 @@ pub(crate) async fn push(
             format!("{} {} {what} for {whose} (sha256:{})\n", plugin.name, plugin.version, plugin.digest);
         text.extend(plugin.reference.iter().map(|reference| format!("  from {}\n", printable(reference))));
         text.extend(plugin.signers.iter().map(|signer| format!("  signed by {}\n", printable(signer))));
+        if plugin.withdrawn {
+            text += "  withdrawn: until it is rolled out, only a manifest that names this version gets it\n";
+        }
         if !plugin.outdated.is_empty() {
             let tenant = args.tenant.as_ref().map(|tenant| format!(" --tenant {tenant}")).unwrap_or_default();
             text += &format!(
                 "\n{}\nTo move them: inquisitor plugin rollout {}@{}{tenant}",
-                users(&plugin.outdated),
+                rollout::listed(&plugin.outdated),
                 plugin.name,
                 plugin.version
             );
@@ -116,41 +119,6 @@ async fn send_file(client: &Client, request: Request, args: &PluginPush) -> anyh
     let answer = client.upload(request, reqwest::Body::wrap_stream(pieces), PATIENCE).await;
     bar.finish_and_clear();
     Ok(answer?)
-}
-
-pub(crate) async fn roll_out(
-    global: &Global,
-    settings: &Settings,
-    remote: &Remote,
-    reference: &str,
-    tenant: Option<String>,
-) -> anyhow::Result<ExitCode> {
-    let client = connect(remote, settings)?;
-    let query = Vec::from_iter(tenant.map(|tenant| ("tenant", tenant)));
-    let answer = client
-        .answer(&client.request(Method::POST, &["v1", "plugins", reference, "rollout"], &query)?)
-        .await?;
-    let Rollout { items } = answer.typed()?;
-    print::result(global.output, &answer.value, || Ok(users(&items)))?;
-    Ok(if items.iter().all(|one| one.error.is_none()) {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::from(exit::ERROR)
-    })
-}
-
-fn users(all: &[Outdated]) -> String {
-    let line = |Outdated { inquiry, name, version, successor, error }: &Outdated| match (successor, error) {
-        (Some(successor), _) => {
-            format!("{name} has moved from {version}, and goes on as inquiry {successor}")
-        }
-        (_, Some(why)) => format!("{name} ({inquiry}) stays on {version}: {why}"),
-        _ => format!("{name} ({inquiry}) still runs {version}"),
-    };
-    let lines = all.iter().map(|one| printable(&line(one)).to_string());
-    lines
-        .reduce(|all, next| format!("{all}\n{next}"))
-        .unwrap_or("no running inquiry uses an older version; to go back, name the version in the manifest and submit it with --replace".to_owned())
 }
 
 pub(crate) async fn remove(

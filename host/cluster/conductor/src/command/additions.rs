@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_journal::lineage::{Succession, Takeover};
+use inquisitor_journal::lineage::{Succession, SuccessionKind, Takeover};
 use inquisitor_values::default_at_end;
 use serde::{Deserialize, Serialize};
 
@@ -31,25 +31,22 @@ struct StoredAdditions {
     inputs: BTreeMap<String, String>,
     /// This field exists since data format 11.
     #[serde(deserialize_with = "default_at_end")]
-    is_resumption: bool,
+    kind: SuccessionKind,
 }
 
 impl From<StoredAdditions> for Additions {
     fn from(stored: StoredAdditions) -> Self {
-        Self {
-            succession: Succession::from_stored(stored.earlier, stored.is_resumption),
-            inputs: stored.inputs,
-        }
+        Self { succession: Succession::from_stored(stored.earlier, stored.kind), inputs: stored.inputs }
     }
 }
 
 impl Serialize for Additions {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let earlier = self.succession.as_ref().map(Succession::earlier);
-        let is_resumption = self.succession.as_ref().is_some_and(Succession::is_resumption);
+        let kind = self.succession.as_ref().map(Succession::kind).unwrap_or_default();
         // postcard writes a tuple as it writes a struct.
-        if is_resumption {
-            (earlier, &self.inputs, is_resumption).serialize(serializer)
+        if kind != SuccessionKind::Takeover {
+            (earlier, &self.inputs, kind).serialize(serializer)
         } else if self.inputs.is_empty() {
             earlier.serialize(serializer)
         } else {

@@ -204,6 +204,13 @@ pub(crate) enum Change {
         watches: BTreeSet<String>,
         at: Timestamp,
     },
+    /// This variant exists since data format 11.
+    ReplacePlugin {
+        replaced: Digest,
+        plugin: PluginRecord,
+        pulled: Option<Pulled>,
+        at: Timestamp,
+    },
 }
 
 impl Proposal {
@@ -236,7 +243,9 @@ impl Proposal {
     pub(crate) fn space_need(&self) -> SpaceNeed {
         let (Self::Plain(change) | Self::Authorized(_, change)) = self else { return SpaceNeed::Any };
         match change {
-            Change::Submit { .. } | Change::InstallPlugin { .. } => SpaceNeed::NewWork,
+            Change::Submit { .. } | Change::InstallPlugin { .. } | Change::ReplacePlugin { .. } => {
+                SpaceNeed::NewWork
+            }
             Change::Push { .. } => SpaceNeed::Readings,
             _ => SpaceNeed::Any,
         }
@@ -355,6 +364,9 @@ impl Change {
             Command::InstallPlugin { mut plugin, at } => {
                 Self::InstallPlugin { pulled: plugin.pulled.take(), plugin: *plugin, at }
             }
+            Command::ReplacePlugin { replaced, mut plugin, at } => {
+                Self::ReplacePlugin { replaced, pulled: plugin.pulled.take(), plugin: *plugin, at }
+            }
             Command::RemovePlugin { digest, tenant, at } => Self::RemovePlugin { digest, tenant, at },
             Command::Push { inquiry, rows, routes, at } => {
                 Self::Push { inquiry, count: rows.lines().count() as u64, rows: rows.into(), at, routes }
@@ -387,6 +399,7 @@ impl Change {
             | Self::UpdateKey { at, .. }
             | Self::RevokeKey { at, .. }
             | Self::InstallPlugin { at, .. }
+            | Self::ReplacePlugin { at, .. }
             | Self::RemovePlugin { at, .. }
             | Self::Push { at, .. }
             | Self::Save { at, .. }
@@ -419,6 +432,7 @@ impl Change {
             | Self::RevokeKey { .. }
             | Self::Save { .. }
             | Self::InstallPlugin { .. }
+            | Self::ReplacePlugin { .. }
             | Self::RemovePlugin { .. } => None,
         }
     }
@@ -450,7 +464,7 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
             .map(|(_, digest)| digest)
             .filter(|digest| !inline.contains_key(*digest))
             .collect(),
-        Command::InstallPlugin { plugin, .. } => vec![&plugin.digest],
+        Command::InstallPlugin { plugin, .. } | Command::ReplacePlugin { plugin, .. } => vec![&plugin.digest],
         Command::Lineage { change, .. } => change.blobs(),
         Command::Authorized { change, .. } => blobs(change),
         Command::Lease { .. }

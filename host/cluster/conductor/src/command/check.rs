@@ -99,7 +99,7 @@ impl Change {
                 refuse(format!("{} take at most {MAX_SAVED_BYTES} bytes each", kind.name()))?;
             }
             Self::Save { name, .. } => check_name("a name", name)?,
-            Self::InstallPlugin { plugin, .. } => check_plugin(plugin)?,
+            Self::InstallPlugin { plugin, .. } | Self::ReplacePlugin { plugin, .. } => check_plugin(plugin)?,
             Self::Push { rows, .. } if rows.is_empty() || rows.len() > MAX_PUSH_BYTES => {
                 refuse(format!("{} bytes of rows; 1 to {MAX_PUSH_BYTES} are pushed at once", rows.len()))?;
             }

@@ -179,7 +179,7 @@ impl Change {
             // Saving any other value gets no ledger entry.
             Self::Save { .. } => ("", json!({})),
             Self::RevokeKey { id, .. } => ("key-revoked", json!({ "key": id })),
-            Self::InstallPlugin { plugin, pulled, .. } => {
+            Self::InstallPlugin { plugin, pulled, .. } | Self::ReplacePlugin { plugin, pulled, .. } => {
                 let mut body = json!({
                     "plugin": plugin.digest,
                     "name": plugin.name,

@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::Arc;
 
-use inquisitor_journal::{Inquiry, JournalError, StepRecord};
+use inquisitor_journal::{Attempted, Inquiry, JournalError, StepRecord};
 use inquisitor_ledger::{Checkpoint, Hash};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName, Timestamp, WatchId};
@@ -24,7 +24,7 @@ use crate::raft::Metrics;
 use crate::state::apply::progress::Gathered;
 use crate::state::head::Head;
 use crate::state::list::{self, InquiryFilter, Page, Summary};
-use crate::state::read::{self, Attempted, Small, StoredFinding};
+use crate::state::read::{self, Small, StoredFinding};
 use crate::state::record::Removed;
 use crate::state::registry::Registry;
 use crate::state::rows::{ReadRows as _, View};
@@ -348,6 +348,14 @@ impl Conductor {
         let id = id.to_owned();
         let step = number("step", step)?;
         self.read(move |store| read::attempts(store, &id, step, &rounds, limit, backwards)).await
+    }
+
+    /// Returns the attempts at a step that are kept beyond its history, oldest first. These are its latest failed
+    /// rounds, and the rounds that a replay needs before them.
+    pub async fn kept_attempts(&self, id: &InquiryId, step: usize) -> Result<Vec<Attempted>> {
+        let id = id.to_owned();
+        let step = number("step", step)?;
+        self.read(move |store| read::kept_attempts(store, &id, step)).await
     }
 
     /// Names and digests of the reports of an inquiry; empty if it has not concluded.

@@ -4,6 +4,7 @@
 //! - this module: the order of operations, and the ledger.
 //! - `submission`: accepting an inquiry; `steps`: leases and records; `ending`: findings, and ending an
 //!   inquiry.
+//! - `kept_rounds`: failed rounds that outlast the history.
 //! - `gathered`: one ledger entry for many rounds; `removal`: removing data for retention.
 //! - `gating`: tenants and their keys, plugins and saved values; `once`: commands that may arrive twice;
 //!   `pushed`: rows that wait for instruments; `lineages`: alarms, pauses, periods and takeovers.
@@ -13,6 +14,7 @@ mod ending;
 mod gathered;
 mod gating;
 mod inquiries;
+mod kept_rounds;
 mod lineages;
 mod once;
 pub(crate) mod progress;
@@ -122,6 +124,11 @@ fn apply_and_tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change
     if !effect.changed {
         return Ok(effect.applied);
     }
+    if let Change::ReplacePlugin { replaced, plugin, at, .. } = change {
+        let removal =
+            Change::RemovePlugin { digest: replaced.clone(), tenant: plugin.tenant.clone(), at: *at };
+        tell(rows, progress, &removal, &Note::None)?;
+    }
     tell(rows, progress, change, &effect.note)?;
     if let Change::Submit { inquiry, additions, at, .. } = change
         && let Some(succession) = &additions.succession
@@ -210,6 +217,9 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
         }
         Change::RevokeKey { id, at } => gating::revoke_key(rows, id, *at),
         Change::InstallPlugin { plugin, pulled, .. } => gating::install_plugin(rows, plugin, pulled.clone()),
+        Change::ReplacePlugin { replaced, plugin, pulled, .. } => {
+            gating::replace_plugin(rows, replaced, plugin, pulled.clone())
+        }
         Change::RemovePlugin { digest, tenant, .. } => gating::remove_plugin(rows, digest, tenant.as_ref()),
         Change::Push { inquiry, rows: lines, routes, .. } => {
             pushed::push(rows, inquiry, lines, routes.as_deref(), progress.format)

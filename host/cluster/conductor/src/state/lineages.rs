@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use inquisitor_journal::lineage::{
-    Chunk, Delivery, Lineage, Link, Period, Receipt, SeriesChunk, StoredAlarm,
+    Chunk, Delivery, Lineage, Link, Period, Receipt, SeriesChunk, StoredAlarm, SuccessionKind,
 };
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{InquiryId, TenantName, TimeSpan, Timestamp, WatchId};
@@ -53,7 +53,7 @@ pub(crate) fn link(rows: &impl ReadRows, inquiry: &InquiryId) -> Result<Link> {
         successor: None,
         batches: 0,
         archived: BTreeMap::new(),
-        is_resumption: false,
+        kind: SuccessionKind::default(),
     };
     Ok(rows.row(Table::Links, inquiry.as_bytes())?.unwrap_or_else(alone))
 }

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use inquisitor_journal::{
-    BASIS, InlineReports, Inquiry, Interim, Outline, Status, StepRecord, StepState, Token,
+    Attempted, BASIS, InlineReports, Inquiry, Interim, Outline, Status, StepRecord, StepState, Token,
 };
 use inquisitor_ledger::{
     Checkpoint, Hash, LedgerError, NodeReader, consistency_proof, export_checkpoint_line, inclusion_proof,
@@ -25,7 +25,8 @@ use crate::state::keys::{
 };
 use crate::state::pushes;
 use crate::state::record::{
-    EndRow, InquiryRow, InquiryStage, MadeRow, PlanRow, PushCursorRow, RecordRow, Removed, StepRow,
+    EndRow, InquiryRow, InquiryStage, KeptAttempt, MadeRow, PlanRow, PushCursorRow, RecordRow, Removed,
+    StepRow,
 };
 use crate::state::rows::{ReadRows, View};
 use crate::state::store::StateStore;
@@ -163,17 +164,6 @@ pub(crate) fn stored_records(
     View::new(store)?.range(Table::Records, &from, &to, MAX_PAGE, false)?.into_iter().map(record).collect()
 }
 
-/// How an attempt at a step ended.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Attempted {
-    /// The round.
-    pub round: u32,
-    /// Whether this was the last attempt of its round.
-    pub is_final: bool,
-    /// The record.
-    pub record: StepRecord,
-}
-
 /// Returns at most `limit` attempts at a step in these rounds. The oldest attempt comes first, or the newest
 /// if `backwards` is set.
 pub(crate) fn attempts(
@@ -187,13 +177,28 @@ pub(crate) fn attempts(
     let from = round_key(id, step, *rounds.start());
     let to = prefix_end(&round_key(id, step, *rounds.end()));
     let rows = View::new(store)?.range(Table::Records, &from, &to, limit, backwards)?;
+    rows.iter().map(|(key, row)| attempted(id, key, &decode("a record", row)?)).collect()
+}
+
+/// Returns the attempts at a step that are kept beyond its history, oldest first.
+pub(crate) fn kept_attempts(store: &StateStore, id: &InquiryId, step: u32) -> Result<Vec<Attempted>> {
+    let mut all = BTreeMap::new();
+    for (_, row) in View::new(store)?.starting_with(Table::KeptRounds, &step_key(id, step), usize::MAX)? {
+        for KeptAttempt { key, row } in decode::<Vec<KeptAttempt>>("a kept round", &row)? {
+            all.insert(key, row);
+        }
+    }
+    all.iter().map(|(key, row)| attempted(id, key, row)).collect()
+}
+
+fn attempted(id: &InquiryId, key: &[u8], row: &RecordRow) -> Result<Attempted> {
     let round_at = inquiry_prefix(id).len() + 4;
-    let attempt = |(key, row): (Vec<u8>, Vec<u8>)| {
-        let row: RecordRow = decode("a record", &row)?;
-        let record = decode_json("a record", &row.json)?;
-        Ok(Attempted { round: number_at(&key, round_at)?, is_final: row.is_final, record })
-    };
-    rows.into_iter().map(attempt).collect()
+    Ok(Attempted {
+        round: number_at(key, round_at)?,
+        attempt: number_at(key, round_at + 4)?,
+        is_final: row.is_final,
+        record: decode_json("a record", &row.json)?,
+    })
 }
 
 pub(crate) fn artifacts(store: &StateStore, id: &InquiryId) -> Result<Vec<(String, Digest)>> {

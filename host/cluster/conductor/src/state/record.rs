@@ -242,6 +242,13 @@ pub(crate) struct RecordRow {
     pub(crate) json: Bytes,
 }
 
+/// A copy of a row of the table of records.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct KeptAttempt {
+    pub(crate) key: Vec<u8>,
+    pub(crate) row: RecordRow,
+}
+
 /// A row of the table of plugins. The first bytes of the encoded row also decode as a [`PluginRecord`].
 #[derive(Serialize, Deserialize)]
 pub(crate) struct PluginRow {

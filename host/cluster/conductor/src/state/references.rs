@@ -8,7 +8,7 @@ use inquisitor_policy::PluginRecord;
 
 use crate::command::parts::{RawDigest, digest};
 use crate::error::Result;
-use crate::state::record::{EndRow, InquiryRow, PlanRow, RecordRow};
+use crate::state::record::{EndRow, InquiryRow, KeptAttempt, PlanRow, RecordRow};
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
 
@@ -25,6 +25,10 @@ pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<RawDigest>> {
             EndRow::Aborted { .. } | EndRow::Interim { .. } => Vec::new(),
         },
         Table::Records => decode::<RecordRow>("a record", row)?.blobs,
+        Table::KeptRounds => {
+            let kept: Vec<KeptAttempt> = decode("a kept round", row)?;
+            kept.into_iter().flat_map(|attempt| attempt.row.blobs).collect()
+        }
         Table::Plugins => vec![digest(&decode::<PluginRecord>("a plugin", row)?.digest)?],
         Table::Chunks | Table::PeriodReadings => decode::<Chunk>("a chunk", row)?
             .blob()

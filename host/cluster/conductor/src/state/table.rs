@@ -127,6 +127,9 @@ pub(crate) enum Table {
     Receipts = 46,
     /// The signatures on the reports of each lineage, by the index of their ledger entry. Since data format 10.
     SignOffs = 47,
+    /// The latest failed rounds of each step, keyed by inquiry id, step, outcome and round. The key without the last two
+    /// has the round that opened the step's session. Since data format 11.
+    KeptRounds = 48,
 }
 
 impl Table {
@@ -148,7 +151,13 @@ impl Table {
     pub(crate) fn is_compressed(self) -> bool {
         matches!(
             self,
-            Self::Plans | Self::Ends | Self::Records | Self::Ledger | Self::Manifests | Self::PeriodFindings
+            Self::Plans
+                | Self::Ends
+                | Self::Records
+                | Self::Ledger
+                | Self::Manifests
+                | Self::PeriodFindings
+                | Self::KeptRounds
         )
     }
 

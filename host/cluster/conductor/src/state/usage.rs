@@ -13,7 +13,7 @@ use crate::error::{ConductorError, Result};
 use crate::state::keys::{inquiry_prefix, number_of};
 use crate::state::lineages;
 use crate::state::list::decode_id;
-use crate::state::record::{InquiryRow, InquiryStage, PlanRow, PushCursorRow, RecordRow};
+use crate::state::record::{InquiryRow, InquiryStage, PlanRow, PushCursorRow};
 use crate::state::references::named_by;
 use crate::state::rows::{ReadRows, View};
 use crate::state::store::StateStore;
@@ -126,11 +126,13 @@ fn size_of(view: &View, blobs: &Blobs, id: &InquiryId, manifest: &str) -> Result
             bytes += blob(report)?;
         }
     }
-    for record in view.iter(Table::Records, &inquiry_prefix(id))? {
-        let (_, record) = record?;
-        bytes += record.len() as u64;
-        for named in decode::<RecordRow>("a record", &record)?.blobs {
-            bytes += blob(named)?;
+    for table in [Table::Records, Table::KeptRounds] {
+        for record in view.iter(table, &inquiry_prefix(id))? {
+            let (_, record) = record?;
+            bytes += record.len() as u64;
+            for named in named_by(table, &record)? {
+                bytes += blob(named)?;
+            }
         }
     }
     Ok(bytes)

@@ -53,7 +53,13 @@ pub(super) async fn observe<'a>(
         last_ledger_entry: None,
         readings_since_entry: 0,
     };
+    // A new leader finds both inquiries of an edit. The old one must not change the states that the new one has read.
+    let is_replaced = run.inquiry.cancel_requested.is_some()
+        && run.journal.lineage(&run.inquiry.id).await?.0.successor.is_some();
     let stop = loop {
+        if is_replaced {
+            break Stop::Asked;
+        }
         if let Some(stop) = observing.start_rounds().await? {
             break stop;
         }

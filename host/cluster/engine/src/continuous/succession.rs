@@ -2,16 +2,16 @@
 //!
 //! Both inquiries run on the leader. The successor sends a request before its first round, and the
 //! predecessor answers after its last one. The exchange can fail, for example if the leader changes at that
-//! moment. The successor then opens its instruments again.
+//! moment. The successor then opens its instruments again. Their states always come from the journal.
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
-use inquisitor_journal::{Inquiry, KeptState};
+use inquisitor_journal::Inquiry;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
-use inquisitor_manifest::spec::PreflightCheck;
+use inquisitor_manifest::spec::{PreflightCheck, Substrate};
 use inquisitor_sources::keeps_listening;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{DataFormat, InquiryId, InstrumentId};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -19,11 +19,15 @@ use tokio::time::timeout;
 use super::ending::{has_waiting_messages, last_rounds};
 use crate::error::EngineError;
 use crate::placement::Home;
+use crate::plugin_state;
 use crate::run::{Inherited, Progress, Run};
 
 /// The time that a predecessor waits for its successor's [`Request`]. The same timeout then applies to the
 /// last rounds of the predecessor's listeners.
 const PATIENCE: Duration = Duration::from_secs(5);
+
+/// How often a successor looks whether its predecessor has ended.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The channels through which successors reach the inquiries that this host drives, by inquiry id.
 #[derive(Default)]
@@ -34,11 +38,10 @@ pub(crate) struct Request {
     answer: oneshot::Sender<Vec<Passed>>,
 }
 
-/// The state that is passed on for a step that the edit did not change.
+/// What is passed on for a step that the edit did not change.
 struct Passed {
     /// The step's position in the successor's plan.
     position: usize,
-    state: Option<KeptState>,
     home: Option<Home>,
     subscription: Option<String>,
 }
@@ -52,27 +55,53 @@ impl Successions {
         request
     }
 
-    /// Takes over the state that the predecessor passes on. Does nothing if the inquiry has no predecessor or
-    /// has already begun.
-    pub(crate) async fn inherit(
-        &self,
-        run: &mut Run<'_>,
-        progress: &mut Progress,
-    ) -> Result<(), EngineError> {
+    /// Takes over the connections and the states of the predecessor, if the inquiry has one.
+    pub(crate) async fn inherit(&self, run: &mut Run<'_>, progress: &Progress) -> Result<(), EngineError> {
         let Some(predecessor) = run.journal.replaced(&run.inquiry.id).await? else {
             return Ok(());
         };
         let sender = self.0.lock().remove(&predecessor);
-        let Some(sender) = sender.filter(|_| run.inquiry.steps.is_empty()) else { return Ok(()) };
-        let (answer, passed) = oneshot::channel();
-        drop(sender.send(Request { successor: run.inquiry.clone(), answer }));
-        for Passed { position, state, home, subscription } in passed.await.unwrap_or_default() {
-            progress.set_state(&run.inquiry.plan.steps[position], state);
-            run.homes.get_mut().extend(home.map(|home| (position, home)));
-            run.inherited.insert(position, Inherited { predecessor: predecessor.clone(), subscription });
+        if let Some(sender) = sender
+            && run.inquiry.steps.is_empty()
+        {
+            let (answer, passed) = oneshot::channel();
+            drop(sender.send(Request { successor: run.inquiry.clone(), answer }));
+            for Passed { position, home, subscription } in passed.await.unwrap_or_default() {
+                run.homes.get_mut().extend(home.map(|home| (position, home)));
+                run.inherited.insert(position, Inherited { predecessor: predecessor.clone(), subscription });
+            }
         }
-        Ok(())
+        inherit_states(run, progress, &predecessor).await
     }
+}
+
+async fn inherit_states(
+    run: &mut Run<'_>,
+    progress: &Progress,
+    predecessor: &InquiryId,
+) -> Result<(), EngineError> {
+    let plan = &run.inquiry.plan;
+    let mut wanted = BTreeSet::new();
+    for (position, step) in plan.steps.iter().enumerate() {
+        if plan.probe_interval(step).is_some()
+            && progress.state(step).is_none()
+            && !progress.went_well(position)
+        {
+            wanted.extend(step.action.instrument().map(InstrumentId::from));
+        }
+    }
+    run.inherited_states = plugin_state::inherited(run.journal, run.inquiry, wanted.clone()).await?;
+    // The predecessor reads its last rows as it ends, which changes the states once more.
+    if run.inherited_states.keys().any(|id| plan.source_of_id(id).is_some_and(Substrate::is_read_once)) {
+        let deadline = tokio::time::Instant::now() + 2 * PATIENCE;
+        while tokio::time::Instant::now() < deadline
+            && run.journal.outline(predecessor).await?.is_some_and(|outline| outline.running)
+        {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        run.inherited_states = plugin_state::inherited(run.journal, run.inquiry, wanted).await?;
+    }
+    Ok(())
 }
 
 /// Hands the steps that an edit left unchanged over to the inquiry's successor, if there is one. Returns the
@@ -90,7 +119,7 @@ pub(super) async fn pass_on(
     let Ok(Ok(Request { successor, answer })) = timeout(PATIENCE, request).await else {
         return Ok(BTreeSet::new());
     };
-    let mut unchanged = unchanged(run.inquiry, &successor);
+    let mut unchanged = unchanged(run.inquiry, &successor, run.journal.format());
     unchanged.retain(|own, _| {
         !(has_waiting_messages(plan, &plan.steps[*own]) && is_tested(&successor.plan, &plan.steps[*own]))
     });
@@ -117,12 +146,7 @@ pub(super) async fn pass_on(
         run.executor.sources().pass_on((id, own), (&successor.id, position));
         let subscription = listens(own)
             .then(|| run.inherited_subscription(own).unwrap_or_else(|| run.inquiry.subscription(own)));
-        Passed {
-            position,
-            state: progress.state(&plan.steps[own]),
-            home: run.homes.lock().remove(&own),
-            subscription,
-        }
+        Passed { position, home: run.homes.lock().remove(&own), subscription }
     };
     if answer.send(unchanged.iter().map(pass).collect()).is_err() {
         run.executor.forget(&successor.id);
@@ -142,17 +166,27 @@ fn is_tested(plan: &Plan, step: &PlannedStep) -> bool {
 
 /// Finds the repeated steps that call the same instrument in the same way in both plans. Returns a map from
 /// their old positions to their new ones.
-fn unchanged(before: &Inquiry, after: &Inquiry) -> HashMap<usize, usize> {
+fn unchanged(before: &Inquiry, after: &Inquiry, format: DataFormat) -> HashMap<usize, usize> {
     let call = |Inquiry { plan, .. }: &Inquiry, step: &PlannedStep| {
         plan.probe_interval(step)?;
         let instrument = plan.instruments.get(step.action.instrument()?)?.clone();
-        let instrument = PlannedInstrument {
+        let mut instrument = PlannedInstrument {
             signer: None,
             script_line: None,
             probe_interval: None,
             calibrations: Vec::new(),
             ..instrument
         };
+        // A new version keeps the step's host and its messages. From this format on, every executor closes the
+        // session of the old version.
+        if format >= DataFormat::V11
+            && !has_waiting_messages(plan, step)
+            && let Some(new) = after.plan.instruments.get(step.action.instrument()?)
+        {
+            instrument.version.clone_from(&new.version);
+            instrument.digest.clone_from(&new.digest);
+            instrument.quantities.clone_from(&new.quantities);
+        }
         Some((
             instrument,
             step.action.clone(),

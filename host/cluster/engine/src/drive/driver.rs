@@ -24,7 +24,7 @@ use crate::continuous;
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
 use crate::placement::{Pool, Suspects};
-use crate::run::{FailedSettings, Holder, Holds, LogLines, Progress, Run};
+use crate::run::{FailedSettings, FormatForFailures, Holder, Holds, LogLines, Progress, Run};
 use crate::signals::{Signals, Stop};
 
 /// How an inquiry is driven, and the tokens that stop it.
@@ -195,6 +195,8 @@ impl Driver {
             leases: Default::default(),
             homes: Mutex::default(),
             inherited: Default::default(),
+            inherited_states: Default::default(),
+            format_for_failures: FormatForFailures::default(),
         };
         if let Some(interim) = inquiry.interim.as_ref().filter(|_| continuous) {
             notices.queue(Some((interim.finding.verdict, interim.at))).await?;

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use inquisitor_executor::LocalExecutor;
 
 use inquisitor_journal::events::{Event, Observer};
-use inquisitor_journal::{Inquiry, Journal};
-use inquisitor_values::InquiryId;
+use inquisitor_journal::{Inquiry, Journal, KeptState};
+use inquisitor_values::{InquiryId, InstrumentId};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
+use super::failures::FormatForFailures;
 use super::holds::Holds;
 use super::leases::Leases;
 use super::log_lines::LogLines;
@@ -48,6 +49,9 @@ pub(crate) struct Run<'a> {
     pub(crate) homes: Mutex<BTreeMap<usize, Home>>,
     /// The steps that this driver took over from the predecessor inquiry, by position.
     pub(crate) inherited: BTreeMap<usize, Inherited>,
+    /// The state with which each instrument begins, until it stores one in this inquiry.
+    pub(crate) inherited_states: BTreeMap<InstrumentId, KeptState>,
+    pub(crate) format_for_failures: FormatForFailures,
 }
 
 /// The predecessor inquiry from which a step took over its connections.

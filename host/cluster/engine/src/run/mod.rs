@@ -2,6 +2,7 @@
 
 mod cleanup;
 mod context;
+mod failures;
 mod holds;
 mod leases;
 mod log_lines;
@@ -16,6 +17,7 @@ mod waits;
 
 pub(crate) use self::cleanup::call_unrecorded;
 pub(crate) use self::context::{Inherited, Run};
+pub(crate) use self::failures::FormatForFailures;
 pub(crate) use self::holds::Holds;
 pub use self::holds::{Holder, device_holder};
 pub(crate) use self::log_lines::LogLines;

@@ -109,8 +109,9 @@ impl Progress {
         self.states.of(step)
     }
 
-    pub(crate) fn set_state(&mut self, step: &PlannedStep, state: Option<KeptState>) {
-        self.states.0.extend(step.action.instrument().map(InstrumentId::from).zip(state));
+    /// Returns whether the step's last round has completed.
+    pub(crate) fn went_well(&self, position: usize) -> bool {
+        self.done.get(&position) == Some(&Done::Well)
     }
 
     pub(crate) fn note(&mut self, step: &PlannedStep, recorded: &mut Recorded) {
@@ -136,7 +137,7 @@ impl Progress {
             && !with_rows.contains(&position)
             && !self.of_step(position).is_unrecorded
             // A failure blocks the steps that need this one, until a round succeeds.
-            && self.done.get(&position) == Some(&Done::Well)
+            && self.went_well(position)
     }
 
     /// Returns the position of the first dependency of `step` that failed or was skipped.

@@ -83,6 +83,8 @@ impl Run<'_> {
     ) -> Result<Option<Recorded>, EngineError> {
         let execution = &self.inquiry.plan.execution;
         let step = &self.inquiry.plan.steps[position];
+        let inherited = step.action.instrument().and_then(|id| self.inherited_states.get(id));
+        let state = state.or_else(|| inherited.cloned());
         let mut number = so_far.attempts;
         let max_attempts = if step.is_cleanup {
             execution.max_attempts.max(CLEANUP_ATTEMPTS)
@@ -178,11 +180,12 @@ impl Run<'_> {
             // If this attempt saved no instrument state, refer to the earlier state in this record. The
             // history may soon drop the round that saved the state, and a blob that no record refers to is
             // deleted.
-            let named = record
-                .state
-                .clone()
-                .or_else(|| state.clone().filter(|_| round > 0 || self.inherited.contains_key(&position)));
+            let named =
+                record.state.clone().or_else(|| state.clone().filter(|_| round > 0 || inherited.is_some()));
             let stored = StepRecord { state: named, ..record.clone() };
+            if self.continuous {
+                Box::pin(self.format_for_failures.prepare(self.journal, &stored)).await;
+            }
             if renews || self.inquiry.plan.only_reads_pushed_rows(step) {
                 // A round that only reads pushed rows is exempt from its start.
                 let _exemption = renews.then(|| self.leases.exempt());

@@ -11,8 +11,9 @@ use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::reading::Observation;
+use inquisitor_net::redact::REDACTED;
 use inquisitor_report::{Audience, cause_in_words};
-use inquisitor_runtime::Session;
+use inquisitor_runtime::{Session, Tape};
 use inquisitor_substrate::batch::Source;
 use inquisitor_values::{Failure, InquiryId};
 
@@ -120,7 +121,10 @@ pub(super) async fn replay(
         round: attempt.round,
         attempt: attempt.attempt,
         started,
-        tape,
+        tape: Tape::playing(tape),
+        // The recorded readings have this text in place of a secret.
+        placeholder: REDACTED,
+        wall: None,
         session,
         tapes_rows: files.is_none(),
         rows: rows.clone(),

@@ -44,7 +44,7 @@ pub use self::built_in::BuiltIn;
 pub use self::entry::{Broken, Installed, Source};
 pub use self::files::{ComponentError, MAX_COMPONENT_BYTES, read_component};
 pub use self::shipped::PluginFiles;
-pub use self::view::View;
+pub use self::view::{VersionChoice, View};
 
 /// The maximum number of plugins that are cached for running inquiries, in addition to the installed plugins.
 /// An evicted plugin is loaded again from its compiled code.

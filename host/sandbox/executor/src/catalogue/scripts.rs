@@ -7,7 +7,7 @@ use inquisitor_manifest::spec::Parameters;
 use inquisitor_manifest::{Diagnostic, Validated};
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
-use inquisitor_runtime::{Plugin, Runtime, Tape};
+use inquisitor_runtime::{Entropy, Plugin, Runtime, Tape};
 use inquisitor_values::{Failure, TenantName};
 use tokio_util::sync::CancellationToken;
 
@@ -75,6 +75,7 @@ async fn open(
         substrate: None,
         state: None,
         seed: None,
+        entropy: Entropy::FromSeed,
         tape: Tape::default(),
         tapes_rows: false,
         cancel: CancellationToken::new(),

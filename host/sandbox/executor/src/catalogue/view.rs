@@ -1,5 +1,6 @@
 //! One tenant's view of the catalogue, in the form that the plan compiler needs.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use inquisitor_manifest::spec::{Destination, Manifest};
@@ -7,7 +8,7 @@ use inquisitor_manifest::{
     ParameterOwner, ParameterProblem, PluginInfo, PluginReference, ResolveError, Selector, resolve_among,
 };
 use inquisitor_sources::s3::Keys;
-use inquisitor_values::TenantName;
+use inquisitor_values::{Digest, TenantName};
 
 use super::entry::{Installed, Source};
 use super::plugins::Plugins;
@@ -27,6 +28,23 @@ use super::plugins::Plugins;
 pub struct View {
     plugins: Arc<Plugins>,
     viewer: Viewer,
+    versions: Arc<VersionChoice>,
+}
+
+/// Steers which version a manifest gets if it names none.
+#[derive(Debug, Default)]
+pub struct VersionChoice {
+    /// These components win over all other versions.
+    pub preferred: BTreeSet<Digest>,
+    /// These components are taken only if the plugin has no other version.
+    pub withdrawn: BTreeSet<Digest>,
+}
+
+impl VersionChoice {
+    /// A higher rank wins.
+    fn rank(&self, plugin: &Installed) -> (bool, bool) {
+        (self.preferred.contains(&plugin.info.digest), !self.withdrawn.contains(&plugin.info.digest))
+    }
 }
 
 /// Whose view this is.
@@ -40,11 +58,17 @@ enum Viewer {
 
 impl View {
     pub(super) fn of_tenant(plugins: Arc<Plugins>, tenant: &TenantName) -> Self {
-        Self { plugins, viewer: Viewer::Tenant(tenant.clone()) }
+        Self { plugins, viewer: Viewer::Tenant(tenant.clone()), versions: Arc::default() }
     }
 
     pub(super) fn of_everything(plugins: Arc<Plugins>) -> Self {
-        Self { plugins, viewer: Viewer::Everybody }
+        Self { plugins, viewer: Viewer::Everybody, versions: Arc::default() }
+    }
+
+    /// Returns the view with this choice among the versions of each plugin.
+    #[must_use]
+    pub fn choosing(self, versions: VersionChoice) -> Self {
+        Self { versions: Arc::new(versions), ..self }
     }
 
     /// Returns the plugins in this view: files first, then uploads in order of digest.
@@ -72,6 +96,13 @@ impl View {
         let is_shipped = found.iter().any(|one| one.source.is_shipped());
         if is_shipped && reference.selector == Selector::Newest {
             found.retain(|one| !matches!(one.source, Source::Uploaded { tenant: None, .. }));
+        }
+        if reference.selector == Selector::Newest {
+            let rivals = found.clone();
+            found.retain(|one| {
+                let mut versions = rivals.iter().filter(|rival| rival.info.name == one.info.name);
+                versions.all(|rival| self.versions.rank(rival) <= self.versions.rank(one))
+            });
         }
         let is_hidden = |one: &Installed| {
             found.iter().any(|other| {

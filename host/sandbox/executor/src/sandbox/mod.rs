@@ -19,9 +19,8 @@ use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 use self::grace::EndingCalls;
 pub use self::grace::LONGEST_ENDING;
 use self::idle::{Idle, IdleSessions, Owner};
-use self::small_first::SmallFirst;
+use self::small_first::{PluginUse, SmallFirst};
 use crate::attempt::Attempt;
-use crate::breaker::PluginUse;
 use crate::crash_guard::CrashGuard;
 use crate::devices::{Devices, Turn, Turns};
 use crate::limits::{attempt_timeout, timed_out};
@@ -200,8 +199,11 @@ impl Sandbox {
         let parameters = prepared.step_parameters.clone();
         let rounds = kept_rounds(attempt);
         let mut open = self.idle.take(&owner(attempt));
-        // A session keeps the limits that it was opened with, so close it if the memory limit has changed.
-        if open.take_if(|idle| idle.memory != memory).is_some() {
+        // A session keeps the limits and the component that it was opened with, so close it if those have changed.
+        if open
+            .take_if(|idle| idle.memory != memory || idle.session.plugin_digest() != plugin.digest())
+            .is_some()
+        {
             tokio::time::sleep(HANDOVER).await;
         }
         let open = open.map(|idle| idle.session);

@@ -6,17 +6,37 @@
 
 use std::num::NonZeroUsize;
 
+use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_runtime::request::{Limits, Report};
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TenantName};
 use lru::LruCache;
 use parking_lot::Mutex;
-
-use crate::breaker::PluginUse;
+use serde_json::Value;
 
 /// The memory limit of the first try, in bytes. Instruments written in Rust use 1 to 2 MiB.
 const MEMORY: u64 = 8 << 20;
 /// The maximum number of plugin and tenant pairs that are remembered as needing more memory.
 const MAX_KNOWN: NonZeroUsize = NonZeroUsize::new(10_000).unwrap();
+
+/// One plugin as used by one tenant.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(super) struct PluginUse {
+    tenant: TenantName,
+    /// The plugin's digest. For a script, the digest of its parameters is appended.
+    digest: String,
+}
+
+impl PluginUse {
+    /// Each script gets its own key, because one script implies nothing about other scripts that the same plugin runs.
+    pub(super) fn new(tenant: &TenantName, instrument: &PlannedInstrument) -> Self {
+        let mut digest = instrument.digest.to_string();
+        if instrument.script_line.is_some() {
+            let parameters = Value::Object(instrument.parameters.clone()).to_string();
+            digest.push_str(&inquisitor_manifest::digest(parameters.as_bytes()));
+        }
+        Self { tenant: tenant.clone(), digest }
+    }
+}
 
 /// Remembers which plugin and tenant pairs need more than the small memory limit.
 pub(super) struct SmallFirst(Mutex<LruCache<PluginUse, ()>>);

@@ -19,7 +19,9 @@ use criterion::{BatchSize, BenchmarkId, Criterion, Throughput};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
-use inquisitor_runtime::{CompilerCommand, Runtime, RuntimeConfig, Tape, compile_child_if_requested};
+use inquisitor_runtime::{
+    CompilerCommand, Entropy, Runtime, RuntimeConfig, Tape, compile_child_if_requested,
+};
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
 };
@@ -122,6 +124,7 @@ fn request(source: Option<Arc<dyn Source>>) -> SessionRequest {
         substrate: source,
         state: None,
         seed: None,
+        entropy: Entropy::FromSeed,
         tape: Tape::default(),
         tapes_rows: false,
         cancel: CancellationToken::new(),

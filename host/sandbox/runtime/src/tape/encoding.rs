@@ -3,10 +3,12 @@
 //! A tape consists of the length of its first part, the first part with all numbers, and the second part with
 //! all texts and bytes.
 
+use std::sync::atomic::{AtomicU32, Ordering};
+
 use wasmtime::component::Resource;
 
 /// A value that a tape can hold.
-pub(crate) trait Taped: Sized {
+pub(crate) trait Taped: Sized + 'static {
     fn write(&self, to: &mut Writer);
 
     /// Reads a value from the tape. Returns `None` if the tape is damaged.
@@ -236,7 +238,9 @@ impl<T: 'static> Taped for Resource<T> {
     fn write(&self, _: &mut Writer) {}
 
     fn read(_: &mut Reader) -> Option<Self> {
-        Some(Self::new_own(0))
+        // Only a witness uses the number, to tell resources apart. They can outlive the tape of one round.
+        static NEXT: AtomicU32 = AtomicU32::new(0);
+        Some(Self::new_own(NEXT.fetch_add(1, Ordering::Relaxed)))
     }
 }
 

@@ -5,6 +5,7 @@
 
 mod encoding;
 
+use std::any::Any;
 use std::sync::Arc;
 
 use inquisitor_values::Failure;
@@ -27,6 +28,7 @@ enum State {
     Playing {
         reader: Reader,
         calls: u64,
+        witness: Option<Arc<dyn Witness>>,
     },
     /// The component diverged from the tape. The text describes where.
     Diverged(String),
@@ -34,18 +36,32 @@ enum State {
     Skipping(Tape),
 }
 
+/// Sees the host calls of a replay.
+pub(crate) trait Witness: Send + Sync {
+    /// `arguments` is the tuple that the component passed, and `answer` is the value from the tape.
+    fn see(&self, call: &str, arguments: &dyn Any, answer: &dyn Any);
+}
+
 /// An entry that the tapes of earlier releases lack. A replay recognizes it by its tag.
 #[derive(Clone, Copy)]
 pub(crate) enum Optional {
     /// The plugin was told that the call is a round.
     Round,
+    /// The plugin got fresh entropy.
+    Entropy,
 }
 
 impl Optional {
     fn name(self) -> &'static str {
         match self {
             Self::Round => "round",
+            Self::Entropy => "entropy",
         }
+    }
+
+    /// Returns whether a replay would take this call for the entry.
+    pub(crate) fn shares_tag_with(self, call: &str) -> bool {
+        tag(self.name()) == tag(call)
     }
 }
 
@@ -59,7 +75,12 @@ impl Tape {
     /// Creates a tape that replays the results recorded in `bytes`, which may be damaged. A step that uses
     /// this tape accesses nothing outside the sandbox.
     pub fn playing(bytes: Vec<u8>) -> Self {
-        Self::of(State::Playing { reader: Reader::new(bytes), calls: 0 })
+        Self::of(State::Playing { reader: Reader::new(bytes), calls: 0, witness: None })
+    }
+
+    /// Like [`Self::playing`], and shows each call to `witness`.
+    pub(crate) fn playing_to(bytes: Vec<u8>, witness: Arc<dyn Witness>) -> Self {
+        Self::of(State::Playing { reader: Reader::new(bytes), calls: 0, witness: Some(witness) })
     }
 
     /// Returns the tape to use for calls that the host can answer live, even in a replay. In a replay, the
@@ -98,18 +119,23 @@ impl Tape {
     }
 
     /// Returns the next recorded result in a replay. Returns `None` if the host must answer the call itself.
-    pub(crate) fn play<T: Taped>(&self, call: &str) -> Option<Result<T, Ended>> {
+    pub(crate) fn play<T: Taped>(&self, call: &str, arguments: &dyn Any) -> Option<Result<T, Ended>> {
         let mut state = self.0.as_ref()?.lock();
         if let State::Skipping(tape) = &*state {
-            return tape.play(call).filter(Result::is_err);
+            return tape.play(call, arguments).filter(Result::is_err);
         }
-        if let State::Playing { reader, calls } = &mut *state {
+        if let State::Playing { reader, calls, witness } = &mut *state {
             *calls += 1;
             let problem = match u8::read(reader) {
                 None => "the recording has ended",
                 Some(found) if found != tag(call) => "the recording has another call",
                 Some(_) => match T::read(reader) {
-                    Some(answer) => return Some(Ok(answer)),
+                    Some(answer) => {
+                        if let Some(witness) = witness {
+                            witness.see(call, arguments, &answer);
+                        }
+                        return Some(Ok(answer));
+                    }
                     None => "the recorded answer is damaged",
                 },
             };
@@ -138,7 +164,7 @@ impl Tape {
 
     /// Returns the next recorded answer in a replay. Otherwise calls `live`, and records its answer.
     pub(crate) fn answer<T: Taped>(&self, call: &str, live: impl FnOnce() -> T) -> Result<T, Ended> {
-        self.play(call).unwrap_or_else(|| {
+        self.play(call, &()).unwrap_or_else(|| {
             let answer = live();
             self.record(call, &answer);
             Ok(answer)

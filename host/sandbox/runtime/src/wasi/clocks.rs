@@ -18,7 +18,7 @@ const SECOND: i64 = 1_000_000_000;
 impl wall_clock::Host for Guest {
     fn now(&mut self) -> wasmtime::Result<wall_clock::Datetime> {
         // Clamp a time before 1970 to the epoch, because the WASI type is unsigned.
-        let now = Timestamp::now().as_nanos().max(0);
+        let now = (Timestamp::now() - self.calendar_lag).as_nanos().max(0);
         Ok(wall_clock::Datetime {
             seconds: (now / SECOND).unsigned_abs(),
             nanoseconds: u32::try_from(now % SECOND).unwrap_or_default(),

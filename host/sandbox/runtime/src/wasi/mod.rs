@@ -18,6 +18,7 @@ use wasmtime_wasi::{WasiCtxView, WasiView};
 use wasmtime_wasi_http::{WasiHttpCtxView, WasiHttpView};
 
 pub(crate) use self::link::link;
+pub(crate) use self::sockets::address_of;
 use crate::guest::Guest;
 use crate::version::serves;
 

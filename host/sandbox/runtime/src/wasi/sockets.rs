@@ -118,7 +118,7 @@ impl ip_name_lookup::HostResolveAddressStream for Guest {
     }
 }
 
-fn address_of(address: &IpAddress) -> std::net::IpAddr {
+pub(crate) fn address_of(address: &IpAddress) -> std::net::IpAddr {
     match *address {
         IpAddress::Ipv4((a, b, c, d)) => std::net::Ipv4Addr::new(a, b, c, d).into(),
         IpAddress::Ipv6((a, b, c, d, e, f, g, h)) => std::net::Ipv6Addr::new(a, b, c, d, e, f, g, h).into(),

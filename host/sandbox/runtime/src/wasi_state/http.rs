@@ -77,8 +77,6 @@ async fn tapped(
     request: Request<WasiBody>,
     timeouts: Timeouts,
 ) -> Result<Response<WasiBody>, Error> {
-    const OF_TRANSPORT: [&str; 6] =
-        ["connection", "content-length", "date", "keep-alive", "server", "transfer-encoding"];
     let (mut head, body) = request.into_parts();
     let body = body.collect().await?.to_bytes();
     let mut exchange = Exchange {
@@ -110,9 +108,9 @@ async fn tapped(
             };
             let response = whole.await;
             if let Ok(response) = &response {
-                let kept =
-                    response.headers().iter().filter(|(name, _)| !OF_TRANSPORT.contains(&name.as_str()));
-                exchange.headers = kept
+                exchange.headers = response
+                    .headers()
+                    .iter()
                     .map(|(name, value)| (name.to_string(), String::from_utf8_lossy(value.as_bytes()).into()))
                     .collect();
                 (exchange.status, exchange.receive) =

@@ -37,7 +37,7 @@ impl context::Host for Guest {
         let end = self.meter.deadline;
         let deadline = self.tape.answer("current", || {
             let left = end.saturating_duration_since(Instant::now());
-            (Timestamp::now() + left.into()).as_nanos()
+            (Timestamp::now() - self.calendar_lag + left.into()).as_nanos()
         })?;
         Ok(context::Facts {
             inquiry: self.facts.inquiry.to_string(),

@@ -2,7 +2,7 @@
 //! its own beside this one, with the same few entry points: [`link`], [`provides`], [`missing_exports`] and [`Pre`].
 
 #[allow(missing_docs, unreachable_pub)]
-mod bindings;
+pub(crate) mod bindings;
 mod convert;
 mod imports;
 mod large;

@@ -94,15 +94,7 @@ impl substrate::HostRows for Guest {
             let message = format!("a selection has at most {MAX_SELECTED} columns and conditions");
             return Ok(Err(SubstrateError::LimitExceeded(message)));
         }
-        let selection = Selection {
-            columns: selection.columns,
-            where_equal: selection
-                .where_equal
-                .into_iter()
-                .map(|(name, value)| (name, scalar(value)))
-                .collect(),
-            from_row: selection.from_row,
-        };
+        let selection = Selection::from(selection);
         let may_block = source.may_block();
         let source: Arc<dyn Source> = source;
         match off_thread(may_block, move || source.open(&selection)).await? {
@@ -154,6 +146,20 @@ impl substrate::HostRows for Guest {
     fn drop(&mut self, reader: Resource<Reader>) -> wasmtime::Result<()> {
         self.table.delete(reader)?;
         Ok(())
+    }
+}
+
+impl From<substrate::Selection> for Selection {
+    fn from(selection: substrate::Selection) -> Self {
+        Self {
+            columns: selection.columns,
+            where_equal: selection
+                .where_equal
+                .into_iter()
+                .map(|(name, value)| (name, scalar(value)))
+                .collect(),
+            from_row: selection.from_row,
+        }
     }
 }
 

@@ -380,3 +380,14 @@ async fn a_listener_hears_no_more_than_the_limit() {
     let heard = recorder.lines.lock().unwrap().len();
     assert!((1..=1000 / 64).contains(&heard), "{heard}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_log_of_a_timeout_names_the_function_that_computed_or_waited() {
+    for behaviour in ["endless-loop", "sleep"] {
+        let request = limited(|limits| limits.wall = Duration::from_secs(2));
+        let report = misbehave(request, json!({ "behaviour": behaviour, "count": 600_000 })).await;
+        assert_eq!(report.result, Err(Failure::WallLimit { limit_ms: 2000 }));
+        let line = &report.logs.last().unwrap().message;
+        assert!(line.starts_with("stopped in ") && line.contains("observe"), "{line}");
+    }
+}

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};
-use inquisitor_runtime::{Purpose, Tape};
+use inquisitor_runtime::{Entropy, Purpose, Tape};
 use inquisitor_values::Failure;
 use serde_json::{Value, json};
 
@@ -117,4 +117,24 @@ async fn a_round_is_replayed_with_its_mark_only_if_it_ran_with_it() {
         assert_eq!(live.is_ok(), completes, "{live:?}");
         assert_eq!(run_without_rows(Purpose::Round, Tape::playing(tape.take().unwrap())).await, live);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn entropy_is_fresh_and_is_replayed_unless_it_protects_a_secret() {
+    let step = json!({"behaviour": "random"});
+    for (entropy, is_replayed) in [(Entropy::Fresh, true), (Entropy::Unrecorded, false)] {
+        let (first, tape) = recorded(SessionRequest { entropy, ..request() }, &step).await;
+        let (second, other_tape) = recorded(SessionRequest { entropy, ..request() }, &step).await;
+        assert_ne!(first.result, second.result);
+        assert_eq!(tape != other_tape, is_replayed);
+        let replayed =
+            misbehave(SessionRequest { entropy, ..replay(tape) }, step.clone()).await.result.unwrap();
+        assert_eq!(Ok(replayed) == first.result, is_replayed);
+    }
+    // Earlier releases took the bytes of every call from the seed.
+    let (earlier, tape) = recorded(request(), &step).await;
+    assert_eq!(
+        misbehave(SessionRequest { entropy: Entropy::Fresh, ..replay(tape) }, step).await.result,
+        earlier.result
+    );
 }

@@ -150,7 +150,7 @@ pub async fn report(app: &App, principal: &Principal, validation: Validation) ->
 }
 
 /// The error for a manifest with mistakes.
-fn invalid(diagnostics: &Diagnostics) -> AppError {
+pub(super) fn invalid(diagnostics: &Diagnostics) -> AppError {
     let first = diagnostics.iter().find(|one| one.severity == Severity::Error);
     let place = |one: &Diagnostic| format!("line {}: {}", one.line, one.message);
     let detail = match (diagnostics.errors(), first) {

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_conductor::SummaryStage;
+use inquisitor_engine::plugin_state::lost_states;
 use inquisitor_journal::lineage::{Succession, Takeover};
-use inquisitor_journal::{AttemptStore as _, JournalError};
+use inquisitor_journal::{AttemptStore as _, JournalError, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_values::{DataFormat, InquiryId, WatchId};
@@ -56,7 +57,13 @@ pub(super) async fn succession(
             running
         }
     };
-    Ok(Some(Succession::Takeover(changes_since(app, predecessor, plan).await?)))
+    let mut takeover = changes_since(app, predecessor, plan).await?;
+    if let Some(before) = app.conductor.definition(&takeover.predecessor).await? {
+        for (id, why) in lost_states(app.conductor.as_ref(), &before, plan).await? {
+            takeover.changes.push(format!("instruments.{id}.state: dropped, because {why}"));
+        }
+    }
+    Ok(Some(Succession::Takeover(takeover)))
 }
 
 async fn changes_since(app: &App, predecessor: InquiryId, plan: &Plan) -> Result<Takeover> {

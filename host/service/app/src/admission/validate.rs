@@ -1,6 +1,6 @@
 //! Turns the text of a manifest into a plan, or into a list of its mistakes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,14 +9,16 @@ use futures::future::BoxFuture;
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{Principal, find_tenant, signers};
 use inquisitor_api_types::inquiries::BroughtFile;
+use inquisitor_executor::catalogue::VersionChoice;
 use inquisitor_folder::confine::readable_files;
 use inquisitor_manifest::spec::Calibration;
 use inquisitor_manifest::{Code, Validated, parse_bytes, validate_parsed};
-use inquisitor_values::TenantName;
+use inquisitor_values::{Digest, TenantName};
 
 use super::files::SentFiles;
 use super::inputs::Inputs;
 use crate::plugins::LOAD_TIMEOUT;
+use crate::queries::plugins::withdrawn;
 use crate::state::{App, off_thread};
 
 /// Manifests above this size in bytes are compiled on a thread that may block. Compiling a manifest of this
@@ -39,6 +41,8 @@ pub struct Draft {
     /// The calibrations that an earlier inquiry of this manifest read from certificates, by path. They stand in
     /// for those files, which the host does not keep.
     pub certificates: BTreeMap<String, Calibration>,
+    /// The components that an instrument gets if it names no version, in place of the newest.
+    pub preferred: BTreeSet<Digest>,
 }
 
 impl Draft {
@@ -50,6 +54,7 @@ impl Draft {
             files: SentFiles::default(),
             inputs: Inputs::default(),
             certificates: BTreeMap::new(),
+            preferred: BTreeSet::new(),
         }
     }
 }
@@ -165,7 +170,9 @@ fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(TenantNam
         Some(known) => Ok(known.clone()),
         None => draft.files.certificate(path, app.config.base_dir(), allowed),
     });
-    let mut validated = validate_parsed(parsed, &app.plugins.loaded()?.visible_to(&name));
+    let versions =
+        VersionChoice { preferred: draft.preferred.clone(), withdrawn: withdrawn(app, Some(&name))? };
+    let mut validated = validate_parsed(parsed, &app.plugins.loaded()?.visible_to(&name).choosing(versions));
     validated.plan.iter_mut().for_each(|plan| signers::name_in(plan, &registry, tenant));
     Ok((name, validated))
 }

@@ -13,12 +13,16 @@ use tokio_util::task::TaskTracker;
 
 use super::plugins::{follow_uploads, lacks_plugins, load_missing, load_plugins, sync_plugins};
 use super::{addresses, declared, expiry, leadership, readiness, retention};
+use crate::admission::plugins::rollout::trial;
 use crate::quota;
 use crate::start::StartError;
 use crate::state::App;
 
 /// How often unused blobs are deleted. Each sweep writes the state to its file.
 const SWEEP_EVERY: Duration = Duration::from_secs(300);
+
+/// How often the leader looks at the watches that a rollout has moved.
+const TRIALS_EVERY: Duration = Duration::from_secs(2);
 
 /// The part of the shutdown timeout that is reserved for closing the ledger and the stores.
 pub const CLOSING: Duration = Duration::from_secs(2);
@@ -75,6 +79,7 @@ impl Duties {
             app.readiness.serving();
             // Start this after `serving`, because manifests cannot be validated before then.
             self.spawn(declared::follow(app.clone()));
+            self.spawn(every(TRIALS_EVERY, app.clone(), async |app| trial::settle_all(app).await));
             self.spawn(readiness::follow(app.clone()));
             Ok(())
         })

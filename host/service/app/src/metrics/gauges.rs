@@ -106,7 +106,7 @@ impl Gauges {
                 .gauge("inquisitor_instrument_calls_in_flight", "Calls of instruments that run here now.")?,
             open_breakers: add.gauge(
                 "inquisitor_breakers_open",
-                "Plugins that are left alone for a while because they failed too often in a row, each for one tenant.",
+                "Instruments that are left alone for a while because they failed too often in a row.",
             )?,
             leased: add.gauge(
                 "inquisitor_leased_steps_running",

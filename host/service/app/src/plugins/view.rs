@@ -37,6 +37,7 @@ pub fn describe(installed: &Installed, registry: &Registry, sees: Option<&Tenant
             .map(|pulled| signers::known(registry, sees.or(tenant.as_ref()), pulled))
             .unwrap_or_default(),
         outdated: Vec::new(),
+        withdrawn: false,
         name: description.name.clone(),
         version: description.version.clone(),
         digest: installed.plugin.digest().to_owned(),

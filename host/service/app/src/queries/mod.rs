@@ -6,11 +6,13 @@
 pub mod alarms;
 pub mod board;
 pub mod bundle;
+pub mod captures;
 pub mod chart;
 pub mod consistency;
 pub mod daily_check;
 pub mod entry;
 pub mod events;
+pub mod failures;
 pub mod history;
 pub mod inquiries;
 pub mod keys;

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use inquisitor_access::error::Result;
 use inquisitor_access::gate::{Action, Principal};
-use inquisitor_api_types::plugins::{Outdated, Plugin};
+use inquisitor_api_types::plugins::Plugin;
+use inquisitor_api_types::rollouts::Outdated;
 use inquisitor_conductor::{Summary, SummaryStage};
 use inquisitor_manifest::plan::{Action as StepAction, Plan};
 use inquisitor_values::{TenantName, TimeSpan};
@@ -44,6 +45,14 @@ impl PluginUse {
     /// The number of running inquiries that use the plugin.
     pub fn running(&self) -> usize {
         self.inquiries.iter().filter(|inquiry| inquiry.stage == SummaryStage::Running).count()
+    }
+
+    /// Returns the percentage of the latest calls that failed, rounded up. Returns `None` if none has failed.
+    pub fn failed_percent(&self) -> Option<usize> {
+        let count = |outcome| self.outcomes.get(outcome).copied().unwrap_or(0);
+        let calls = self.outcomes.values().sum::<usize>() - count("skipped") - count("cancelled");
+        let failed = calls - count("completed");
+        if failed > 0 { Some((100 * failed).div_ceil(calls)) } else { None }
     }
 
     /// Returns the given percentile of the call durations.
@@ -100,9 +109,21 @@ fn steps_by_plugin(Plan { instruments, steps, .. }: Plan) -> BTreeMap<String, Ve
     by_plugin
 }
 
-/// Returns the continuous inquiries that run an older version of the plugin and could use this version. The
-/// list is empty for a key that may not read inquiries.
-pub async fn outdated(app: &App, principal: &Principal, plugin: &Plugin) -> Result<Vec<Outdated>> {
+/// Returns whether the first version is older than the second.
+pub fn is_older(version: &str, other: &str) -> bool {
+    Version::parse(version).ok() < Version::parse(other).ok()
+}
+
+/// A running watch that uses some version of a plugin.
+pub(crate) struct User {
+    pub(crate) tenant: TenantName,
+    /// `None` if all of its instruments have the version that was asked about.
+    pub(crate) outdated: Option<Outdated>,
+}
+
+/// Returns the watches that use any version of the plugin and could use this one. The list is empty for a key that
+/// may not read inquiries.
+pub(crate) async fn users(app: &App, principal: &Principal, plugin: &Plugin) -> Result<Vec<User>> {
     let mut found = Vec::new();
     if !principal.may(Action::InquiryRead) {
         return Ok(found);
@@ -110,19 +131,25 @@ pub async fn outdated(app: &App, principal: &Principal, plugin: &Plugin) -> Resu
     let owner = plugin.tenant.as_deref().map(TenantName::from);
     let mut running = watches::running(app, principal.sees().or(owner.as_ref())).await?;
     running.retain(|watch| principal.has_watch(&watch.manifest_id));
-    for Summary { id, name, .. } in running {
-        let mut used = from_plan(app, &id, |plan| plan.instruments).await?.unwrap_or_default().into_values();
-        let older = used.find(|one| {
-            one.plugin == plugin.name
-                && Version::parse(&one.version).ok() < Version::parse(&plugin.version).ok()
-        });
-        found.extend(older.map(|one| Outdated {
+    for Summary { id, name, tenant, .. } in running {
+        let mut used = from_plan(app, &id, |plan| plan.instruments).await?.unwrap_or_default();
+        used.retain(|_, one| one.plugin == plugin.name);
+        if used.is_empty() {
+            continue;
+        }
+        let other = used.into_values().find(|one| one.version != plugin.version);
+        let outdated = other.map(|one| Outdated {
             inquiry: id.to_string(),
             name,
             version: one.version,
-            successor: None,
-            error: None,
-        }));
+            ..Outdated::default()
+        });
+        found.push(User { tenant, outdated });
     }
     Ok(found)
+}
+
+/// Returns the watches that a rollout of this version would move.
+pub async fn on_other_versions(app: &App, principal: &Principal, plugin: &Plugin) -> Result<Vec<Outdated>> {
+    Ok(users(app, principal, plugin).await?.into_iter().filter_map(|user| user.outdated).collect())
 }

@@ -1,5 +1,6 @@
 //! Lists the plugins that a principal sees, and finds one by name or digest.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use futures::future::BoxFuture;
@@ -15,6 +16,7 @@ use inquisitor_values::{Digest, TenantName};
 
 use super::{page, plugin_use};
 use crate::plugins::{LOAD_TIMEOUT, describe};
+use crate::saved::WithdrawnVersion;
 use crate::state::{App, off_thread};
 
 /// A page of plugins, sorted by name, version and digest.
@@ -206,7 +208,7 @@ fn read_unchanged(path: &Path, digest: &str) -> Result<Vec<u8>, String> {
     Ok(bytes)
 }
 
-/// Describes a plugin that the principal has just installed, with the running inquiries that use another version.
+/// Describes a plugin that the principal has just installed, with the running inquiries that use an older version.
 pub fn newly_installed<'a>(
     app: &'a App,
     principal: &'a Principal,
@@ -216,8 +218,19 @@ pub fn newly_installed<'a>(
         let registry = app.conductor.registry();
         let sees = principal.tenant.clone();
         let plugin = off_thread(move || describe(&installed, &registry, sees.as_ref())).await?;
-        Ok(Plugin { outdated: plugin_use::outdated(app, principal, &plugin).await?, ..plugin })
+        let mut outdated = plugin_use::on_other_versions(app, principal, &plugin).await?;
+        outdated.retain(|one| plugin_use::is_older(&one.version, &plugin.version));
+        let owner = plugin.tenant.as_deref().map(TenantName::from);
+        let withdrawn =
+            withdrawn(app, principal.sees().or(owner.as_ref()))?.contains(&Digest::from_hex(&plugin.digest));
+        Ok(Plugin { outdated, withdrawn, ..plugin })
     })
+}
+
+/// Returns the components that a rollout has withdrawn for this tenant, or for any tenant.
+pub fn withdrawn(app: &App, tenant: Option<&TenantName>) -> Result<BTreeSet<Digest>> {
+    let saved = app.conductor.all_saved::<WithdrawnVersion>(tenant)?;
+    Ok(saved.into_iter().map(|version| Digest::from_hex(version.name)).collect())
 }
 
 /// Returns whether a bundle's plugin may run on this host. Verifying a bundle must not let the caller run

@@ -3,21 +3,24 @@
 pub(super) mod upload;
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use askama::Template;
 use axum::response::Response;
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::inquiries::InquirySummary;
-use inquisitor_api_types::plugins::{Outdated, Plugin, PluginDetails};
+use inquisitor_api_types::plugins::{Plugin, PluginDetails};
+use inquisitor_api_types::rollouts::{Rollout, RolloutQuery};
 use inquisitor_app::admission::plugins::rollout;
+use inquisitor_app::queries::captures::{self, ShownFailure};
 use inquisitor_app::queries::plugin_use::{self, LATEST, PluginUse};
 use inquisitor_app::queries::{inquiries, plugins};
 use inquisitor_conductor::SummaryStage;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Path;
 use inquisitor_server::problem::Result;
+use inquisitor_values::Digest;
 use semver::Version;
 
 use crate::badge::Badge;
@@ -53,7 +56,10 @@ struct One {
     versions: Vec<Plugin>,
     uses: Uses,
     is_new: bool,
-    outdated: Vec<Outdated>,
+    rollout: Rollout,
+    may_move: bool,
+    failures: Arc<Vec<ShownFailure>>,
+    withdrawn: BTreeSet<Digest>,
 }
 
 pub(super) async fn list(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
@@ -72,10 +78,18 @@ pub(super) async fn one(
     form: Form,
 ) -> Result<Response> {
     let details = plugins::details(&app, &principal, &reference, None).await?;
-    let outdated = match form.is_sent {
-        true => rollout::run(&app, &principal, &details.plugin).await?,
-        false => plugin_use::outdated(&app, &principal, &details.plugin).await?,
+    let options = RolloutQuery { dry_run: form.all("dry_run").next().is_some(), ..RolloutQuery::default() };
+    let may_move = principal.may(Action::InquirySubmit) && (!form.is_sent || options.dry_run);
+    let rollout = if form.is_sent {
+        rollout::run(&app, &principal, &details.plugin, options).await?
+    } else {
+        Rollout {
+            items: plugin_use::on_other_versions(&app, &principal, &details.plugin).await?,
+            ..Rollout::default()
+        }
     };
+    let failures = captures::of_plugin(&app, &principal, &details.plugin.digest).await?;
+    let withdrawn = plugins::withdrawn(&app, principal.sees())?;
     let (mut versions, _) = plugins::all(&app, &principal).await?;
     versions.retain(|one| one.name == details.plugin.name);
     sort(&mut versions);
@@ -86,7 +100,10 @@ pub(super) async fn one(
         details,
         versions,
         uses,
-        outdated,
+        rollout,
+        may_move,
+        failures,
+        withdrawn,
         is_new: form.all("installed").next().is_some(),
     })
 }
@@ -115,6 +132,10 @@ fn percentile(used: &PluginUse, percent: usize) -> String {
 }
 
 impl One {
+    fn is_withdrawn(&self, plugin: &Plugin) -> bool {
+        self.withdrawn.contains(&Digest::from_hex(&plugin.digest))
+    }
+
     /// The parameters of the instrument and those of a step, each with its heading.
     fn parameters(&self) -> [(&'static str, Vec<Parameter>); 2] {
         [

@@ -14,6 +14,7 @@ mod consistency;
 pub mod download;
 mod events;
 pub mod extract;
+mod failures;
 mod imports;
 mod inquiries;
 mod json;
@@ -91,6 +92,7 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
         .merge(pauses::routes())
         .merge(receivers::routes())
         .merge(imports::routes())
+        .merge(failures::routes())
         .merge(periods::routes())
         .merge(signatures::routes())
         .merge(events::routes())

@@ -210,16 +210,8 @@ pub(super) fn install_plugin(
             return already_done();
         }
     }
-    for tenant in &seen {
-        if let Some(digest) = rows.get(Table::Versions, &version_key(*tenant, plugin))?
-            && digest != plugin.digest.as_bytes()
-        {
-            return refused(Refusal::VersionTaken {
-                name: plugin.name.clone(),
-                version: plugin.version.clone(),
-                digest: Digest::from_hex(String::from_utf8_lossy(&digest)),
-            });
-        }
+    if let Some(refusal) = version_taken(rows, plugin, None)? {
+        return refused(refusal);
     }
     if rows.count(Table::Plugins)? >= MAX_PLUGINS as u64 {
         return refused(Refusal::TooMany { what: "uploaded plugins".into(), limit: MAX_PLUGINS });
@@ -228,6 +220,45 @@ pub(super) fn install_plugin(
     rows.put_row(Table::Plugins, &key, &PluginRow { plugin: plugin.clone(), pulled })?;
     rows.put(Table::Versions, &version_key(tenant, plugin), plugin.digest.as_bytes())?;
     done()
+}
+
+pub(super) fn replace_plugin(
+    rows: &mut RowWriter,
+    replaced: &Digest,
+    plugin: &PluginRecord,
+    pulled: Option<Pulled>,
+) -> Result<Effect> {
+    // Nothing else can refuse the new plugin once the old one has made room.
+    if let Some(refusal) = version_taken(rows, plugin, Some(replaced))? {
+        return refused(refusal);
+    }
+    let removal = remove_plugin(rows, replaced, plugin.tenant.as_ref())?;
+    if removal.changed {
+        install_plugin(rows, plugin, pulled)?;
+    }
+    Ok(removal)
+}
+
+/// Refuses a plugin if its owner sees another component with its name and version, apart from its own `replaced` one.
+fn version_taken(
+    rows: &impl ReadRows,
+    plugin: &PluginRecord,
+    replaced: Option<&Digest>,
+) -> Result<Option<Refusal>> {
+    let owner = plugin.tenant.as_ref();
+    for tenant in [owner, None] {
+        let Some(digest) = rows.get(Table::Versions, &version_key(tenant, plugin))? else { continue };
+        let digest = Digest::from_hex(String::from_utf8_lossy(&digest));
+        let is_replaced = tenant == owner && replaced == Some(&digest);
+        if digest != plugin.digest && !is_replaced {
+            return Ok(Some(Refusal::VersionTaken {
+                name: plugin.name.clone(),
+                version: plugin.version.clone(),
+                digest,
+            }));
+        }
+    }
+    Ok(None)
 }
 
 fn version_key(tenant: Option<&TenantName>, plugin: &PluginRecord) -> Vec<u8> {

@@ -20,7 +20,7 @@ pub(super) fn remove(rows: &mut RowWriter, inquiry: &InquiryId, rule: &str, at: 
         return refused(Refusal::NotEnded { inquiry: inquiry.to_owned() });
     }
     let id = inquiry.as_bytes();
-    for table in [Table::Steps, Table::Records] {
+    for table in [Table::Steps, Table::Records, Table::KeptRounds] {
         rows.delete_starting_with(table, &inquiry_prefix(inquiry))?;
     }
     gathered::remove(rows, inquiry)?;
@@ -59,6 +59,7 @@ pub(super) fn remove_readings(
         return already_done();
     }
     rows.delete_starting_with(Table::Records, &inquiry_prefix(inquiry))?;
+    rows.delete_starting_with(Table::KeptRounds, &inquiry_prefix(inquiry))?;
     gathered::remove(rows, inquiry)?;
     lineages::remove_readings(rows, inquiry)?;
     let removed = Removed { tenant: row.tenant, rule: rule.to_owned(), at };

@@ -5,6 +5,7 @@ use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 
 use super::effect::{Effect, already_done, no_such_inquiry, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
+use super::kept_rounds::{self, FinalRecord};
 use super::pushed;
 use crate::command::change::Change;
 use crate::command::entry::Note;
@@ -13,7 +14,7 @@ use crate::error::{ConductorError, Result};
 use crate::raft::TRACKS_UNREAD_ROWS;
 use crate::state::head::read_format;
 use crate::state::keys::{prefix_end, record_key, round_key, step_key};
-use crate::state::record::{InquiryRow, InquiryStage, RecordRow, StepRow};
+use crate::state::record::{InquiryRow, InquiryStage, KeptAttempt, RecordRow, StepRow};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 use crate::storage::encoding::encode;
@@ -148,6 +149,10 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
         let is_rejected =
             !["unavailable", "wall-limit", "host", "cancelled", "skipped"].contains(&facts.outcome.as_str());
         pushed::not_read(rows, inquiry, step, is_rejected)?;
+    }
+    if has_rounds(&row, step) && read_format(rows)? >= DataFormat::V11 {
+        let attempt = KeptAttempt { key, row: record };
+        kept_rounds::note(rows, FinalRecord { inquiry, step, round, outcome: &facts.outcome, attempt })?;
     }
     leased.final_attempt = Some(attempt);
     leased.kept += 1;

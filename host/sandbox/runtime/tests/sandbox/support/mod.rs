@@ -12,7 +12,9 @@ use inquisitor_model::call::LogLine;
 use inquisitor_model::reading::{Observation, Value};
 use inquisitor_net::Grants;
 use inquisitor_runtime::request::{Facts, Limits, Listener, Report, SessionRequest};
-use inquisitor_runtime::{CompilerCommand, Plugin, Runtime, RuntimeConfig, Tape, compile_child_if_requested};
+use inquisitor_runtime::{
+    CompilerCommand, Entropy, Plugin, Runtime, RuntimeConfig, Tape, compile_child_if_requested,
+};
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
 };
@@ -127,6 +129,7 @@ pub(crate) fn request() -> SessionRequest {
         substrate: None,
         state: None,
         seed: None,
+        entropy: Entropy::FromSeed,
         tape: Tape::default(),
         tapes_rows: false,
         cancel: CancellationToken::new(),

@@ -11,7 +11,7 @@ use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{Action, Permit, Principal, signers};
 use inquisitor_access::obstacle::Obstacles;
 use inquisitor_executor::catalogue::{Installed, Source};
-use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _, Refusal};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Refusal};
 use inquisitor_policy::{PluginRecord, Pulled};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::shares::Share;
@@ -44,8 +44,8 @@ pub struct Installation {
     pub tenant: Option<TenantName>,
     by: String,
     permit: Permit,
-    /// The permit to replace an installed plugin that has the same owner, name and version as this component.
-    replace: Option<Permit>,
+    /// Whether to replace an installed plugin that has the same owner, name and version as this component.
+    replace: bool,
     /// The upload slot, which is held until the installation ends.
     slot: Share,
 }
@@ -69,10 +69,9 @@ impl Installation {
     ) -> Result<Self, E> {
         let tenant = scope(app, principal, tenant)?;
         let permit = app.gate.permit(principal, Action::PluginUpload, "", tenant.as_ref()).await?;
-        let replace = match replace {
-            true => Some(app.gate.permit(principal, Action::PluginRemove, "", tenant.as_ref()).await?),
-            false => None,
-        };
+        if replace {
+            drop(app.gate.permit(principal, Action::PluginRemove, "", tenant.as_ref()).await?);
+        }
         if let Some(tenant) = &tenant {
             // The component's size is not known yet, so pass 0 bytes. The call then only refuses a tenant
             // that has already reached its quota.
@@ -138,7 +137,7 @@ impl Installation {
         let bytes = spawn_blocking(move || std::fs::read(file.path())).await;
         let bytes =
             bytes.map_err(|error| AppError::internal(&error))?.map_err(|error| AppError::internal(&error))?;
-        if replace.is_none()
+        if !replace
             && let Some(named) = label::read(&bytes)
             && let Some(old) = namesake(&app, tenant.as_ref(), named).filter(|old| old.digest != *digest)
         {
@@ -183,22 +182,15 @@ impl Installation {
             pulled: received.pulled,
         };
         app.conductor.put_blob(bytes).await?;
-        let replaced = match replace {
-            Some(permit) => remove_namesake(&app, permit, &record).await?,
-            None => None,
-        };
-        let command = Command::InstallPlugin { plugin: Box::new(record.clone()), at: now };
-        let applied = match (app.gate.commit(permit, command).await, replaced) {
-            (Err(refused), Some(old)) => {
-                // The new plugin was refused after the old one was removed. Reinstall the old plugin, so that
-                // the host is not left with neither.
-                let again = Command::InstallPlugin { plugin: Box::new(old), at: now };
-                if let Err(error) = app.conductor.propose(again).await {
-                    tracing::error!(%error, plugin = record.name, "a plugin was removed, and neither it nor its successor is there");
-                }
-                return Err(refused);
+        let new = Box::new(record.clone());
+        let applied = match namesake(&app, tenant.as_ref(), (&record.name, &record.version)) {
+            Some(old) if replace => {
+                let command = Command::ReplacePlugin { replaced: old.digest.clone(), plugin: new, at: now };
+                let applied = app.gate.commit(permit, command).await?;
+                app.plugins.catalogue.remove_uploaded(&old.digest, tenant.as_ref());
+                applied
             }
-            (applied, _) => applied?,
+            _ => app.gate.commit(permit, Command::InstallPlugin { plugin: new, at: now }).await?,
         };
         app.plugins.catalogue.add_uploaded(plugin, &record);
         drop(slot);
@@ -235,35 +227,12 @@ fn joined(mut new: Pulled, before: Option<Pulled>) -> Pulled {
     new
 }
 
-/// Removes the uploaded plugin with the same owner, name and version as `new`, and returns its record.
-///
-/// # Errors
-/// Fails if an unfinished inquiry uses that plugin.
-async fn remove_namesake(app: &App, permit: Permit, new: &PluginRecord) -> Result<Option<PluginRecord>> {
-    match namesake(app, new.tenant.as_ref(), (&new.name, &new.version)) {
-        Some(old) => uninstall(app, permit, &old).await.map(|()| Some(old)),
-        None => Ok(None),
-    }
-}
-
 fn namesake(app: &App, tenant: Option<&TenantName>, (name, version): (&str, &str)) -> Option<PluginRecord> {
     app.conductor
         .registry()
         .plugins()
         .find(|old| old.tenant.as_ref() == tenant && old.name == name && old.version == version)
         .cloned()
-}
-
-/// Removes an uploaded plugin.
-///
-/// # Errors
-/// Fails if an unfinished inquiry uses the plugin.
-pub(crate) async fn uninstall(app: &App, permit: Permit, plugin: &PluginRecord) -> Result<()> {
-    let digest = plugin.digest.clone();
-    let tenant = plugin.tenant.clone();
-    app.gate.commit(permit, Command::RemovePlugin { digest, tenant, at: Timestamp::now() }).await?;
-    app.plugins.catalogue.remove_uploaded(&plugin.digest, plugin.tenant.as_ref());
-    Ok(())
 }
 
 /// Returns the installed plugin with this digest, if it belongs to the tenant or ships with the host.

@@ -2,10 +2,11 @@
 
 use futures::future::BoxFuture;
 use inquisitor_access::error::{AppError, Result, shortened};
-use inquisitor_access::gate::{Action, Principal};
+use inquisitor_access::gate::{Action, Permit, Principal};
+use inquisitor_journal::Command;
 use inquisitor_policy::PluginRecord;
+use inquisitor_values::Timestamp;
 
-use super::install::uninstall;
 use crate::queries::plugins::{digest_of, find, scope};
 use crate::state::App;
 
@@ -63,6 +64,18 @@ pub fn by_reference<'a>(
         uninstall(app, permit, record).await?;
         Ok(())
     })
+}
+
+/// Removes an uploaded plugin.
+///
+/// # Errors
+/// Fails if an unfinished inquiry uses the plugin.
+async fn uninstall(app: &App, permit: Permit, plugin: &PluginRecord) -> Result<()> {
+    let digest = plugin.digest.clone();
+    let tenant = plugin.tenant.clone();
+    app.gate.commit(permit, Command::RemovePlugin { digest, tenant, at: Timestamp::now() }).await?;
+    app.plugins.catalogue.remove_uploaded(&plugin.digest, plugin.tenant.as_ref());
+    Ok(())
 }
 
 fn is_meant(record: &PluginRecord, reference: &str) -> bool {

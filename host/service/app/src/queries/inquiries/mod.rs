@@ -12,10 +12,8 @@ use inquisitor_api_types::inquiries::{
 };
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::time::Rfc3339;
-use inquisitor_conductor::{
-    Attempted, InquiryFilter, InquiryState, Removed, StoredFinding, Summary, SummaryStage,
-};
-use inquisitor_journal::{Attached, AttemptStore as _, LineageStore as _};
+use inquisitor_conductor::{InquiryFilter, InquiryState, Removed, StoredFinding, Summary, SummaryStage};
+use inquisitor_journal::{Attached, AttemptStore as _, Attempted, LineageStore as _};
 use inquisitor_ledger::Hash;
 use inquisitor_model::call::LogLine;
 use inquisitor_model::finding::Finding;
@@ -335,24 +333,30 @@ pub async fn logs(
         large => Some(app.budgets.reading.wait(principal.tenant.as_deref(), 2 * large).await),
     };
     let mut attempts = Vec::with_capacity(last.len());
-    for Attempted { round, record, .. } in last.into_iter().rev() {
-        let lines: Vec<LogLine> = match &record.logs {
-            None => Vec::new(),
-            Some(Attached::Inline(lines)) => lines.clone(),
-            Some(Attached::Blob(digest)) => {
-                let bytes = app.conductor.blob(digest).await?;
-                serde_json::from_slice(&bytes).map_err(|error| AppError::internal(&error))?
-            }
-        };
-        attempts.push(AttemptLogs {
-            round,
-            started: Rfc3339(record.started),
-            outcome: view::outcome(&record).to_owned(),
-            message: view::failure(&record),
-            lines,
-        });
+    for attempt in last.iter().rev() {
+        attempts.push(attempt_logs(app, attempt).await?);
     }
     Ok(StepLogs { position, step, attempts })
+}
+
+/// Returns the outcome and the log lines of an attempt.
+pub(super) async fn attempt_logs(app: &App, attempt: &Attempted) -> Result<AttemptLogs> {
+    let record = &attempt.record;
+    let lines: Vec<LogLine> = match &record.logs {
+        None => Vec::new(),
+        Some(Attached::Inline(lines)) => lines.clone(),
+        Some(Attached::Blob(digest)) => {
+            let bytes = app.conductor.blob(digest).await?;
+            serde_json::from_slice(&bytes).map_err(|error| AppError::internal(&error))?
+        }
+    };
+    Ok(AttemptLogs {
+        round: attempt.round,
+        started: Rfc3339(record.started),
+        outcome: view::outcome(record).to_owned(),
+        message: view::failure(record),
+        lines,
+    })
 }
 
 /// The reports of an inquiry.

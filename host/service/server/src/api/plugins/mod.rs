@@ -8,7 +8,8 @@ use std::sync::Arc;
 use axum::Json;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, HeaderValue, StatusCode, header};
-use inquisitor_api_types::plugins::{ListQuery, OneQuery, PluginDetails, PluginPage, Rollout};
+use inquisitor_api_types::plugins::{ListQuery, OneQuery, PluginDetails, PluginPage};
+use inquisitor_api_types::rollouts::{Rollout, RolloutQuery};
 use inquisitor_app::App;
 use inquisitor_app::admission::plugins::rollout;
 use inquisitor_app::queries::plugins;
@@ -71,23 +72,23 @@ async fn details(
 
 /// Move running inquiries to this version of a plugin.
 ///
-/// Each continuous inquiry that uses an older version is submitted again. The new inquiry replaces the old
-/// one, as it does after an edit of the manifest.
+/// The version may be newer or older. The host replays recent rounds with it, moves one continuous inquiry, waits
+/// for its first round, and moves the others. If an instrument that worked now fails, they all go back.
 #[utoipa::path(
     post,
     path = "/v1/plugins/{ref}/rollout",
     tag = "plugins",
-    params(("ref" = String, Path, description = "Digest, `name@version`, or a name or alias."), OneQuery),
+    params(("ref" = String, Path, description = "Digest, `name@version`, or a name or alias."), RolloutQuery),
     responses((status = 200, description = "Each inquiry with its successor, or with the reason why it has none.", body = Rollout), OfSomething)
 )]
 async fn roll_out(
     Caller(app, principal): Caller,
     Path(reference): Path<String>,
-    Query(query): Query<OneQuery>,
+    Query(query): Query<RolloutQuery>,
 ) -> Result<Json<Rollout>> {
     let principal = principal.within(plugins::scope(&app, &principal, query.tenant.as_deref())?);
     let plugin = plugins::details(&app, &principal, &reference, None).await?.plugin;
-    Ok(Json(Rollout { items: rollout::run(&app, &principal, &plugin).await? }))
+    Ok(Json(rollout::run(&app, &principal, &plugin, query).await?))
 }
 
 /// Download a plugin's WebAssembly component.

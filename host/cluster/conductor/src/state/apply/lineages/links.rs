@@ -66,7 +66,7 @@ pub(in crate::state::apply) fn append(
     let link = Link {
         lineage: before.lineage.clone(),
         takeover: Some(takeover.clone()),
-        is_resumption: succession.is_resumption(),
+        kind: succession.kind(),
         ..lineages::link(rows, inquiry)?
     };
     rows.put_row(Table::Links, takeover.predecessor.as_bytes(), &before)?;

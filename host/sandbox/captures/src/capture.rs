@@ -1,0 +1,293 @@
+//! Makes a recording from a round that a host has run.
+//!
+//! The round's own component replays its tape with a placeholder for each secret. So a capture shows nothing that the
+//! holder of a bundle could not find out.
+
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use inquisitor_codec::{decode_readings, decompress};
+use inquisitor_executor::Replay;
+use inquisitor_journal::recording::{Recording as Stored, SessionUse};
+use inquisitor_journal::{Attached, Attempted, StepRecord, StepResult};
+use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
+use inquisitor_manifest::secret;
+use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::reading::Observation;
+use inquisitor_net::Grants;
+use inquisitor_net::conversation::Data;
+use inquisitor_net::conversation::secrets::HIDDEN;
+use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
+use inquisitor_runtime::transcriber::{MAX_SENT_BYTES, Transcriber};
+use inquisitor_runtime::{Entropy, Plugin, Purpose, Session, Tape};
+use inquisitor_values::{Digest, Failure, InquiryId};
+use tokio_util::sync::CancellationToken;
+
+use crate::expected::Expected;
+use crate::playing::{Played, play};
+use crate::recording::{Given, Recording, Round, Seed, outcome_of};
+
+/// The most rounds that a capture has between the opening of its session and its own round.
+pub const MAX_EARLIER_ROUNDS: usize = 20;
+/// The time limit for the replay of a call that ran out of time. It may be in an endless loop.
+const ENDLESS_CALL: Duration = Duration::from_secs(2);
+
+/// Reads the large parts of records.
+pub trait Blobs: Sync {
+    /// Returns a tape or readings by their digest, or says why they are missing.
+    fn read<'a>(&'a self, digest: &'a Digest) -> BoxFuture<'a, Result<Vec<u8>, String>>;
+}
+
+/// Why a round cannot be captured.
+#[derive(Debug, thiserror::Error)]
+pub enum CaptureError {
+    /// The round has no call of `observe`.
+    #[error("the host did not call the plugin")]
+    NoCall,
+    /// The host has stored this reason in place of the tape.
+    #[error("{0}")]
+    NotRecorded(String),
+    /// The rows are not on the tape.
+    #[error("its rows came from a file; give that file to `inquisitor plugin call --substrate`")]
+    RowsOfFile,
+    /// The round continued a session that cannot be restored.
+    #[error("the round that opened its connection is not kept, or cannot be replayed")]
+    NoOpening,
+    /// The plugin sent too much.
+    #[error("the plugin sent more than {MAX_SENT_BYTES} bytes")]
+    TooLarge,
+    /// A part of the record is missing, damaged or too large.
+    #[error("its recording cannot be read: {0}")]
+    Unreadable(String),
+}
+
+fn unreadable(error: impl std::fmt::Display) -> CaptureError {
+    CaptureError::Unreadable(error.to_string())
+}
+
+/// A round as a recording.
+pub struct Capture {
+    /// The recording. Secrets that the manifest does not name are still in it.
+    pub recording: Recording,
+    /// Whether the replay ended as the round did. If not, the plugin depends on something that is not recorded.
+    pub is_reproduced: bool,
+}
+
+/// A step whose rounds can be captured.
+pub struct RecordedStep<'a> {
+    /// The inquiry that ran the step.
+    pub inquiry: &'a InquiryId,
+    /// Its plan.
+    pub plan: &'a Plan,
+    /// The step.
+    pub step: &'a PlannedStep,
+    /// The component that the plan names.
+    pub plugin: &'a Plugin,
+    /// The limits of each call.
+    pub limits: Limits,
+    /// The store of the records.
+    pub blobs: &'a dyn Blobs,
+}
+
+/// A session that is being replayed.
+#[derive(Default)]
+struct Replaying {
+    transcriber: Transcriber,
+    open: Option<Session>,
+    /// Whether the last round ended as its record says.
+    is_reproduced: bool,
+}
+
+impl RecordedStep<'_> {
+    /// Captures an attempt, and tries the recording with the same component. `earlier` has the attempts before it that
+    /// are still known, oldest first.
+    ///
+    /// # Errors
+    /// See [`CaptureError`].
+    pub fn capture<'a>(
+        &'a self,
+        earlier: &'a [Attempted],
+        attempt: &'a Attempted,
+    ) -> BoxFuture<'a, Result<Capture, CaptureError>> {
+        Box::pin(async move {
+            let mut capture = self.transcribe(earlier, attempt).await?;
+            let record = &attempt.record;
+            if matches!(record.failure(), Some(Failure::WallLimit { .. })) {
+                return Ok(capture);
+            }
+            let played = self.play(self.plugin, &capture.recording).await;
+            capture.is_reproduced &=
+                played.other_traffic.is_none() && self.agrees(record, &played.result).await?;
+            if record.result.is_completed() {
+                capture.recording.expect(&played.result, &played.during);
+            }
+            Ok(capture)
+        })
+    }
+
+    /// Like [`Self::capture`], but only recovers the traffic. It never waits for a recorded device.
+    ///
+    /// # Errors
+    /// See [`CaptureError`].
+    pub fn transcribe<'a>(
+        &'a self,
+        earlier: &'a [Attempted],
+        attempt: &'a Attempted,
+    ) -> BoxFuture<'a, Result<Capture, CaptureError>> {
+        Box::pin(async move {
+            if !matches!(attempt.record.session(), Some(SessionUse::Continues(_))) {
+                return self.transcribe_after(&[], attempt).await;
+            }
+            let opening = earlier.iter().rposition(|one| {
+                one.record.session() == Some(SessionUse::Opens) && one.record.result.is_completed()
+            });
+            let opening = opening.ok_or(CaptureError::NoOpening)?;
+            let mut before = vec![&earlier[opening]];
+            let shortest = self.transcribe_after(&before, attempt).await?;
+            if shortest.is_reproduced {
+                return Ok(shortest);
+            }
+            // The plugin remembers something of the rounds between, such as half a frame or the number of a request.
+            before.extend(&earlier[(opening + 1).max(earlier.len().saturating_sub(MAX_EARLIER_ROUNDS))..]);
+            match self.transcribe_after(&before, attempt).await {
+                Ok(longer) if longer.is_reproduced => Ok(longer),
+                _ => Ok(shortest),
+            }
+        })
+    }
+
+    async fn transcribe_after(
+        &self,
+        before: &[&Attempted],
+        attempt: &Attempted,
+    ) -> Result<Capture, CaptureError> {
+        let Action::Observe { instrument, parameters, .. } = &self.step.action else {
+            return Err(CaptureError::NoCall);
+        };
+        let instrument = self.plan.instruments.get(instrument).ok_or(CaptureError::NoCall)?;
+        let mut replaying = Replaying::default();
+        let mut rounds = Vec::new();
+        for earlier in before {
+            rounds.push(self.replay(earlier, &mut replaying).await?);
+            if replaying.open.is_none() {
+                return Err(CaptureError::NoOpening);
+            }
+        }
+        let Round { given, conversation } = self.replay(attempt, &mut replaying).await?;
+        let mut recording = Recording {
+            purpose: Purpose::of(self.plan, self.step),
+            keeps_session: attempt.record.session() != Some(SessionUse::Once),
+            before: rounds,
+            given,
+            ..Recording::new(
+                with_placeholders(&instrument.parameters)?,
+                with_placeholders(parameters)?,
+                conversation,
+            )
+        };
+        if let StepResult::Failed(failure) = &attempt.record.result {
+            recording.outcome = failure.name().to_owned();
+            recording.to_mend = Some(failure.to_string());
+        }
+        Ok(Capture { recording, is_reproduced: replaying.is_reproduced })
+    }
+
+    async fn replay(&self, attempt: &Attempted, replaying: &mut Replaying) -> Result<Round, CaptureError> {
+        let record = &attempt.record;
+        let ran_out_of_time = matches!(record.failure(), Some(Failure::WallLimit { .. }));
+        let replay = Replay {
+            inquiry: self.inquiry,
+            plan: self.plan,
+            step: self.step,
+            round: attempt.round,
+            attempt: attempt.attempt,
+            started: record.started,
+            tape: replaying.transcriber.playing(self.tape(record).await?),
+            placeholder: HIDDEN,
+            wall: Some(if ran_out_of_time { ENDLESS_CALL } else { self.limits.wall }),
+            session: record.session().unwrap_or_default(),
+            tapes_rows: true,
+            rows: None,
+        };
+        let replayed = replay.run(self.plugin, &mut replaying.open).await.map_err(unreadable)?;
+        // The tape of a call that ran out of time ends in the middle of that call.
+        replaying.is_reproduced =
+            (ran_out_of_time && replayed.result.is_err()) || self.agrees(record, &replayed.result).await?;
+        let seen = replaying.transcriber.take().ok_or(CaptureError::TooLarge)?;
+        let seed = match &record.transcript {
+            Some(Attached::Inline(transcript)) if transcript.seed != [0; 32] => Some(Seed(transcript.seed)),
+            _ => None,
+        };
+        let given = Given {
+            time: Some(record.started.to_jiff()),
+            state: seen.state.map(Data),
+            seed,
+            entropy: seen.entropy.map(Seed),
+            rows: seen.rows,
+        };
+        Ok(Round { given, conversation: seen.conversation })
+    }
+
+    async fn tape(&self, record: &StepRecord) -> Result<Vec<u8>, CaptureError> {
+        let stored = match &record.recording {
+            None => return Err(CaptureError::NoCall),
+            Some(Stored::Missing { why, .. }) => return Err(CaptureError::NotRecorded(why.clone())),
+            Some(Stored::Kept { files: Some(_), .. }) => return Err(CaptureError::RowsOfFile),
+            Some(Stored::Kept { tape, .. }) => tape,
+        };
+        let compressed = match stored.blob() {
+            Some(digest) => self.blobs.read(digest).await.map_err(unreadable)?,
+            None => stored.inline_bytes().unwrap_or_default(),
+        };
+        decompress(&compressed, MAX_SENT_BYTES).map_err(unreadable)
+    }
+
+    /// Returns whether a replay has the record's kind of failure, or its readings.
+    async fn agrees(
+        &self,
+        record: &StepRecord,
+        result: &Result<Observation, Failure>,
+    ) -> Result<bool, CaptureError> {
+        let recorded = match &record.result {
+            StepResult::Skipped { .. } => return Err(CaptureError::NoCall),
+            StepResult::Failed(failure) => return Ok(failure.name() == outcome_of(result)),
+            StepResult::Inline(observation) => observation.clone(),
+            StepResult::Blob { digest, .. } => {
+                decode_readings(&self.blobs.read(digest).await.map_err(unreadable)?).map_err(unreadable)?
+            }
+        };
+        let Ok(observation) = result else { return Ok(false) };
+        // The replay may have more, because a record lacks the readings that report losses.
+        let mut now = Expected::all(observation).into_iter();
+        let recorded = Expected::lasting(&recorded, &(record.started..=record.ended));
+        Ok(recorded.iter().all(|expected| now.any(|reading| expected.fits(&reading))))
+    }
+
+    pub(crate) async fn play(&self, plugin: &Plugin, recording: &Recording) -> Played {
+        let request = SessionRequest {
+            parameters: recording.parameters.clone(),
+            facts: Facts {
+                inquiry: self.inquiry.clone(),
+                step: self.step.name.clone(),
+                instrument: self.step.action.instrument().unwrap_or_default().to_owned(),
+                attempt: 1,
+                ..Facts::default()
+            },
+            limits: self.limits.clone(),
+            grants: Grants::default(),
+            substrate: None,
+            state: None,
+            seed: None,
+            entropy: Entropy::FromSeed,
+            tape: Tape::default(),
+            tapes_rows: false,
+            cancel: CancellationToken::new(),
+            listener: None,
+        };
+        play(plugin, recording, request).await
+    }
+}
+
+fn with_placeholders(parameters: &Parameters) -> Result<Parameters, CaptureError> {
+    Ok(secret::resolve(parameters, &mut |_| Some(HIDDEN.to_owned())).map_err(unreadable)?.value)
+}

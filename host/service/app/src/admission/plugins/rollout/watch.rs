@@ -1,0 +1,153 @@
+//! One watch in a rollout.
+
+use std::sync::Arc;
+
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::Principal;
+use inquisitor_api_types::plugins::Plugin;
+use inquisitor_api_types::rollouts::Outdated;
+use inquisitor_engine::plugin_state::lost_states;
+use inquisitor_journal::{AttemptStore as _, Command, Inquiry, LineageStore as _};
+use inquisitor_policy::Origin;
+use inquisitor_values::{Digest, InquiryId};
+
+use super::trial::{Move, Progress};
+use crate::admission::inputs::Inputs;
+use crate::admission::submit::{invalid, submit};
+use crate::admission::succession::Replaces;
+use crate::admission::validate::{Draft, Validation, validate};
+use crate::queries::inquiries;
+use crate::queries::plan::certificates;
+use crate::queries::plugin_use::is_older;
+use crate::saved::Trial;
+use crate::state::App;
+
+/// The version that a principal rolls out.
+pub(super) struct Target {
+    pub(super) app: Arc<App>,
+    pub(super) principal: Principal,
+    pub(super) plugin: Plugin,
+}
+
+pub(super) struct Watch {
+    pub(super) item: Outdated,
+    pub(super) before: Arc<Inquiry>,
+    /// `None` until the watch has moved on trial.
+    pub(super) progress: Option<Progress>,
+}
+
+impl Watch {
+    /// Checks that the watch can be moved.
+    pub(super) async fn prepare(target: &Target, mut item: Outdated) -> Result<Self> {
+        let Target { app, principal, plugin } = target;
+        let id = InquiryId::new(&item.inquiry);
+        let before = app.conductor.definition(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
+        let line = format!("`type: {}@{}`", plugin.name, plugin.version);
+        if let Origin::Declared { file } = &before.origin {
+            return Err(AppError::conflict(format!("it is declared in `{file}`; write {line} there")));
+        }
+        if !before.plan.sent_files().is_empty() {
+            return Err(AppError::conflict("files came with its manifest; submit both again with --replace"));
+        }
+        if principal.is_limited() && is_older(&plugin.version, &item.version) {
+            return Err(AppError::conflict(format!(
+                "going back needs a key for all watches; or write {line}, and submit it with --replace"
+            )));
+        }
+        let validated = validation(target, &before).await?.validated;
+        let Some(plan) = validated.plan else { return Err(invalid(&validated.diagnostics)) };
+        if plan
+            .instruments
+            .values()
+            .any(|one| one.plugin == plugin.name && one.digest != plugin.digest.as_str())
+        {
+            return Err(AppError::conflict(format!(
+                "its manifest asks for another version; write {line}, and submit it with --replace"
+            )));
+        }
+        let lost = lost_states(app.conductor.as_ref(), &before, &plan).await?;
+        item.dropped_states = lost.keys().map(ToString::to_string).collect();
+        Ok(Self { item, before: Arc::new(before), progress: None })
+    }
+
+    /// Moves the watch, or notes why that has failed.
+    pub(super) async fn move_on(&mut self, target: &Target, is_trial: bool) {
+        match take_over(target, &self.before, is_trial).await {
+            Ok(successor) => {
+                self.item.successor = Some(successor.to_string());
+                self.progress = if is_trial { Some(Progress::NoRound) } else { None };
+            }
+            Err(error) => self.stays(error.to_string()),
+        }
+    }
+
+    /// Brings the progress of the trial up to date.
+    pub(super) async fn look(&mut self, app: &App) -> Result<()> {
+        if self.progress.as_ref().is_some_and(Progress::is_open)
+            && let Some(moved) = Move::after(app, self.before.clone()).await?
+        {
+            self.progress = Some(moved.progress(app).await?);
+        }
+        self.item.on_trial = self.progress.as_ref().is_some_and(Progress::is_open);
+        Ok(())
+    }
+
+    /// Ends the watch's part in a rollout that has stopped.
+    pub(super) async fn stop(&mut self, app: &App, goes_back: bool) {
+        if self.item.successor.is_none() {
+            self.stays("the rollout has stopped".to_owned());
+        } else if goes_back {
+            match self.go_back(app).await {
+                Ok(inquiry) => self.stays(format!("it has gone back, and goes on as inquiry {inquiry}")),
+                Err(error) => self.item.error = Some(format!("it could not go back: {error}")),
+            }
+        }
+    }
+
+    async fn go_back(&self, app: &App) -> Result<InquiryId> {
+        app.conductor.linearize().await?;
+        let moved = Move::after(app, self.before.clone()).await?;
+        moved.ok_or_else(|| inquiries::missing(&self.before.id))?.reverse(app).await
+    }
+
+    fn stays(&mut self, why: String) {
+        self.item.error.get_or_insert(why);
+        self.item.successor = None;
+        self.item.on_trial = false;
+        self.item.dropped_states.clear();
+    }
+}
+
+/// Compiles the watch's manifest with the target. Its other plugins keep their versions.
+async fn validation(target: &Target, before: &Inquiry) -> Result<Validation> {
+    let Target { app, principal, plugin } = target;
+    let summary = inquiries::readable(app, principal, &before.id).await?;
+    let mut draft = Draft {
+        inputs: Inputs::Given(summary.inputs),
+        certificates: certificates(app, &before.id).await?,
+        ..Draft::new(app.conductor.blob(&before.manifest).await?.into())
+    };
+    draft.preferred.insert(Digest::from_hex(&plugin.digest));
+    draft.preferred.extend(
+        before
+            .plan
+            .instruments
+            .values()
+            .filter(|one| one.plugin != plugin.name)
+            .map(|one| one.digest.clone()),
+    );
+    validate(app, &principal.within(Some(summary.tenant)), draft).await
+}
+
+async fn take_over(target: &Target, before: &Inquiry, is_trial: bool) -> Result<InquiryId> {
+    let Target { app, principal, plugin } = target;
+    let validation = validation(target, before).await?;
+    // The trial is saved first, so that no watch ever runs the version without it.
+    if is_trial {
+        let trial = Trial { digest: Digest::from_hex(&plugin.digest), withdraws: !principal.is_limited() };
+        app.gate.propose(Command::save(&before.bounds.tenant, &before.id, &trial)).await?;
+    }
+    let origin = Origin::Key { key: principal.key.clone() };
+    let principal = principal.because("Another version of a plugin was rolled out.")?;
+    Ok(submit(app, &principal, validation, origin, None, Replaces::Inquiry(before.id.clone())).await?.id())
+}

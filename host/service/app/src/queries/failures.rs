@@ -1,0 +1,134 @@
+//! Finds the latest failed rounds of a watch.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use inquisitor_access::error::Result;
+use inquisitor_access::gate::Principal;
+use inquisitor_api_types::failures::{FailedRound, FailedRounds};
+use inquisitor_journal::{Attempted, Inquiry, LineageStore as _};
+use inquisitor_manifest::plan::{PlannedInstrument, PlannedStep};
+use inquisitor_values::InquiryId;
+
+use super::inquiries;
+use super::plan::room_for_plan;
+use crate::state::App;
+
+/// The number of a watch's latest inquiries that are searched.
+pub(super) const MAX_REVISIONS: usize = 20;
+/// The most rounds in a list.
+const MAX_LISTED: usize = 50;
+
+/// A step that calls an instrument, with its inquiry.
+#[derive(Clone)]
+pub(crate) struct StepOf {
+    pub(crate) inquiry: Arc<Inquiry>,
+    pub(crate) position: usize,
+}
+
+impl StepOf {
+    pub(crate) fn all(inquiry: &Arc<Inquiry>) -> Vec<Self> {
+        let steps = (0..inquiry.plan.steps.len()).map(|position| Self { inquiry: inquiry.clone(), position });
+        steps.filter(|step| inquiry.plan.instruments.contains_key(step.instrument_id())).collect()
+    }
+
+    pub(crate) fn planned(&self) -> &PlannedStep {
+        &self.inquiry.plan.steps[self.position]
+    }
+
+    pub(crate) fn is_repeated(&self) -> bool {
+        self.inquiry.plan.probe_interval(self.planned()).is_some()
+    }
+
+    pub(crate) fn instrument_id(&self) -> &str {
+        self.planned().action.instrument().unwrap_or_default()
+    }
+
+    pub(crate) fn instrument(&self) -> &PlannedInstrument {
+        &self.inquiry.plan.instruments[self.instrument_id()]
+    }
+
+    /// Returns the plugin as `name@version`.
+    pub(super) fn plugin(&self) -> String {
+        format!("{}@{}", self.instrument().plugin, self.instrument().version)
+    }
+
+    /// Returns the final attempts among the latest `count`, newest first.
+    pub(crate) async fn latest(&self, app: &App, count: usize) -> Result<Vec<Attempted>> {
+        let mut attempts =
+            app.conductor.attempts(&self.inquiry.id, self.position, 0..=u32::MAX, count, true).await?;
+        attempts.retain(|attempt| attempt.is_final);
+        Ok(attempts)
+    }
+}
+
+/// An attempt, with its step.
+pub(super) struct Found {
+    pub(super) step: StepOf,
+    pub(super) attempt: Attempted,
+}
+
+/// Lists the latest failed rounds of an inquiry and its predecessors, of one step or of all.
+pub fn list<'a>(
+    app: &'a App,
+    principal: &'a Principal,
+    id: &'a InquiryId,
+    step: Option<&'a str>,
+) -> BoxFuture<'a, Result<FailedRounds>> {
+    Box::pin(async move {
+        inquiries::check_has_readings(app, principal, id).await?;
+        // A log has at most 256 KiB.
+        let _memory = room_for_plan(app, id, MAX_LISTED / 4).await?;
+        let found = of_watch(app, id, &|one| step.is_none_or(|name| one.planned().name == name)).await?;
+        let mut items = Vec::new();
+        for Found { step, attempt } in found.iter().rev() {
+            items.push(FailedRound {
+                inquiry: step.inquiry.id.to_string(),
+                step: step.planned().name.clone(),
+                plugin: step.plugin(),
+                attempt: inquiries::attempt_logs(app, attempt).await?,
+            });
+        }
+        Ok(FailedRounds { items })
+    })
+}
+
+type IsWanted<'a> = &'a (dyn Fn(&StepOf) -> bool + Sync);
+
+/// Returns the latest failures of the wanted steps in an inquiry and its predecessors, newest first.
+pub(super) async fn of_watch(app: &App, id: &InquiryId, is_wanted: IsWanted<'_>) -> Result<Vec<Found>> {
+    let mut revisions = vec![id.clone()];
+    while revisions.len() < MAX_REVISIONS
+        && let Some(predecessor) = app.conductor.predecessor(&revisions[revisions.len() - 1]).await?
+    {
+        revisions.push(predecessor);
+    }
+    of_inquiries(app, &revisions, is_wanted).await
+}
+
+/// Returns the latest failures of the wanted steps in these inquiries, newest first.
+pub(super) async fn of_inquiries(
+    app: &App,
+    ids: &[InquiryId],
+    is_wanted: IsWanted<'_>,
+) -> Result<Vec<Found>> {
+    let mut found = Vec::new();
+    for id in ids {
+        let Some(inquiry) = app.conductor.definition(id).await? else { continue };
+        let mut steps = StepOf::all(&Arc::new(inquiry));
+        steps.retain(is_wanted);
+        for step in steps {
+            // A step that runs once keeps nothing beside its last attempt.
+            let mut attempts = step.latest(app, 1).await?;
+            attempts.extend(app.conductor.kept_attempts(id, step.position).await?);
+            attempts.retain(|attempt| attempt.record.failure().is_some());
+            attempts.sort_by_key(|attempt| attempt.attempt);
+            attempts.dedup_by_key(|attempt| attempt.attempt);
+            found.extend(attempts.into_iter().map(|attempt| Found { step: step.clone(), attempt }));
+            found.sort_by_key(|one| Reverse(one.attempt.record.started));
+            found.truncate(MAX_LISTED);
+        }
+    }
+    Ok(found)
+}

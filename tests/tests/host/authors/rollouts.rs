@@ -1,0 +1,156 @@
+//! A rollout notices a broken version and goes back, and a watch keeps its state and its series through all of it.
+
+use inquisitor_tests::cluster::Cluster;
+use inquisitor_tests::server::{API_KEY, Server};
+use rand::{Rng as _, SeedableRng as _};
+use rand_chacha::ChaCha8Rng;
+use serde_json::json;
+
+use crate::desk::Desk;
+use crate::series::column;
+
+/// Starts the watches `north` and `south` on `bench-thermal` 1.0.0, and uploads a good 1.1.0 and a broken 1.2.0.
+fn two_watches(policy: &str) -> (Desk, Server) {
+    let mut desk = Desk::new();
+    let server = Server::start();
+    desk.use_host(&server);
+    for version in ["1.0.0", "1.1.0", "1.2.0"] {
+        desk.component(version);
+    }
+    // This version simulates an infinite deviation, which makes each reading invalid.
+    desk.patch("1.2.0.wasm", &0.2_f64.to_le_bytes(), &f64::INFINITY.to_le_bytes());
+    desk.ok(&format!(
+        "inquisitor tenant set default --recordings {policy}; inquisitor plugin push 1.0.0.wasm"
+    ));
+    for name in ["north", "south"] {
+        desk.write(
+            name,
+            format!(
+                "id: {name}\nname: {name}\ninstruments: [{{ type: bench-thermal, id: a, probeInterval: 1s }}]"
+            ),
+        );
+        desk.ok(&format!("inquisitor submit {name}"));
+        server.until("a round", || {
+            desk.ok(&format!("inquisitor inquiry logs {name} execution/a")).find("completed")
+        });
+    }
+    desk.ok("inquisitor plugin push 1.1.0.wasm; inquisitor plugin push 1.2.0.wasm");
+    (desk, server)
+}
+
+fn assert_all_on(desk: &Desk, version: &str) {
+    desk.says(
+        &format!("inquisitor plugin rollout bench-thermal@{version} --dry-run"),
+        "no running inquiry uses another",
+    );
+}
+
+#[test]
+fn a_replay_stops_a_broken_version_and_an_edit_stays_on_the_version_that_was_rolled_out() {
+    let (desk, _server) = two_watches("whole");
+    desk.says("inquisitor plugin rollout bench-thermal@1.1.0 --dry-run", "a: the same readings in");
+    desk.fails("inquisitor plugin rollout bench-thermal", "1.2.0 fails in a replay of `a`");
+    assert_all_on(&desk, "1.0.0");
+    for version in ["1.1.0", "1.0.0", "1.1.0"] {
+        desk.says(&format!("inquisitor plugin rollout bench-thermal@{version}"), "north has moved");
+        desk.ok("inquisitor submit north --replace");
+        assert_all_on(&desk, version);
+    }
+    desk.ok("inquisitor plugin rollout bench-thermal --force");
+    assert_all_on(&desk, "1.2.0");
+}
+
+#[test]
+fn without_recordings_one_watch_meets_the_broken_version_and_goes_back() {
+    let (desk, _server) = two_watches("digests");
+    desk.fails("inquisitor plugin rollout bench-thermal > report", "1.2.0 fails for `a` of south: failed");
+    desk.says("grep south report", "it has gone back");
+    desk.says("grep north report", "the rollout has stopped");
+    assert_all_on(&desk, "1.0.0");
+    desk.says("inquisitor inquiry logs south --failed", "bench-thermal@1.2.0");
+    desk.says("inquisitor inquiry show south --output json", "rollout: undone by the host");
+}
+
+const WATCHES: [&str; 3] = ["north", "south", "west"];
+
+/// Returns the series of an instrument without the readings of a broken version, or `None` while no member answers.
+fn counts(cluster: &Cluster, watch: &str, instrument: &str) -> Option<Vec<f64>> {
+    let ended =
+        cluster.run(cluster.leader(), ["inquiry", "readings", watch, "--csv", "--instrument", instrument]);
+    if ended.code != 0 {
+        return None;
+    }
+    let values = column(&ended.stdout, "value").into_iter().map(|value| value.parse().unwrap());
+    Some(values.filter(|count| *count < 1e6).collect())
+}
+
+/// Waits until each instrument counts on, and checks that it has neither lost nor repeated a count.
+fn assert_counting(cluster: &Cluster, story: &[String]) {
+    for instrument in ["fragile", "sturdy"] {
+        let before =
+            WATCHES.map(|watch| cluster.until("the series", || counts(cluster, watch, instrument)).len());
+        for (watch, before) in WATCHES.into_iter().zip(before) {
+            let what = format!("readings of {watch} after {story:?}");
+            let counts = cluster
+                .until(&what, || counts(cluster, watch, instrument).filter(|all| all.len() > before + 1));
+            assert_eq!(counts, Vec::from_iter((1..=counts.len()).map(|count| count as f64)), "{what}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow: builds components"]
+fn watches_keep_their_state_and_series_through_rollouts_and_the_deaths_of_leaders() {
+    let mut cluster = Cluster::start(3);
+    let mut desk = Desk::new();
+    desk.set("INQUISITOR_KEY", API_KEY);
+    desk.set("INQUISITOR_SERVER", format!("http://{}", cluster.address(0)));
+    // Without recordings, no replay stops the broken version.
+    desk.ok(
+        "inquisitor plugin new counter --language rust; inquisitor tenant set default --recordings digests",
+    );
+    let versions = [("1.0.0", false), ("1.1.0", false), ("1.2.0", true), ("2.0.0", false)];
+    for (version, is_broken) in versions {
+        desk.ok(&format!(
+            "cd counter; sed s/KIND/{is_broken}/ $repository/tests/fixtures/counter.rs > src/lib.rs; \
+             sed -i '0,/^version = .*/s//version = \"{version}\"/' Cargo.toml; inquisitor plugin push ."
+        ));
+    }
+    desk.ok("inquisitor plugin rollout counter@1.0.0 --tenant default");
+    for watch in WATCHES {
+        let instruments =
+            ["fragile", "sturdy"].map(|id| json!({ "id": id, "type": "counter", "probeInterval": "500ms" }));
+        desk.write(watch, json!({ "id": watch, "instruments": instruments }).to_string());
+        desk.ok(&format!("inquisitor submit {watch}"));
+    }
+    let mut story = Vec::new();
+    assert_counting(&cluster, &story);
+    let mut random = ChaCha8Rng::seed_from_u64(crate::proof::support::count("INQUISITOR_SEED", 1));
+    for turn in 0..8 {
+        let (version, is_broken) = versions[if turn % 2 == 0 { 2 } else { random.next_u32() as usize % 2 }];
+        let leader = cluster.leader();
+        let asked = random.next_u32() as usize % 3;
+        story.push(format!("{version} through member {asked}, led by {leader}"));
+        desk.set("INQUISITOR_SERVER", format!("http://{}", cluster.address(asked)));
+        let inquiries = |cluster: &Cluster| cluster.run(leader, ["inquiry", "list"]).stdout.lines().count();
+        let before = inquiries(&cluster);
+        desk.start(&format!(
+            "sh -c 'inquisitor plugin rollout counter@{version}; echo exit $? > {turn}.exit'"
+        ));
+        let kills = random.next_u32() % 4 > 0;
+        if kills {
+            story.push("the leader dies".to_owned());
+            cluster.until("the first move", || {
+                (inquiries(&cluster) > before || desk.path(&format!("{turn}.exit")).exists()).then_some(())
+            });
+            cluster.kill(leader);
+            cluster.start_member(leader);
+            cluster.until_ready(leader);
+        }
+        let has_succeeded = desk.wait_for(&format!("{turn}.exit"), "exit").contains('0');
+        assert!(if is_broken { !has_succeeded } else { has_succeeded || kills }, "{story:?}");
+        assert_counting(&cluster, &story);
+    }
+    desk.says("inquisitor plugin rollout counter@2.0.0", "sturdy: the move drops its state");
+    desk.says("inquisitor inquiry show north --output json", "instruments.sturdy.state: dropped");
+}
