@@ -33,6 +33,12 @@ def test_a_new_version_is_pulled_and_takes_over(visitor, host, tenant, tmp_path)
     for path in ["/pull", page.url]:
         assert auditor.request.post(path).status == 403
         assert page.request.post(path, headers={"origin": "https://other.example", "sec-fetch-site": "cross-site"}).status == 403
+    send(page, "Only replay their recent rounds")
+    expect(page.locator("#rollout li")).to_contain_text("Still on 1.0.0")
     send(page, "Move them to 1.1.0")
     expect(page.locator("#rollout li")).to_contain_text(f"{markup('doors')} Moved from 1.0.0")
+    follow(page, "1.0.0")
+    send(page, "Move them to 1.0.0")
+    expect(page.locator("#rollout li")).to_contain_text("Moved from 1.1.0")
+    expect(page.get_by_role("row", name="1.1.0 withdrawn")).to_be_visible()
     host.api("POST", "/v1/inquiries/doors/cancel", {}, key=tenant.key)

@@ -245,7 +245,7 @@ def test_a_status_shows_nothing_that_no_longer_holds(world):
 
 
 @pytest.mark.skipif(not shutil.which("docker-registry"), reason="docker-registry is not installed")
-def test_a_plugin_is_installed_once_its_registry_has_it(world):
+def test_a_plugin_is_installed_once_its_registry_has_it_and_a_revert_takes_its_watches_back(world):
     registry = f"127.0.0.1:{free_port()}"
     reference = f"oci://{registry}/meter:1"
     (world.folder / "registry.yaml").write_text(f"version: 0.1\nstorage: {{ inmemory: {{}} }}\nhttp: {{ addr: '{registry}' }}")
@@ -259,3 +259,18 @@ def test_a_plugin_is_installed_once_its_registry_has_it(world):
         world.reaches("meter", "Installed", kind="InstrumentPlugin")
     assert "bench-thermal@0.1.0" in world.kubectl("get", "instrumentplugins", "-n", "north")
     assert [one["tenant"] for one in world.get("/v1/plugins?name=bench-thermal")["items"]] == ["lab"]
+
+    newer = f"oci://{registry}/meter:2"
+    (world.folder / "newer.wasm").write_bytes((world.folder / "meter.wasm").read_bytes().replace(b"0.1.0", b"0.1.1"))
+    world.run(BINARY, "plugin", "publish", "newer.wasm", newer)
+
+    def change(to, version):
+        world.apply("meter", {"reference": to}, kind="InstrumentPlugin")
+        until(version, lambda: f"bench-thermal@{version}" in world.kubectl("get", "instrumentplugins", "-n", "north"))
+
+    with world.controller():
+        change(newer, "0.1.1")
+        world.apply("bench", {"instruments": [{"id": "a", "type": "bench-thermal", "probeInterval": "1s"}]})
+        world.reaches("bench", "Running")
+        change(reference, "0.1.0")
+        until("the move", lambda: "version: 0.1.1 → 0.1.0" in str(world.get(f"/v1/inquiries/{world.status('bench')['inquiry']}")))

@@ -55,13 +55,29 @@ pub(crate) fn text(path: &Path) -> anyhow::Result<Text> {
     Ok(Text { name, text, folder })
 }
 
-fn read(reader: impl Read) -> anyhow::Result<String> {
+/// Reads a file as it is, or standard input for `-`.
+///
+/// # Errors
+/// If it cannot be read, or is too large.
+pub(crate) fn bytes(path: &Path) -> anyhow::Result<Vec<u8>> {
+    if path == Path::new("-") {
+        return read_bytes(std::io::stdin().lock()).context("cannot read standard input");
+    }
+    let file = std::fs::File::open(path).map_err(anyhow::Error::from);
+    file.and_then(read_bytes).with_context(|| format!("cannot read {}", path.display()))
+}
+
+fn read_bytes(reader: impl Read) -> anyhow::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     reader.take(MAX_TEXT_BYTES + 1).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > MAX_TEXT_BYTES {
         bail!("it is larger than {} MiB", MAX_TEXT_BYTES >> 20);
     }
-    match String::from_utf8(bytes) {
+    Ok(bytes)
+}
+
+fn read(reader: impl Read) -> anyhow::Result<String> {
+    match String::from_utf8(read_bytes(reader)?) {
         Ok(text) => Ok(text),
         Err(error) => bail!("it is not UTF-8 text: byte {} is not valid", error.utf8_error().valid_up_to()),
     }

@@ -1,7 +1,7 @@
 //! Finds the value in a line.
 
 use inquisitor_payload::{OVERLOAD, overload, units};
-use inquisitor_sdk::Error;
+use inquisitor_sdk::{Error, Reading};
 use regex_lite::Match;
 
 use crate::parameters::{Parameters, Query, matches};
@@ -19,6 +19,15 @@ pub(crate) fn value(line: &str, query: &Query, parameters: &Parameters) -> Resul
     }
     // An error would count as a missed reading, and the readings around it could confirm a requirement.
     number(line, query, parameters).or_else(|problem| usual_overload(line).ok_or(problem))
+}
+
+/// The reading for a result of [`value`].
+pub(crate) fn reading(value: f64, query: &Query) -> Reading {
+    let mut reading = Reading::of(query.quantity.as_str(), value).unit(query.unit.as_str());
+    if value.abs() != OVERLOAD {
+        reading.uncertainty = query.accuracy.and_then(|accuracy| accuracy.uncertainty(value));
+    }
+    reading
 }
 
 /// Why a line has no value.

@@ -107,6 +107,10 @@ impl Device {
         Ok(())
     }
 
+    pub(crate) fn into_listener(self) -> tcp::Listener {
+        self.connection.listen()
+    }
+
     /// The value for a query, or ±[`OVERLOAD`].
     pub(crate) fn read(
         &mut self,
@@ -239,7 +243,7 @@ impl Device {
 }
 
 /// Whether a line is skipped. An overload never is.
-fn is_ignored(line: &str, query: &Query, parameters: &Parameters) -> bool {
+pub(crate) fn is_ignored(line: &str, query: &Query, parameters: &Parameters) -> bool {
     line.trim().is_empty()
         || (matches(query.ignore.as_ref(), line) && overload_in(line, query, parameters).is_none())
 }
@@ -249,12 +253,12 @@ fn overload_in(line: &str, query: &Query, parameters: &Parameters) -> Option<f64
 }
 
 /// UTF-8, or else Latin-1, in which older devices write `°` and `µ`.
-fn decode(bytes: &[u8]) -> String {
+pub(crate) fn decode(bytes: &[u8]) -> String {
     str::from_utf8(bytes).map_or_else(|_| bytes.iter().copied().map(char::from).collect(), str::to_owned)
 }
 
 /// The start of a text for a message, with control characters made visible.
-fn shown(text: &str) -> String {
+pub(crate) fn shown(text: &str) -> String {
     let visible = |c: char| if c.is_control() { format!("\\x{:02x}", u32::from(c)) } else { c.to_string() };
     text.chars().take(100).map(visible).collect()
 }

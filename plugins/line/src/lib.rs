@@ -1,29 +1,37 @@
 //! `line`: a balance or any other device that answers with lines of text, on a serial port or a TCP socket.
 //!
 //! `parameters` defines the options of the manifest, `device` talks to the device, `answer` finds the value in a line.
+//! `stream` reads all lines of a device that sends by itself.
 
 #![deny(missing_docs, unsafe_code)]
 
 mod answer;
 mod device;
 mod parameters;
+mod stream;
 #[cfg(test)]
 mod tests;
 
 use inquisitor_payload::OVERLOAD;
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Capability, Channel, Context, Error, Instrument, Observation, Reading, log,
+    ANY_QUANTITY, About, Capability, Channel, Context, Error, Instrument, Observation, log,
 };
 
 use device::Device;
 use parameters::{Parameters, Step};
+use stream::{Heard, Stream};
 
 struct Line {
     parameters: Parameters,
     /// The channel of each query.
     channels: Vec<Channel>,
     /// Kept connected between calls.
-    device: Option<Device>,
+    kept: Option<Kept>,
+}
+
+enum Kept {
+    Device(Device),
+    Stream(Stream),
 }
 
 impl Instrument for Line {
@@ -41,7 +49,7 @@ impl Instrument for Line {
         let queries = &parameters.queries;
         let channels =
             Channel::all(queries.iter().map(|query| (query.quantity.as_str(), query.name_among(queries))));
-        Ok(Self { parameters, channels, device: None })
+        Ok(Self { parameters, channels, kept: None })
     }
 
     fn observe(&mut self, step: Step, context: &Context) -> Result<Observation, Error> {
@@ -54,7 +62,35 @@ impl Instrument for Line {
             return Err(Error::invalid("/queries", message));
         }
         // Take the connection out. If something fails, it is dropped.
-        let mut device = Device::ready(self.device.take(), &self.parameters, context)?;
+        match self.kept.take() {
+            Some(Kept::Stream(stream)) if step.commands.is_empty() => self.listen(stream, &step, context),
+            Some(Kept::Device(device)) => self.sample(Some(device), &step, context),
+            _ => self.sample(None, &step, context),
+        }
+    }
+}
+
+impl Line {
+    fn listen(&mut self, mut stream: Stream, step: &Step, context: &Context) -> Result<Observation, Error> {
+        let lost_since = match stream.read(&self.parameters, &self.channels, context)? {
+            Heard::Lines(observation) => {
+                self.kept = Some(Kept::Stream(stream));
+                return Ok(observation);
+            }
+            Heard::End(since) => since,
+        };
+        drop(stream);
+        let mut observation = self.sample(None, step, context)?;
+        if let Some(since) = lost_since {
+            let why = format!("the connection to {} was lost", self.parameters.address);
+            observation.note_loss(&self.parameters.queries[0].quantity, since, context.now(), &why)?;
+        }
+        Ok(observation)
+    }
+
+    /// Sends the step's commands, and reads one value for each query.
+    fn sample(&mut self, kept: Option<Device>, step: &Step, context: &Context) -> Result<Observation, Error> {
+        let mut device = Device::ready(kept, &self.parameters, context)?;
         for command in &step.commands {
             device.command(command, &self.parameters, context)?;
         }
@@ -70,17 +106,18 @@ impl Instrument for Line {
                     return Ok(overloads);
                 }
             };
-            let mut reading = channel.mark(
-                Reading::of(query.quantity.as_str(), value).unit(query.unit.as_str()).at(context.now()),
-            );
+            let reading = channel.mark(answer::reading(value, query).at(context.now()));
             if value.abs() == OVERLOAD {
                 overloads.push(reading.clone())?;
-            } else {
-                reading.uncertainty = query.accuracy.and_then(|accuracy| accuracy.uncertainty(value));
             }
             observation.push(reading)?;
         }
-        self.device = Some(device);
+        let is_stream = step.commands.is_empty() && self.parameters.is_stream();
+        self.kept = Some(if is_stream {
+            Kept::Stream(Stream::new(device.into_listener()))
+        } else {
+            Kept::Device(device)
+        });
         Ok(observation)
     }
 }

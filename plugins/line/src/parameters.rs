@@ -152,6 +152,16 @@ fn five() -> f64 {
 }
 
 impl Parameters {
+    /// Whether the device sends by itself, and each line shows to which queries it belongs. Two queries with the same
+    /// patterns are told apart only by the order of the lines.
+    pub(crate) fn is_stream(&self) -> bool {
+        let mut seen = std::collections::BTreeSet::new();
+        self.queries.iter().all(|query| {
+            let ignored = query.ignore.as_ref().map(|ignore| ignore.0.as_str());
+            query.ask.is_none() && seen.insert((query.pattern.0.as_str(), ignored))
+        })
+    }
+
     /// Checks that the schema cannot express.
     pub(crate) fn check(&self) -> Result<(), Error> {
         for (index, query) in self.queries.iter().enumerate() {

@@ -148,6 +148,29 @@ fn the_first_line_of_a_device_that_sends_by_itself_is_dropped() {
 }
 
 #[test]
+fn each_line_between_two_rounds_is_a_reading_or_a_loss() {
+    let second = Duration::from_secs(1);
+    let mut sent = Answer::silence();
+    for part in ["0 g\r\n", "S S 1 g\r\n", "S S 400 g\r\nS", " S 2 g\r\n", "S S ? g\r\n", "S +\r\n"] {
+        sent = sent.then_after(second, part);
+    }
+    let bench = Bench::<Line>::new().parameters(balance(&json!({ "ask": null }), &json!({}))).clock(0);
+    let mut session = bench.sends("balance", sent.then_closes()).open().unwrap();
+    let mut round = || {
+        let observation = session.observe(json!({})).unwrap();
+        session.wait(10 * second);
+        let readings = observation.readings().iter();
+        let readings = readings.map(|one| (one.time.unwrap() / 1_000_000_000, one.value.as_f64().unwrap()));
+        let losses =
+            observation.losses().iter().map(|loss| (loss.from / 1_000_000_000, loss.until / 1_000_000_000));
+        (Vec::from_iter(readings), Vec::from_iter(losses))
+    };
+    assert_eq!(round(), (vec![(2, 1.0)], vec![]));
+    assert_eq!(round(), (vec![(3, 400.0), (4, 2.0), (6, OVERLOAD)], vec![(5, 5)]));
+    assert_eq!(round(), (vec![(24, 1.0)], vec![(6, 24)]), "the device hung up");
+}
+
+#[test]
 fn a_setup_command_must_be_confirmed_if_the_manifest_says_so() {
     let parameters = balance(
         &json!({}),

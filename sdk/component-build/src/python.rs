@@ -23,10 +23,12 @@ pub const SDK: &[(&str, &str)] = files!("../../python/":
     "inquisitor/_component/time_zones.py"
     "inquisitor/_component/wasi_http.py"
     "inquisitor/_component/wit/http.wit"
+    "inquisitor/_component/wit/input.wit"
     "inquisitor/_component/wit/io.wit"
     "inquisitor/_component/wit/world.wit"
     "inquisitor/_errors.py"
     "inquisitor/_host.py"
+    "inquisitor/_listener.py"
     "inquisitor/_packages.py"
     "inquisitor/_reading.py"
     "inquisitor/_sandbox/__init__.py"
@@ -166,6 +168,14 @@ fn run(command: &mut Command) -> Result<(), Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_sdk_has_the_released_package_for_input() {
+        assert_eq!(
+            include_str!("../../python/inquisitor/_component/wit/input.wit"),
+            include_str!("../../../wit/input-1.0.0/input.wit")
+        );
+    }
 
     #[test]
     fn every_file_of_the_plugin_is_in_the_program() {

@@ -35,6 +35,8 @@ pub const SDK: &[(&str, &str)] = files!("../../../":
     "sdk/rust/src/series_builder.rs"
     "sdk/rust/src/substrate.rs"
     "sdk/rust/src/tcp.rs"
+    "sdk/rust/src/tcp/io_adapter.rs"
+    "sdk/rust/src/tcp/listener.rs"
     "sdk/rust/src/testing/clock.rs"
     "sdk/rust/src/testing/columns.rs"
     "sdk/rust/src/testing/fake.rs"
@@ -47,6 +49,7 @@ pub const SDK: &[(&str, &str)] = files!("../../../":
     "wit/1.0.0/state.wit"
     "wit/1.0.0/substrate.wit"
     "wit/1.0.0/types.wit"
+    "wit/input-1.0.0/input.wit"
 );
 
 #[cfg(test)]
@@ -58,7 +61,11 @@ mod tests {
     #[test]
     fn no_file_is_forgotten() {
         let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        let mut folders = vec![repository.join("sdk/rust/src"), repository.join("wit/1.0.0")];
+        let mut folders = vec![
+            repository.join("sdk/rust/src"),
+            repository.join("wit/1.0.0"),
+            repository.join("wit/input-1.0.0"),
+        ];
         while let Some(folder) = folders.pop() {
             for entry in std::fs::read_dir(folder).unwrap() {
                 let path = entry.unwrap().path();

@@ -13,12 +13,16 @@ const OWN: &[(&str, &str)] = files!("../../typescript/":
     "inquisitor/http.ts"
     "inquisitor/index.ts"
     "inquisitor/instrument.ts"
+    "inquisitor/listener.ts"
     "inquisitor/sandbox/contract.ts"
+    "inquisitor/sandbox/encoding.ts"
     "inquisitor/sandbox/imports.d.ts"
     "inquisitor/sandbox/network.ts"
+    "inquisitor/sandbox/stack.ts"
     "inquisitor/testing.ts"
     "inquisitor/udp.ts"
     "inquisitor/values.ts"
+    "inquisitor/vendor.ts"
     "inquisitor/wit/deps/clocks.wit"
     "inquisitor/wit/deps/random.wit"
     "inquisitor/wit/deps/sockets.wit"
@@ -27,7 +31,7 @@ const OWN: &[(&str, &str)] = files!("../../typescript/":
 
 /// The SDK's files, with the contract and the parts of WASI that it shares with the SDK for Python.
 pub fn sdk() -> Vec<(String, &'static str)> {
-    let wasi: &[_] = files!("../../python/inquisitor/_component/wit/": "http.wit" "io.wit");
+    let wasi: &[_] = files!("../../python/inquisitor/_component/wit/": "http.wit" "input.wit" "io.wit");
     let parts = [("", OWN), ("inquisitor/wit/deps/", wasi), ("inquisitor/wit/deps/instrument/", python::WIT)];
     parts
         .into_iter()

@@ -13,7 +13,22 @@ optional. The same lines run as a script in a manifest, as a plugin of their own
 from . import http, script
 from ._accuracy import uncertainty
 from ._errors import InvalidParameter, Unavailable
+from ._listener import Listener, Message
 from ._reading import Reading, Value, changed, channel, loss
 from ._step import Step
 
-__all__ = ["InvalidParameter", "Reading", "Step", "Unavailable", "Value", "changed", "channel", "http", "loss", "script", "uncertainty"]
+__all__ = [
+    "InvalidParameter",
+    "Listener",
+    "Message",
+    "Reading",
+    "Step",
+    "Unavailable",
+    "Value",
+    "changed",
+    "channel",
+    "http",
+    "loss",
+    "script",
+    "uncertainty",
+]

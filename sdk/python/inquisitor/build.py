@@ -71,6 +71,7 @@ def worlds(wit: Path, work: Path) -> Path:
     for name, sources in {
         "": [OWN / "_component/wit/world.wit"],
         "deps/http": [OWN / "_component/wit/http.wit"],
+        "deps/input": [OWN / "_component/wit/input.wit"],
         "deps/io": [OWN / "_component/wit/io.wit"],
         "deps/instrument": sorted(wit.glob("*.wit")),
     }.items():

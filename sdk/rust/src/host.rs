@@ -56,6 +56,9 @@ pub(crate) trait Stream {
     fn read(&mut self, most: usize, wait: Duration) -> io::Result<Vec<u8>>;
     /// Send all bytes.
     fn write(&mut self, bytes: &[u8], wait: Duration) -> io::Result<()>;
+    /// The parts of the latest read: their lengths, and when they arrived.
+    #[cfg(not(target_arch = "wasm32"))]
+    fn arrivals(&self) -> Vec<(u32, i64)>;
 }
 
 /// A UDP socket with one peer. Errors have only a kind, as those of a [`Stream`].

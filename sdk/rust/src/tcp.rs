@@ -1,9 +1,14 @@
 //! Connections to devices, over TCP or a serial port: reads lines or exact numbers of bytes, and names the address in errors.
 
+mod io_adapter;
+mod listener;
+
 use std::io::{self, ErrorKind};
 use std::rc::Rc;
 use std::time::Duration;
 
+pub use self::io_adapter::IoAdapter;
+pub use self::listener::{Listener, Message};
 use crate::context::Context;
 use crate::duration::{Words, nanoseconds};
 use crate::host::{Host, Stream};
@@ -78,6 +83,7 @@ pub fn connect(context: &Context, address: &str, timeout: Duration) -> io::Resul
         max_line: MAX_LINE,
         cr_ends_line: false,
         rest_of_ending: None,
+        has_read_line: false,
     })
 }
 
@@ -93,6 +99,7 @@ pub struct Connection {
     cr_ends_line: bool,
     /// The byte that belongs to the end of the last line if it comes next: LF after CR, or CR after LF.
     rest_of_ending: Option<u8>,
+    has_read_line: bool,
 }
 
 impl std::fmt::Debug for Connection {
@@ -190,6 +197,7 @@ impl Connection {
         line.pop_if(|last| *last == b'\r');
         self.rest_of_ending = cr_ends_line.then_some(if ending == Some(b'\r') { b'\n' } else { b'\r' });
         self.keep(&rest);
+        self.has_read_line = true;
         Ok(line)
     }
 

@@ -3,7 +3,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { SourceMap } from "node:module";
 import { componentize } from "componentize-qjs";
 import { build } from "esbuild";
@@ -16,6 +16,12 @@ const entry = `
   export const { metadata, instrument } = exportsOf(own, ${JSON.stringify({ name, version, summary: description })});
 `;
 
+/** @returns {Record<string, string>} The texts that `vendorFunction` can run, by file name. */
+function vendorScripts() {
+  const files = existsSync("vendor") ? readdirSync("vendor").filter((file) => file.endsWith(".js")) : [];
+  return Object.fromEntries(files.sort().map((file) => [file, readFileSync(`vendor/${file}`, "utf8")]));
+}
+
 /** @returns {Promise<string>} One module, with a table that lets an error name its line in the sources. */
 async function bundle() {
   const { outputFiles } = await build({
@@ -24,6 +30,9 @@ async function bundle() {
     format: "esm",
     target: "es2023",
     external: ["wasi:*", "inquisitor:*"],
+    define: { VENDOR_SCRIPTS: JSON.stringify(vendorScripts()) },
+    // Otherwise an error would name a function `decode2` if another module has a `decode` too.
+    keepNames: true,
     sourcemap: "external",
     outfile: "bundle.js",
     write: false,
@@ -33,7 +42,7 @@ async function bundle() {
   const places = code.split("\n").flatMap((text, line) => {
     const found = map.findEntry(line, text.length);
     const isOwn = "originalSource" in found && !/^(inquisitor|\.\.)\/|node_modules/.test(found.originalSource);
-    return isOwn ? [[line + 1, `${found.originalSource}, line ${found.originalLine + 1}`]] : [];
+    return isOwn ? [[line + 1, `${found.originalSource}:${found.originalLine + 1}`]] : [];
   });
   return `${code}const SOURCE_LINES = ${JSON.stringify(Object.fromEntries(places))};`;
 }

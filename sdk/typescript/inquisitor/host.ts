@@ -7,7 +7,9 @@ export type Row = Record<string, Value | Date | null>;
 
 export interface Wire {
   write(bytes: Uint8Array): void;
-  read(timeout: number): Uint8Array | "silent" | "closed";
+  read(timeout: number, most?: number): Uint8Array | "silent" | "closed";
+  /** The parts of the latest read: their lengths, and when they arrived. */
+  arrivals?(): [length: number, time: number][];
   close(): void;
 }
 

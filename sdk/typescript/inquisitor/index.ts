@@ -3,6 +3,8 @@
 export type { Connection } from "./connection.ts";
 export { InvalidParameter, Unavailable } from "./errors.ts";
 export type { Row } from "./host.ts";
-export { instrument, type Reading, type Step } from "./instrument.ts";
+export { instrument, loss, type Reading, type Step } from "./instrument.ts";
+export type { Listener, Message } from "./listener.ts";
 export type { UdpSocket } from "./udp.ts";
 export { changed, channel, decimal, uncertainty } from "./values.ts";
+export { vendorFunction } from "./vendor.ts";

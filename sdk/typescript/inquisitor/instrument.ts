@@ -3,6 +3,7 @@
 import { Connection, type ConnectOptions } from "./connection.ts";
 import type { Host, Row, Value } from "./host.ts";
 import { type Answer, type HttpOptions, request } from "./http.ts";
+import { Listener, type ListenOptions } from "./listener.ts";
 import { type UdpOptions, UdpSocket } from "./udp.ts";
 
 interface Types {
@@ -38,6 +39,13 @@ export interface Reading<Quantity extends string = string> {
   attributes?: Record<string, Value>;
 }
 
+/** Reports that values from between two times existed, and could not be read. Return it among the readings. */
+export function loss<Quantity extends string>(quantity: Quantity, from: Date, until: Date, why: string): Reading<Quantity> {
+  const nanoseconds = (time: Date) => BigInt(time.getTime()) * 1_000_000n;
+  const attributes = { "inquisitor:lost-from": nanoseconds(from), "inquisitor:lost-until": nanoseconds(until) };
+  return { quantity, value: why, unit: "1", attributes };
+}
+
 /** All that an instrument can use. */
 export interface Step<S extends Schemas = Schemas> {
   parameters: Parameters<S>;
@@ -45,6 +53,8 @@ export interface Step<S extends Schemas = Schemas> {
   readonly state: Record<string, unknown>;
   /** The address is `host:port`, or the name of a serial port. */
   connect(address: string, options?: ConnectOptions): Connection;
+  /** Connects to a device that sends by itself. In later rounds, it returns the same listener. */
+  listen(address: string, options?: ListenOptions): Listener;
   /** Opens a socket that exchanges datagrams with `host:port`. */
   udp(address: string, options?: UdpOptions): UdpSocket;
   /** Sends a request. No redirect is followed. */
@@ -78,7 +88,14 @@ export function instrument<S extends Schemas, Quantity extends string, Given ext
   return definition as Instrument<S, Quantity>;
 }
 
-export function observe<S extends Schemas>(own: Instrument<S>, given: object, state: Step["state"], host: Host): Reading[] {
+/** `listeners` holds the session's listeners by their addresses. */
+export function observe<S extends Schemas>(
+  own: Instrument<S>,
+  given: object,
+  state: Step["state"],
+  host: Host,
+  listeners = new Map<string, Listener>(),
+): Reading[] {
   const defaults = Object.fromEntries(Object.entries(own.parameters ?? {}).map(([name, schema]) => [name, schema.default]));
   const opened: { close(): void }[] = [];
   function closedLater<T extends { close(): void }>(socket: T): T {
@@ -89,6 +106,11 @@ export function observe<S extends Schemas>(own: Instrument<S>, given: object, st
     parameters: { ...defaults, ...given } as Parameters<S>,
     state,
     connect: (address, options) => closedLater(new Connection(host, address, options)),
+    listen(address, options) {
+      const listener = listeners.get(address) ?? new Listener(host, address, options);
+      listeners.set(address, listener);
+      return listener;
+    },
     udp: (address, options) => closedLater(new UdpSocket(host, address, options)),
     http: (url, options) => request(host, url, options),
     rows: () => host.rows(),

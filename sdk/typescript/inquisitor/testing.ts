@@ -12,6 +12,8 @@ export interface Bench<S extends Schemas> {
   parameters?: Partial<Parameters<S>>;
   /** By address, for TCP and for UDP. */
   devices?: Record<string, Device>;
+  /** By address, what a device sends by itself to each connection. */
+  sends?: Record<string, string | Uint8Array>;
   http?: (request: Request) => { status?: number; headers?: Record<string, string>; body: string | Uint8Array };
   rows?: Row[];
   /** The instrument changes this object. */
@@ -23,8 +25,8 @@ function missing(what: string): never {
 }
 
 /** `most` is the number of answers that one read may join. */
-function wire(device: Device, most: number): Wire {
-  const unread: Uint8Array[] = [];
+function wire(device: Device, most: number, unasked: string | Uint8Array = ""): Wire {
+  const unread = unasked.length > 0 ? [encode(unasked)] : [];
   let end: "silent" | "closed" = "silent";
   return {
     write(bytes) {
@@ -41,7 +43,11 @@ function wire(device: Device, most: number): Wire {
 export function observe<S extends Schemas>(instrument: Instrument<S>, bench: Bench<S> = {}): Reading[] {
   const deviceAt = (address: string) => bench.devices?.[address] ?? missing(`device at ${address}`);
   const host: Host = {
-    connect: (address) => wire(deviceAt(address), Infinity),
+    connect(address) {
+      const unasked = bench.sends?.[address];
+      const device = unasked === undefined ? deviceAt(address) : (bench.devices?.[address] ?? (() => ""));
+      return wire(device, Infinity, unasked);
+    },
     openUdp: (address) => wire(deviceAt(address), 1),
     request(request) {
       const { status = 200, headers = {}, body } = bench.http?.(request) ?? missing("`http`");

@@ -11,7 +11,7 @@ export function uncertainty(accuracy: number): number {
   return accuracy / Math.sqrt(3);
 }
 
-/** A text becomes UTF-8. The engine has no `TextEncoder`. */
+/** A text becomes UTF-8. */
 export function encode(data: string | Uint8Array): Uint8Array {
   return typeof data === "string" ? Uint8Array.from(unescape(encodeURIComponent(data)), (one) => one.charCodeAt(0)) : data;
 }

@@ -326,11 +326,15 @@ fn the_host_speaks_tls_for_an_instrument_that_cannot() {
 
 /// Publish a message through the broker, which stores it if it is `retained`.
 pub(crate) fn publish(address: &str, retained: bool, topic: &str, payload: &str) {
+    publish_bytes(address, retained, topic, payload.as_bytes());
+}
+
+pub(crate) fn publish_bytes(address: &str, retained: bool, topic: &str, payload: &[u8]) {
     let mut broker = TcpStream::connect(address).unwrap();
     let mut packet = b"\x10\x0d\0\x04MQTT\x04\x02\0\x0a\0\x01p".to_vec();
     packet.extend([0x30 | u8::from(retained), u8::try_from(2 + topic.len() + payload.len()).unwrap(), 0]);
     packet.push(u8::try_from(topic.len()).unwrap());
-    packet.extend([topic.as_bytes(), payload.as_bytes(), &[0xc0, 0]].concat());
+    packet.extend([topic.as_bytes(), payload, &[0xc0, 0]].concat());
     broker.write_all(&packet).unwrap();
     // Wait for the answers to the connection and to the ping. Then the broker has the message.
     broker.read_exact(&mut [0; 6]).unwrap();

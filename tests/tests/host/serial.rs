@@ -17,13 +17,13 @@ use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use serde_json::{Value, json};
 
 /// A pseudo-terminal with a device at its far end. The device ends with the test.
-struct Cable {
-    path: String,
+pub(crate) struct Cable {
+    pub(crate) path: String,
     /// Without an open near end, the device could not read before the host has opened the port.
     _near_end: OwnedFd,
 }
 
-fn cable(device: impl FnOnce(&File) -> Result<()> + Send + 'static) -> Cable {
+pub(crate) fn cable(device: impl FnOnce(&File) -> Result<()> + Send + 'static) -> Cable {
     let far_end = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
     rustix::io::fcntl_setfd(&far_end, rustix::io::FdFlags::CLOEXEC).unwrap();
     grantpt(&far_end).unwrap();

@@ -228,6 +228,12 @@ impl Plan {
             || self.sources().any(Substrate::is_of_instrument)
     }
 
+    /// Whether a source declares a column of bytes, which a member that reads only data format 10 would refuse.
+    pub fn needs_format_11(&self) -> bool {
+        let declared = self.sources().filter_map(|source| source.parameters().get("types")?.as_object());
+        declared.flat_map(|types| types.values()).any(|kind| kind == "bytes")
+    }
+
     /// Returns the calendar that divides a continuous inquiry's time into periods, or `None` if the plan has
     /// no periods.
     pub fn calendar(&self) -> Option<&Calendar> {

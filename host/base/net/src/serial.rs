@@ -129,22 +129,13 @@ impl Port {
     /// # Errors
     /// If the device cannot be opened or set up.
     pub fn connect(&self) -> Result<Arc<Line>, PortError> {
-        self.discard_input();
         let mut open = self.line.lock();
+        open.take_if(|line| !line.discard());
         if let Some(line) = &*open {
             return Ok(Arc::clone(line));
         }
         let line = Line::open(&self.settings).map_err(|problem| PortError::new(&self.settings, problem))?;
         Ok(Arc::clone(open.insert(Arc::new(line))))
-    }
-
-    /// Discards the input that the device has sent so far, so that a late response is not mistaken for the
-    /// response to the next request. Also closes the line if it has failed.
-    pub fn discard_input(&self) {
-        let mut open = self.line.lock();
-        if open.as_ref().is_some_and(|line| !line.discard()) {
-            *open = None;
-        }
     }
 }
 
@@ -188,7 +179,6 @@ impl Line {
     /// # Errors
     /// Fails if the line has failed and all earlier input has been read.
     pub fn read(&self, most: usize) -> Result<Bytes, PortError> {
-        self.send();
         self.receive();
         let mut buffers = self.buffers.lock();
         if buffers.received.is_empty() {
@@ -219,23 +209,11 @@ impl Line {
 
     /// Waits until [`Line::read`] returns bytes or an error.
     pub async fn readable(&self) {
-        let receiving = async {
-            while !self.receive() {
-                match self.device.readable().await {
-                    Ok(mut ready) => ready.clear_ready(),
-                    Err(error) => self.buffers.lock().failure = Some(error.to_string()),
-                }
+        while !self.receive() {
+            match self.device.readable().await {
+                Ok(mut ready) => ready.clear_ready(),
+                Err(error) => self.buffers.lock().failure = Some(error.to_string()),
             }
-        };
-        // Keep sending while waiting, because the device may answer only after it has received the whole
-        // request.
-        let sending = async {
-            self.writable().await;
-            std::future::pending::<()>().await;
-        };
-        tokio::select! {
-            () = receiving => {}
-            () = sending => {}
         }
     }
 
@@ -282,7 +260,7 @@ impl Line {
     }
 
     /// Discards the input and output that earlier calls left behind. Returns whether the line still works.
-    fn discard(&self) -> bool {
+    pub fn discard(&self) -> bool {
         let mut buffers = self.buffers.lock();
         buffers.received.clear();
         buffers.unsent.clear();
@@ -394,7 +372,7 @@ mod tests {
 
         device.write_all(b"late").unwrap();
         line.readable().await;
-        port.discard_input();
+        line.discard();
         assert!(line.read(9).unwrap().is_empty());
         device.write_all(b"\r").unwrap();
         line.readable().await;

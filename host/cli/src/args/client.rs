@@ -166,10 +166,13 @@ Examples:
     Push {
         /// Id of the inquiry, or of its manifest.
         id: String,
-        /// The rows: CSV with a header (`.csv`), InfluxDB line protocol (`.lp`), or otherwise JSON lines. `-`
-        /// reads standard input.
+        /// The rows: CSV with a header (`.csv`), InfluxDB line protocol (`.lp`), one binary message (`.bin`), or
+        /// otherwise JSON lines. `-` reads standard input.
         #[arg(value_hint = ValueHint::FilePath)]
         file: PathBuf,
+        /// Send the file as one binary message, whatever its name.
+        #[arg(long)]
+        binary: bool,
     },
     /// List or download an inquiry's reports and charts.
     #[command(after_help = "Example:\n  inquisitor inquiry artifacts ID --dir ./reports")]

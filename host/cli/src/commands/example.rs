@@ -90,6 +90,18 @@ const EXAMPLES: &[Example] = &[
         "./run.sh",
         ["push.py", "run.sh", "telegraf.conf"]
     ),
+    example!(
+        "dust-sensor",
+        "A plugin in Rust that reads a binary stream",
+        "cat README.md",
+        ["lib.rs", "simulator.rs"]
+    ),
+    example!(
+        "lorawan",
+        "A device maker's decoder on binary messages",
+        "./run.sh",
+        ["decoder.js", "probe.ts", "run.sh"]
+    ),
 ];
 
 pub(crate) fn run(global: &Global, args: &args::example::Example) -> anyhow::Result<ExitCode> {

@@ -55,7 +55,7 @@ pub(crate) async fn run(
         InquiryCommand::Readings(args) if args.csv => readings_csv(&client, args).await?,
         InquiryCommand::Readings(args) => readings(global, &client, args).await?,
         InquiryCommand::Logs(args) => logs::run(global, &client, args).await?,
-        InquiryCommand::Push { id, file } => push(global, &client, id, file).await?,
+        InquiryCommand::Push { id, file, binary } => push(global, &client, id, file, *binary).await?,
         InquiryCommand::Artifacts { id, dir } => artifacts(global, &client, id, dir.as_deref()).await?,
         InquiryCommand::Manifest { id } => {
             let request = client.request(Method::GET, &["v1", "inquiries", id, "manifest"], &[])?;
@@ -375,16 +375,27 @@ async fn findings(global: &Global, client: &Client, id: &str) -> anyhow::Result<
     Ok(watch::unless_cleanup_failed(&details, exit::of(document.finding.verdict)))
 }
 
-async fn push(global: &Global, client: &Client, id: &str, file: &Path) -> anyhow::Result<()> {
-    let rows = input::text(file)?;
+async fn push(
+    global: &Global,
+    client: &Client,
+    id: &str,
+    file: &Path,
+    is_binary: bool,
+) -> anyhow::Result<()> {
+    let body = input::bytes(file)?;
     let content_type = match file.extension().and_then(|extension| extension.to_str()) {
+        extension if is_binary || extension == Some("bin") => "application/octet-stream",
+        _ if let Err(error) = str::from_utf8(&body) => anyhow::bail!(
+            "the rows are not UTF-8 text: byte {} is not valid; to send one binary message, add --binary",
+            error.valid_up_to()
+        ),
         Some("csv") => "text/csv",
         Some("lp") => "text/plain",
         _ => "application/jsonl",
     };
     // Do not retry automatically, because after a failure we cannot tell whether the host accepted the rows.
     let request = client.request(Method::POST, &["v1", "inquiries", id, "rows"], &[])?;
-    let answer = client.answer(&request.body(content_type, rows.text.into_bytes())).await?;
+    let answer = client.answer(&request.body(content_type, body)).await?;
     let Pushed { rows, ignored, unreadable, errors, detail } = answer.typed()?;
     print::result(global.output, &answer.value, || {
         let mut lines = vec![format!("{rows} rows")];

@@ -115,11 +115,12 @@ impl Entry {
     fn text(&self, has_rounds: bool) -> String {
         let AttemptLogs { round, started, outcome, message, lines } = &self.attempt;
         let mut columns = vec![time(started), self.step.clone(), outcome.clone()];
-        if has_rounds {
-            columns.push(format!("round {round}"));
-        }
-        columns.extend(self.plugin.clone());
         columns.extend(message.as_ref().map(|message| without_outcome(message, outcome).to_owned()));
+        match &self.plugin {
+            Some(plugin) => columns.push(format!("(round {round}, {plugin})")),
+            None if has_rounds => columns.push(format!("(round {round})")),
+            None => {}
+        }
         let mut text = printable(columns.join("  ").trim_end()).to_string();
         for line in lines {
             let attributes: String =

@@ -333,6 +333,7 @@ impl Command {
                 succession: Some(Succession::Resumption(_) | Succession::Reversal(_)), ..
             }
             | Self::ReplacePlugin { .. } => DataFormat::V11,
+            Self::Submit { plan, .. } if plan.needs_format_11() => DataFormat::V11,
             Self::Submit { plan, .. } if plan.needs_format_10() => DataFormat::V10,
             Self::Abort { reason: Abort::Interrupted, .. }
             | Self::Push { routes: Some(_), .. }

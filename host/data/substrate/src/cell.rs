@@ -18,6 +18,8 @@ pub enum Cell<'a> {
     Text(Cow<'a, str>),
     /// True or false.
     Boolean(bool),
+    /// Bytes. A `Vec` would make every cell larger.
+    Bytes(Box<[u8]>),
     /// Nanoseconds since the Unix epoch.
     Timestamp(i64),
 }
@@ -103,6 +105,7 @@ impl Wanted {
                     || (self.numeric.is_some() && Numeric::read(text).is_some_and(numeric))
             }
             Cell::Boolean(flag) => numeric(Numeric::Integer((*flag).into())),
+            Cell::Bytes(bytes) => matches!(&self.scalar, Scalar::Bytes(own) if **own == **bytes),
             Cell::Timestamp(moment) => self.moment == Some(*moment),
         }
     }
@@ -147,6 +150,10 @@ impl Gathering {
             (ColumnValues::Text(values), Cell::Text(text)) => {
                 let bytes = TEXT + text.len();
                 (push_to(values, text.into_owned(), bytes), true)
+            }
+            (ColumnValues::Bytes(values), Cell::Bytes(bytes)) => {
+                let size = TEXT + bytes.len();
+                (push_to(values, bytes.into_vec(), size), true)
             }
             (ColumnValues::Boolean(values), Cell::Boolean(flag)) => (push_to(values, flag, 1), true),
             (ColumnValues::Timestamp(values), Cell::Timestamp(moment)) => (push_to(values, moment, 8), true),

@@ -20,7 +20,7 @@ use inquisitor_net::conversation::secrets::HIDDEN;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
 use inquisitor_runtime::transcriber::{MAX_SENT_BYTES, Transcriber};
 use inquisitor_runtime::{Entropy, Plugin, Purpose, Session, Tape};
-use inquisitor_values::{Digest, Failure, InquiryId};
+use inquisitor_values::{Digest, Failure, InquiryId, Timestamp};
 use tokio_util::sync::CancellationToken;
 
 use crate::expected::Expected;
@@ -259,7 +259,10 @@ impl RecordedStep<'_> {
         let Ok(observation) = result else { return Ok(false) };
         // The replay may have more, because a record lacks the readings that report losses.
         let mut now = Expected::all(observation).into_iter();
-        let recorded = Expected::lasting(&recorded, &(record.started..=record.ended));
+        // An open connection receives before the round begins, and a conversation has no times of arrival.
+        let is_resumed = matches!(record.session(), Some(SessionUse::Continues(_)));
+        let from = if is_resumed { Timestamp::EPOCH } else { record.started };
+        let recorded = Expected::lasting(&recorded, &(from..=record.ended));
         Ok(recorded.iter().all(|expected| now.any(|reading| expected.fits(&reading))))
     }
 

@@ -19,7 +19,7 @@ use crate::rows::PlayedSource;
 pub struct Played {
     /// The result of the call, or the failure of a round before it.
     pub result: Result<Observation, Failure>,
-    /// The times that the plugin's calendar showed during the call.
+    /// The times that the plugin's calendar showed during the session.
     pub during: RangeInclusive<Timestamp>,
     /// Where the plugin's requests first differed from the recorded ones.
     pub other_traffic: Option<String>,
@@ -47,6 +47,7 @@ pub fn play<'a>(
 
         let mut earlier = recording.before.iter();
         let mut open = None;
+        let mut opened = None;
         loop {
             let round = earlier.next();
             let request = with_given(
@@ -55,6 +56,7 @@ pub fn play<'a>(
                 &other_rows,
             );
             let started = request.facts.started;
+            let opened = *opened.get_or_insert(started);
             let began = Instant::now();
             player.begin_round();
             let report;
@@ -66,7 +68,7 @@ pub fn play<'a>(
             if round.is_none() || report.result.is_err() {
                 return Played {
                     result: report.result,
-                    during: started..=started + TimeSpan::from(began.elapsed()),
+                    during: opened..=started + TimeSpan::from(began.elapsed()),
                     other_traffic: other_rows.get().cloned().or_else(|| player.difference()),
                     has_departed: player.has_departed() || other_rows.get().is_some(),
                     has_ended: player.has_ended() && other_rows.get().is_none(),
@@ -121,7 +123,8 @@ impl Played {
         if let Err(failure) = &self.result {
             let is_reported = matches!(failure, Failure::Failed { .. } | Failure::Unavailable { .. });
             if !is_reported || !self.has_ended || failure.name() == recording.outcome {
-                found.push(format!("it still fails\n  {failure}"));
+                let hint = if is_reported { "\n  if this error is right, keep it with --accept" } else { "" };
+                found.push(format!("it still fails\n  {failure}{hint}"));
             }
         }
         found

@@ -418,6 +418,7 @@ impl LocalExecutor {
             Err(message) => Report::failed(Failure::Host { message }),
         };
         progress.losses = prepared.data.as_ref().map(Data::losses).unwrap_or_default();
+        progress.losses.append(&mut report.losses);
         inquisitor_sources::redact_losses(&mut progress.losses, &prepared.redactor);
         if let Ok(observation) = &mut report.result {
             progress.losses.extend(losses::take_reported(observation));

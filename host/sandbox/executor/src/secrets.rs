@@ -138,6 +138,7 @@ mod tests {
             state: None,
             denials: vec!["http hunter22.example:443".into()],
             outgrew_memory: false,
+            losses: Vec::new(),
         }
     }
 

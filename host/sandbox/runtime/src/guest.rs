@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use inquisitor_model::loss::Loss;
 use inquisitor_substrate::batch::Source;
 use inquisitor_values::{Failure, TimeSpan};
 use rand_chacha::ChaCha20Rng;
@@ -48,6 +49,8 @@ pub(crate) struct Guest {
     pub(crate) secure_random: Option<Box<ChaCha20Rng>>,
     pub(crate) rows_digest: Option<Box<blake3::Hasher>>,
     pub(crate) logs: Logs,
+    /// The input that the latest observation did not get.
+    pub(crate) losses: Vec<Loss>,
     pub(crate) facts: Facts,
     pub(crate) limits: Limits,
     pub(crate) cancel: CancellationToken,
@@ -109,6 +112,7 @@ impl Guest {
             stored: false,
             checkpoint: None,
             packed: None,
+            losses: Vec::new(),
         }
     }
 

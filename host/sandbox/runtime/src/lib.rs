@@ -45,6 +45,7 @@ mod entropy;
 mod error;
 mod guest;
 mod handles;
+mod input;
 mod inspect;
 mod kept;
 pub mod label;

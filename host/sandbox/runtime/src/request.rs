@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::call::{LogLine, Transcript, Usage};
+use inquisitor_model::loss::Loss;
 use inquisitor_model::reading::Observation;
 use inquisitor_net::Grants;
 use inquisitor_net::conversation::Tap;
@@ -227,6 +228,8 @@ pub struct Report {
     /// Whether the guest requested more memory than its limit allows. The guest may have continued without
     /// that memory.
     pub outgrew_memory: bool,
+    /// What devices sent, and the guest did not get.
+    pub losses: Vec<Loss>,
 }
 
 impl Report {
@@ -240,6 +243,7 @@ impl Report {
             state: None,
             denials: Vec::new(),
             outgrew_memory: false,
+            losses: Vec::new(),
         }
     }
 }

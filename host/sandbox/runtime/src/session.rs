@@ -6,6 +6,7 @@ use std::sync::Arc;
 use inquisitor_codec::packed::unpack_series;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::call::{LogLevel, LogLine, Transcript, Usage};
+use inquisitor_model::loss::Loss;
 use inquisitor_model::reading::{Observation, Value};
 use inquisitor_values::{Failure, TimeSpan};
 use tokio::sync::OwnedSemaphorePermit;
@@ -37,6 +38,8 @@ pub struct SessionEnd {
     pub denials: Vec<String>,
     /// Whether the guest asked for more memory than it may have.
     pub outgrew_memory: bool,
+    /// What devices sent, and the guest did not get.
+    pub losses: Vec<Loss>,
 }
 
 /// An open instrument. Its calls run one after another. A call that traps or hits a limit ends the session,
@@ -131,11 +134,15 @@ impl Session {
         let call = self.begin()?;
         let (Some(instance), Some(session)) = (&self.instance, self.session) else { return Err(not_open()) };
         step.clone_into(&mut self.store.data_mut().facts.step);
+        self.store.data_mut().wasi.inputs.begin_observation();
         let description = &self.plugin.description;
         let observed =
             call.drive(instance.observe(&mut self.store, session, step, parameters, description)).await;
         self.store.data_mut().facts.step.clear();
-        self.end(call, observed)
+        let result = self.end(call, observed);
+        let guest = self.store.data_mut();
+        guest.losses = guest.wasi.inputs.end_observation(result.is_err());
+        result
     }
 
     /// Returns the session's state, which can be restored in a fresh session.
@@ -214,6 +221,16 @@ impl Session {
     /// Returns the number of sockets that the instrument holds.
     pub fn connections(&mut self) -> usize {
         self.store.data_mut().open_sockets()
+    }
+
+    /// Returns the number of bytes that the host may keep of the connections' input.
+    pub fn input_capacity(&self) -> usize {
+        self.store.data().wasi.inputs.capacity()
+    }
+
+    /// Returns the connected devices of which the instrument wants all input.
+    pub fn listened_devices(&self) -> Vec<String> {
+        self.store.data().wasi.inputs.listened_devices()
     }
 
     /// Like [`Self::connections`], but a replay takes the number from the tape, because it has no real
@@ -343,6 +360,7 @@ fn brought(guest: &mut Guest, wall: TimeSpan, fuel: u64) -> SessionEnd {
         },
         denials: guest.wasi.denials(),
         outgrew_memory: guest.limiter.outgrew_memory(),
+        losses: std::mem::take(&mut guest.losses),
     }
 }
 

@@ -12,15 +12,17 @@ from typing import Any, Self
 import inquisitor_about as about
 import long_sleeps
 from componentize_py_types import Err
+from inquisitor import _listener
 from inquisitor._errors import InvalidParameter, Unavailable, explain, is_transient
 from inquisitor._host import Column, Facts
 from inquisitor._reading import EPOCH, Reading, nanoseconds, sample_times
 from inquisitor._session import Session as Work
 from wit_world.exports import instrument
-from wit_world.imports import context, state, substrate
+from wit_world.imports import arrivals, context, state, substrate
 from wit_world.imports import inquisitor_instrument_types as types
 
 module = about.module
+_listener.arrivals = arrivals.of_latest_read
 BATCH = 8192
 """Rows asked for at once."""
 LEVELS = {

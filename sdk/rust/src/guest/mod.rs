@@ -14,6 +14,11 @@ pub mod bindings {
     });
 }
 
+#[allow(unsafe_code, missing_docs, unreachable_pub, clippy::all)]
+pub(crate) mod input {
+    wit_bindgen::generate!({ path: "../../wit/input-1.0.0", world: "listener" });
+}
+
 mod convert;
 mod exports;
 pub(crate) mod http;

@@ -160,6 +160,22 @@ impl<I: Instrument> Bench<I> {
         self
     }
 
+    /// A device that sends by itself, from the start of each connection. The address is `host:port` or the name of a
+    /// serial port. Use [`Session::wait`] for the time between two rounds, and [`Bench::tcp`] if the device answers too.
+    ///
+    /// ```
+    /// # use std::time::Duration;
+    /// # use inquisitor_sdk::testing::{Answer, Bench};
+    /// # fn plug<I: inquisitor_sdk::Instrument>(bench: Bench<I>) -> Bench<I> {
+    /// bench.sends("gauge", Answer::from("1.5\n").then_after(Duration::from_secs(1), "1.6\n"))
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn sends(self, address: &str, sent: impl Into<Answer>) -> Self {
+        self.fake.network.add_unasked(address, sent.into());
+        self
+    }
+
     /// A device at a UDP address. `device` gets each datagram. Its answer is one datagram, and each
     /// [`Answer::then_after`] adds another.
     #[must_use]
@@ -282,6 +298,11 @@ impl<I: Instrument> Session<I> {
         self.capture();
         let step = parameters::parse(&step.to_string())?;
         self.fake.in_step(|| self.instrument.observe(step, &self.context))
+    }
+
+    /// Let time pass, as between two rounds. This takes no real time.
+    pub fn wait(&mut self, duration: Duration) {
+        self.fake.clock.pass(duration);
     }
 
     /// Save the session's state.

@@ -7,11 +7,11 @@ import random from "wasi:random/random@0.2.0";
 import { InvalidParameter, Unavailable } from "../errors.ts";
 import type { Row, Value } from "../host.ts";
 import { type Instrument, observe, type Reading } from "../instrument.ts";
+import type { Listener } from "../listener.ts";
 import { decode, encode } from "../values.ts";
+import { TextDecoder, TextEncoder } from "./encoding.ts";
 import { connect, now, openUdp, reason, request, sleep, type Variant } from "./network.ts";
-
-/** For each line of the bundle that the author wrote, its place in the sources. The build appends it. */
-declare const SOURCE_LINES: Record<string, string>;
+import { messageWithStack } from "./stack.ts";
 
 const BATCH = 8192;
 
@@ -23,6 +23,8 @@ const logger = (level: string) => (...parts: unknown[]): void => {
   if (isOpen) context.log(level, parts.map(shown).join(" "), []);
 };
 Object.assign(globalThis, {
+  TextDecoder,
+  TextEncoder,
   console: { debug: logger("debug"), log: logger("info"), info: logger("info"), warn: logger("warn"), error: logger("error") },
 });
 
@@ -101,8 +103,7 @@ function observation(all: Reading[]): object {
 function failure(error: unknown): Variant {
   if (error instanceof InvalidParameter) return { tag: "invalid-parameters", val: { pointer: `/${error.parameter}`, message: error.message } };
   if (!(error instanceof Error)) return { tag: "failed", val: String(error) };
-  const place = Array.from(error.stack?.matchAll(/:(\d+):\d+/g) ?? [], ([, line]) => SOURCE_LINES[line]).find(Boolean);
-  const message = place ? `${error.message} (${place})` : error.message;
+  const message = messageWithStack(error);
   return error instanceof Unavailable ? { tag: "unavailable", val: { message } } : { tag: "failed", val: message };
 }
 
@@ -113,6 +114,8 @@ function schema(properties: Instrument["parameters"] = {}): string {
 
 export function exportsOf(own: Instrument, about: { name: string; version: string; summary: string }): object {
   class Session {
+    private readonly listeners = new Map<string, Listener>();
+
     constructor(private readonly parameters: object) {}
 
     static open(parameters: string): Session {
@@ -126,7 +129,7 @@ export function exportsOf(own: Instrument, about: { name: string; version: strin
       try {
         const before = decode(kept.load() ?? encode("{}"));
         const state = JSON.parse(before);
-        const observed = observation(observe(own, this.parameters, state, { connect, openUdp, request, rows, now, sleep }));
+        const observed = observation(observe(own, this.parameters, state, { connect, openUdp, request, rows, now, sleep }, this.listeners));
         if (JSON.stringify(state) !== before) kept.store(encode(JSON.stringify(state)));
         return observed;
       } catch (error) {

@@ -1,5 +1,6 @@
 // TCP, UDP and HTTP in WASI 0.2.
 
+import arrivals from "inquisitor:input/arrivals@1.0.0";
 import clock from "wasi:clocks/monotonic-clock@0.2.0";
 import handler from "wasi:http/outgoing-handler@0.2.0";
 import http from "wasi:http/types@0.2.0";
@@ -13,7 +14,7 @@ import type { Request, Response, Wire } from "../host.ts";
 import { concat, decode, encode } from "../values.ts";
 
 /** The bytes of one read, and the most that WASI takes in one blocking write. */
-const READ = 65_536n;
+const READ = 65_536;
 const WRITE = 4096;
 
 export interface Variant {
@@ -56,9 +57,9 @@ function write(output: { blockingWriteAndFlush(bytes: Uint8Array): void }, bytes
   for (let start = 0; start < bytes.length; start += WRITE) output.blockingWriteAndFlush(bytes.slice(start, start + WRITE));
 }
 
-function read(input: { blockingRead(most: bigint): Uint8Array }): Uint8Array | "closed" {
+function read(input: { blockingRead(most: bigint): Uint8Array }, most = READ): Uint8Array | "closed" {
   try {
-    return input.blockingRead(READ);
+    return input.blockingRead(BigInt(most));
   } catch (error) {
     if (reason(error) === "closed") return "closed";
     throw error;
@@ -79,9 +80,18 @@ export function connect(address: string, timeout: number): Wire {
         if (!isReady(socket, timeout)) throw new Error(`no answer within ${timeout} ms`);
         const [input, output] = socket.finishConnect();
         const lost = `the connection to ${address} was lost`;
+        let wasSilent = false;
         return {
           write: (bytes) => reaching(lost, () => write(output, bytes)),
-          read: (wait) => (isReady(input, wait) ? reaching(lost, () => read(input)) : "silent"),
+          read(wait, most) {
+            wasSilent = !isReady(input, wait);
+            return wasSilent ? "silent" : reaching(lost, () => read(input, most));
+          },
+          arrivals() {
+            // The host answers for the latest read of any connection, and a silent one has not been read.
+            if (wasSilent) reaching(lost, () => input.read(0n));
+            return arrivals.ofLatestRead().map(([length, time]: [number, bigint]) => [length, Number(BigInt(time) / 1_000_000n)]);
+          },
           close() {
             for (const resource of [input, output, socket]) resource[Symbol.dispose]();
           },

@@ -15,7 +15,7 @@ use crate::proof::support::export;
 use crate::series::text;
 use crate::walkthrough::Walkthrough;
 
-fn host() -> (Desk, Server) {
+pub(super) fn host() -> (Desk, Server) {
     let mut desk = Desk::new();
     let server = Server::start();
     desk.use_host(&server);
@@ -23,12 +23,12 @@ fn host() -> (Desk, Server) {
 }
 
 /// Returns the latest attempts of the watch's last instrument.
-fn attempts(server: &Server, watch: &str) -> Vec<Value> {
+pub(super) fn attempts(server: &Server, watch: &str) -> Vec<Value> {
     let steps = json(server, &format!("inquiry logs {watch}"));
     steps.as_array().unwrap().last().unwrap()["attempts"].as_array().unwrap().clone()
 }
 
-fn until_failure(server: &Server, watch: &str) -> Value {
+pub(super) fn until_failure(server: &Server, watch: &str) -> Value {
     server.until("a failure", || json(server, &format!("inquiry logs {watch} --failed")).get(0).cloned())
 }
 
@@ -113,6 +113,46 @@ fn a_response_is_captured_from_the_host_and_from_a_bundle_unless_the_tenant_keep
     submit(&server, &manifest("private"), &[]);
     until_failure(&server, "private");
     desk.fails("inquisitor plugin capture private", "the tenant's policy keeps only digests");
+}
+
+#[test]
+fn a_capture_hides_secrets_and_is_only_for_keys_that_may_export() {
+    const SECRET: &str = "correct-horse";
+    let meter = device(|stream| {
+        hear(stream)?;
+        stream.write_all(b"LOCKED\n")?;
+        hear(stream).map(drop)
+    });
+    let mut desk = Desk::new();
+    desk.write("secrets/PASSWORD", SECRET);
+    let server =
+        Server::with(&["--allow-secret", "PASSWORD", "--secret-dir", desk.path("secrets").to_str().unwrap()]);
+    desk.use_host(&server);
+    desk.ok(&format!("inquisitor tenant set default --allow-tcp {meter} --plugin-secrets line=PASSWORD"));
+    let query =
+        json!({ "ask": "READ ${PASSWORD}", "pattern": r"^(?<value>\d+)$", "quantity": "level", "unit": "m" });
+    let parameters = json!({ "address": meter, "timeout": LONG_TIMEOUT, "queries": [query] });
+    let instrument = json!({ "type": "line", "probeInterval": "1s", "parameters": parameters });
+    let manifest = json!({ "id": "safe", "instruments": [instrument], "capabilities": { "tcp": [meter] } });
+    let id = submit(&server, &manifest.to_string(), &[]);
+    until_failure(&server, "safe");
+    for shown in [desk.ok("inquisitor plugin capture safe; cat tests/*"), text(&server, "/plugins/line")] {
+        assert!(shown.contains("READ hidden-secret") && !shown.contains(SECRET), "{shown}");
+    }
+
+    desk.ok("inquisitor tenant create other");
+    for scope in ["--tenant other", "--tenant default --watch fridge"] {
+        let key = json(&server, &format!("key create stranger --role operator {scope}"));
+        desk.set("INQUISITOR_KEY", key["secret"].as_str().unwrap());
+        let get = |path: &str| {
+            desk.ok(&format!(r#"curl -s -H "x-inquisitor-key: $INQUISITOR_KEY" "$INQUISITOR_SERVER{path}""#))
+        };
+        for part in ["capture", "failures"] {
+            assert!(get(&format!("/v1/inquiries/{id}/{part}")).contains("404"), "{scope}: {part}");
+        }
+        let page = get("/plugins/line");
+        assert!(page.contains("<h1") && !page.contains("LOCKED"), "{scope}: {page}");
+    }
 }
 
 #[test]

@@ -1,10 +1,13 @@
 //! The way of a plugin's author: from a template, through drivers and recordings, to a signed plugin on a host.
 
+mod binary;
 mod captures;
 mod libraries;
+mod listening;
 mod projects;
 mod recordings;
 mod registry;
 mod rollouts;
+mod typescript;
 mod udp;
 mod versions;

@@ -76,7 +76,7 @@ fn the_loop_of_an_author_in_typescript() {
     let digest = desk.ok("sha256sum meter/target/meter.wasm | cut -c -64");
     desk.wait_for("dev.log", &format!("meter 0.1.0 installed for everybody (sha256:{digest})"));
     desk.ok("sed -i s/VOLT:DC?/NONSENSE/ meter/probe.ts");
-    desk.wait_for("dev.log", "failed: \"ERROR\" is not a number (probe.ts, line 18)");
+    desk.wait_for("dev.log", "failed: \"ERROR\" is not a number (observe at probe.ts:18)");
     desk.ok("sed -i s/parameters.address/parameters.adress/ meter/probe.ts");
     desk.wait_for("dev.log", "Property 'adress' does not exist");
 }
@@ -93,5 +93,5 @@ fn new_projects_in_rust() {
         desk.ok(&format!("cd {name}; {checks}"));
     }
     work_on(&mut desk, "target/debug/examples/simulator", "src/lib.rs", "");
-    desk.ok(&format!("cd table; cp $repository/sdk/rust/tutorial/freezer_door.rs src/lib.rs; {checks}"));
+    desk.ok(&format!("cd table; cp $repository/examples/dust-sensor/lib.rs src/lib.rs; {checks}"));
 }

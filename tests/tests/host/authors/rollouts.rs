@@ -6,7 +6,9 @@ use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use serde_json::json;
 
+use super::captures::host;
 use crate::desk::Desk;
+use crate::fridge::{push, submit};
 use crate::series::column;
 
 /// Starts the watches `north` and `south` on `bench-thermal` 1.0.0, and uploads a good 1.1.0 and a broken 1.2.0.
@@ -69,6 +71,54 @@ fn without_recordings_one_watch_meets_the_broken_version_and_goes_back() {
     assert_all_on(&desk, "1.0.0");
     desk.says("inquisitor inquiry logs south --failed", "bench-thermal@1.2.0");
     desk.says("inquisitor inquiry show south --output json", "rollout: undone by the host");
+}
+
+#[test]
+fn a_delay_and_an_allowance_run_on_through_a_rollout_and_the_way_back() {
+    let (desk, server) = host();
+    for version in ["1.0.0", "1.1.0"] {
+        desk.component(version);
+    }
+    desk.ok("inquisitor plugin push 1.0.0.wasm");
+    let source = json!({ "type": "push", "parameters": { "types": { "time": "timestamp", "temperature": "number" } } });
+    let manifest = json!({
+        "id": "fridge",
+        "instruments": [{ "type": "bench-thermal", "probeInterval": "200ms", "source": source }],
+        "requirements": [{
+            "quantity": "temperature", "unit": "Cel", "max": 8, "max_gap": "1h",
+            "allow": [{ "up_to": 30, "per_excursion": "25min" }], "alarm": { "delay": "25min" },
+        }],
+    });
+    submit(&server, &manifest.to_string(), &[]);
+    desk.ok("inquisitor plugin push 1.1.0.wasm");
+    let now = jiff::Timestamp::now();
+    let warm = |minutes_ago: i64| {
+        let time = now - jiff::SignedDuration::from_mins(minutes_ago);
+        push(&server, "fridge", &json!({ "time": time, "temperature": 20 }));
+    };
+    for (minutes_ago, version) in [(30, "1.1.0"), (15, "1.0.0")] {
+        warm(minutes_ago);
+        desk.says(&format!("inquisitor plugin rollout bench-thermal@{version}"), "has moved");
+    }
+    assert!(!desk.ok("inquisitor alarm list").contains("above"));
+    warm(0);
+    server.until("the alarm", || desk.ok("inquisitor alarm list").find("above"));
+    server.until("the verdict", || desk.ok("inquisitor inquiry findings fridge || true").find("FALSIFIED"));
+}
+
+#[test]
+fn a_replacement_that_is_refused_leaves_the_plugin_as_it_was() {
+    let (desk, _server) = two_watches("whole");
+    for version in ["1.0.0", "1.1.0"] {
+        desk.patch(&format!("{version}.wasm"), &0.2_f64.to_le_bytes(), &0.3_f64.to_le_bytes());
+    }
+    let versions = "inquisitor plugin list --output json | grep '\"digest\"'";
+    let before = desk.ok(versions);
+    desk.fails("inquisitor plugin push 1.0.0.wasm --replace", "use");
+    assert_eq!(desk.ok(versions), before);
+    desk.ok("inquisitor plugin push 1.1.0.wasm --replace");
+    let after = desk.ok(versions);
+    assert!(after != before && after.lines().count() == before.lines().count(), "{before}{after}");
 }
 
 const WATCHES: [&str; 3] = ["north", "south", "west"];

@@ -122,6 +122,8 @@ fn a_policy_allows_udp_and_a_bundle_replays_it() {
         "inquisitor export gauge -o gauge.tar; inquisitor verify gauge.tar",
         &format!("{gauge}, as the host recorded it"),
     );
+    desk.says("inquisitor plugin capture gauge --round 0 --out round.yaml; cat round.yaml", "6=8");
+    desk.says("inquisitor plugin test gauge.py round.yaml", "round.yaml: ok");
 }
 
 #[test]

@@ -105,13 +105,6 @@ impl Device {
 }
 
 impl Player {
-    /// Creates a player that starts at the beginning of the conversation.
-    pub fn new(conversation: Conversation) -> Self {
-        let player = Self::of_rounds(vec![conversation]);
-        player.begin_round();
-        player
-    }
-
     /// Creates a player for several rounds of one session. Call [`Self::begin_round`] before each.
     pub fn of_rounds(rounds: Vec<Conversation>) -> Self {
         let mut player = Self::default();
@@ -285,9 +278,15 @@ mod tests {
 
     use super::*;
 
+    fn playing(conversation: Conversation) -> Player {
+        let player = Player::of_rounds(vec![conversation]);
+        player.begin_round();
+        player
+    }
+
     fn meter() -> Player {
         let turns = json!([{ "connect": true, "receive": "> " }, { "send": "V?\n", "receive": "5\n" }, { "send": { "hex": "01 03" }, "close": true }]);
-        let player = Player::new(serde_json::from_value(json!({ "devices": { "bus": turns } })).unwrap());
+        let player = playing(serde_json::from_value(json!({ "devices": { "bus": turns } })).unwrap());
         assert_eq!(player.connect((player.resolve("BUS"), 1).into()).unwrap(), "bus");
         player
     }
@@ -312,7 +311,7 @@ mod tests {
         recorder.event("bus", line("old\n"));
         (0..2).for_each(|_| recorder.wait("bus"));
         recorder.event("bus", line("new\n"));
-        let player = Player::new(recorder.conversation());
+        let player = playing(recorder.conversation());
         player.devices["bus"].lock().last_event -= Duration::from_secs(1);
         assert_eq!(player.receive("bus", 99).unwrap(), b"old\n");
         let emptied = Instant::now();

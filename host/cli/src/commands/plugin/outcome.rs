@@ -188,6 +188,7 @@ mod tests {
             state: Some(vec![0; 2048]),
             denials: Vec::new(),
             outgrew_memory: false,
+            losses: Vec::new(),
         }
     }
 

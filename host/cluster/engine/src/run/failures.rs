@@ -31,7 +31,7 @@ impl FormatForFailures {
         }
         *self.last_try.lock() = Some(Instant::now());
         if let Ok(Err(error)) = timeout(PATIENCE, journal.use_format(DataFormat::V11)).await {
-            tracing::debug!(%error, "failed rounds are kept only in the history for now");
+            tracing::warn!(%error, "failed rounds are kept only in the history for now");
         }
     }
 }

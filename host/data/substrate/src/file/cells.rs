@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use inquisitor_model::cause::{CellProblem, Excerpt, RowFault};
 use inquisitor_units::OVERLOAD;
 
+use super::binary::from_base64;
 use super::dialect::Dialect;
 use super::record::Record;
 use super::time::History;
@@ -66,10 +67,11 @@ pub(super) fn read<'a>(
     let is_missing = || matches!(numbers.value(text), Value::Empty | Value::Placeholder);
     let kind = dialect.columns[column].info.kind;
     let cell = match kind {
-        ColumnType::Text | ColumnType::Bytes => return Ok(label(dialect, record.get(column))),
+        ColumnType::Text => return Ok(label(dialect, record.get(column))),
         _ if text.is_empty() || numbers.is_null(text) => Ok(Cell::Absent),
         ColumnType::Timestamp if !numbers.null_numbers.is_empty() && is_missing() => Ok(Cell::Absent),
         ColumnType::Timestamp => time(dialect, column, record, state).map(Cell::Timestamp),
+        ColumnType::Bytes => from_base64(text).map(Cell::Bytes).ok_or(CellProblem::NoBase64),
         ColumnType::Boolean => boolean(text).map(Cell::Boolean).ok_or(CellProblem::NoBoolean),
         ColumnType::Number | ColumnType::Integer => match (numbers.value(text), kind) {
             (Value::Empty | Value::Placeholder, _) => Ok(Cell::Absent),

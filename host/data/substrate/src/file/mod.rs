@@ -13,6 +13,7 @@
 //!
 //! A [`message`] goes through the same steps up to `cells`.
 
+mod binary;
 mod cells;
 mod content;
 mod delimited;

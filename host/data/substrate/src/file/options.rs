@@ -325,7 +325,7 @@ fn delimiter(reader: &mut Reader<'_>, comment: Option<u8>) -> Option<Delimiter> 
     })
 }
 
-const TYPE_NAMES: &[&str] = &["number", "integer", "text", "boolean", "timestamp"];
+const TYPE_NAMES: &[&str] = &["number", "integer", "text", "boolean", "bytes", "timestamp"];
 
 fn column_type(name: &str) -> Option<ColumnType> {
     match name {
@@ -333,6 +333,7 @@ fn column_type(name: &str) -> Option<ColumnType> {
         "integer" => Some(ColumnType::Integer),
         "text" => Some(ColumnType::Text),
         "boolean" => Some(ColumnType::Boolean),
+        "bytes" => Some(ColumnType::Bytes),
         "timestamp" => Some(ColumnType::Timestamp),
         _ => None,
     }

@@ -7,6 +7,7 @@
     reason = "a panic is how a test fails"
 )]
 
+mod binary;
 mod common;
 mod concatenation;
 mod dialects;

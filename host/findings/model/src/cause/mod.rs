@@ -60,6 +60,21 @@ pub enum Cause {
     },
     /// The host did not have enough memory for all the messages that arrived between two rounds.
     NoRoom,
+    /// A device sent more than the host keeps for its plugin.
+    InputOverflow {
+        /// The device's address, or the name of its serial port.
+        device: String,
+    },
+    /// A device sent something between two rounds, and its plugin did not read that.
+    InputUnread {
+        /// The name of the serial port.
+        device: String,
+    },
+    /// A device sends by itself, and its plugin had to be opened again.
+    NotConnected {
+        /// The device's address, or the name of its serial port.
+        device: String,
+    },
     /// The broker delivered as many stored messages as its queue can hold, so it may have dropped further
     /// messages.
     QueueFull,
@@ -171,6 +186,9 @@ impl Cause {
             Self::Failed { message } | Self::Reported { message } => vec![message],
             Self::Sentence { text } => vec![text],
             Self::SettingFailed { step } => vec![step],
+            Self::InputOverflow { device } | Self::InputUnread { device } | Self::NotConnected { device } => {
+                vec![device]
+            }
             Self::DriverChanged
             | Self::WatchStopped
             | Self::StoppedWhileListening

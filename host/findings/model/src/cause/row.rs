@@ -189,6 +189,8 @@ pub enum CellProblem {
     Impossible,
     /// The text is not true or false.
     NoBoolean,
+    /// The text in a column of bytes is not base64. Such columns exist since data format 11.
+    NoBase64,
     /// The text is not a 64-bit integer.
     NoInteger,
     /// The cell has a decimal comma, but the file uses decimal points.
@@ -352,6 +354,7 @@ impl CellProblem {
             Self::NoNumber
             | Self::Impossible
             | Self::NoBoolean
+            | Self::NoBase64
             | Self::NoInteger
             | Self::HasComma
             | Self::HasPoint

@@ -96,6 +96,9 @@ pub fn sentence(cause: &Cause) -> String {
         Cause::WatchStopped => "the watch was not running".to_owned(),
         Cause::InstrumentFailed => "the instrument failed on them".to_owned(),
         Cause::SettingFailed { step } => format!("the step {step} failed to set a device"),
+        Cause::InputOverflow { device } => format!("{device} sent more than the host keeps"),
+        Cause::InputUnread { device } => format!("the plugin did not read all that {device} sent"),
+        Cause::NotConnected { device } => format!("no host was connected to {device}"),
         Cause::NoRoom => {
             "this host has no room for all messages between two rounds; shorten `probeInterval`, or name \
                           fewer topics"

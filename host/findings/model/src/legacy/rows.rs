@@ -91,6 +91,7 @@ fn of_cell(problem: &CellProblem) -> String {
         CellProblem::NoNumber => format!("is not a number{NULL_VALUES}"),
         CellProblem::Impossible => format!("is not a possible value{NULL_VALUES}"),
         CellProblem::NoBoolean => "is not true or false".to_owned(),
+        CellProblem::NoBase64 => "is not base64".to_owned(),
         CellProblem::NoInteger => {
             "is not an integer of 64 bits; declare the column in `types` as `number`".to_owned()
         }

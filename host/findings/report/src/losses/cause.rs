@@ -83,6 +83,14 @@ fn words(cause: &Cause, audience: Audience) -> Words {
             "this host has no room for all messages between two rounds",
             "shorten `probeInterval`, or name fewer topics",
         ),
+        Cause::InputOverflow { device } => {
+            Words::advised(format!("{device} sent more than the host keeps"), "shorten `probeInterval`")
+        }
+        Cause::InputUnread { device } => Words::advised(
+            format!("the plugin did not read all that {device} sent"),
+            "use a version that reads the device with the SDK's `Listener`",
+        ),
+        Cause::NotConnected { device } => Words::fact(format!("no host was connected to {device}")),
         Cause::QueueFull => Words::advised(
             "the broker's queue may have overflowed while nobody listened",
             "if it is larger, set `max_queued_messages`",

@@ -109,6 +109,7 @@ fn cell(problem: &CellProblem, audience: Audience) -> Words {
         CellProblem::NoNumber => for_manifest("is not a number", NULL_VALUES),
         CellProblem::Impossible => for_manifest("is not a possible value", NULL_VALUES),
         CellProblem::NoBoolean => Words::fact("is not true or false"),
+        CellProblem::NoBase64 => Words::fact("is not base64"),
         CellProblem::NoInteger => {
             for_manifest("is not an integer of 64 bits", "declare the column in `types` as `number`")
         }

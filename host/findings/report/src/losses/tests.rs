@@ -37,7 +37,7 @@ fn all_causes() -> Vec<Cause> {
     for problem in variants(
         "no_number impossible no_boolean no_integer has_comma has_point other_unit second_quantity unexpected_unit no_time \
          time_out_of_range other_pattern no_offset skipped_time repeated_time counted_time unknown_time_form no_date no_day \
-         no_date_order",
+         no_date_order no_base64",
         json!({
             "unit": excerpt("unit"), "usual": excerpt("usual"), "pattern": text("pattern"), "zone": text("zone"),
             "order": FOREIGN,
@@ -54,12 +54,12 @@ fn all_causes() -> Vec<Cause> {
     }
 
     let mut causes = variants(
-        "unreadable_row failed reported driver_changed watch_stopped stopped_while_listening instrument_failed setting_failed no_room queue_full burst \
-         kept_by_broker expired sentence",
+        "unreadable_row failed reported driver_changed watch_stopped stopped_while_listening instrument_failed setting_failed no_room \
+         input_overflow input_unread not_connected queue_full burst kept_by_broker expired sentence",
         json!({
             "file": text("file"), "channel": { "code": "broker", "topic": excerpt("topic") },
             "place": { "line": 6, "item": 2 }, "reading": excerpt("reading"), "fault": { "code": "unclosed_list" },
-            "message": text("error"), "step": text("step"), "max_queued": 1000, "expiry": 60_000_000_000_u64, "text": text("sentence"),
+            "device": text("device"), "message": text("error"), "step": text("step"), "max_queued": 1000, "expiry": 60_000_000_000_u64, "text": text("sentence"),
         }),
     );
     for fault in faults {

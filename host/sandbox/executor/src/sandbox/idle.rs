@@ -1,10 +1,10 @@
 //! Keeps sessions open between the rounds of a continuous inquiry if their instruments hold connections. The
 //! host then connects to a meter once instead of every second.
 //!
-//! An idle session holds memory, connections and an instance of the sandbox, but no slot for a call. Keeping
-//! a session is only an optimization. If there is no room, or the next round is very late or runs on another
+//! An idle session holds memory, connections and an instance of the sandbox, but no slot for a call.
+//! If there is no room, or the next round is very late or runs on another
 //! host, the session is closed and the instrument is opened again. A session is also closed when another step
-//! needs a device that accepts only one client.
+//! needs a device that accepts only one client. For an instrument that listens to its device, that is a loss.
 
 use std::collections::HashMap;
 use std::sync::Arc;

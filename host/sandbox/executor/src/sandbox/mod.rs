@@ -10,6 +10,8 @@ use std::time::{Duration, Instant};
 use inquisitor_journal::recording::SessionUse;
 use inquisitor_journal::rounds::Rounds;
 use inquisitor_model::call::Usage;
+use inquisitor_model::cause::Cause;
+use inquisitor_model::loss::{Loss, Part};
 use inquisitor_net::HANDOVER;
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};
@@ -124,6 +126,7 @@ impl Sandbox {
             prepared.request.grants.is_empty() || (call.attempt.round > 0 && !call.attempt.step.at_most_once);
         let is_small = self.idle.memory(&owner(call.attempt)).is_some_and(|memory| memory < limits.memory);
         let of = PluginUse::new(tenant, call.instrument);
+        let mut losses = Vec::new();
         if (is_small || (may_repeat && !self.runtime.memory().has_plenty(tenant, reserved_mib(limits))))
             && let Some(small) = self.small_first.limits(&of, plugin.description().minimum_memory, limits)
         {
@@ -132,10 +135,12 @@ impl Sandbox {
             if !self.small_first.wants_more(&of, &report, has_overflowed) {
                 return report;
             }
+            losses = report.losses;
             // Release the small memory reservation before waiting for the large reservation.
             (running.memory, running.taped) = (None, None);
         }
-        let report = self.call_within(limits.clone(), call, plugin, prepared, running).await;
+        let mut report = self.call_within(limits.clone(), call, plugin, prepared, running).await;
+        report.losses.append(&mut losses);
         self.small_first.learn(of, &report);
         report
     }
@@ -199,6 +204,7 @@ impl Sandbox {
         let parameters = prepared.step_parameters.clone();
         let rounds = kept_rounds(attempt);
         let mut open = self.idle.take(&owner(attempt));
+        let has_run_before = attempt.round > 0 || open.is_some();
         // A session keeps the limits and the component that it was opened with, so close it if those have changed.
         if open
             .take_if(|idle| idle.memory != memory || idle.session.plugin_digest() != plugin.digest())
@@ -207,15 +213,13 @@ impl Sandbox {
             tokio::time::sleep(HANDOVER).await;
         }
         let open = open.map(|idle| idle.session);
+        let reopened = (has_run_before && open.is_none()).then(Timestamp::now);
         let session = match (&open, parameters.as_ref().and(rounds)) {
             (_, None) => SessionUse::Once,
             (None, Some(_)) => SessionUse::Opens,
             (Some(open), Some(_)) => SessionUse::Continues(open.attempt()),
         };
         running.taped = Some(Taped { tape: request.tape.clone(), session });
-        for port in &request.grants.serial {
-            port.discard_input();
-        }
         let call = async move {
             match (&parameters, rounds) {
                 (Some(parameters), Some(_)) => plugin.run_again(open, request, parameters).await,
@@ -243,6 +247,11 @@ impl Sandbox {
             Err(_) => (Report::failed(timed_out(timeout)), None),
         };
         if let (Some(open), Some(rounds)) = (open, rounds) {
+            if let Some(until) = reopened {
+                report.losses.extend(open.listened_devices().into_iter().map(|device| {
+                    Loss::new(Part::Window, until - rounds.interval, until, Cause::NotConnected { device })
+                }));
+            }
             self.keep_open(attempt, open, memory, &report.usage, rounds);
         }
         redact_report(&mut report, &prepared.redactor);
@@ -255,7 +264,8 @@ impl Sandbox {
     /// Keeps a session open for the next round, if there is room for it.
     fn keep_open(&self, attempt: &Attempt<'_>, mut open: Session, limit: u64, used: &Usage, rounds: Rounds) {
         let tenant = attempt.inquiry.bounds.tenant.as_str();
-        let memory = usize::try_from(used.peak_memory >> 10).unwrap_or(usize::MAX).saturating_add(idle::HELD);
+        let held = idle::HELD + (open.input_capacity() >> 10);
+        let memory = usize::try_from(used.peak_memory >> 10).unwrap_or(usize::MAX).saturating_add(held);
         let memory = self.retained_memory.take(Some(tenant), memory, "KiB");
         let files = self.runtime.files().take(Some(tenant), open.connections(), "connections");
         if let (Ok(memory), Ok(files)) = (memory, files) {

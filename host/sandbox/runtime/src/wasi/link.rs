@@ -13,7 +13,7 @@ use wasmtime_wasi::sockets::WasiSocketsView as _;
 use wasmtime_wasi_http::WasiHttpView as _;
 use wasmtime_wasi_http::p2::bindings::http;
 
-use super::{datagrams, readable, serial};
+use super::{connect, datagrams, serial};
 use crate::guest::Guest;
 use crate::linking::{Interface, async_functions, functions};
 
@@ -178,7 +178,7 @@ fn tcp(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
 
     let mut tcp = interface(linker, "sockets/tcp")?;
     tcp.resource("tcp-socket", |guest, this| HostTcpSocket::drop(&mut guest.sockets(), this))?;
-    async_functions!(tcp, "[method]tcp-socket.", readable, |guest| guest, finish_connect(this));
+    async_functions!(tcp, "[method]tcp-socket.", connect, |guest| guest, finish_connect(this));
     functions! { tcp, "[method]tcp-socket.", serial, |guest| guest,
         start_connect(this, network, address), local_address(this), remote_address(this), shutdown(this, how),
     }

@@ -5,10 +5,10 @@
 mod answers;
 mod cli;
 mod clocks;
+mod connect;
 mod datagrams;
 mod link;
 mod random;
-mod readable;
 mod serial;
 mod sockets;
 mod tap;

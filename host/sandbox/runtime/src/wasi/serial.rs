@@ -25,6 +25,7 @@ use wasmtime_wasi::sockets::WasiSocketsView as _;
 
 use super::tap;
 use crate::guest::Guest;
+use crate::input::{Input, Source};
 use crate::wasi_state::{Peer, SerialSocket};
 
 /// The local address that a guest sees for a serial connection.
@@ -65,11 +66,11 @@ pub(super) fn finish_connect(guest: &mut Guest, socket: &Resource<TcpSocket>) ->
         Peer::Player(player) => player.connect(serial.address).map(|device| tap::played(player, device)),
         Peer::Port(port) => {
             port.connect().inspect_err(|error| gate.fail_connection(&error.to_string())).ok().map(|line| {
+                let input =
+                    guest.wasi.inputs.open(port.name().to_owned(), Some(&line), source(Arc::clone(&line)));
                 let stream = SerialStream { line, gate: Arc::clone(gate) };
-                (
-                    Box::new(Reader(stream.clone())) as DynInputStream,
-                    Box::new(Writer(stream)) as DynOutputStream,
-                )
+                let output = input.output(Box::new(Writer(stream.clone())));
+                (Box::new(Reader { input, stream }) as DynInputStream, output)
             })
         }
     };
@@ -124,18 +125,42 @@ impl SerialStream {
     }
 }
 
-struct Reader(SerialStream);
+fn source(line: Arc<Line>) -> Source {
+    Box::pin(futures::stream::unfold(line, |line| async move {
+        loop {
+            line.readable().await;
+            match line.read(usize::MAX) {
+                Ok(nothing) if nothing.is_empty() => {}
+                // The line remembers its failure, and `Reader` reports it during the guest's call.
+                read => return Some((Ok(read.ok()?), line)),
+            }
+        }
+    }))
+}
+
+struct Reader {
+    input: Input,
+    stream: SerialStream,
+}
 
 #[async_trait]
 impl Pollable for Reader {
     async fn ready(&mut self) {
-        self.0.line.readable().await;
+        // Keep sending while waiting, because the device may answer only after it has received the whole request.
+        tokio::select! {
+            biased;
+            () = self.stream.line.writable() => self.input.ready().await,
+            () = self.input.ready() => {}
+        }
     }
 }
 
 impl InputStream for Reader {
     fn read(&mut self, size: usize) -> StreamResult<Bytes> {
-        self.0.line.read(size).map_err(|error| self.0.failed(&error))
+        match (self.input.read(size), self.stream.line.room()) {
+            (Err(_), Err(error)) => Err(self.stream.failed(&error)),
+            (read, _) => read,
+        }
     }
 }
 

@@ -20,6 +20,7 @@ use wasmtime_wasi::WasiCtx;
 use wasmtime_wasi_http::WasiHttpCtx;
 
 use self::http::HttpGate;
+use crate::input::Inputs;
 
 /// The maximum size of the headers of one request from a guest. The limit is needed because the host holds
 /// them in memory.
@@ -52,6 +53,7 @@ pub(crate) struct Wasi {
     /// The WASI context for sockets, created on first use. Most guests never use sockets, and creating the
     /// context costs as much as a small observation.
     context: Option<WasiCtx>,
+    pub(crate) inputs: Inputs,
     pub(crate) http: WasiHttpCtx,
     pub(crate) http_gate: HttpGate,
     /// The host name of each lookup in progress, keyed by resource id.
@@ -75,6 +77,7 @@ impl Wasi {
         Self {
             gate,
             context: None,
+            inputs: Inputs::default(),
             http,
             http_gate,
             lookups: HashMap::new(),

@@ -1,6 +1,7 @@
 //! Everything that depends on the world `inquisitor:instrument/instrument-plugin@1.0.0`. Another world gets a module of
 //! its own beside this one, with the same few entry points: [`link`], [`provides`], [`missing_exports`] and [`Pre`].
 
+mod arrivals;
 #[allow(missing_docs, unreachable_pub)]
 pub(crate) mod bindings;
 mod convert;
@@ -23,7 +24,8 @@ use bindings::exports::inquisitor::instrument::instrument::Step;
 use bindings::inquisitor::instrument as own;
 
 /// Inquisitor's own interfaces, under the names by which a component imports them.
-const IMPORTS: [&str; 4] = [
+const IMPORTS: [&str; 5] = [
+    "inquisitor:input/arrivals",
     "inquisitor:instrument/context",
     "inquisitor:instrument/state",
     "inquisitor:instrument/substrate",
@@ -60,6 +62,7 @@ pub(crate) fn link(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     own::types::add_to_linker::<Guest, HasSelf<Guest>>(linker, ours)?;
     own::context::add_to_linker::<Guest, HasSelf<Guest>>(linker, ours)?;
     own::state::add_to_linker::<Guest, HasSelf<Guest>>(linker, ours)?;
+    arrivals::link(linker)?;
     substrate::link(linker)
 }
 

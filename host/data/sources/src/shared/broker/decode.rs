@@ -66,10 +66,10 @@ impl Decode for Decoder {
         let topic = message.topic.as_str();
         let body =
             message.payload.as_deref().ok_or(MessageProblem::TooLarge { max_bytes: message::MAX_BYTES })?;
-        let decoded = self.decode(&message::Message {
-            topic: Some(topic),
-            ..message::Message::new(body, received.as_nanos())
-        })?;
+        let message =
+            message::Message { topic: Some(topic), ..message::Message::new(body, received.as_nanos()) };
+        let decoded =
+            if self.takes_binary() { self.decode_binary(&message)? } else { self.decode(&message)? };
         let hint = decoded.notice.map(|notice| format!("messages arrive on `{topic}`, but {notice}"));
         Ok(Rows { lines: decoded.lines, counts: vec![(0, decoded.rows as u64)], hint })
     }

@@ -126,10 +126,12 @@ fn detect_marks(
     marks
 }
 
-/// Returns the indexes of the columns with measured values, which are the numeric and boolean columns. If
+/// Returns the indexes of the columns with measured values, which hold numbers, booleans or bytes. If
 /// there are none, returns the text columns instead, except for the one named [`MEASUREMENT`].
 pub(in crate::file) fn values(columns: &[Column]) -> impl Iterator<Item = usize> {
-    let is_value = |column: &Column| is_numeric(column) || column.info.kind == ColumnType::Boolean;
+    let is_value = |column: &Column| {
+        is_numeric(column) || matches!(column.info.kind, ColumnType::Boolean | ColumnType::Bytes)
+    };
     let has_values = columns.iter().any(is_value);
     (0..columns.len()).filter(move |column| {
         let ColumnInfo { name, kind, .. } = &columns[*column].info;

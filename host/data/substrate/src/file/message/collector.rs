@@ -11,6 +11,7 @@ use super::stated_units::{ExpectedUnit, conversion};
 use super::{Decoded, MAX_BYTES, Message, Refused};
 use crate::batch::ColumnType;
 use crate::cell::Cell;
+use crate::file::binary::to_base64;
 use crate::file::cells::{self, ColumnState, Unreadable};
 use crate::file::dialect::{Dialect, Notation, Syntax};
 use crate::file::members::may_name_unit;
@@ -36,11 +37,23 @@ pub(super) struct Reading<'a> {
     /// For each declared column, the message's columns that may supply its value. See [`Schema::sources`].
     sources: &'a [Vec<usize>],
     states: Vec<ColumnState>,
+    /// Whether the fields are stored as they are. The base64 of a binary message may spell one of the `null_values`.
+    is_verbatim: bool,
 }
 
 impl<'a> Reading<'a> {
     pub(super) fn new(dialect: &'a Dialect, sources: &'a [Vec<usize>]) -> Self {
-        Self { dialect, sources, states: vec![ColumnState::default(); dialect.columns.len()] }
+        Self {
+            dialect,
+            sources,
+            states: vec![ColumnState::default(); dialect.columns.len()],
+            is_verbatim: false,
+        }
+    }
+
+    /// Reads records whose fields the host has written itself.
+    pub(super) fn verbatim(dialect: &'a Dialect, sources: &'a [Vec<usize>]) -> Self {
+        Self { is_verbatim: true, ..Self::new(dialect, sources) }
     }
 
     /// Returns the name and the text of each field of a record that may hold a unit.
@@ -60,6 +73,9 @@ impl<'a> Reading<'a> {
         source: usize,
         target: &Declared,
     ) -> Result<(Json, Option<i64>), Unreadable> {
+        if self.is_verbatim {
+            return Ok((record.text(source).into(), None));
+        }
         let info = &self.dialect.columns[source].info;
         let numbers = &self.dialect.numbers;
         // If the column has no declared unit, store the value as text together with its unit. The reader that
@@ -83,6 +99,7 @@ impl<'a> Reading<'a> {
             Cell::Number(number) => (number.into(), None),
             Cell::Integer(integer) => (integer.into(), None),
             Cell::Text(text) => (text.into(), None),
+            Cell::Bytes(bytes) => (to_base64(&bytes).into(), None),
             Cell::Boolean(flag) => (flag.into(), None),
             Cell::Timestamp(time) => (rfc3339(time).into(), Some(time)),
         })

@@ -24,6 +24,7 @@ use self::collector::{Collector, Reading};
 use self::schema::{Declared, Schema};
 pub use self::schema::{RECEIVED, TOPIC};
 pub use self::stated_units::ExpectedUnit;
+use super::binary::to_base64;
 use super::content::{Content, GZIP};
 use super::detect::refusal::Refusal;
 use super::detect::{self, format};
@@ -40,6 +41,8 @@ use crate::parameters::{for_manifest, shown};
 
 /// The maximum size in bytes of an unpacked message, and also of its rows as JSON lines.
 pub const MAX_BYTES: usize = 1 << 20;
+/// The maximum size of a binary message. Its base64 leaves 4 KiB of a stored row for the topic and the times.
+pub const MAX_BINARY_BYTES: usize = 45 << 10;
 /// The maximum number of names in [`Decoded::fields`].
 const MAX_FIELDS: usize = 40;
 /// The column name for a message that consists of a single value.
@@ -153,7 +156,41 @@ impl Decoder {
         columns.any(|info| info.name == name && matches!(info.kind, ColumnType::Text | ColumnType::Integer))
     }
 
-    /// Reads all rows of a message.
+    /// Returns whether the source declares binary messages: its column `value` holds bytes, and it names no
+    /// text format.
+    pub fn takes_binary(&self) -> bool {
+        self.binary_field().is_some()
+    }
+
+    fn binary_field(&self) -> Option<usize> {
+        if self.schema.options.format.is_some() {
+            return None;
+        }
+        let mut columns = self.schema.dialect.columns.iter().map(|column| &column.info);
+        columns.position(|info| info.name == VALUE && info.kind == ColumnType::Bytes)
+    }
+
+    /// Reads a message as one row, whose column `value` has the whole body. The body is never inspected, because
+    /// a frame may look like JSON or gzip by chance. The message is ignored unless the source
+    /// [takes binary messages](Self::takes_binary).
+    ///
+    /// # Errors
+    /// As for [`Self::decode`]. A body above [`MAX_BINARY_BYTES`] is a loss, and no error.
+    pub fn decode_binary(&self, message: &Message<'_>) -> Result<Decoded, Refused> {
+        let mut collector = Collector::new(&self.schema, &self.expected_units, message);
+        if message.body.len() > MAX_BINARY_BYTES {
+            collector.lose(RowFault::TooLarge { max_bytes: MAX_BINARY_BYTES });
+        } else if let Some(field) = self.binary_field() {
+            let dialect = &self.schema.dialect;
+            let mut record = Record::default();
+            record.reset(dialect.columns.len(), 1);
+            record.put(field, to_base64(message.body).as_bytes());
+            collector.take(&record, &mut Reading::verbatim(dialect, &self.sources))?;
+        }
+        Ok(collector.finish())
+    }
+
+    /// Reads all rows of a message in a text format.
     ///
     /// # Errors
     /// Only if the message is too large or cannot be unpacked.
@@ -380,6 +417,18 @@ pub fn is_packed(body: &[u8]) -> bool {
     body.starts_with(&GZIP)
 }
 
+/// Removes exactly one layer of gzip.
+///
+/// # Errors
+/// If the body is too large or cannot be decompressed.
+pub fn unpacked_once(body: &[u8]) -> Result<Vec<u8>, Refused> {
+    let mut bytes = Vec::new();
+    // `GzDecoder` would stop after the first gzip member, and silently drop the rows of the other members.
+    let read = MultiGzDecoder::new(body).take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes);
+    read.map_err(|error| Refused::BrokenGzip(error.to_string()))?;
+    if bytes.len() > MAX_BYTES { Err(Refused::TooLarge) } else { Ok(bytes) }
+}
+
 /// Decompresses a body. Up to two layers of gzip are removed, because a compressed file may be compressed
 /// again for transfer.
 ///
@@ -389,12 +438,7 @@ pub fn unpacked(body: &[u8]) -> Result<Cow<'_, [u8]>, Refused> {
     let mut body = Cow::Borrowed(body);
     for _ in 0..2 {
         if is_packed(&body) {
-            let mut bytes = Vec::new();
-            // `GzDecoder` would stop after the first gzip member, and silently drop the rows of the other
-            // members.
-            let read = MultiGzDecoder::new(&*body).take(MAX_BYTES as u64 + 1).read_to_end(&mut bytes);
-            read.map_err(|error| Refused::BrokenGzip(error.to_string()))?;
-            body = bytes.into();
+            body = unpacked_once(&body)?.into();
         }
     }
     // Reject a third layer of gzip, because the file reader would decompress it without a size limit.

@@ -14,7 +14,7 @@ use inquisitor_conductor::MAX_PUSH_BYTES;
 use inquisitor_journal::Command;
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_substrate::file::TextFormat;
-use inquisitor_substrate::message::{self, Decoded, Message, Refused};
+use inquisitor_substrate::message::{self, Decoded, Decoder, Message, Refused};
 use inquisitor_values::{InquiryId, TenantName, Timestamp};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -40,22 +40,58 @@ pub(super) enum Precision {
     S = 1_000_000_000,
 }
 
+/// What the content type of a request says about its body.
+#[derive(Clone, Copy)]
+pub(super) enum Content {
+    /// The request has no content type, so the source decides.
+    Unstated,
+    Text(TextFormat),
+    Binary,
+}
+
 /// The body of a request, with the format and the time precision that the request declares.
 #[derive(Clone)]
 pub(super) struct Sent {
     pub(super) body: Bytes,
-    pub(super) format: Option<TextFormat>,
+    /// Whether `Content-Encoding` says that the body is compressed.
+    pub(super) is_packed: bool,
+    pub(super) content: Content,
     pub(super) precision: Precision,
+}
+
+impl Sent {
+    fn decode(&self, decoder: &Decoder, at: Timestamp) -> Result<Decoded> {
+        let message =
+            Message { precision: Some(self.precision as i64), ..Message::new(&self.body, at.as_nanos()) };
+        let decoded = match (self.content, decoder.takes_binary()) {
+            (Content::Text(format), _) => decoder.decode(&Message { format: Some(format), ..message }),
+            (Content::Unstated, false) => decoder.decode(&message),
+            (Content::Binary, false) => {
+                let detail = "the source takes no binary messages; declare `types: { value: bytes }` without a \
+                              `format` in its parameters, or send application/json, text/csv or text/plain";
+                return Err(HttpError::UnsupportedMediaType(detail.to_owned()));
+            }
+            (_, true) if self.is_packed => message::unpacked_once(&self.body)
+                .and_then(|body| decoder.decode_binary(&Message { body: &body, ..message })),
+            (_, true) => decoder.decode_binary(&message),
+        };
+        decoded.map_err(|refused| match refused {
+            Refused::TooLarge => HttpError::App(AppError::TooLarge(refused.to_string())),
+            Refused::BrokenGzip(_) => HttpError::bad_request(refused.to_string()),
+        })
+    }
 }
 
 /// Reads the body of a push. A body with an unsupported `Content-Encoding` is rejected with the error that
 /// `other_encoding` creates. Without this check, the encoded body would be parsed as it is, and its rows
 /// would wrongly be recorded as lost.
-pub(super) async fn body(
+pub(super) async fn receive(
     headers: &HeaderMap,
     body: Body,
+    content: Content,
+    precision: Precision,
     other_encoding: fn(String) -> HttpError,
-) -> Result<Bytes> {
+) -> Result<Sent> {
     let coding = headers.get(header::CONTENT_ENCODING).map(|coding| coding.as_bytes().to_ascii_lowercase());
     let is_packed = match coding.as_deref() {
         None | Some(b"" | b"identity") => false,
@@ -68,7 +104,7 @@ pub(super) async fn body(
     if is_packed && !message::is_packed(&body) {
         return Err(HttpError::bad_request("the body is no gzip, although `Content-Encoding` says so"));
     }
-    Ok(body)
+    Ok(Sent { body, is_packed, content, precision })
 }
 
 /// Commits the rows of a request to a running inquiry. If some rows are unreadable, this function may return
@@ -88,17 +124,8 @@ pub(super) async fn keep(
     let at = Timestamp::now();
     target.note(app, tenant, &sent.body, at);
     let decode = move || {
-        let Sent { body, format: text_format, precision } = sent;
         let decoder = target.decoder()?;
-        let message = Message {
-            format: text_format,
-            precision: Some(precision as i64),
-            ..Message::new(&body, at.as_nanos())
-        };
-        let decoded = decoder.decode(&message).map_err(|refused| match refused {
-            Refused::TooLarge => HttpError::App(AppError::TooLarge(refused.to_string())),
-            Refused::BrokenGzip(_) => HttpError::bad_request(refused.to_string()),
-        })?;
+        let decoded = sent.decode(&decoder, at)?;
         let routes = target.routes(&decoded.lines);
         Ok::<_, HttpError>((decoded, routes))
     };

@@ -16,7 +16,7 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::commit::{self, Precision, Sent};
+use super::commit::{self, Precision};
 use super::manifest;
 use crate::api::auth::Caller;
 use crate::api::extract::Query;
@@ -81,9 +81,9 @@ async fn write(
     body: Body,
 ) -> Result<StatusCode> {
     let sent = async {
-        let format = Some(TextFormat::LineProtocol);
+        let content = commit::Content::Text(TextFormat::LineProtocol);
         let precision = query.precision.unwrap_or_default();
-        Ok(Sent { body: commit::body(&headers, body, HttpError::bad_request).await?, format, precision })
+        commit::receive(&headers, body, content, precision, HttpError::bad_request).await
     };
     manifest::push(&app, &principal, (query.org.as_deref(), &query.bucket), sent).await?;
     Ok(StatusCode::NO_CONTENT)

@@ -26,23 +26,25 @@ use utoipa_axum::routes;
 
 use self::commit::is_conflict;
 use super::auth::{Caller, Named};
+use super::binary::Binary;
 use super::extract::{Path, Query, content_type, expect_type};
 use super::problems::OfSomething;
 use crate::problem::{HttpError, Result};
-use commit::{Precision, Sent, keep};
+use commit::{Content, Precision, Sent, keep};
 
 #[cfg(test)]
 pub(crate) use influx::PATH as INFLUX_PATH;
 pub(crate) use influx::errors as influx_errors;
 
 /// The content types in which rows can be pushed, each with its format.
-const TYPES: [(&str, TextFormat); 6] = [
-    ("application/jsonl", TextFormat::Json),
-    ("application/x-ndjson", TextFormat::Json),
-    ("application/json", TextFormat::Json),
-    ("text/csv", TextFormat::Delimited),
-    ("text/tab-separated-values", TextFormat::Delimited),
-    ("text/plain", TextFormat::LineProtocol),
+const TYPES: [(&str, Content); 7] = [
+    ("application/jsonl", Content::Text(TextFormat::Json)),
+    ("application/x-ndjson", Content::Text(TextFormat::Json)),
+    ("application/json", Content::Text(TextFormat::Json)),
+    ("text/csv", Content::Text(TextFormat::Delimited)),
+    ("text/tab-separated-values", Content::Text(TextFormat::Delimited)),
+    ("text/plain", Content::Text(TextFormat::LineProtocol)),
+    ("application/octet-stream", Content::Binary),
 ];
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
@@ -79,10 +81,17 @@ async fn sent(mut headers: HeaderMap, query: PushQuery, body: Body) -> Result<Se
     let types = TYPES.map(|(name, _)| name);
     expect_type(&headers, if is_form { &[form::TYPE] } else { &types })?;
     headers.extend(encoding.map(|encoding| (header::CONTENT_ENCODING, encoding)));
-    let mut body = commit::body(&headers, body, HttpError::UnsupportedMediaType).await?;
+    let content = match TYPES.into_iter().find(|(name, _)| Some(*name) == stated.as_deref()) {
+        Some((_, content)) => content,
+        None if is_form => Content::Text(TextFormat::Json),
+        None => Content::Unstated,
+    };
+    let precision = query.precision.unwrap_or_default();
+    let mut sent =
+        commit::receive(&headers, body, content, precision, HttpError::UnsupportedMediaType).await?;
     // `curl` gives this type to everything, and JSON is read under every type.
-    if is_form && !matches!(body.trim_ascii_start().first(), Some(b'{' | b'[')) {
-        body = form::as_json(&body).ok_or_else(|| {
+    if is_form && !matches!(sent.body.trim_ascii_start().first(), Some(b'{' | b'[')) {
+        sent.body = form::as_json(&sent.body).ok_or_else(|| {
             let detail = format!(
                 "the body has no form fields, although its type says so; send {}",
                 types.join(" or ")
@@ -90,14 +99,7 @@ async fn sent(mut headers: HeaderMap, query: PushQuery, body: Body) -> Result<Se
             HttpError::UnsupportedMediaType(detail)
         })?;
     }
-    Ok(Sent {
-        body,
-        format: TYPES
-            .into_iter()
-            .find(|(name, _)| Some(*name) == stated.as_deref())
-            .map(|(_, format)| format),
-        precision: query.precision.unwrap_or_default(),
-    })
+    Ok(sent)
 }
 
 /// Push rows to an inquiry.
@@ -115,13 +117,14 @@ async fn sent(mut headers: HeaderMap, query: PushQuery, body: Body) -> Result<Se
     tag = "inquiries",
     params(("id" = String, Path, description = "Id of the inquiry, or of its manifest."), PushQuery),
     request_body(
-        description = "JSON, CSV or InfluxDB's line protocol, gzip or not, or the fields of a form; 1 MiB at most, unpacked.",
+        description = "JSON, CSV or InfluxDB's line protocol, gzip or not, the fields of a form, or one binary message; 1 MiB at most, unpacked.",
         content(
             (String = "application/jsonl"),
             (Object = "application/json"),
             (String = "application/x-ndjson"),
             (String = "text/csv"),
             (String = "text/plain"),
+            (inline(Binary) = "application/octet-stream"),
         ),
     ),
     responses(
@@ -165,8 +168,8 @@ async fn push(
     tag = "inquiries",
     params(("id" = String, Path, description = "The manifest's `id`."), TenantQuery, PushQuery),
     request_body(
-        description = "JSON, CSV or InfluxDB's line protocol, gzip or not, or the fields of a form; 1 MiB at most, unpacked.",
-        content((Object = "application/json"), (String = "application/jsonl"), (String = "text/csv"), (String = "text/plain")),
+        description = "JSON, CSV or InfluxDB's line protocol, gzip or not, the fields of a form, or one binary message; 1 MiB at most, unpacked.",
+        content((Object = "application/json"), (String = "application/jsonl"), (String = "text/csv"), (String = "text/plain"), (inline(Binary) = "application/octet-stream")),
     ),
     responses(
         (status = 200, description = "The rows that could be read are kept.", body = Pushed),

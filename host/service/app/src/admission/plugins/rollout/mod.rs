@@ -88,11 +88,6 @@ async fn roll_out(target: Target, options: RolloutQuery) -> Result<Rollout> {
         } else if stop.is_none() {
             stop = move_all(&target, &mut watches, Duration::from_secs(wait)).await?;
         }
-        if let Some(stop) = &stop {
-            for watch in &mut watches {
-                watch.stop(app, matches!(stop, Stop::Broken(_))).await;
-            }
-        }
         // A key for some watches decides nothing for the whole tenant.
         if !principal.is_limited() {
             match stop {
@@ -106,6 +101,12 @@ async fn roll_out(target: Target, options: RolloutQuery) -> Result<Rollout> {
                 None => {
                     rollout.withdrawn = withdrawal::make_default(app, principal, &tenants, plugin).await?;
                 }
+            }
+        }
+        // This comes last, because the leader finishes only the trials of watches that have not gone back.
+        if let Some(stop) = &stop {
+            for watch in &mut watches {
+                watch.stop(app, matches!(stop, Stop::Broken(_))).await;
             }
         }
     }

@@ -175,6 +175,10 @@ async fn goes_on(app: &App, trial: &Saved<Trial>) -> Result<bool> {
     }
     match moved.progress(app).await? {
         Progress::Fails { instrument, failure } => {
+            // The trial ends when the watch has gone back, so a later leader would not withdraw the version.
+            if trial.value.withdraws {
+                withdraw(app, &trial.tenant, &trial.value.digest).await?;
+            }
             moved.reverse(app).await?;
             tracing::warn!(
                 inquiry = after.id.as_str(),
@@ -182,9 +186,6 @@ async fn goes_on(app: &App, trial: &Saved<Trial>) -> Result<bool> {
                 outcome = failure.name(),
                 "a rollout has failed, and the watch has gone back"
             );
-            if trial.value.withdraws {
-                withdraw(app, &trial.tenant, &trial.value.digest).await?;
-            }
             Ok(false)
         }
         progress => Ok(progress.is_open() && age < LONGEST),

@@ -1,15 +1,7 @@
-//! TCP connections that report readiness only when there is something to read. They are encrypted if the
-//! grant requires it.
-//!
-//! wasmtime's TCP stream stays ready until a read finds nothing, so it reports more data to a guest that has
-//! read everything. `select` in Python then returns and the read finds nothing. Libraries such as pymodbus
-//! and pyvisa then treat the connection as broken, or wait past their timeouts. The stream in this module
-//! therefore reads ahead, and is ready only if that read returned something.
+//! Completes a connection. It is encrypted if the grant requires that, and recorded if the caller wants that.
 
 use std::time::Duration;
 
-use async_trait::async_trait;
-use bytes::Bytes;
 use inquisitor_net::Secured;
 use inquisitor_net::conversation::{Tap, Turn};
 use tokio::time::timeout;
@@ -17,18 +9,17 @@ use wasmtime::component::Resource;
 use wasmtime_wasi::p2::bindings::sockets::network::ErrorCode;
 use wasmtime_wasi::p2::bindings::sockets::tcp::HostTcpSocket as _;
 use wasmtime_wasi::p2::pipe::{ClosedInputStream, ClosedOutputStream};
-use wasmtime_wasi::p2::{
-    DynInputStream, InputStream, Pollable, SocketResult, StreamError, StreamResult, TcpSocket,
-};
+use wasmtime_wasi::p2::{DynInputStream, SocketResult, TcpSocket};
 use wasmtime_wasi::sockets::WasiSocketsView as _;
 
 use super::serial::{self, Streams};
 use super::tap::Recorded;
 use super::tls;
 use crate::guest::Guest;
+use crate::input::Source;
 
-/// The maximum number of bytes to read ahead.
-const AHEAD: usize = 16 << 10;
+/// The maximum number of bytes that are read at once.
+const CHUNK: usize = 16 << 10;
 
 /// How long a server may take to complete the TLS handshake.
 const TLS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -80,41 +71,22 @@ async fn finish_tcp(guest: &mut Guest, socket: Resource<TcpSocket>) -> SocketRes
             }
         }
     }
-    *guest.table.get_mut(&input)? = Box::new(ReadAhead { inner, ahead: Bytes::new(), ended: None });
+    let received = guest.wasi.inputs.open(guest.wasi.gate.device_at(address), None, source(inner));
+    let outer = std::mem::replace(guest.table.get_mut(&output)?, Box::new(ClosedOutputStream));
+    *guest.table.get_mut(&output)? = received.output(outer);
+    *guest.table.get_mut(&input)? = Box::new(received);
     Ok((input, output))
 }
 
-struct ReadAhead {
-    inner: DynInputStream,
-    ahead: Bytes,
-    /// The error that stopped the read-ahead. It is kept until the guest reads it.
-    ended: Option<StreamError>,
-}
-
-#[async_trait]
-impl Pollable for ReadAhead {
-    async fn ready(&mut self) {
-        while self.ahead.is_empty() && self.ended.is_none() {
-            self.inner.ready().await;
-            match self.inner.read(AHEAD) {
-                // The stream reported that it was ready but had no data. After this empty read, `ready` polls
-                // the operating system again.
-                Ok(nothing) if nothing.is_empty() => tokio::task::yield_now().await,
-                Ok(bytes) => self.ahead = bytes,
-                Err(error) => self.ended = Some(error),
+fn source(input: DynInputStream) -> Source {
+    Box::pin(futures::stream::unfold(input, |mut input| async move {
+        loop {
+            input.ready().await;
+            match input.read(CHUNK) {
+                // After an empty read, `ready` polls the operating system again.
+                Ok(nothing) if nothing.is_empty() => tokio::task::consume_budget().await,
+                read => return Some((read, input)),
             }
         }
-    }
-}
-
-impl InputStream for ReadAhead {
-    fn read(&mut self, size: usize) -> StreamResult<Bytes> {
-        if !self.ahead.is_empty() {
-            return Ok(self.ahead.split_to(size.min(self.ahead.len())));
-        }
-        match self.ended.take() {
-            Some(error) => Err(error),
-            None => self.inner.read(size),
-        }
-    }
+    }))
 }
