@@ -24,7 +24,7 @@ def open(parameters):
 def observe(step):
     for line in gauge.lines():
         assert line.text != step.parameters.get("refuses")
-        yield inquisitor.Reading("level", float(line.text), "m", time=line.time)
+        yield inquisitor.Reading(quantity="level", value=float(line.text), unit="m", time=line.time)
 "#;
 
 const TYPESCRIPT: &str = r##"
@@ -200,7 +200,7 @@ fn a_driver_that_asks_gets_no_stale_answer() {
     watch(&desk, &server, "python", &json!({ "script": ONE_BYTE, "address": "wire", "asks": true }));
     until_rounds(&server, 4);
     let table = desk.ok("inquisitor inquiry readings gauge --csv");
-    assert_eq!(column(&table, "value")[..3], ["1", "1", "1"]);
+    assert_eq!(column(&table, "value")[..3], ["1.0"; 3]);
     assert!(!text(&server, "/v1/inquiries/gauge/findings").contains("input_unread"));
 }
 

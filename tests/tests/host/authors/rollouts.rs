@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::captures::host;
 use crate::desk::Desk;
-use crate::fridge::{push, submit};
+use crate::fridge::{read, submit};
 use crate::series::column;
 
 /// Starts the watches `north` and `south` on `bench-thermal` 1.0.0, and uploads a good 1.1.0 and a broken 1.2.0.
@@ -83,25 +83,23 @@ fn a_delay_and_an_allowance_run_on_through_a_rollout_and_the_way_back() {
     let source = json!({ "type": "push", "parameters": { "types": { "time": "timestamp", "temperature": "number" } } });
     let manifest = json!({
         "id": "fridge",
-        "instruments": [{ "type": "bench-thermal", "probeInterval": "200ms", "source": source }],
+        "instruments": [{ "type": "bench-thermal", "probeInterval": "200ms", "source": source, "parameters": { "accuracy": 0.1 } }],
         "requirements": [{
             "quantity": "temperature", "unit": "Cel", "max": 8, "max_gap": "1h",
-            "allow": [{ "up_to": 30, "per_excursion": "25min" }], "alarm": { "delay": "25min" },
+            "allow": [{ "up_to": 30, "per_excursion": "2s" }], "alarm": { "delay": "2s" },
         }],
     });
     submit(&server, &manifest.to_string(), &[]);
     desk.ok("inquisitor plugin push 1.1.0.wasm");
-    let now = jiff::Timestamp::now();
-    let warm = |minutes_ago: i64| {
-        let time = now - jiff::SignedDuration::from_mins(minutes_ago);
-        push(&server, "fridge", &json!({ "time": time, "temperature": 20 }));
-    };
-    for (minutes_ago, version) in [(30, "1.1.0"), (15, "1.0.0")] {
-        warm(minutes_ago);
+    read(&server, "fridge", 20.0);
+    let warm_since = std::time::Instant::now();
+    for version in ["1.1.0", "1.0.0"] {
         desk.says(&format!("inquisitor plugin rollout bench-thermal@{version}"), "has moved");
     }
+    server.until("the end of the delay", || (warm_since.elapsed().as_secs() > 2).then_some(()));
     assert!(!desk.ok("inquisitor alarm list").contains("above"));
-    warm(0);
+    // This reading alone would be no excursion of two seconds.
+    read(&server, "fridge", 21.0);
     server.until("the alarm", || desk.ok("inquisitor alarm list").find("above"));
     server.until("the verdict", || desk.ok("inquisitor inquiry findings fridge || true").find("FALSIFIED"));
 }
