@@ -1,6 +1,6 @@
 //! Journal helpers for callers that treat a missing inquiry or a refusal as an error.
 
-use inquisitor_journal::{Applied, Command, Inquiry, Journal};
+use inquisitor_journal::{Applied, Command, Inquiry, Journal, JournalError, StepRecord, StepResult};
 use inquisitor_values::InquiryId;
 
 use crate::error::EngineError;
@@ -20,4 +20,19 @@ pub(crate) async fn commit(
         Applied::Refused(refusal) => Err(EngineError::Refused { doing, refusal }),
         applied => Ok(applied),
     }
+}
+
+/// Returns the latest record of a step that was not skipped.
+pub(crate) async fn last_attempt(
+    journal: &dyn Journal,
+    inquiry: &InquiryId,
+    position: usize,
+) -> Result<Option<StepRecord>, JournalError> {
+    for count in [1, usize::MAX] {
+        let mut records = journal.latest_records(inquiry, position, count).await?.into_iter();
+        if let Some(record) = records.find(|record| !matches!(record.result, StepResult::Skipped { .. })) {
+            return Ok(Some(record));
+        }
+    }
+    Ok(None)
 }

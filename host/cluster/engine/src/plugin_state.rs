@@ -4,12 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_journal::lineage::SuccessionKind;
-use inquisitor_journal::{Inquiry, Journal, JournalError, KeptState, StepRecord, StepResult};
+use inquisitor_journal::{Inquiry, Journal, JournalError, KeptState, StepRecord};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_runtime::without_checkpoint;
 use inquisitor_values::InstrumentId;
 use semver::Version;
+
+use crate::commit::last_attempt;
 
 /// Why an instrument begins without its state after an edit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -73,14 +75,7 @@ async fn last_record(
 ) -> Result<Option<StepRecord>, JournalError> {
     let mut found = Vec::new();
     for position in Vec::from_iter(rounds(&inquiry.plan, id).map(|(position, _)| position)) {
-        for count in [1, usize::MAX] {
-            let mut records = journal.latest_records(&inquiry.id, position, count).await?.into_iter();
-            if let Some(record) = records.find(|record| !matches!(record.result, StepResult::Skipped { .. }))
-            {
-                found.push(record);
-                break;
-            }
-        }
+        found.extend(last_attempt(journal, &inquiry.id, position).await?);
     }
     Ok(found.into_iter().max_by_key(|record| (record.state.is_some(), record.ended)))
 }

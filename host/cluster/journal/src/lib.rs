@@ -26,6 +26,8 @@ pub use self::command::{Applied, Command, Refusal, Route};
 pub use self::inquiry::{Abort, INTERRUPTED, Inquiry, Interim, Outline, Status, StepState, Token};
 pub use self::present::{Present, PresentSource};
 pub use self::procedure::{OpenQuestion, OperatorAnswer};
-pub use self::record::{Attached, Attempted, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult};
+pub use self::record::{
+    Attached, Attempted, KeptState, Listening, MAX_ATTACHED_BYTES, StepRecord, StepResult,
+};
 pub use self::reports::{BASIS, InlineReports};
 pub use self::traits::{AttemptStore, Checkpoint, Journal, JournalError, LineageStore};

@@ -56,6 +56,10 @@ pub struct StepRecord {
     /// record only by its gaps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub losses: Vec<Loss>,
+    /// The state of the connection, if the instrument listens to a device that sends by itself. Older members
+    /// ignore this field.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub listening: Option<Listening>,
     /// When the attempt began.
     pub started: Timestamp,
     /// When the attempt ended.
@@ -63,6 +67,18 @@ pub struct StepRecord {
 }
 
 impl_json!(StepRecord);
+
+/// Whether a host keeps a device's input for the next round.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Listening {
+    /// The attempt has opened the connection.
+    Begins,
+    /// The connection was open before the attempt, and stays open.
+    Continues,
+    /// A failure has closed the connection.
+    Interrupted,
+}
 
 /// The record of an attempt, with its place among the attempts at its step.
 #[derive(Debug, Clone, PartialEq)]
@@ -92,6 +108,7 @@ impl StepRecord {
             memory: None,
             judge: None,
             data_written: None,
+            listening: None,
             files: Vec::new(),
             losses: Vec::new(),
             started,

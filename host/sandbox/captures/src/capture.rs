@@ -26,6 +26,7 @@ use tokio_util::sync::CancellationToken;
 use crate::expected::Expected;
 use crate::playing::{Played, play};
 use crate::recording::{Given, Recording, Round, Seed, outcome_of};
+use crate::stream;
 
 /// The most rounds that a capture has between the opening of its session and its own round.
 pub const MAX_EARLIER_ROUNDS: usize = 20;
@@ -90,12 +91,19 @@ pub struct RecordedStep<'a> {
 }
 
 /// A session that is being replayed.
-#[derive(Default)]
 struct Replaying {
+    /// The time limit of each call. A session keeps the limit with which it was opened.
+    wall: Duration,
     transcriber: Transcriber,
     open: Option<Session>,
     /// Whether the last round ended as its record says.
     is_reproduced: bool,
+}
+
+impl Replaying {
+    fn new(wall: Duration) -> Self {
+        Self { wall, transcriber: Transcriber::default(), open: None, is_reproduced: false }
+    }
 }
 
 impl RecordedStep<'_> {
@@ -110,19 +118,52 @@ impl RecordedStep<'_> {
         attempt: &'a Attempted,
     ) -> BoxFuture<'a, Result<Capture, CaptureError>> {
         Box::pin(async move {
-            let mut capture = self.transcribe(earlier, attempt).await?;
-            let record = &attempt.record;
-            if matches!(record.failure(), Some(Failure::WallLimit { .. })) {
-                return Ok(capture);
+            let spliced = self.transcribe(earlier, attempt).await?;
+            let Some(before) = self.unbroken_stream(earlier, attempt).await? else {
+                return self.tried(spliced, &attempt.record).await;
+            };
+            let recording = Recording { before, ..spliced.recording.clone() };
+            let unbroken = self.tried(Capture { recording, is_reproduced: true }, &attempt.record).await?;
+            if unbroken.is_reproduced {
+                return Ok(unbroken);
             }
-            let played = self.play(self.plugin, &capture.recording).await;
-            capture.is_reproduced &=
-                played.other_traffic.is_none() && self.agrees(record, &played.result).await?;
-            if record.result.is_completed() {
-                capture.recording.expect(&played.result, &played.during);
-            }
-            Ok(capture)
+            self.tried(Capture { is_reproduced: false, ..spliced }, &attempt.record).await
         })
+    }
+
+    async fn tried(&self, mut capture: Capture, record: &StepRecord) -> Result<Capture, CaptureError> {
+        if ran_out_of_time(record) {
+            return Ok(capture);
+        }
+        let played = self.play(self.plugin, &capture.recording).await;
+        capture.is_reproduced &=
+            played.other_traffic.is_none() && self.agrees(record, &played.result).await?;
+        if record.result.is_completed() {
+            capture.recording.expect(&played.result, &played.during);
+        }
+        Ok(capture)
+    }
+
+    /// Returns rounds whose input leads up to the attempt without a gap, if its device sends by itself.
+    async fn unbroken_stream(
+        &self,
+        earlier: &[Attempted],
+        attempt: &Attempted,
+    ) -> Result<Option<Vec<Round>>, CaptureError> {
+        let latest = stream::rounds_before(earlier, attempt);
+        let Some(first) = latest.first() else { return Ok(None) };
+        if is_opening(first) {
+            return Ok(Some(self.transcribe_after(&latest, attempt).await?.recording.before));
+        }
+        let opening = earlier.iter().rfind(|one| is_opening(one)).ok_or(CaptureError::NoOpening)?;
+        let mut joined = self.replay(opening, &mut Replaying::new(self.limits.wall)).await?;
+        let mut input = Vec::new();
+        for round in latest {
+            // The gap may make this replay fail, but only after it has read its input.
+            input.push(self.transcribe_after(&[opening], round).await?.recording.conversation);
+        }
+        stream::connect_later(&mut joined.conversation, &input);
+        Ok(Some(vec![joined]))
     }
 
     /// Like [`Self::capture`], but only recovers the traffic. It never waits for a recorded device.
@@ -138,10 +179,7 @@ impl RecordedStep<'_> {
             if !matches!(attempt.record.session(), Some(SessionUse::Continues(_))) {
                 return self.transcribe_after(&[], attempt).await;
             }
-            let opening = earlier.iter().rposition(|one| {
-                one.record.session() == Some(SessionUse::Opens) && one.record.result.is_completed()
-            });
-            let opening = opening.ok_or(CaptureError::NoOpening)?;
+            let opening = earlier.iter().rposition(is_opening).ok_or(CaptureError::NoOpening)?;
             let mut before = vec![&earlier[opening]];
             let shortest = self.transcribe_after(&before, attempt).await?;
             if shortest.is_reproduced {
@@ -165,7 +203,8 @@ impl RecordedStep<'_> {
             return Err(CaptureError::NoCall);
         };
         let instrument = self.plan.instruments.get(instrument).ok_or(CaptureError::NoCall)?;
-        let mut replaying = Replaying::default();
+        let mut replaying =
+            Replaying::new(if ran_out_of_time(&attempt.record) { ENDLESS_CALL } else { self.limits.wall });
         let mut rounds = Vec::new();
         for earlier in before {
             rounds.push(self.replay(earlier, &mut replaying).await?);
@@ -194,7 +233,6 @@ impl RecordedStep<'_> {
 
     async fn replay(&self, attempt: &Attempted, replaying: &mut Replaying) -> Result<Round, CaptureError> {
         let record = &attempt.record;
-        let ran_out_of_time = matches!(record.failure(), Some(Failure::WallLimit { .. }));
         let replay = Replay {
             inquiry: self.inquiry,
             plan: self.plan,
@@ -204,15 +242,15 @@ impl RecordedStep<'_> {
             started: record.started,
             tape: replaying.transcriber.playing(self.tape(record).await?),
             placeholder: HIDDEN,
-            wall: Some(if ran_out_of_time { ENDLESS_CALL } else { self.limits.wall }),
+            wall: Some(replaying.wall),
             session: record.session().unwrap_or_default(),
             tapes_rows: true,
             rows: None,
         };
         let replayed = replay.run(self.plugin, &mut replaying.open).await.map_err(unreadable)?;
         // The tape of a call that ran out of time ends in the middle of that call.
-        replaying.is_reproduced =
-            (ran_out_of_time && replayed.result.is_err()) || self.agrees(record, &replayed.result).await?;
+        replaying.is_reproduced = (ran_out_of_time(record) && replayed.result.is_err())
+            || self.agrees(record, &replayed.result).await?;
         let seen = replaying.transcriber.take().ok_or(CaptureError::TooLarge)?;
         let seed = match &record.transcript {
             Some(Attached::Inline(transcript)) if transcript.seed != [0; 32] => Some(Seed(transcript.seed)),
@@ -289,6 +327,14 @@ impl RecordedStep<'_> {
         };
         play(plugin, recording, request).await
     }
+}
+
+fn is_opening(attempt: &Attempted) -> bool {
+    attempt.record.session() == Some(SessionUse::Opens) && attempt.record.result.is_completed()
+}
+
+fn ran_out_of_time(record: &StepRecord) -> bool {
+    matches!(record.failure(), Some(Failure::WallLimit { .. }))
 }
 
 fn with_placeholders(parameters: &Parameters) -> Result<Parameters, CaptureError> {

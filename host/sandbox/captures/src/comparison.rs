@@ -10,7 +10,7 @@ use crate::recording::COMPLETED;
 
 const ASKS_FOR_OTHER: &str = "the version asks the device something else";
 const NOT_RECORDED: &str =
-    "the round depends on something that is not recorded, such as a secret or the exact time";
+    "the round depends on something that is not recorded, such as a secret, the exact time or earlier rounds";
 
 /// What another version does in a round that had completed.
 #[derive(Debug)]
@@ -48,6 +48,10 @@ impl RecordedStep<'_> {
             let difference = played.differences(&recording).into_iter().next();
             match played.result {
                 _ if played.has_departed => Comparison::Unknown(ASKS_FOR_OTHER.to_owned()),
+                // The gap between the recorded rounds may have made a frame that the device never sent.
+                Err(_) if !is_reproduced && !recording.before.is_empty() => {
+                    Comparison::Unknown(NOT_RECORDED.to_owned())
+                }
                 Err(failure) => Comparison::Fails(failure),
                 Ok(_) if played.other_traffic.is_some() => Comparison::Unknown(ASKS_FOR_OTHER.to_owned()),
                 Ok(_) if !is_reproduced => Comparison::Unknown(NOT_RECORDED.to_owned()),

@@ -12,6 +12,7 @@ mod expected;
 mod playing;
 mod recording;
 mod rows;
+mod stream;
 
 pub use self::capture::{Blobs, Capture, CaptureError, MAX_EARLIER_ROUNDS, RecordedStep};
 pub use self::comparison::Comparison;

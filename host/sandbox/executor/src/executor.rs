@@ -354,6 +354,7 @@ impl LocalExecutor {
                 data_written,
                 files: progress.files,
                 losses: losses::bounded(progress.losses),
+                listening: progress.running.listening,
                 ..record
             })
         })

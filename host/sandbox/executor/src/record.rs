@@ -107,6 +107,7 @@ pub(crate) async fn record(
         memory: None,
         judge: None,
         data_written: None,
+        listening: None,
         files: Vec::new(),
         losses: Vec::new(),
         denials,

@@ -155,11 +155,7 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::I
         return Failure::CapabilityDenied { asked };
     }
     let message = match guest.logs.last_words() {
-        Some(words) => {
-            // The log has escaped the line break between the place of a panic and its message.
-            let words = words.replacen(":\\n", ": ", 1);
-            inquisitor_values::text::escape(&format!("{words} ({text})"), MAX_TRAP_TEXT)
-        }
+        Some(words) => inquisitor_values::text::escape(&format!("{words} ({text})"), MAX_TRAP_TEXT),
         None => text,
     };
     Failure::Trap { message }

@@ -139,10 +139,9 @@ impl Session {
         let observed =
             call.drive(instance.observe(&mut self.store, session, step, parameters, description)).await;
         self.store.data_mut().facts.step.clear();
-        let result = self.end(call, observed);
         let guest = self.store.data_mut();
-        guest.losses = guest.wasi.inputs.end_observation(result.is_err());
-        result
+        guest.losses = guest.wasi.inputs.end_observation();
+        self.end(call, observed)
     }
 
     /// Returns the session's state, which can be restored in a fresh session.
@@ -228,9 +227,9 @@ impl Session {
         self.store.data().wasi.inputs.capacity()
     }
 
-    /// Returns the connected devices of which the instrument wants all input.
-    pub fn listened_devices(&self) -> Vec<String> {
-        self.store.data().wasi.inputs.listened_devices()
+    /// Returns whether the instrument is connected to a device that sends by itself.
+    pub fn is_listening(&self) -> bool {
+        self.store.data().wasi.inputs.has_stream()
     }
 
     /// Like [`Self::connections`], but a replay takes the number from the tape, because it has no real

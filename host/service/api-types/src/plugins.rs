@@ -61,7 +61,7 @@ pub struct Plugin {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outdated: Vec<Outdated>,
     /// Whether a rollout has taken this version back, so that only a manifest that names it gets it. Present only in the
-    /// response to an upload.
+    /// list and in the response to an upload.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub withdrawn: bool,
 }

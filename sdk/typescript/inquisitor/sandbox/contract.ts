@@ -18,6 +18,9 @@ const BATCH = 8192;
 /** The top level of each module runs during the build, when there is no host. */
 let isOpen = false;
 
+/** An instance has one session. If the session owned these, the engine would free a socket before its streams. */
+const listeners = new Map<string, Listener>();
+
 const logger = (level: string) => (...parts: unknown[]): void => {
   const shown = (part: unknown) => (typeof part === "object" && !(part instanceof Error) ? JSON.stringify(part) : String(part));
   if (isOpen) context.log(level, parts.map(shown).join(" "), []);
@@ -114,8 +117,6 @@ function schema(properties: Instrument["parameters"] = {}): string {
 
 export function exportsOf(own: Instrument, about: { name: string; version: string; summary: string }): object {
   class Session {
-    private readonly listeners = new Map<string, Listener>();
-
     constructor(private readonly parameters: object) {}
 
     static open(parameters: string): Session {
@@ -129,7 +130,7 @@ export function exportsOf(own: Instrument, about: { name: string; version: strin
       try {
         const before = decode(kept.load() ?? encode("{}"));
         const state = JSON.parse(before);
-        const observed = observation(observe(own, this.parameters, state, { connect, openUdp, request, rows, now, sleep }, this.listeners));
+        const observed = observation(observe(own, this.parameters, state, { connect, openUdp, request, rows, now, sleep }, listeners));
         if (JSON.stringify(state) !== before) kept.store(encode(JSON.stringify(state)));
         return observed;
       } catch (error) {

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::captures::{attempts, host, until_failure};
 use crate::desk::{Desk, has_node};
-use crate::devices::device;
+use crate::devices::{device, hear};
 use crate::fridge::submit;
 use crate::proof::support::{assert_agrees, export};
 use crate::serial::{Cable, cable};
@@ -18,12 +18,16 @@ use crate::walkthrough::Walkthrough;
 
 const PYTHON: &str = r#"
 import inquisitor
+last = None
 def open(parameters):
     global gauge
     gauge = inquisitor.Listener(parameters["address"], timeout=20)
 def observe(step):
+    global last
     for line in gauge.lines():
         assert line.text != step.parameters.get("refuses")
+        assert last in (None, int(line.text) - 1), "a line is missing or invented"
+        last = int(line.text)
         yield inquisitor.Reading(quantity="level", value=float(line.text), unit="m", time=line.time)
 "#;
 
@@ -39,10 +43,10 @@ export default instrument({
 });
 "##;
 
-/// Sends the numbers from 1 on, two at a time.
+/// Sends the numbers from 1 on, two at a time. Each write ends before the end of its second line.
 fn count(mut wire: impl Write) -> Result<()> {
     for number in (1..100_000).step_by(2) {
-        wire.write_all(format!("{number}\r\n{}\r\n", number + 1).as_bytes())?;
+        wire.write_all(format!("\r\n{number}\r\n{}", number + 1).as_bytes())?;
         std::thread::sleep(Duration::from_millis(40));
     }
     Ok(())
@@ -81,7 +85,7 @@ fn until_loss(server: &Server, cause: &str) {
 
 /// Checks the readings of a watch on [`count`], its bundle, and the capture of a late round.
 fn assert_complete(desk: &Desk, server: &Server, id: &str, component: &str) {
-    until_rounds(server, 5);
+    until_rounds(server, 7);
     let logs = desk.ok("inquisitor inquiry cancel gauge; inquisitor inquiry logs gauge --follow");
     let table = desk.ok("inquisitor inquiry readings gauge --csv");
     let values = Vec::from_iter(column(&table, "value").iter().map(|value| value.parse::<f64>().unwrap()));
@@ -90,7 +94,7 @@ fn assert_complete(desk: &Desk, server: &Server, id: &str, component: &str) {
     assert_eq!(finding["finding"].get("losses"), None);
     assert_agrees(&export(server, id, &[]));
 
-    let late = &attempts(server, "gauge")[3];
+    let late = &attempts(server, "gauge")[5];
     let started: jiff::Timestamp = late["started"].as_str().unwrap().parse().unwrap();
     let capture =
         format!("inquisitor plugin capture gauge --round {} --out late.yaml --output json", late["round"]);
@@ -100,7 +104,7 @@ fn assert_complete(desk: &Desk, server: &Server, id: &str, component: &str) {
     let mut moments =
         Vec::from_iter(times.filter(|time| *time < started).map(|time| time.as_millisecond() / 40));
     moments.dedup();
-    assert!(moments.len() > 6, "the times are those of the arrivals, and not of three rounds: {table}");
+    assert!(moments.len() > 10, "the times are those of the arrivals, and not of five rounds: {table}");
 }
 
 fn of_line(address: &str) -> Value {
@@ -119,6 +123,34 @@ fn line_reads_each_line_of_a_serial_port_after_its_setup() {
     parameters["setup"] = json!(["SIR"]);
     let id = watch(&desk, &server, "line", &parameters);
     assert_complete(&desk, &server, &id, "line");
+}
+
+#[test]
+fn an_edit_and_the_end_of_a_watch_read_what_came_since_the_last_round() {
+    for ending in ["inquiry cancel gauge", "submit edited.json --replace"] {
+        // The first round skips one line and reads one. The peak waits for the next round.
+        let gauge = device(|stream| {
+            stream.write_all(b"1\n1\n400\n")?;
+            hear(stream).map(drop)
+        });
+        let (desk, server) = host();
+        desk.ok(&format!("inquisitor tenant set default --allow-tcp {gauge}"));
+        let mut manifest = json!({
+            "id": "gauge",
+            "instruments": [{ "type": "line", "probeInterval": "1min", "parameters": of_line(&gauge) }],
+            "capabilities": { "tcp": [gauge] },
+            "requirements": [{ "quantity": "level", "unit": "m", "max": 50, "decision": { "rule": "simple_acceptance" } }],
+        });
+        let id = submit(&server, &manifest.to_string(), &[]);
+        until_rounds(&server, 1);
+        manifest["instruments"][0]["parameters"]["decimal_comma"] = json!(true);
+        desk.write("edited.json", manifest.to_string());
+        desk.ok(&format!("inquisitor {ending}; inquisitor inquiry logs {id} --follow"));
+        desk.says(&format!("inquisitor inquiry findings {id} || true"), "FALSIFIED");
+        if ending.contains("--replace") {
+            until_loss(&server, "not_connected");
+        }
+    }
 }
 
 #[test]
@@ -158,11 +190,10 @@ fn a_failed_round_of_a_listener_is_a_loss_and_a_test() {
     let address = device(|stream| count(stream));
     watch(&desk, &server, "python", &json!({ "script": PYTHON, "address": address, "refuses": "200" }));
     until_failure(&server, "gauge");
-    until_loss(&server, "instrument_failed");
     until_loss(&server, "not_connected");
     desk.write("gauge.py", PYTHON);
     desk.fails("inquisitor plugin capture gauge; inquisitor plugin test gauge.py", "AssertionError");
-    desk.says("sed -i /assert/d gauge.py; inquisitor plugin test gauge.py", ": ok");
+    desk.says("sed -i /refuses/d gauge.py; inquisitor plugin test gauge.py", ": ok");
 }
 
 const ONE_BYTE: &str = r#"

@@ -52,6 +52,7 @@ fn a_replay_stops_a_broken_version_and_an_edit_stays_on_the_version_that_was_rol
     let (desk, _server) = two_watches("whole");
     desk.says("inquisitor plugin rollout bench-thermal@1.1.0 --dry-run", "a: the same readings in");
     desk.fails("inquisitor plugin rollout bench-thermal", "1.2.0 fails in a replay of `a`");
+    desk.says("inquisitor plugin list", "1.2.0 (withdrawn)");
     assert_all_on(&desk, "1.0.0");
     for version in ["1.1.0", "1.0.0", "1.1.0"] {
         desk.says(&format!("inquisitor plugin rollout bench-thermal@{version}"), "north has moved");

@@ -153,7 +153,8 @@ fn table(plugins: &[Plugin]) -> String {
             (PluginSource::Uploaded, None) => "everybody".to_owned(),
             (PluginSource::Uploaded, Some(tenant)) => tenant.clone(),
         };
-        table.row([&plugin.name, &plugin.version, &from, &plugin.summary]);
+        let version = format!("{}{}", plugin.version, if plugin.withdrawn { " (withdrawn)" } else { "" });
+        table.row([&plugin.name, &version, &from, &plugin.summary]);
     }
     table.text("no plugins")
 }

@@ -40,8 +40,11 @@ pub(super) async fn end(
 ) -> Result<Option<Stop>, EngineError> {
     let plan = &run.inquiry.plan;
     run.executor.sources().leave(&run.inquiry.id, Leaving::ForGood);
-    last_rounds(run, progress, |at| !passed.contains(&at) && has_waiting_messages(plan, &plan.steps[at]))
-        .await?;
+    let listeners = run.listeners.positions();
+    last_rounds(run, progress, |at| {
+        listeners.contains(&at) || (!passed.contains(&at) && has_waiting_messages(plan, &plan.steps[at]))
+    })
+    .await?;
     let is_read_once = plan.sources().any(Substrate::is_read_once);
     let read = tokio::select! {
         read = read_last_rows(run, progress, passed) => Some(read),
@@ -122,7 +125,12 @@ pub(super) async fn hand_over(run: &mut Run<'_>, progress: &Progress) -> Result<
     // attempt from beginning.
     run.signals = Signals::default();
     let plan = &run.inquiry.plan;
-    one_more_round(run, progress, |position| keeps_listening(plan, &plan.steps[position])).await.map(drop)
+    let listeners = run.listeners.positions();
+    one_more_round(run, progress, |position| {
+        listeners.contains(&position) || keeps_listening(plan, &plan.steps[position])
+    })
+    .await
+    .map(drop)
 }
 
 /// Waits until [`DRAIN_TIMEOUT`] has passed. The wait restarts if the disk fills up or no host accepts steps,

@@ -240,8 +240,8 @@ impl Observing<'_> {
         let plan = &self.run.inquiry.plan;
         let stopped = tokio::time::Instant::now();
         while !self.running.is_empty() && matches!(stop, Stop::HandedBack | Stop::Asked | Stop::TimedOut) {
-            let has_messages =
-                self.busy.iter().any(|position| has_waiting_messages(plan, &plan.steps[*position]));
+            let has_messages = !self.busy.is_disjoint(&self.run.listeners.positions())
+                || self.busy.iter().any(|position| has_waiting_messages(plan, &plan.steps[*position]));
             let grace = if has_messages { LONGEST_IDLE.into() } else { GRACE };
             let end = if *stop == Stop::HandedBack { None } else { Some(stopped + grace) };
             let recorded = tokio::select! {

@@ -117,12 +117,17 @@ pub(super) async fn pass_on(
         return Ok(BTreeSet::new());
     }
     let Ok(Ok(Request { successor, answer })) = timeout(PATIENCE, request).await else {
+        run.listeners.clear();
         return Ok(BTreeSet::new());
     };
     let mut unchanged = unchanged(run.inquiry, &successor, run.journal.format());
     unchanged.retain(|own, _| {
         !(has_waiting_messages(plan, &plan.steps[*own]) && is_tested(&successor.plan, &plan.steps[*own]))
     });
+    // The successor may have to open these sessions again, so their input is read first.
+    let listeners = run.listeners.positions();
+    last_rounds(run, progress, |position| listeners.contains(&position)).await?;
+    run.listeners.clear();
     let listens = |position: usize| keeps_listening(plan, &plan.steps[position]);
     match timeout(
         PATIENCE,

@@ -24,7 +24,7 @@ use crate::continuous;
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
 use crate::placement::{Pool, Suspects};
-use crate::run::{FailedSettings, FormatForFailures, Holder, Holds, LogLines, Progress, Run};
+use crate::run::{FailedSettings, FormatForFailures, Holder, Holds, Listeners, LogLines, Progress, Run};
 use crate::signals::{Signals, Stop};
 
 /// How an inquiry is driven, and the tokens that stop it.
@@ -193,6 +193,7 @@ impl Driver {
             suspects: Suspects::new(&inquiry),
             failed_settings,
             leases: Default::default(),
+            listeners: Listeners::default(),
             homes: Mutex::default(),
             inherited: Default::default(),
             inherited_states: Default::default(),
@@ -296,6 +297,7 @@ impl Driver {
         let request = run.continuous.then(|| self.successions.expect(&run.inquiry.id));
         if run.continuous {
             self.successions.inherit(run, progress).boxed().await?;
+            run.listeners = Listeners::load(run.journal, run.inquiry).boxed().await?;
         }
         // An inquiry that has begun has already passed its preflight checks, so they are not repeated after
         // an interruption.

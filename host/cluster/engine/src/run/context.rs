@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::failures::FormatForFailures;
 use super::holds::Holds;
 use super::leases::Leases;
+use super::listeners::Listeners;
 use super::log_lines::LogLines;
 use super::settings::FailedSettings;
 use crate::clock::Clock;
@@ -42,6 +43,7 @@ pub(crate) struct Run<'a> {
     /// The summaries that are stored with the next final record.
     pub(crate) summaries: Mutex<Summaries>,
     pub(crate) leases: Leases,
+    pub(crate) listeners: Listeners,
     pub(crate) suspects: Suspects,
     /// `None` if the inquiry runs once, because its finding reads the failed settings from the records.
     pub(crate) failed_settings: Option<FailedSettings>,

@@ -164,6 +164,7 @@ impl Run<'_> {
                 }
                 return Ok(None);
             }
+            self.listeners.note(position, &mut record);
             losses.carry(&mut record, round == 0 && number > failed + 1);
             if let Some(failed_settings) = &self.failed_settings {
                 let since = so_far.ended.max(self.inquiry.submitted);

@@ -70,11 +70,8 @@ pub enum Cause {
         /// The name of the serial port.
         device: String,
     },
-    /// A device sends by itself, and its plugin had to be opened again.
-    NotConnected {
-        /// The device's address, or the name of its serial port.
-        device: String,
-    },
+    /// A device sends by itself, and its instrument failed or had to be opened again.
+    NotConnected,
     /// The broker delivered as many stored messages as its queue can hold, so it may have dropped further
     /// messages.
     QueueFull,
@@ -186,7 +183,7 @@ impl Cause {
             Self::Failed { message } | Self::Reported { message } => vec![message],
             Self::Sentence { text } => vec![text],
             Self::SettingFailed { step } => vec![step],
-            Self::InputOverflow { device } | Self::InputUnread { device } | Self::NotConnected { device } => {
+            Self::InputOverflow { device } | Self::InputUnread { device } => {
                 vec![device]
             }
             Self::DriverChanged
@@ -194,6 +191,7 @@ impl Cause {
             | Self::StoppedWhileListening
             | Self::InstrumentFailed
             | Self::NoRoom
+            | Self::NotConnected
             | Self::QueueFull
             | Self::Burst { .. }
             | Self::KeptByBroker { .. }

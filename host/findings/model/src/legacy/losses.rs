@@ -98,7 +98,7 @@ pub fn sentence(cause: &Cause) -> String {
         Cause::SettingFailed { step } => format!("the step {step} failed to set a device"),
         Cause::InputOverflow { device } => format!("{device} sent more than the host keeps"),
         Cause::InputUnread { device } => format!("the plugin did not read all that {device} sent"),
-        Cause::NotConnected { device } => format!("no host was connected to {device}"),
+        Cause::NotConnected => "the instrument failed or was not connected".to_owned(),
         Cause::NoRoom => {
             "this host has no room for all messages between two rounds; shorten `probeInterval`, or name \
                           fewer topics"

@@ -90,7 +90,7 @@ fn words(cause: &Cause, audience: Audience) -> Words {
             format!("the plugin did not read all that {device} sent"),
             "use a version that reads the device with the SDK's `Listener`",
         ),
-        Cause::NotConnected { device } => Words::fact(format!("no host was connected to {device}")),
+        Cause::NotConnected => Words::fact("the instrument failed or was not connected"),
         Cause::QueueFull => Words::advised(
             "the broker's queue may have overflowed while nobody listened",
             "if it is larger, set `max_queued_messages`",

@@ -7,11 +7,10 @@ mod small_first;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use inquisitor_journal::Listening;
 use inquisitor_journal::recording::SessionUse;
 use inquisitor_journal::rounds::Rounds;
 use inquisitor_model::call::Usage;
-use inquisitor_model::cause::Cause;
-use inquisitor_model::loss::{Loss, Part};
 use inquisitor_net::HANDOVER;
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};
@@ -63,6 +62,8 @@ pub(crate) struct Running {
     pub(crate) since: Option<Instant>,
     /// The tape of the call, or `None` if the plugin was not called.
     pub(crate) taped: Option<Taped>,
+    /// `None` unless the session goes on listening to a device.
+    pub(crate) listening: Option<Listening>,
 }
 
 impl Sandbox {
@@ -126,7 +127,6 @@ impl Sandbox {
             prepared.request.grants.is_empty() || (call.attempt.round > 0 && !call.attempt.step.at_most_once);
         let is_small = self.idle.memory(&owner(call.attempt)).is_some_and(|memory| memory < limits.memory);
         let of = PluginUse::new(tenant, call.instrument);
-        let mut losses = Vec::new();
         if (is_small || (may_repeat && !self.runtime.memory().has_plenty(tenant, reserved_mib(limits))))
             && let Some(small) = self.small_first.limits(&of, plugin.description().minimum_memory, limits)
         {
@@ -135,12 +135,10 @@ impl Sandbox {
             if !self.small_first.wants_more(&of, &report, has_overflowed) {
                 return report;
             }
-            losses = report.losses;
             // Release the small memory reservation before waiting for the large reservation.
             (running.memory, running.taped) = (None, None);
         }
-        let mut report = self.call_within(limits.clone(), call, plugin, prepared, running).await;
-        report.losses.append(&mut losses);
+        let report = self.call_within(limits.clone(), call, plugin, prepared, running).await;
         self.small_first.learn(of, &report);
         report
     }
@@ -204,7 +202,6 @@ impl Sandbox {
         let parameters = prepared.step_parameters.clone();
         let rounds = kept_rounds(attempt);
         let mut open = self.idle.take(&owner(attempt));
-        let has_run_before = attempt.round > 0 || open.is_some();
         // A session keeps the limits and the component that it was opened with, so close it if those have changed.
         if open
             .take_if(|idle| idle.memory != memory || idle.session.plugin_digest() != plugin.digest())
@@ -213,7 +210,7 @@ impl Sandbox {
             tokio::time::sleep(HANDOVER).await;
         }
         let open = open.map(|idle| idle.session);
-        let reopened = (has_run_before && open.is_none()).then(Timestamp::now);
+        let listening = if open.is_some() { Listening::Continues } else { Listening::Begins };
         let session = match (&open, parameters.as_ref().and(rounds)) {
             (_, None) => SessionUse::Once,
             (None, Some(_)) => SessionUse::Opens,
@@ -247,11 +244,7 @@ impl Sandbox {
             Err(_) => (Report::failed(timed_out(timeout)), None),
         };
         if let (Some(open), Some(rounds)) = (open, rounds) {
-            if let Some(until) = reopened {
-                report.losses.extend(open.listened_devices().into_iter().map(|device| {
-                    Loss::new(Part::Window, until - rounds.interval, until, Cause::NotConnected { device })
-                }));
-            }
+            running.listening = open.is_listening().then_some(listening);
             self.keep_open(attempt, open, memory, &report.usage, rounds);
         }
         redact_report(&mut report, &prepared.redactor);

@@ -21,7 +21,9 @@ pub(super) enum Transport {
 /// How a plugin uses a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Role {
-    /// It has sent nothing during an observation, so the device sends by itself.
+    /// It has not used it during an observation.
+    Unknown,
+    /// It has only read during observations, so the device sends by itself.
     Reads,
     /// It has sent something during an observation. What arrives between rounds may be a late answer.
     Asks,
@@ -62,7 +64,7 @@ impl Inbox {
         Self {
             device,
             transport,
-            role: Role::Reads,
+            role: Role::Unknown,
             phase,
             queue: Queue::default(),
             full_since: None,
@@ -82,9 +84,9 @@ impl Inbox {
         self.queue.len() == 0
     }
 
-    /// Returns the name of the device, if the plugin has said that it listens to it.
-    pub(super) fn listened_device(&self) -> Option<&str> {
-        (self.role == Role::Listens).then_some(&self.device)
+    /// Returns whether the plugin takes its readings from what the device sends by itself.
+    pub(super) fn is_stream(&self) -> bool {
+        matches!(self.role, Role::Reads | Role::Listens)
     }
 
     /// Returns whether the input is discarded when a round begins. Over TCP, a plugin gets rid of late answers by
@@ -108,6 +110,9 @@ impl Inbox {
 
     pub(super) fn read(&mut self, most: usize) -> (Bytes, Vec<Arrival>) {
         let (bytes, arrivals) = self.queue.take(most);
+        if self.role == Role::Unknown && self.phase == Phase::Observing && !bytes.is_empty() {
+            self.role = Role::Reads;
+        }
         if let Some(backlog) = &mut self.backlog {
             backlog.unread = backlog.unread.saturating_sub(bytes.len());
             backlog.has_read |= !bytes.is_empty();
@@ -123,7 +128,7 @@ impl Inbox {
         if let Some(backlog) = &mut self.backlog {
             backlog.has_sent = true;
         }
-        if self.role == Role::Reads && self.phase == Phase::Observing {
+        if matches!(self.role, Role::Unknown | Role::Reads) && self.phase == Phase::Observing {
             self.role = Role::Asks;
             if self.discards_backlog() {
                 self.discard_backlog();
@@ -161,7 +166,7 @@ impl Inbox {
     }
 
     /// Returns what the device sent in vain since the previous round.
-    pub(super) fn end_round(&mut self, has_failed: bool, now: Timestamp) -> Vec<Loss> {
+    pub(super) fn end_round(&mut self, now: Timestamp) -> Vec<Loss> {
         let mut losses = Vec::new();
         if let Some(from) = self.full_since.take() {
             losses.push(Loss::new(
@@ -172,14 +177,12 @@ impl Inbox {
             ));
         }
         // A plugin that reads one frame in each round would otherwise report ever older values as new.
-        if self.transport == Transport::Serial && self.role == Role::Reads {
+        if self.transport == Transport::Serial && self.role != Role::Listens {
             self.discard_backlog();
         }
         if let Some(backlog) = self.backlog.take() {
-            let is_stream = self.role != Role::Asks || (backlog.has_read && !backlog.has_sent);
-            if has_failed && self.role != Role::Asks {
-                losses.push(Loss::new(Part::Window, backlog.from, now, Cause::InstrumentFailed));
-            } else if backlog.is_discarded && is_stream {
+            let was_wanted = self.is_stream() || (backlog.has_read && !backlog.has_sent);
+            if backlog.is_discarded && was_wanted {
                 let cause = Cause::InputUnread { device: self.device.clone() };
                 losses.push(Loss::new(Part::Window, backlog.from, backlog.until, cause));
             }
@@ -205,7 +208,7 @@ mod tests {
         inbox.note_sending();
         inbox.phase = Phase::Observing;
         first_round(&mut inbox);
-        assert_eq!(inbox.end_round(false, at(0)), []);
+        assert_eq!(inbox.end_round(at(0)), []);
         inbox.receive(b"old ", at(1));
         inbox.begin_round(at(2));
         inbox.receive(b"new", at(3));
@@ -223,7 +226,7 @@ mod tests {
             let (bytes, arrivals) = inbox.read(99);
             assert_eq!(bytes, "old new");
             assert_eq!(arrivals, [Arrival { length: 4, time: at(1) }, Arrival { length: 3, time: at(3) }]);
-            assert_eq!(inbox.end_round(false, at(4)), []);
+            assert_eq!(inbox.end_round(at(4)), []);
         }
     }
 
@@ -233,7 +236,7 @@ mod tests {
             let mut inbox = second_round(Transport::Serial, first_round);
             inbox.note_sending();
             assert_eq!(inbox.read(99).0, "new");
-            assert_eq!(inbox.end_round(true, at(4)), []);
+            assert_eq!(inbox.end_round(at(4)), []);
         }
     }
 
@@ -253,25 +256,15 @@ mod tests {
     fn a_stream_that_was_taken_for_a_late_answer_is_a_loss() {
         let mut inbox = second_round(Transport::Serial, Inbox::note_sending);
         assert_eq!(inbox.read(99).0, "new");
-        assert_eq!(inbox.end_round(false, at(4)), [unread()]);
+        assert_eq!(inbox.end_round(at(4)), [unread()]);
     }
 
     #[test]
     fn a_plugin_that_falls_behind_has_a_loss_and_catches_up() {
         let mut inbox = second_round(Transport::Serial, |_| {});
         inbox.read(1);
-        assert_eq!(inbox.end_round(false, at(4)), [unread()]);
+        assert_eq!(inbox.end_round(at(4)), [unread()]);
         assert_eq!(inbox.read(99).0, "new");
-    }
-
-    #[test]
-    fn a_failed_round_loses_its_input() {
-        let mut inbox = second_round(Transport::Tcp, Inbox::listen);
-        inbox.read(99);
-        assert_eq!(
-            inbox.end_round(true, at(4)),
-            [Loss::new(Part::Window, at(1), at(4), Cause::InstrumentFailed)]
-        );
     }
 
     #[test]
@@ -286,7 +279,7 @@ mod tests {
             assert!(!inbox.has_room());
             let overflow =
                 Loss::new(Part::Window, at(1), at(2), Cause::InputOverflow { device: "wire".to_owned() });
-            assert_eq!(inbox.end_round(false, at(2)), Vec::from_iter(is_loss.then_some(overflow)));
+            assert_eq!(inbox.end_round(at(2)), Vec::from_iter(is_loss.then_some(overflow)));
         }
     }
 }

@@ -81,7 +81,7 @@ impl Inputs {
     }
 
     /// Returns what the devices have sent in vain since the previous observation.
-    pub(crate) fn end_observation(&mut self, has_failed: bool) -> Vec<Loss> {
+    pub(crate) fn end_observation(&mut self) -> Vec<Loss> {
         self.phase = Phase::Idle;
         let mut receivers = std::mem::take(&mut self.resumed);
         receivers.extend(self.open_connections().map(|connection| Arc::clone(&connection.receiver)));
@@ -90,7 +90,7 @@ impl Inputs {
             let mut receiver = receiver.lock();
             // A connection that was resumed and is still open is in the list twice.
             if receiver.inbox.phase != Phase::Idle {
-                losses.extend(receiver.inbox.end_round(has_failed, Timestamp::now()));
+                losses.extend(receiver.inbox.end_round(Timestamp::now()));
                 receiver.fill();
             }
         }
@@ -102,10 +102,8 @@ impl Inputs {
         self.open_connections().map(|connection| connection.receiver.lock().inbox.capacity()).sum()
     }
 
-    pub(crate) fn listened_devices(&self) -> Vec<String> {
-        self.open_connections()
-            .filter_map(|connection| connection.receiver.lock().inbox.listened_device().map(str::to_owned))
-            .collect()
+    pub(crate) fn has_stream(&self) -> bool {
+        self.open_connections().any(|connection| connection.receiver.lock().inbox.is_stream())
     }
 
     fn open_connections(&self) -> impl Iterator<Item = Arc<Connection>> {

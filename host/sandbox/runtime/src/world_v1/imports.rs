@@ -69,6 +69,8 @@ impl context::Host for Guest {
             let shown = attributes.iter().take(MAX_ATTRIBUTES);
             shown.map(|attribute| logs::attribute(&attribute.name, &text(&attribute.value))).collect()
         };
+        // Rust breaks the line between the place of a panic and its message, and the log would escape that.
+        let message = if level == LogLevel::Error { message.replacen(":\n", ": ", 1) } else { message };
         self.logs.line(level, &message, attributes);
         Ok(())
     }

@@ -155,7 +155,9 @@ async fn chosen(app: &App, id: &InquiryId, query: &CaptureQuery) -> Result<Found
             return Ok(Found { step, attempt });
         }
     }
-    Err(AppError::not_found(format!(
+    // The failure may be from before an edit.
+    let mut failed = failures::of_watch(app, id, &is_wanted).await?.into_iter();
+    failed.find(|one| one.attempt.round == round).ok_or_else(|| AppError::not_found(format!(
         "round {round} of `{instrument}` is not kept; `inquisitor inquiry logs {id}` shows the latest rounds"
     )))
 }

@@ -32,6 +32,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     let installed = app.plugins.loaded()?.installed();
     let loading = app.plugins.loaded()?.unloaded();
     let registry = app.conductor.registry();
+    let withdrawn = withdrawn(app, sees.as_ref())?;
     let page = off_thread(move || {
         let mut found: Vec<(Position, &Installed)> = installed
             .iter()
@@ -43,7 +44,10 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         let Page { items, next } = page::of(
             &found,
             limit,
-            |(_, one)| describe(one, &registry, sees.as_ref()),
+            |(_, one)| Plugin {
+                withdrawn: withdrawn.contains(&one.info.digest),
+                ..describe(one, &registry, sees.as_ref())
+            },
             |(position, _)| cursor_of(position),
         );
         PluginPage { items, next, loading }

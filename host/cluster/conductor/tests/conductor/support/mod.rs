@@ -306,6 +306,7 @@ pub fn with_result(result: StepResult) -> StepRecord {
         memory: None,
         judge: None,
         data_written: None,
+        listening: None,
         files: Vec::new(),
         losses: Vec::new(),
     }

@@ -5,6 +5,7 @@
 //! (`watch`). Each move is a stored `trial`, so the leader takes a failing watch back even if this member has died.
 //! `withdrawal` keeps later edits away from a version that was taken back.
 
+mod evidence;
 mod replay;
 pub(crate) mod trial;
 mod watch;
@@ -112,7 +113,9 @@ async fn roll_out(target: Target, options: RolloutQuery) -> Result<Rollout> {
     }
     rollout.failure = stop.map(|stop| match stop {
         Stop::Broken(how) => format!("{} {} fails {how}", plugin.name, plugin.version),
-        Stop::NoRound(name) => format!("{name} has had no round with {} within {wait} s", plugin.version),
+        Stop::NoRound(name) => {
+            format!("{name} has had no good round with {} within {wait} s", plugin.version)
+        }
     });
     rollout.items.extend(watches.into_iter().map(|watch| watch.item));
     Ok(rollout)

@@ -10,9 +10,10 @@ use inquisitor_access::error::{AppError, Result};
 use inquisitor_engine::Submission;
 use inquisitor_journal::lineage::{Succession, SuccessionKind, Takeover};
 use inquisitor_journal::saved::{Saved, SavedKind};
-use inquisitor_journal::{AttemptStore as _, Attempted, Command, Inquiry, LineageStore as _, Status};
+use inquisitor_journal::{AttemptStore as _, Command, Inquiry, LineageStore as _, Status, StepRecord};
 use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 
+use super::evidence::{Evidence, Rounds};
 use super::withdrawal::withdraw;
 use crate::queries::failures::StepOf;
 use crate::saved::Trial;
@@ -30,7 +31,7 @@ const SEARCHED: usize = 20;
 pub(super) enum Progress {
     /// No instrument counts.
     Untested,
-    /// An instrument has not had a round.
+    /// An instrument has had no round that tells.
     NoRound,
     /// An instrument has had nothing to read in its rounds.
     NoReading,
@@ -69,22 +70,23 @@ impl Move {
             if step.planned().is_final() || old.instrument().digest == step.instrument().digest {
                 continue;
             }
-            let rounds = step.latest(app, SEARCHED).await?;
-            let first = rounds.iter().rfind(|round| is_telling(round));
-            let has_completed = rounds.iter().any(|round| round.record.result.is_completed());
-            let own = match first.map(|round| round.record.failure()) {
-                Some(None) => Progress::Works,
-                _ if was_failing(app, old).await? => continue,
-                Some(Some(failure)) => {
-                    return Ok(Progress::Fails {
-                        instrument: step.instrument_id().to_owned(),
-                        failure: failure.clone(),
-                    });
+            let plan = &self.after.plan;
+            let rounds = Rounds {
+                before: latest_records(app, old).await?,
+                after: latest_records(app, &step).await?,
+                interval: plan.probe_interval(step.planned()),
+                has_source: plan.source_of_step(step.planned()).is_some(),
+            };
+            let own = match rounds.evidence() {
+                Evidence::Works => Progress::Works,
+                Evidence::WasFailing => continue,
+                Evidence::Fails(failure) => {
+                    return Ok(Progress::Fails { instrument: step.instrument_id().to_owned(), failure });
                 }
                 // A self-test has no readings.
-                None if !step.is_repeated() => continue,
-                None if has_completed => Progress::NoReading,
-                None => Progress::NoRound,
+                _ if !step.is_repeated() => continue,
+                Evidence::Idle => Progress::NoReading,
+                Evidence::Pending => Progress::NoRound,
             };
             if !progress.is_open() || own == Progress::NoRound {
                 progress = own;
@@ -124,18 +126,8 @@ impl Move {
     }
 }
 
-/// Returns whether a round shows that its plugin works, or that it does not.
-fn is_telling(round: &Attempted) -> bool {
-    match round.record.failure() {
-        Some(Failure::Host { .. }) => false,
-        Some(_) => true,
-        None => round.record.result.readings() > 0,
-    }
-}
-
-async fn was_failing(app: &App, step: &StepOf) -> Result<bool> {
-    let rounds = step.latest(app, SEARCHED).await?;
-    Ok(rounds.into_iter().find(is_telling).is_some_and(|round| round.record.failure().is_some()))
+async fn latest_records(app: &App, step: &StepOf) -> Result<Vec<StepRecord>> {
+    Ok(step.latest(app, SEARCHED).await?.into_iter().rev().map(|attempt| attempt.record).collect())
 }
 
 /// Ends the trials that are decided. Only the leader does this.
