@@ -1,5 +1,7 @@
 //! The cost of a poll for each driver, beside that of `modbus`.
 
+use std::io::Write as _;
+use std::net::TcpListener;
 use std::process::Command;
 use std::thread::sleep;
 use std::time::Duration;
@@ -50,6 +52,7 @@ pub(crate) fn run(seconds: u64) {
         ("snmp, v3", driver("snmp", &with(&agent.parameters(), &snmp_login()), "sensor", "Inlet")),
         ("bacnet", driver("bacnet", &controller.parameters(), "object", "analog-input:1")),
         ("opcua", driver("opcua", &encrypted, "node", "ns=2;s=Live")),
+        ("line, with 100 lines a second", stream()),
     ] {
         let (time, bytes) = cost(&instrument, seconds);
         let ratio = time / *baseline.get_or_insert(time);
@@ -58,6 +61,24 @@ pub(crate) fn run(seconds: u64) {
             time * 1e6
         );
     }
+}
+
+/// Starts a device that sends by itself, and returns its instrument.
+fn stream() -> Value {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    std::thread::spawn(move || {
+        for mut client in listener.incoming().flatten() {
+            std::thread::spawn(move || {
+                while client.write_all(b"4.5\n").is_ok() {
+                    sleep(Duration::from_millis(10));
+                }
+            });
+        }
+    });
+    let query =
+        json!({ "pattern": "(?<value>.+)", "quantity": "temperature", "unit": "Cel", "accuracy": 0.3 });
+    json!({ "type": "line", "parameters": { "address": address, "queries": [query] }, "capabilities": { "tcp": [address] } })
 }
 
 /// The host's processor time and written bytes for one poll.
