@@ -273,4 +273,8 @@ def test_a_plugin_is_installed_once_its_registry_has_it_and_a_revert_takes_its_w
         world.apply("bench", {"instruments": [{"id": "a", "type": "bench-thermal", "probeInterval": "1s"}]})
         world.reaches("bench", "Running")
         change(reference, "0.1.0")
-        until("the move", lambda: "version: 0.1.1 → 0.1.0" in str(world.get(f"/v1/inquiries/{world.status('bench')['inquiry']}")))
+
+        def details():
+            return str(world.get(f"/v1/inquiries/{world.status('bench')['inquiry']['id']}"))
+
+        until("the move", lambda: "version: 0.1.1 → 0.1.0" in details())

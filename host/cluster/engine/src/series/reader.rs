@@ -1,12 +1,13 @@
 //! Reads the readings of a range of time, from chunks and from the rounds that are not archived yet.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _};
 use inquisitor_codec::archive::Archive;
 use inquisitor_decision::revisions::Combined;
-use inquisitor_journal::Journal;
 use inquisitor_journal::lineage::{Chunk, Chunks, StoredReadings};
+use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_model::reading::Observed;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -52,10 +53,23 @@ impl SeriesReader {
         wanted: Chunks,
         instrument: Option<&str>,
     ) -> Result<Self, EngineError> {
-        let StoredReadings { mut links, chunks, lineage, imported_from } =
-            journal.chunks(&revisions.newest.id, wanted).await?;
+        let stored = journal.chunks(&revisions.newest.id, wanted).await?;
+        Self::of_stored(journal, stored, &Vec::from_iter(revisions.iter().cloned()), instrument).await
+    }
+
+    /// Opens a reader for the chunks in `stored`, and for the rounds of `inquiries` that these chunks lack.
+    ///
+    /// # Errors
+    /// If the journal cannot be read.
+    pub async fn of_stored(
+        journal: &dyn Journal,
+        stored: StoredReadings,
+        inquiries: &[Arc<Inquiry>],
+        instrument: Option<&str>,
+    ) -> Result<Self, EngineError> {
+        let StoredReadings { mut links, chunks, lineage, imported_from } = stored;
         let mut reader = Self { imported_from, ..Self::of_chunks(chunks, instrument) };
-        for inquiry in revisions.iter() {
+        for inquiry in inquiries {
             let mut archived = links.remove(&inquiry.id).map(|link| link.archived).unwrap_or_default();
             loop {
                 let Collected { archive, is_complete } =

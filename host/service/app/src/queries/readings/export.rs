@@ -106,12 +106,16 @@ impl Export {
             if inquiry.plan.probe_interval(step).is_some() {
                 let times = self.since..Timestamp::MAX;
                 let kept = (inquiry.submitted, parts.first().map_or(u32::MAX, |first| first.round));
-                let chunks =
-                    sheet.app.conductor.chunks(&inquiry.id, Chunks::Touching(times.clone())).await?.chunks;
+                let journal = sheet.app.conductor.as_ref();
+                let mut stored = journal.chunks(&inquiry.id, Chunks::Touching(times.clone())).await?;
                 // Skip chunks that were written before data format 9, because they do not record the rounds
                 // of their readings.
-                let chunks = chunks.into_iter().filter(|chunk| chunk.span().is_some()).collect();
-                let reader = SeriesReader::of_chunks(chunks, step.action.instrument());
+                stored.chunks.retain(|chunk| chunk.span().is_some());
+                // Right after an edit, the predecessor has not archived its last rounds yet.
+                let mut ending = self.revisions.earlier.clone();
+                ending.retain(|earlier| earlier.status.ended().is_none());
+                let reader =
+                    SeriesReader::of_stored(journal, stored, &ending, step.action.instrument()).await?;
                 let line = |from: Provenance, item: &ReadingItem| {
                     let is_older = from != Provenance::default() && (from.submitted, from.round) < kept;
                     (is_older && item.step == step.name && self.selection.takes(item)).then(|| cells(item))
