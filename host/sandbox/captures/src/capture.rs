@@ -14,14 +14,12 @@ use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::reading::Observation;
-use inquisitor_net::Grants;
 use inquisitor_net::conversation::Data;
 use inquisitor_net::conversation::secrets::HIDDEN;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
 use inquisitor_runtime::transcriber::{MAX_SENT_BYTES, Transcriber};
-use inquisitor_runtime::{Entropy, Plugin, Purpose, Session, Tape};
+use inquisitor_runtime::{Plugin, Purpose, Session};
 use inquisitor_values::{Digest, Failure, InquiryId, Timestamp};
-use tokio_util::sync::CancellationToken;
 
 use crate::expected::Expected;
 use crate::playing::{Played, play};
@@ -315,15 +313,7 @@ impl RecordedStep<'_> {
                 ..Facts::default()
             },
             limits: self.limits.clone(),
-            grants: Grants::default(),
-            substrate: None,
-            state: None,
-            seed: None,
-            entropy: Entropy::FromSeed,
-            tape: Tape::default(),
-            tapes_rows: false,
-            cancel: CancellationToken::new(),
-            listener: None,
+            ..SessionRequest::default()
         };
         play(plugin, recording, request).await
     }

@@ -50,6 +50,26 @@ pub struct SessionRequest {
     pub listener: Option<Arc<dyn Listener>>,
 }
 
+/// The default is a session without grants, data, state or tape.
+impl Default for SessionRequest {
+    fn default() -> Self {
+        Self {
+            parameters: Parameters::new(),
+            facts: Facts::default(),
+            limits: Limits::default(),
+            grants: Grants::default(),
+            substrate: None,
+            state: None,
+            seed: None,
+            entropy: Entropy::FromSeed,
+            tape: Tape::default(),
+            tapes_rows: false,
+            cancel: CancellationToken::new(),
+            listener: None,
+        }
+    }
+}
+
 impl SessionRequest {
     /// Returns the maximum number of host files and connections that the session may have open at once.
     pub fn files_at_most(&self) -> usize {

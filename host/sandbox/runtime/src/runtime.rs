@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use inquisitor_net::Grants;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::memory::MemoryPool;
 use inquisitor_resources::shares::Shares;
@@ -14,7 +13,6 @@ use inquisitor_values::{Failure, TenantName};
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use tokio::sync::{Semaphore, SemaphorePermit};
-use tokio_util::sync::CancellationToken;
 use wasmtime::Engine;
 use wasmtime::component::{Component, Linker};
 
@@ -23,14 +21,12 @@ use crate::call::{self, CallEnd};
 use crate::check::{self, CheckReport};
 use crate::config::RuntimeConfig;
 use crate::engine::{self, MAX_CORE_INSTANCES, PoolSize};
-use crate::entropy::Entropy;
 use crate::error::{LoadError, RuntimeError};
 use crate::guest::{self, Guest};
 use crate::inspect::{Inspection, inspect};
 use crate::loaded::{Caps, Loaded};
 use crate::plugin::Plugin;
 use crate::request::{Facts, Limits, SessionRequest};
-use crate::tape::Tape;
 use crate::ticker::Ticker;
 use crate::{budget, compile, resident, shipped, wasi, world_v1};
 
@@ -415,15 +411,7 @@ impl Shared {
                 result_bytes: DESCRIBE_BYTES,
                 ..Limits::default()
             },
-            grants: Grants::default(),
-            substrate: None,
-            state: None,
-            seed: None,
-            entropy: Entropy::FromSeed,
-            tape: Tape::default(),
-            tapes_rows: false,
-            cancel: CancellationToken::new(),
-            listener: None,
+            ..SessionRequest::default()
         };
         let _slot = Arc::clone(&self.slots)
             .acquire_owned()

@@ -5,11 +5,9 @@ use std::time::Duration;
 
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_manifest::{Diagnostic, Validated};
-use inquisitor_net::Grants;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
-use inquisitor_runtime::{Entropy, Plugin, Runtime, Tape};
+use inquisitor_runtime::{Plugin, Runtime};
 use inquisitor_values::{Failure, TenantName};
-use tokio_util::sync::CancellationToken;
 
 use super::view::View;
 
@@ -71,15 +69,7 @@ async fn open(
         parameters,
         facts: Facts::default(),
         limits: Limits { memory, wall: TIMEOUT, ..Limits::default() },
-        grants: Grants::default(),
-        substrate: None,
-        state: None,
-        seed: None,
-        entropy: Entropy::FromSeed,
-        tape: Tape::default(),
-        tapes_rows: false,
-        cancel: CancellationToken::new(),
-        listener: None,
+        ..SessionRequest::default()
     };
     match plugin.open(request).await {
         Ok(session) => {

@@ -10,17 +10,13 @@ use std::time::Duration;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::call::LogLine;
 use inquisitor_model::reading::{Observation, Value};
-use inquisitor_net::Grants;
 use inquisitor_runtime::request::{Facts, Limits, Listener, Report, SessionRequest};
-use inquisitor_runtime::{
-    CompilerCommand, Entropy, Plugin, Runtime, RuntimeConfig, Tape, compile_child_if_requested,
-};
+use inquisitor_runtime::{CompilerCommand, Plugin, Runtime, RuntimeConfig, compile_child_if_requested};
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
 };
 use inquisitor_values::{Failure, InquiryId, Timestamp};
 use serde_json::json;
-use tokio_util::sync::CancellationToken;
 
 /// The entry point of the compiler process. It does nothing unless the test program was started as that
 /// process.
@@ -125,15 +121,7 @@ pub(crate) fn request() -> SessionRequest {
             ..Facts::default()
         },
         limits: Limits { wall: Duration::from_secs(120), ..Limits::default() },
-        grants: Grants::default(),
-        substrate: None,
-        state: None,
-        seed: None,
-        entropy: Entropy::FromSeed,
-        tape: Tape::default(),
-        tapes_rows: false,
-        cancel: CancellationToken::new(),
-        listener: None,
+        ..SessionRequest::default()
     }
 }
 
