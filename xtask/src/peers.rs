@@ -67,6 +67,9 @@ pub(crate) const MOSQUITTO: Program = Program { name: "/usr/sbin/mosquitto", pac
 /// Another one, with a protocol of its own.
 pub(crate) const NATS: Program = Program { name: "nats-server", package: "nats-server" };
 
+/// Comes with the library that gives a host simulated time.
+pub(crate) const FAKETIME: Program = Program { name: "faketime", package: "faketime" };
+
 /// An SNMP agent.
 pub(crate) const SNMPD: Program = Program { name: "/usr/sbin/snmpd", package: "snmpd" };
 

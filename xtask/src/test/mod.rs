@@ -14,6 +14,7 @@ mod only;
 mod pages;
 mod python;
 pub(crate) mod rust;
+mod worlds;
 
 use std::path::Path;
 use std::process::Command;
@@ -55,6 +56,11 @@ enum Part {
     Arm64(profile::Arguments),
     /// The pages in Chromium: roles, live updates, forms, the chart and accessibility.
     Pages,
+    /// Laboratories that are set up in the forms, in simulated time: no missed alarm, no false one, no wrong verdict.
+    Worlds {
+        /// The seeds, such as `7,100..200`.
+        seeds: Option<String>,
+    },
     /// Three hosts under load and faults: nothing acknowledged is lost, nothing is done twice.
     Cluster(cluster::Arguments),
     /// A member that is killed at each step of its work on the disk, again and again: it comes back with the state of the others.
@@ -98,6 +104,12 @@ pub(crate) fn run_tests(repository: &Path, arguments: &Arguments) -> anyhow::Res
             part("build and lints", || build(repository))?;
             part("compiled plugins", || compile_ahead(repository))?;
             part("pages in a browser", || pages::in_browser(repository, ""))
+        }
+        Some(Part::Worlds { seeds }) => {
+            LeftOut::new(true).can_run("worlds", worlds::obstacle())?;
+            prepare(repository, &LeftOut::new(false))?;
+            part("compiled plugins", || compile_ahead(repository))?;
+            part("worlds", || worlds::simulate(repository, seeds.as_deref()))
         }
         Some(Part::Cluster(arguments)) => cluster::run_cluster(repository, arguments),
         Some(Part::Kills { count }) => kills(repository, *count),
@@ -143,6 +155,7 @@ fn tiers(repository: &Path, left_out: &LeftOut, all: bool) -> anyhow::Result<()>
     let is_complete = left_out.can_run_all_tests()?
         & left_out.can_run("signed plugins", (!has_cosign).then(|| "it needs cosign and oras".to_owned()))?;
     let has_browser = left_out.can_run("pages in a browser", pages::no_browser())?;
+    let has_worlds = left_out.can_run("worlds", worlds::obstacle())?;
     side_by_side(
         || {
             part("lints of Python", || python::lints(repository))?;
@@ -164,6 +177,9 @@ fn tiers(repository: &Path, left_out: &LeftOut, all: bool) -> anyhow::Result<()>
                 part("pages in a browser", || {
                     pages::in_browser(repository, if all { "" } else { "not slow" })
                 })?;
+            }
+            if has_worlds {
+                part("worlds", || worlds::simulate(repository, None))?;
             }
             part("documentation tests", || rust::documentation_tests(repository))
         },
@@ -217,6 +233,9 @@ fn slow_tier(repository: &Path, left_out: &LeftOut, is_complete: bool) -> anyhow
         slow.extend(["--skip", "new_projects_in_rust"]);
     }
     part("slow tests", || rust::tests(repository, is_complete, &slow))?;
+    if worlds::obstacle().is_none() {
+        part("more worlds", || worlds::simulate(repository, Some(worlds::SLOW_SEEDS)))?;
+    }
     part("cluster under faults", || {
         cluster::run_faults(repository, &cluster::Arguments::short(), is_complete)
     })?;

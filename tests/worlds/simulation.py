@@ -1,0 +1,153 @@
+"""The real binary in simulated time.
+
+libfaketime stops the host's clocks. They move on only while all of the host's threads sleep, so a slow machine changes
+nothing but the duration of the test.
+"""
+
+import http.client
+import json
+import os
+import select
+import subprocess
+import time
+from dataclasses import dataclass
+from datetime import timedelta
+from pathlib import Path
+from urllib.parse import urlsplit
+
+REPOSITORY = Path(__file__).resolve().parents[2]
+TARGET = REPOSITORY / os.environ.get("CARGO_TARGET_DIR", "target")
+BINARY = Path(os.environ.get("INQUISITOR_TEST_BINARY") or TARGET / "debug/inquisitor")
+KEY = "the-key-of-a-simulated-host-0123456789"
+
+# The seconds by which the clocks move. The short step is used while somebody waits for the host.
+STEP = 2.5
+SHORT_STEP = 0.125
+# The longest wait for the host, in real and in simulated seconds.
+TIMEOUT = 600
+
+
+@dataclass
+class Response:
+    status: int
+    headers: http.client.HTTPMessage
+    text: str
+
+
+class SimulatedHost:
+    """`inquisitor serve`, with its data and its log in `folder`. `now` counts the seconds since `start`."""
+
+    def __init__(self, folder, start):
+        self.folder = folder
+        self.start = start
+        self.now = 0.0
+        self.address = "127.0.0.1:0"
+        self.process = None
+        self.waker = None
+        # The test's own servers, which answer the host while the clocks stand still.
+        self.servers = []
+        self._write_time()
+
+    def boot(self):
+        address_file = self.folder / "address"
+        address_file.unlink(missing_ok=True)
+        environment = {
+            "HOME": str(TARGET / "test-home"),
+            "XDG_CACHE_HOME": str(TARGET / "test-home/cache"),
+            "TMPDIR": str(self.folder),
+            "DATA_DIR": str(self.folder / "data"),
+            "API_KEY": KEY,
+            "TZ": "UTC",
+            "LD_PRELOAD": "/usr/$LIB/faketime/libfaketimeMT.so.1",
+            "FAKETIME_TIMESTAMP_FILE": str(self.folder / "time"),
+            "FAKETIME_NO_CACHE": "1",
+            "FAKETIME_DISABLE_SHM": "1",
+            "NO_FAKE_STAT": "1",
+        }
+        command = [BINARY, "serve", "--http-listen", self.address, "--address-file", address_file]
+        with (self.folder / "log").open("a") as log:
+            self.process = subprocess.Popen(command, env=environment, stdout=log, stderr=log)
+        # Nothing can wake the host before it listens, so its timers take real time.
+        self._wait_for(lambda: address_file.exists() and address_file.read_text(), real_seconds=SHORT_STEP)
+        self.address = urlsplit(address_file.read_text().strip()).netloc
+        self.waker = http.client.HTTPConnection(self.address, timeout=TIMEOUT)
+        # A child process may have to compile the plugins.
+        self._wait_for(lambda: self.request("GET", "/ready").status == 200, real_seconds=SHORT_STEP)
+
+    def kill(self):
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+        if self.waker:
+            self.waker.close()
+        self.process = None
+        self.waker = None
+
+    def run_until(self, moment):
+        while self.now < moment:
+            self._settle()
+            self._advance(min(STEP, moment - self.now))
+
+    def request(self, method, path, body=None, headers=None):
+        connection = http.client.HTTPConnection(self.address, timeout=TIMEOUT)
+        try:
+            connection.request(method, path, body, headers or {})
+            self._wait_for(lambda: select.select([connection.sock], [], [], 0)[0])
+            response = connection.getresponse()
+            return Response(response.status, response.headers, response.read().decode())
+        finally:
+            connection.close()
+
+    def api(self, path, body=None):
+        """Sends a request that must succeed. Returns JSON as data, and anything else as text."""
+        headers = {"Authorization": f"Bearer {KEY}", "Content-Type": "application/json"}
+        response = self.request("POST" if body else "GET", path, body and json.dumps(body), headers)
+        assert response.status < 300, f"{path}: {response.text}"
+        return json.loads(response.text) if "json" in response.headers.get("Content-Type", "") else response.text
+
+    def _wait_for(self, condition, real_seconds=0):
+        deadline = self.now + TIMEOUT
+        self._settle()
+        while not condition():
+            assert self.now < deadline, "the host does not answer"
+            self._advance(SHORT_STEP)
+            time.sleep(real_seconds)
+            self._settle()
+
+    def _advance(self, seconds):
+        self.now += seconds
+        self._write_time()
+        if self.waker:
+            # The host looks at its timers whenever a request wakes it.
+            self.waker.request("GET", "/health")
+            self.waker.getresponse().read()
+
+    def _write_time(self):
+        written = self.folder / "next-time"
+        written.write_text(f"{self.start + timedelta(seconds=self.now):%Y-%m-%d %H:%M:%S.%f}")
+        written.replace(self.folder / "time")
+
+    def _settle(self):
+        """Waits until the host has nothing to do at the present time."""
+        deadline = time.monotonic() + TIMEOUT
+        # A thread may wake another one during a look, so one look is not enough.
+        idle_looks = 0
+        while self.process and idle_looks < 2:
+            assert self.process.poll() is None, f"the host has ended:\n{(self.folder / 'log').read_text()}"
+            assert time.monotonic() < deadline, "the host never rests"
+            is_idle = self._is_idle()
+            called, _, _ = select.select(self.servers, [], [], 0 if is_idle else 0.002)
+            for server in called:
+                server.handle_request()
+            idle_looks = idle_looks + 1 if is_idle and not called else 0
+
+    def _is_idle(self):
+        try:
+            for thread in os.listdir(f"/proc/{self.process.pid}/task"):
+                with open(f"/proc/{self.process.pid}/task/{thread}/stat", "rb", buffering=0) as file:
+                    if b") S " not in file.read(64):
+                        return False
+        except (FileNotFoundError, ProcessLookupError):
+            # A thread has just ended.
+            return False
+        return True

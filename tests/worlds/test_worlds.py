@@ -1,0 +1,27 @@
+"""Laboratories that are set up in the forms, and watched by the real binary in simulated time.
+
+`INQUISITOR_SEEDS=7,100..200` chooses other seeds. A failure prints the story of its world.
+"""
+
+import os
+
+import oracle
+import pytest
+from play import play
+from world import World
+
+USUAL_SEEDS = "0..2"
+
+
+def seeds():
+    for part in os.environ.get("INQUISITOR_SEEDS", USUAL_SEEDS).split(","):
+        first, _, end = part.partition("..")
+        yield from range(int(first), int(end or int(first) + 1))
+
+
+@pytest.mark.parametrize("seed", list(seeds()))
+def test_a_laboratory_gets_the_alarms_and_verdicts_that_its_people_expect(seed, tmp_path):
+    world = World(seed)
+    story = play(world, tmp_path)
+    if breaches := oracle.breaches(world, story):
+        pytest.fail("\n".join([*breaches, "", str(world), str(story)]), pytrace=False)
