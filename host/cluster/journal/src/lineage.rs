@@ -556,7 +556,7 @@ impl LineageChange {
     /// Returns the oldest data format that supports the change.
     pub fn format(&self) -> DataFormat {
         match self {
-            Self::CloseDamagedPeriod { .. } => DataFormat::V11,
+            Self::CloseDamagedPeriod { .. } | Self::Alarm(Transition::Measure(..)) => DataFormat::V11,
             Self::Import { .. }
             | Self::SignOff(_)
             | Self::AcknowledgeFor { .. }

@@ -1,11 +1,11 @@
 //! Opens and closes the alarm about an instrument that disagrees with the others.
 
 use inquisitor_decision::requirements::Comparison;
-use inquisitor_model::alarm::{AlarmCause, Topic, Transition};
+use inquisitor_model::alarm::{AlarmCause, Transition};
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::subject::Context;
+use super::context::Context;
 use super::topic::TopicAlarms;
 use super::window::Novelty;
 
@@ -30,19 +30,9 @@ impl Disagreement {
         comparisons: &[Comparison],
         settling: TimeSpan,
     ) -> Vec<Transition> {
-        let Context { asked, finding, watch, timeline, window, .. } = *context;
-        let topic =
-            Topic { requirement: asked.id.clone(), subject: instrument.into(), cause: AlarmCause::Disagrees };
-        let mut alarms = TopicAlarms::new(
-            context.plan,
-            finding,
-            topic,
-            watch,
-            self.transition,
-            timeline.skew,
-            timeline.now,
-        );
-        let delay = asked.alarm.and_then(|rule| rule.delay).unwrap_or(TimeSpan::ZERO);
+        let Context { asked, timeline, window, .. } = *context;
+        let mut alarms = TopicAlarms::new(context, instrument, AlarmCause::Disagrees, self.transition);
+        let delay = context.delay().unwrap_or(TimeSpan::ZERO);
         let settled = timeline.now - settling;
         let period = asked.from.unwrap_or(timeline.began)..=asked.until.unwrap_or(settled).min(settled);
         let max_age = asked.max_gap.unwrap_or(TimeSpan::ZERO).max(settling);

@@ -8,20 +8,21 @@ use inquisitor_decision::requirements::{Carryover, Clock, ClockSet};
 use inquisitor_decision::revisions::{name_after_edit, reads_alike};
 use inquisitor_decision::{Followed, follow};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_model::alarm::{Closing, Transition, Watch};
+use inquisitor_model::alarm::{Transition, Watch};
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use super::context::Context;
 use super::disagreement::Disagreement;
 use super::known_rows::KnownRows;
 use super::pauses::BegunPauses;
 use super::rounds::{Cursors, RoundsByStep};
 use super::status::Status;
-use super::subject::{Context, Subject};
+use super::subject::Subject;
 use super::timeline::{Skew, Timeline};
-use super::unwatched::{first_of_channels, unwatched};
-use super::window::Window;
+use super::unwatched;
+use super::window::{Window, is_each_reading_final};
 
 /// All that the judge remembers between its calls. It is stored with the records of the inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -56,15 +57,18 @@ pub struct Conditions<'a> {
 }
 
 /// The result of one call of the judge.
+#[derive(Default)]
 pub struct Outcome {
-    /// The summary for the next call. It assumes that the transitions are committed.
-    pub summary: Summary,
     /// The present states.
     pub status: Status,
     /// The changes of the alarms. Those of one topic are adjacent, and in their order.
     pub transitions: Vec<Transition>,
     /// The step, if the host's clock was set since the last call.
     pub clock_set: Option<ClockSet>,
+    /// Whether a delay is running. The judge must then be called again soon, even if no round follows.
+    pub has_running_delay: bool,
+    /// Whether a value has arrived after a later one. It may change the verdict although `status` is the same.
+    pub has_late_values: bool,
 }
 
 impl Summary {
@@ -102,16 +106,26 @@ impl Summary {
     }
 
     /// Judges the rounds that are new since the summary was made. `rounds` is the inquiry's history.
-    /// Returns `None` if `stop` was set.
+    /// The summary then assumes that the transitions are committed. If `stop` interrupts the work, the summary stays
+    /// as it was, and the result is `None`.
     pub fn advance(
-        &self,
+        &mut self,
         plan: &Plan,
         rounds: &RoundsByStep<'_>,
         conditions: Conditions<'_>,
         stop: &AtomicBool,
     ) -> Option<Outcome> {
-        let outcome = self.judge(plan, rounds, conditions, TimeSpan::ZERO, stop);
-        if stop.load(Ordering::Relaxed) { None } else { Some(outcome) }
+        // Only axioms and combined values can take long.
+        if is_each_reading_final(plan) {
+            return Some(self.judge(plan, rounds, conditions, TimeSpan::ZERO, &AtomicBool::new(false)));
+        }
+        let mut next = self.clone();
+        let outcome = next.judge(plan, rounds, conditions, TimeSpan::ZERO, stop);
+        if stop.load(Ordering::Relaxed) {
+            return None;
+        }
+        *self = next;
+        Some(outcome)
     }
 
     /// Returns the summary for the inquiry with the plan `after`, which takes over at the calendar time `at`.
@@ -124,8 +138,8 @@ impl Summary {
         conditions: Conditions<'_>,
     ) -> Self {
         // The successor cannot read these rounds, so the courses must summarize all of them.
-        let mut next =
-            self.judge(before, rounds, conditions, before.settling(), &AtomicBool::new(false)).summary;
+        let mut next = self.clone();
+        next.judge(before, rounds, conditions, before.settling(), &AtomicBool::new(false));
         next.timeline = next.timeline.handed_over(at);
         next.courses = next.courses.handed_over(before, after);
         next.subjects.retain(|id, subjects| {
@@ -148,99 +162,85 @@ impl Summary {
         next
     }
 
-    /// `settling` moves the end of the courses beyond the present.
+    /// `ahead` moves the end of the courses beyond the present.
     fn judge(
-        &self,
+        &mut self,
         plan: &Plan,
         rounds: &RoundsByStep<'_>,
         conditions: Conditions<'_>,
-        settling: TimeSpan,
+        ahead: TimeSpan,
         stop: &AtomicBool,
     ) -> Outcome {
-        let mut next = self.clone();
+        let interval = plan.longest_interval();
+        let clock_set =
+            self.timeline.advance(conditions.now, conditions.elapsed, interval, rounds, &self.cursors);
+        let Timeline { since, now, skew, .. } = self.timeline;
+        let settled = self.courses.settled();
+        self.known_rows.advance(plan, rounds, &self.cursors);
+        let window = Window::new(plan, rounds, &self.cursors, &self.timeline, settled, &self.known_rows);
+        self.cursors.advance(rounds);
 
-        let clock_set = next.timeline.advance(
-            conditions.now,
-            conditions.elapsed,
-            plan.longest_interval(),
-            rounds,
-            &self.cursors,
-        );
-        let Timeline { since, now, skew, .. } = next.timeline;
-        next.known_rows.advance(plan, rounds, &self.cursors);
-        let window = Window::new(
-            plan,
-            rounds,
-            &self.cursors,
-            &next.timeline,
-            self.courses.settled(),
-            &next.known_rows,
-        );
-        next.cursors.advance(rounds);
-
-        let plan = in_own_time(plan, skew);
-        next.courses.take_unread(conditions.unread, |time| skew.to_own(time));
-        let clock = Clock { since, now: now + settling, has_ended: false };
-        let Followed { mut requirements, courses, mut silent, next: summarized } =
-            follow(stop, &plan, &window.rounds, window.earliest_unseen(), clock, &next.courses);
-        next.courses = summarized;
-        for (instrument, ahead) in &window.clocks {
-            match ahead {
-                Some(ahead) => next.courses.clocks_ahead.insert(instrument.clone(), *ahead),
-                None => next.courses.clocks_ahead.remove(instrument),
-            };
-        }
-
-        let no_alarms = Watch::default();
-        let watch = &*next.pauses.follow(conditions.watch.unwrap_or(&no_alarms), &next.timeline);
-        let mut transitions = Vec::new();
-        let mut stale = BTreeMap::new();
-        for ((asked, finding), course) in plan.requirements.iter().zip(&mut requirements).zip(&courses) {
-            let mut shown = std::mem::take(&mut finding.subjects);
-            let limits = course.limits.as_ref();
-            let context = Context {
-                plan: &plan,
-                asked,
-                finding,
-                limits,
-                watch,
-                window: &window,
-                settled: self.courses.settled(),
-                timeline: &next.timeline,
-            };
-            let subjects = next.subjects.entry(asked.id.clone()).or_default();
-            for (index, one) in shown.iter_mut().enumerate() {
-                let name = one.subject.clone();
-                let subject = subjects
-                    .entry(name.clone())
-                    .or_insert_with(|| Subject::after(&self.courses, &context, &name));
-                let judged = subject.judge(&context, &name, course.subjects.get(index));
-                judged.show_in(one, &context);
-                stale.extend(judged.age.map(|age| (name, age)));
-                transitions.extend(judged.transitions);
-            }
-            for (instrument, comparisons) in &course.comparisons {
-                let known = next.disagreements.entry(asked.id.clone()).or_default();
-                let disagreement = known.entry(instrument.clone()).or_default();
-                transitions.extend(disagreement.judge(&context, instrument, comparisons, plan.settling()));
-            }
-            finding.subjects = shown;
-        }
-        for topic in unwatched(&plan, &requirements, &courses, watch, now) {
-            let closing =
-                Closing { until: conditions.now, value: first_of_channels(&plan, &requirements, topic) };
-            transitions.push(Transition::Close(topic.clone(), closing));
-        }
-        if conditions.watch.is_none() {
-            transitions.clear();
-        }
-
+        let plan = &*in_own_time(plan, skew);
+        self.courses.take_unread(conditions.unread, |time| skew.to_own(time));
+        let clock = Clock { since, now: now + ahead, has_ended: false };
+        let settling = if is_each_reading_final(plan) { TimeSpan::ZERO } else { plan.settling() };
+        let Followed { courses, mut silent } =
+            follow(stop, plan, &window.rounds, window.earliest_unseen(), clock, settling, &mut self.courses);
         for silence in &mut silent {
             silence.since = silence.since.map(|since| skew.to_calendar(since));
         }
-        let status = Status { requirements, silent, clocks_ahead: next.courses.clocks_ahead.clone(), stale };
-        Outcome { summary: next, status, transitions, clock_set }
+        for (instrument, ahead) in &window.clocks {
+            match ahead {
+                Some(ahead) => self.courses.clocks_ahead.insert(instrument.clone(), *ahead),
+                None => self.courses.clocks_ahead.remove(instrument),
+            };
+        }
+
+        let status = Status { silent, clocks_ahead: self.courses.clocks_ahead.clone(), ..Status::default() };
+        let mut outcome = Outcome { status, clock_set, ..Outcome::default() };
+        let no_alarms = Watch::default();
+        let watch = &*self.pauses.follow(conditions.watch.unwrap_or(&no_alarms), &self.timeline);
+        let mut requirements = Vec::new();
+        for (asked, courses) in plan.requirements.iter().zip(&courses) {
+            let context =
+                Context { plan, asked, courses, watch, window: &window, settled, timeline: &self.timeline };
+            judge_subjects(self.subjects.entry(asked.id.clone()).or_default(), &context, &mut outcome);
+            for (instrument, comparisons) in &courses.comparisons {
+                let known = self.disagreements.entry(asked.id.clone()).or_default();
+                let disagreement = known.entry(instrument.clone()).or_default();
+                outcome.transitions.extend(disagreement.judge(&context, instrument, comparisons, settling));
+            }
+            requirements.push(context);
+        }
+        outcome.transitions.extend(unwatched::close(&requirements, watch, conditions.now));
+        if conditions.watch.is_none() {
+            outcome.transitions.clear();
+        }
+        outcome
     }
+}
+
+/// Updates the subjects of one requirement.
+fn judge_subjects(
+    subjects: &mut BTreeMap<SubjectName, Subject>,
+    context: &Context<'_>,
+    outcome: &mut Outcome,
+) {
+    let mut shown = Vec::new();
+    for course in &context.courses.subjects {
+        let subject = subjects
+            .entry(course.name.clone())
+            .or_insert_with(|| Subject::after(course.values.earlier, context));
+        let judged = subject.judge(context, course);
+        shown.push(judged.status(course, context));
+        if let Some(age) = judged.age {
+            outcome.status.stale.insert(course.name.clone(), age);
+        }
+        outcome.has_running_delay |= judged.has_running_delay;
+        outcome.has_late_values |= judged.has_late_values;
+        outcome.transitions.extend(judged.transitions);
+    }
+    outcome.status.requirements.push(shown);
 }
 
 /// Returns the states of the subjects that go on after an edit, by the names that they have then.

@@ -32,8 +32,8 @@ pub(super) struct DeliveredRows {
 
 impl DeliveredRows {
     /// Returns `None` if no row has a date.
-    fn of(round: &Round<'_>) -> Option<Self> {
-        let mut rows: Vec<DatedRow<'_>> = dated_rows(round.observed).collect();
+    fn of(round: &Round) -> Option<Self> {
+        let mut rows: Vec<DatedRow<'_>> = dated_rows(&round.observed).collect();
         rows.sort_by_key(|(_, date, _)| *date);
         let (_, last_date, _) = *rows.last()?;
         let (earlier, latest) = rows.split_at(rows.len().saturating_sub(MAX_LATEST));

@@ -1,10 +1,11 @@
 //! The judge of a watch. It decides the present state of each subject, and which alarms open and close.
 //!
-//! The judge is incremental. [`Summary::advance`] takes the rounds that are new since its last call, and returns the
-//! next summary, the states and the alarm transitions. It follows three rules:
+//! The judge is incremental. [`Summary::advance`] takes the rounds that are new since its last call, updates the
+//! state of each subject, and returns the alarm transitions. It follows four rules:
 //!
 //! - **Bad news counts from any new reading,** whatever its date.
 //! - **Good news needs a fresh reading.**
+//! - **The last reading stands until the next.** A delay runs out without a further reading.
 //! - **Delays and silences are measured in elapsed time.** A step of the host's clock changes none of them.
 //!
 //! The verdict is not decided here. It uses the readings' own dates.
@@ -17,16 +18,21 @@
 //! | `window`, `known_rows` | which rounds the judge reads, and which of their rows are new |
 //! | `subject`, `news` | what the judge remembers of one subject, and its new values |
 //! | `excursions`, `silence`, `disagreement` | the three kinds of alarms |
+//! | `excursion` | one excursion, and when its delay runs out |
+//! | `context`, `limit` | one requirement in one step, and one of its limits |
 //! | `pauses` | moves pauses back with the host's clock |
 //! | `repeats` | leaves repeated rows out of the verdict |
 //! | `topic` | turns the decisions on one alarm topic into transitions |
-//! | `unwatched` | finds the alarms whose subject or limit is gone |
+//! | `unwatched` | closes the alarms whose subject or limit is gone |
 //! | `status` | the states, as a finding shows them |
 
+mod context;
 mod disagreement;
+mod excursion;
 mod excursions;
 mod judge;
 mod known_rows;
+mod limit;
 mod news;
 mod pauses;
 mod repeats;

@@ -7,17 +7,17 @@ use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// One completed call of an instrument.
-#[derive(Debug, Clone, Copy)]
-pub struct Round<'r> {
+#[derive(Debug, Clone)]
+pub struct Round {
     /// The readings.
-    pub observed: &'r Observed,
+    pub observed: Observed,
     /// The calendar time at which the call began. Unlike [`Observed::time`], it is never the date of a file.
     pub started: Timestamp,
     /// The calendar time at which the call ended.
     pub ended: Timestamp,
 }
 
-impl Round<'_> {
+impl Round {
     pub(super) fn has_rows(&self) -> bool {
         !self.observed.observation.is_empty()
     }
@@ -29,7 +29,7 @@ impl Round<'_> {
 }
 
 /// The rounds of each step of the plan in the order of their arrival, by the name of the step.
-pub type RoundsByStep<'r> = BTreeMap<&'r str, Vec<Round<'r>>>;
+pub type RoundsByStep<'r> = BTreeMap<&'r str, &'r [Round]>;
 
 /// For each step, the start of the last round with rows that the judge has seen.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -37,13 +37,13 @@ pub type RoundsByStep<'r> = BTreeMap<&'r str, Vec<Round<'r>>>;
 pub(super) struct Cursors(BTreeMap<String, Timestamp>);
 
 impl Cursors {
-    fn position(&self, step: &str, rounds: &[Round<'_>]) -> Option<usize> {
+    fn position(&self, step: &str, rounds: &[Round]) -> Option<usize> {
         let cursor = self.0.get(step)?;
         rounds.iter().rposition(|round| round.started == *cursor)
     }
 
     /// Returns the index of the step's first round that the judge has not seen.
-    pub(super) fn unjudged(&self, step: &str, rounds: &[Round<'_>]) -> usize {
+    pub(super) fn unjudged(&self, step: &str, rounds: &[Round]) -> usize {
         self.position(step, rounds).map_or(0, |judged| judged + 1)
     }
 
@@ -51,7 +51,7 @@ impl Cursors {
     ///
     /// If the last judged round is not among `rounds`, the first delivery may hold rows from before the watch began, or
     /// rows that the source has delivered before. A source that is read once does not deliver the latter.
-    pub(super) fn first_with_news(&self, step: &str, rounds: &[Round<'_>], is_read_once: bool) -> usize {
+    pub(super) fn first_with_news(&self, step: &str, rounds: &[Round], is_read_once: bool) -> usize {
         if let Some(judged) = self.position(step, rounds) {
             return judged + 1;
         }

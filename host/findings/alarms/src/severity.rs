@@ -5,7 +5,7 @@ use inquisitor_model::alarm::RenewalCause;
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::excursions::Limit;
+use super::limit::Limit;
 use super::news::News;
 use super::topic::TopicAlarms;
 
@@ -65,7 +65,7 @@ impl Severity {
     /// Returns the severity after the new values, or `None` if no alarm is open.
     pub(super) fn follow(
         before: Option<Self>,
-        news: &News,
+        news: &News<'_>,
         limit: &Limit<'_>,
         alarms: &mut TopicAlarms<'_>,
     ) -> Option<Self> {
@@ -98,14 +98,26 @@ impl Severity {
                 severity.ease(sample, &bounds, limit, alarms);
             }
         }
+        if severity.has_running_delay()
+            && !alarms.is_paused(news.now)
+            && let Some(latest) = news.latest()
+        {
+            // The last reading stands until the next.
+            severity.ease(&Sample { time: news.now, ..latest }, &bounds, limit, alarms);
+        }
         Some(severity)
+    }
+
+    /// Returns whether a new excursion has begun that has not yet renewed the alarm.
+    pub(super) fn has_running_delay(&self) -> bool {
+        self.left_again.is_some()
     }
 
     /// Notes a value that has passed no further bound. Late values are no good news, and do not come here.
     fn ease(&mut self, sample: &Sample, bounds: &[Bound], limit: &Limit<'_>, alarms: &mut TopicAlarms<'_>) {
         let value = limit.side.turned(sample.value);
         let band = limit.limits.band(sample);
-        let hysteresis = limit.limits.hysteresis.unwrap_or(band);
+        let hysteresis = limit.limits.hysteresis_at(sample);
         self.bounds_passed =
             self.bounds_passed.min(bounds.partition_point(|bound| bound.value - hysteresis < value));
         if value <= limit.side.limit {

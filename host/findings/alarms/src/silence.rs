@@ -5,8 +5,8 @@ use inquisitor_values::TimeSpan;
 use super::news::News;
 use super::topic::TopicAlarms;
 
-/// `delay` is how long a silence may last. `is_watched` is false once the requirement's period has ended.
-pub(super) fn judge(news: &News, delay: TimeSpan, is_watched: bool, alarms: &mut TopicAlarms<'_>) {
+/// `delay` is how long a silence may last.
+pub(super) fn judge(news: &News<'_>, delay: TimeSpan, alarms: &mut TopicAlarms<'_>) {
     let in_order = news.in_order();
     if alarms.is_open() {
         let mut unjudged = in_order.iter().filter(|sample| !alarms.was_judged(sample.time));
@@ -24,7 +24,7 @@ pub(super) fn judge(news: &News, delay: TimeSpan, is_watched: bool, alarms: &mut
         let since =
             previous.map_or(news.from.max(news.expected_since), |previous| previous.time.max(news.from));
         let due = alarms.due(since, delay);
-        let has_lasted = next.map_or(is_watched && due < news.now, |next| due < next.time);
+        let has_lasted = next.map_or(news.is_watched && due < news.now, |next| due < next.time);
         if has_lasted && !alarms.was_judged(due) {
             alarms.open(since, due, None, previous.map(|previous| previous.value));
             if let Some(next) = next {

@@ -3,17 +3,27 @@
 use std::collections::BTreeMap;
 
 use inquisitor_decision::Draft;
-use inquisitor_model::finding::{Decision, MAX_OF_ONE_KIND, Remark, RequirementFinding, Silence, State};
+use inquisitor_decision::requirements::Sample;
+use inquisitor_model::finding::{Decision, MAX_OF_ONE_KIND, Present, Remark, Silence, State};
 use inquisitor_values::{SubjectName, TimeSpan};
 
 /// The states of all subjects and instruments. All times are those of the calendar.
 #[derive(Debug, Clone, Default)]
 pub struct Status {
-    pub(super) requirements: Vec<RequirementFinding>,
+    /// The subjects of each requirement.
+    pub(super) requirements: Vec<Vec<SubjectStatus>>,
     pub(super) silent: Vec<Silence>,
     pub(super) clocks_ahead: BTreeMap<String, TimeSpan>,
     /// For each subject whose values arrive but are never fresh, how old they get.
     pub(super) stale: BTreeMap<SubjectName, TimeSpan>,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct SubjectStatus {
+    pub(super) name: SubjectName,
+    pub(super) decision: Decision,
+    pub(super) present: Present,
+    pub(super) latest: Option<Sample>,
 }
 
 impl Status {
@@ -29,21 +39,19 @@ impl Status {
             && self.stale.keys().eq(other.stale.keys())
     }
 
-    fn subjects(&self) -> impl Iterator<Item = (Decision, Option<State>)> {
-        let subjects = self.requirements.iter().flat_map(|asked| &asked.subjects);
-        subjects.map(|one| (one.decision, one.present.map(|present| present.state)))
+    fn subjects(&self) -> impl Iterator<Item = (Decision, State)> {
+        self.requirements.iter().flatten().map(|one| (one.decision, one.present.state))
     }
 
     /// Writes the states into the finding of a running inquiry.
     pub fn show_in(&self, draft: &mut Draft) {
         for (asked, judged) in draft.finding_mut().requirements.iter_mut().zip(&self.requirements) {
-            let judged: BTreeMap<&str, _> =
-                judged.subjects.iter().map(|one| (one.subject.as_str(), one)).collect();
+            let judged: BTreeMap<&str, _> = judged.iter().map(|one| (one.name.as_str(), one)).collect();
             for subject in &mut asked.subjects {
                 let Some(own) = judged.get(subject.subject.as_str()) else { continue };
-                subject.present = own.present;
-                subject.latest = own.latest;
-                subject.latest_time = own.latest_time;
+                subject.present = Some(own.present);
+                subject.latest = own.latest.map(|latest| latest.value);
+                subject.latest_time = own.latest.map(|latest| latest.time);
             }
         }
         draft.finding_mut().silent.clone_from(&self.silent);

@@ -3,36 +3,22 @@
 use std::collections::BTreeMap;
 
 use inquisitor_decision::INTERVALS_SEEN;
-use inquisitor_decision::requirements::{Carryover, Limits, Sample, SideLimits, SubjectCourse};
-use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::Requirement;
-use inquisitor_model::alarm::{AlarmCause, Standing, Topic, Transition, Watch};
-use inquisitor_model::finding::{Present, RequirementFinding, State, SubjectFinding};
+use inquisitor_decision::requirements::{CourseEnd, Sample, SideLimits, SubjectCourse};
+use inquisitor_model::alarm::{AlarmCause, Standing, Transition};
+use inquisitor_model::finding::{Present, State};
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::excursions::{Excursions, Limit};
+use super::context::Context;
+use super::excursions::Excursions;
+use super::limit::Limit;
 use super::news::News;
 use super::severity::Severity;
 use super::silence;
-use super::timeline::Timeline;
+use super::status::SubjectStatus;
 use super::topic::TopicAlarms;
-use super::window::{Novelty, Window};
-
-/// One requirement in one call of the judge.
-pub(super) struct Context<'a> {
-    pub(super) plan: &'a Plan,
-    pub(super) asked: &'a Requirement,
-    pub(super) finding: &'a RequirementFinding,
-    /// `None` if the limits cannot be compared with the readings.
-    pub(super) limits: Option<&'a Limits>,
-    pub(super) watch: &'a Watch,
-    pub(super) window: &'a Window,
-    /// The time before which the earlier calls have judged all readings for good.
-    pub(super) settled: Option<Timestamp>,
-    pub(super) timeline: &'a Timeline,
-}
+use super::window::Novelty;
 
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -83,6 +69,8 @@ pub(super) struct Judged {
     open: BTreeMap<AlarmCause, Timestamp>,
     /// How old the subject's values get, if values arrive but none is fresh.
     pub(super) age: Option<TimeSpan>,
+    pub(super) has_running_delay: bool,
+    pub(super) has_late_values: bool,
 }
 
 fn cause_of(side: &SideLimits) -> AlarmCause {
@@ -92,12 +80,12 @@ fn cause_of(side: &SideLimits) -> AlarmCause {
 impl Subject {
     /// Continues from the summary of a subject's course. The judge has no memory of its own after an edit of the
     /// requirement's start, or if an earlier release has watched the subject.
-    pub(super) fn after(courses: &Carryover, context: &Context<'_>, name: &str) -> Self {
+    pub(super) fn after(end: Option<CourseEnd>, context: &Context<'_>) -> Self {
         let mut subject = Self::default();
-        let Some((last, episodes)) = courses.end_of_course(&context.asked.id, name) else { return subject };
+        let Some(CourseEnd { last, episodes }) = end else { return subject };
         subject.latest = Some(last);
         subject.has_caught_up = context.asked.from.is_none_or(|from| from <= last.time);
-        for (side, episode) in context.limits.iter().flat_map(|limits| &limits.sides).zip(episodes) {
+        for (side, episode) in context.limits().iter().flat_map(|limits| &limits.sides).zip(episodes) {
             if let Some(episode) = episode {
                 *subject.excursions(side) = Excursions::during(episode, last);
             }
@@ -113,38 +101,35 @@ impl Subject {
         if side.is_upper { &mut self.above } else { &mut self.below }
     }
 
-    /// Judges the new values in `course`. A subject that could not be judged has no course, and counts as silent.
-    pub(super) fn judge(
-        &mut self,
-        context: &Context<'_>,
-        name: &str,
-        course: Option<&SubjectCourse>,
-    ) -> Judged {
-        let news = self.news(context, name, course);
-        let delay = context.asked.alarm.and_then(|rule| rule.delay);
-        let mut judged = Judged::default();
+    /// Judges the new values in `course`. A subject that could not be judged has none, and counts as silent.
+    pub(super) fn judge(&mut self, context: &Context<'_>, course: &SubjectCourse) -> Judged {
+        let name = &course.name;
+        let news = self.news(context, course);
+        let delay = context.delay();
+        let has_late_values = news.in_order().len() < news.samples.len();
+        let mut judged = Judged { has_late_values, ..Judged::default() };
 
         let mut alarms = self.alarms(context, name, AlarmCause::NoData);
-        let is_watched = context.asked.until.is_none_or(|until| until >= news.now);
-        silence::judge(&news, delay.unwrap_or(TimeSpan::ZERO).max(news.max_age), is_watched, &mut alarms);
+        silence::judge(&news, delay.unwrap_or(TimeSpan::ZERO).max(news.max_age), &mut alarms);
         self.record(AlarmCause::NoData, alarms, &mut judged);
-        if let Some(limits) = context.limits {
+        if let Some(limits) = context.limits() {
             for side in &limits.sides {
                 let mut alarms = self.alarms(context, name, cause_of(side));
                 let limit = Limit { limits, side, delay };
                 if self.has_new_limits {
-                    self.excursions(side).keep_unfinished(&news, &limit);
+                    self.excursions(side).apply_new_limit(&news, &limit, context.timeline.since);
                 }
-                self.excursions(side).judge(&news, &limit, &mut alarms);
+                judged.has_running_delay |= self.excursions(side).judge(&news, &limit, &mut alarms);
                 let before = self.severities.remove(&cause_of(side));
                 if let Some(severity) = Severity::follow(before, &news, &limit, &mut alarms) {
+                    judged.has_running_delay |= severity.has_running_delay();
                     self.severities.insert(cause_of(side), severity);
                 }
                 self.record(cause_of(side), alarms, &mut judged);
             }
         }
 
-        self.has_new_limits &= context.limits.is_none();
+        self.has_new_limits &= context.limits().is_none();
         self.latest = news.latest();
         if news.is_fresh() && !news.in_order().is_empty() {
             self.stale = None;
@@ -164,21 +149,23 @@ impl Subject {
         judged
     }
 
-    fn news(&mut self, context: &Context<'_>, name: &str, course: Option<&SubjectCourse>) -> News {
+    fn news<'a>(&mut self, context: &Context<'a>, course: &'a SubjectCourse) -> News<'a> {
+        let SubjectCourse { name, values, .. } = course;
         let id = context.plan.instrument_of(name);
         let own_interval = context.plan.instruments.get(id).and_then(|planned| planned.probe_interval);
         let interval = own_interval.unwrap_or_else(|| context.plan.longest_interval());
-        let max_gap = course.map_or(TimeSpan::ZERO, |course| course.max_gap);
         let mut news = News {
+            values,
+            window: context.window,
             samples: Vec::new(),
             previous: self.latest,
             stale: self.stale.map(|stale| stale.sample),
             began: context.timeline.began,
-            from: context.finding.from,
+            from: context.courses.from,
             expected_since: Timestamp::MIN,
             now: context.timeline.now,
-            max_gap,
-            max_age: max_gap.max(interval * INTERVALS_SEEN),
+            is_watched: context.is_watched(),
+            max_age: values.max_gap.max(interval * INTERVALS_SEEN),
         };
         if self.latest.is_some() {
             self.watched_since = None;
@@ -190,7 +177,6 @@ impl Subject {
                 news.from = news.from.min(*self.watched_since.get_or_insert(news.from));
             }
         }
-        let Some(course) = course else { return news };
         // An edit does not begin the watch anew, so rows from just before it are still in order.
         if let Some(previous) = self.latest
             && context.asked.from.is_none()
@@ -200,14 +186,14 @@ impl Subject {
         // Nor does a stop, so rows from it are news although they lie before this inquiry.
         let stopped = context.timeline.stopped.filter(|_| context.asked.from.is_none());
         let answers_from = stopped.map_or(news.from, |stopped| stopped.min(news.from));
-        let is_new = |sample: &&Sample| match context.window.novelty(&course.instruments, sample.time) {
+        let is_new = |sample: &&Sample| match context.window.novelty(&values.instruments, sample.time) {
             Some(Novelty::New) => true,
             Some(Novelty::FirstDelivery) if news.previous.is_none() => sample.time >= answers_from,
             Some(Novelty::FirstDelivery) => news.is_in_order(sample),
             // Until a reading has settled, an axiom may still accept it.
             None => news.is_in_order(sample) && Some(sample.time) > context.settled,
         };
-        news.samples = course.samples.iter().filter(is_new).copied().collect();
+        news.samples = values.samples.iter().filter(is_new).copied().collect();
         if !self.has_caught_up {
             let has_current = !news.in_order().is_empty();
             let backlog = news.samples.partition_point(|sample| sample.time < answers_from);
@@ -223,11 +209,8 @@ impl Subject {
         news
     }
 
-    fn alarms<'a>(&self, context: &Context<'a>, name: &str, cause: AlarmCause) -> TopicAlarms<'a> {
-        let topic = Topic { requirement: context.asked.id.clone(), subject: name.into(), cause };
-        let known = self.transitions.get(&cause).copied();
-        let Timeline { skew, now, .. } = *context.timeline;
-        TopicAlarms::new(context.plan, context.finding, topic, context.watch, known, skew, now)
+    fn alarms<'a>(&self, context: &'a Context<'a>, name: &str, cause: AlarmCause) -> TopicAlarms<'a> {
+        TopicAlarms::new(context, name, cause, self.transitions.get(&cause).copied())
     }
 
     fn record(&mut self, cause: AlarmCause, alarms: TopicAlarms<'_>, judged: &mut Judged) {
@@ -242,9 +225,9 @@ impl Subject {
     }
 
     /// Returns the state of a stale value that has just arrived, if it is beyond a limit.
-    fn bad_news(&mut self, context: &Context<'_>, news: &News) -> Option<(Present, Stale)> {
+    fn bad_news(&mut self, context: &Context<'_>, news: &News<'_>) -> Option<(Present, Stale)> {
         let stale = self.stale.filter(|stale| news.now.since(stale.arrived) <= news.max_age)?;
-        let side = context.limits?.beyond(stale.sample.value)?;
+        let side = context.limits()?.beyond(stale.sample.value)?;
         let is_told = self.excursions(side).is_told_at(stale.sample)?;
         let state = if is_told { State::Alarm } else { State::Warning };
         Some((Present { state, since: stale.since }, stale))
@@ -253,26 +236,29 @@ impl Subject {
 
 impl Judged {
     /// Completes the state that a subject has according to its course, and converts its times to the calendar.
-    pub(super) fn show_in(&self, subject: &mut SubjectFinding, context: &Context<'_>) {
-        if let Some((present, stale)) = self.bad_news {
-            subject.present = Some(present);
-            subject.latest = Some(stale.sample.value);
-            subject.latest_time = Some(stale.arrived);
-        }
+    pub(super) fn status(&self, course: &SubjectCourse, context: &Context<'_>) -> SubjectStatus {
+        let (mut present, latest) = match self.bad_news {
+            Some((present, stale)) => (present, Some(Sample { time: stale.arrived, ..stale.sample })),
+            None => (course.present, course.latest),
+        };
         let skew = context.timeline.skew;
-        subject.latest_time = subject.latest_time.map(|time| skew.to_calendar(time));
-        let Some(present) = &mut subject.present else { return };
         present.since = skew.to_calendar(present.since);
 
-        // A gap restarts an excursion's allowance, but must not calm the state while its alarm is open. An alarm with
-        // a delay of its own opens independently of the allowance, so it does not affect the state.
-        let has_own_delay = context.asked.alarm.is_some_and(|rule| rule.delay.is_some());
+        // The allowance counts only the time between readings, and a gap restarts it. Neither must calm the state while
+        // the alarm is open. An alarm with a delay of its own opens independently of the allowance, so it does not
+        // affect the state.
         if present.state == State::Warning
-            && !has_own_delay
-            && let Some(side) = subject.latest.and_then(|value| context.limits?.beyond(value))
+            && context.delay().is_none()
+            && let Some(side) = latest.and_then(|latest| context.limits()?.beyond(latest.value))
             && let Some(raised) = self.open.get(&cause_of(side))
         {
-            *present = Present { state: State::Alarm, since: *raised };
+            present = Present { state: State::Alarm, since: *raised };
+        }
+        SubjectStatus {
+            name: course.name.clone(),
+            decision: course.decision,
+            present,
+            latest: latest.map(|latest| Sample { time: skew.to_calendar(latest.time), ..latest }),
         }
     }
 }

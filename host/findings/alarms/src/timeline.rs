@@ -63,7 +63,7 @@ struct ClockStep {
 
 impl ClockStep {
     /// Returns the index of the last round before the clock was set, if the history still has that round.
-    fn last_round(&self, step: &str, rounds: &[Round<'_>]) -> Option<usize> {
+    fn last_round(&self, step: &str, rounds: &[Round]) -> Option<usize> {
         let time = self.last_rounds.get(step)?;
         rounds.iter().position(|round| round.started == *time)
     }
@@ -108,7 +108,7 @@ impl Timeline {
         }
         // A new round was begun after the step if its time is close to the new calendar.
         let recently = now - interval - CLOCK_TOLERANCE;
-        let is_after = |round: &&Round<'_>| (recently..=now + CLOCK_TOLERANCE).contains(&round.started);
+        let is_after = |round: &&Round| (recently..=now + CLOCK_TOLERANCE).contains(&round.started);
         let mut last_rounds = BTreeMap::new();
         for (step, own) in rounds {
             let after = own[cursors.unjudged(step, own)..].iter().rev().take_while(is_after).count();
@@ -132,7 +132,7 @@ impl Timeline {
     }
 
     /// Returns the skew at which each round of a step was begun.
-    pub(super) fn skews(&self, step: &str, rounds: &[Round<'_>]) -> Vec<Skew> {
+    pub(super) fn skews(&self, step: &str, rounds: &[Round]) -> Vec<Skew> {
         let mut skews = Vec::with_capacity(rounds.len());
         for before in &self.steps {
             if let Some(index) = before.last_round(step, rounds) {

@@ -2,22 +2,20 @@
 //! transitions have times of the calendar.
 
 use inquisitor_decision::requirements::Sample;
-use inquisitor_manifest::plan::Plan;
 use inquisitor_model::alarm::{
-    Closing, Incident, Pause, Progress, RenewalCause, Standing, Topic, Transition, Watch,
+    AlarmCause, Closing, Incident, Pause, Progress, RenewalCause, Standing, TimeBeyond, Topic, Transition,
 };
-use inquisitor_model::finding::RequirementFinding;
-use inquisitor_model::units::Converter;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use super::timeline::Skew;
+use super::context::Context;
+use super::timeline::{Skew, Timeline};
 
 /// The maximum number of alarms that one call of the judge opens for one topic. Any further incidents are merged
 /// into the last of these alarms.
 const MAX_AT_ONCE: usize = 10;
 
 pub(super) struct TopicAlarms<'a> {
-    finding: &'a RequirementFinding,
+    context: &'a Context<'a>,
     topic: Topic,
     skew: Skew,
     standing: Standing,
@@ -36,14 +34,14 @@ pub(super) struct TopicAlarms<'a> {
 impl<'a> TopicAlarms<'a> {
     /// `known` is the time of the topic's last transition according to the judge's summary.
     pub(super) fn new(
-        plan: &Plan,
-        finding: &'a RequirementFinding,
-        topic: Topic,
-        watch: &'a Watch,
+        context: &'a Context<'a>,
+        subject: &str,
+        cause: AlarmCause,
         known: Option<Timestamp>,
-        skew: Skew,
-        now: Timestamp,
     ) -> Self {
+        let Context { plan, asked, watch, .. } = *context;
+        let Timeline { skew, now, .. } = *context.timeline;
+        let topic = Topic { requirement: asked.id.clone(), subject: subject.into(), cause };
         let mut pauses: Vec<&Pause> =
             watch.pauses.iter().filter(|pause| pause.covers(&topic.subject, plan)).collect();
         pauses.sort_by_key(|pause| pause.from);
@@ -52,7 +50,7 @@ impl<'a> TopicAlarms<'a> {
         let judged_until =
             standing.map(|one| one.at).filter(|at| Some(*at) != known && *at <= skew.to_calendar(now));
         Self {
-            finding,
+            context,
             skew,
             standing: standing.unwrap_or(Standing { is_open: false, at: Timestamp::MIN }),
             judged_until,
@@ -106,14 +104,14 @@ impl<'a> TopicAlarms<'a> {
         value: Option<f64>,
     ) {
         let raised = self.next_time(raised);
-        let value = value.map(|value| as_written(self.finding, value));
+        let value = value.map(|value| self.context.as_written(value));
         self.standing = Standing { is_open: true, at: raised };
         self.stored = value.map(|first| Progress { latest: first, peak: first });
         self.transitions.push(Transition::Open(Incident {
             topic: self.topic.clone(),
-            quantity: self.finding.quantity.clone(),
+            quantity: self.context.asked.quantity.clone(),
             unit: self.unit(),
-            limit: limit.map(|limit| as_written(self.finding, limit)),
+            limit: limit.map(|limit| self.context.as_written(limit)),
             value,
             since: self.skew.to_calendar(since),
             raised,
@@ -138,7 +136,7 @@ impl<'a> TopicAlarms<'a> {
     /// Renews the open alarm because a value has passed `bound`.
     pub(super) fn pass_bound(&mut self, bound: f64) {
         // The bound has a margin for rounding errors, which people must not see.
-        let written = as_written(self.finding, bound);
+        let written = self.context.as_written(bound);
         let rounded = format!("{written:.6e}").parse().unwrap_or(written);
         self.renew(RenewalCause::PassedBound(rounded, self.unit()));
     }
@@ -148,11 +146,18 @@ impl<'a> TopicAlarms<'a> {
         self.seen = Some(self.seen.map_or(readings, |seen| seen.followed_by(readings, self.topic.cause)));
     }
 
+    /// Notes how long the excursion of the open alarm has lasted.
+    pub(super) fn measure(&mut self, beyond: TimeBeyond) {
+        let from = self.skew.to_calendar(beyond.from);
+        let until = self.skew.to_calendar(beyond.until);
+        self.transitions.push(Transition::Measure(self.topic.clone(), TimeBeyond { from, until, ..beyond }));
+    }
+
     pub(super) fn close(&mut self, sample: Sample) {
         self.go_on();
         let until = self.next_time(sample.time);
         self.standing = Standing { is_open: false, at: until };
-        let closing = Closing { until, value: Some(as_written(self.finding, sample.value)) };
+        let closing = Closing { until, value: Some(self.context.as_written(sample.value)) };
         self.transitions.push(Transition::Close(self.topic.clone(), closing));
     }
 
@@ -160,8 +165,7 @@ impl<'a> TopicAlarms<'a> {
     /// already has these values.
     fn go_on(&mut self) {
         let Some(Progress { latest, peak }) = self.seen.take() else { return };
-        let seen =
-            Progress { latest: as_written(self.finding, latest), peak: as_written(self.finding, peak) };
+        let seen = Progress { latest: self.context.as_written(latest), peak: self.context.as_written(peak) };
         let next = self.stored.map_or(seen, |stored| stored.followed_by(seen, self.topic.cause));
         if self.stored != Some(next) {
             self.transitions.push(Transition::GoOn(self.topic.clone(), seen, self.unit()));
@@ -169,7 +173,7 @@ impl<'a> TopicAlarms<'a> {
     }
 
     fn unit(&self) -> String {
-        self.finding.written_unit.as_ref().unwrap_or(&self.finding.unit).clone()
+        self.context.asked.unit.as_ref().unwrap_or(&self.context.courses.unit).clone()
     }
 
     /// Returns the transitions, and the topic's standing after them.
@@ -184,7 +188,7 @@ impl<'a> TopicAlarms<'a> {
                     incident.limit.and(incident.value).map(|value| Progress { latest: value, peak: value })
                 }
                 Transition::GoOn(_, progress, _) => Some(*progress),
-                Transition::Close(..) | Transition::Renew(..) => None,
+                Transition::Close(..) | Transition::Renew(..) | Transition::Measure(..) => None,
             });
             if let Some(all) = readings.reduce(|before, next| before.followed_by(next, self.topic.cause)) {
                 self.transitions.push(Transition::GoOn(self.topic.clone(), all, self.unit()));
@@ -195,14 +199,4 @@ impl<'a> TopicAlarms<'a> {
         }
         (self.transitions, self.standing)
     }
-}
-
-/// Converts a value to the unit used in the manifest, and rounds away the floating-point error of the
-/// conversion.
-pub(super) fn as_written(finding: &RequirementFinding, value: f64) -> f64 {
-    let written = finding.written_unit.as_deref();
-    let Some(converter) = written.and_then(|written| Converter::between(&finding.unit, written).ok()) else {
-        return value;
-    };
-    format!("{:.11e}", converter.value(value)).parse().unwrap_or(value)
 }

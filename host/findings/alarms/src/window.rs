@@ -18,13 +18,26 @@ use super::timeline::{Skew, Timeline};
 /// The number of deliveries before the window with which axioms compare its first readings.
 const COMPARED_DELIVERIES: usize = 8;
 
+fn compares_readings(plan: &Plan) -> bool {
+    !plan.falsification.axioms.is_empty()
+        || plan.requirements.iter().any(|asked| asked.agree_within().is_some())
+}
+
+/// Returns whether the judge is done with a reading when it arrives. Otherwise a later reading may exclude it, or may be
+/// combined with it, so it stays in the window for the plan's settling time.
+pub(super) fn is_each_reading_final(plan: &Plan) -> bool {
+    !compares_readings(plan)
+        && plan.derived.is_empty()
+        && plan.requirements.iter().all(|asked| asked.of != Some(Subject::Consensus))
+}
+
 /// The readings that one call of the judge works on. All times are the watch's own.
 #[derive(Default)]
 pub(super) struct Window {
     /// The new rounds, and the earlier ones that axioms and other instruments compare them with.
     pub(super) rounds: Vec<Observed>,
     /// For each instrument, the times of the rows that the judge has not seen before.
-    unseen: BTreeMap<InstrumentId, BTreeMap<Timestamp, Novelty>>,
+    unseen: BTreeMap<InstrumentId, BTreeMap<Timestamp, Arrival>>,
     /// For each instrument in the window, how far ahead its clock was in its latest round, if at all.
     pub(super) clocks: BTreeMap<String, Option<TimeSpan>>,
 }
@@ -38,10 +51,17 @@ pub(super) enum Novelty {
     New,
 }
 
+/// How and when a row has arrived.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Arrival {
+    pub(super) novelty: Novelty,
+    pub(super) time: Timestamp,
+}
+
 /// A round without the rows that earlier rounds have delivered.
 struct Delivery<'r> {
     rows: Cow<'r, Observed>,
-    round: Round<'r>,
+    round: &'r Round,
     /// `None` if the judge has seen the round.
     novelty: Option<Novelty>,
     /// Whether the round may have rows that arrived long before it.
@@ -85,8 +105,7 @@ impl Window {
         settled: Option<Timestamp>,
         known: &KnownRows,
     ) -> Self {
-        let compares_readings = !plan.falsification.axioms.is_empty()
-            || plan.requirements.iter().any(|asked| asked.agree_within().is_some());
+        let compares_readings = compares_readings(plan);
         let lead = if compares_readings { plan.settling() } else { TimeSpan::ZERO };
         let compared = if compares_readings { COMPARED_DELIVERIES } else { 1 };
         // Returns a step's deliveries that may have rows from the time `from` on, and those with which they are compared.
@@ -103,20 +122,18 @@ impl Window {
             let new_dates =
                 own[cursors.unjudged(step, own)..].iter().flat_map(|round| round.observed.times());
             let earliest_date = new_dates.map(|date| timeline.skew.to_own(date)).fold(settled, Ord::min);
-            let deliveries = deliveries_from(step, own.as_slice(), earliest_date);
+            let deliveries = deliveries_from(step, *own, earliest_date);
             let unseen = deliveries.iter().filter(|one| one.novelty.is_some()).flat_map(Delivery::times);
             steps.push((unseen.fold(settled, Ord::min), deliveries));
         }
         let earliest = steps.iter().map(|(from, _)| *from).fold(settled, Ord::min);
-        let compares_instruments = compares_readings
-            || !plan.derived.is_empty()
-            || plan.requirements.iter().any(|asked| asked.of == Some(Subject::Consensus));
+        let compares_instruments = !is_each_reading_final(plan);
 
         let mut window = Self::default();
         for ((step, own), (mut from, mut deliveries)) in rounds.iter().zip(steps) {
             if compares_instruments && earliest < from {
                 from = earliest;
-                deliveries = deliveries_from(step, own.as_slice(), from);
+                deliveries = deliveries_from(step, *own, from);
             }
             let mut selected = Vec::new();
             let mut earlier = 0;
@@ -144,7 +161,8 @@ impl Window {
         let unseen = self.unseen.entry(instrument.clone()).or_default();
         for (round, delivery) in rounds.iter().zip(deliveries) {
             if let Some(novelty) = delivery.novelty {
-                unseen.extend(round.times().map(|time| (time, novelty)));
+                let arrival = Arrival { novelty, time: delivery.skew.to_own(delivery.round.started) };
+                unseen.extend(round.times().map(|time| (time, arrival)));
             }
         }
         // A new row replaces an older row of the same date. Their mean could hide that the new row is beyond a limit.
@@ -162,6 +180,10 @@ impl Window {
 
     /// Returns whether one of the instruments has a row at this time that the judge has not seen, and of which kind.
     pub(super) fn novelty(&self, instruments: &[String], time: Timestamp) -> Option<Novelty> {
+        self.arrival(instruments, time).map(|arrival| arrival.novelty)
+    }
+
+    pub(super) fn arrival(&self, instruments: &[String], time: Timestamp) -> Option<Arrival> {
         instruments.iter().filter_map(|id| self.unseen.get(id.as_str())?.get(&time).copied()).max()
     }
 
@@ -174,19 +196,19 @@ impl Window {
 /// Returns the rounds that may have rows from the calendar time `from` on, and the `compared` deliveries before
 /// them. This keeps the work for an ordinary reading independent of the length of the history. If rounds repeat rows,
 /// all are returned, because any of them may have delivered a row first.
-fn latest_rounds<'s, 'r>(rounds: &'s [Round<'r>], from: Timestamp, compared: usize) -> &'s [Round<'r>] {
-    let is_before = |round: &Round<'_>| round.ended + CLOCK_TOLERANCE < from && round.has_rows();
+fn latest_rounds(rounds: &[Round], from: Timestamp, compared: usize) -> &[Round] {
+    let is_before = |round: &Round| round.ended + CLOCK_TOLERANCE < from && round.has_rows();
     let mut before = (0..rounds.len()).rev().filter(|index| is_before(&rounds[*index]));
     // Take one more, to see whether the first of them repeats its rows.
     let latest = &rounds[before.nth(compared).unwrap_or(0)..];
-    if dates_overlap(latest.iter().map(|round| round.observed)) { rounds } else { latest }
+    if dates_overlap(latest.iter().map(|round| &round.observed)) { rounds } else { latest }
 }
 
 /// Returns the rounds of a step that have delivered rows for the first time.
 fn deliveries<'r>(
     plan: &Plan,
     step: &str,
-    rounds: &[Round<'r>],
+    rounds: &'r [Round],
     cursors: &Cursors,
     timeline: &Timeline,
     known: &KnownRows,
@@ -197,14 +219,14 @@ fn deliveries<'r>(
     let is_read_again = source.is_some_and(Substrate::is_read_again);
     let first_with_news = cursors.first_with_news(step, rounds, source.is_some_and(Substrate::is_read_once));
     let first_with_rows = rounds.iter().position(Round::has_rows);
-    let may_repeat = dates_overlap(rounds.iter().map(|round| round.observed));
+    let may_repeat = dates_overlap(rounds.iter().map(|round| &round.observed));
     let mut delivered = HashSet::new();
     let mut deliveries = Vec::new();
-    for (index, (&round, skew)) in rounds.iter().zip(timeline.skews(step, rounds)).enumerate() {
-        let mut rows = Cow::Borrowed(round.observed);
+    for (index, (round, skew)) in rounds.iter().zip(timeline.skews(step, rounds)).enumerate() {
+        let mut rows = Cow::Borrowed(&round.observed);
         if may_repeat {
-            rows = Cow::Owned(first_time(round.observed, &delivered));
-            delivered.extend(dated_rows(round.observed));
+            rows = Cow::Owned(first_time(&round.observed, &delivered));
+            delivered.extend(dated_rows(&round.observed));
         }
         let novelty = if index >= first_with_news {
             Some(Novelty::New)

@@ -12,8 +12,8 @@ use inquisitor_model::finding::{
 use inquisitor_model::reading::{Observed, SAMPLE_INTERVAL, StepFailure};
 use inquisitor_statistics::belief;
 use inquisitor_statistics::course::thin;
-use inquisitor_values::Timestamp;
 use inquisitor_values::parallel::{MANY_READINGS, both};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::believing::believe;
 use crate::calibration::{self, Calibrations};
@@ -120,34 +120,34 @@ pub(crate) fn judge_period(
     judged
 }
 
-/// The requirements of a watch, judged on its latest rounds.
+/// The subjects of a watch after its latest rounds.
 pub struct Followed {
-    /// As in [`Finding::requirements`].
-    pub requirements: Vec<RequirementFinding>,
-    /// The values of each requirement.
+    /// The subjects of each requirement.
     pub courses: Vec<Courses>,
     /// As in [`Finding::silent`].
     pub silent: Vec<Silence>,
-    /// The carryover for the next call.
-    pub next: Carryover,
 }
 
-/// Judges only the requirements, for the judge of a watch. `observed` needs to contain only the readings that
-/// `carryover` does not cover, and those that axioms compare them with. The result must not be used if `stop` was set.
+/// Adds readings to the summary of each subject, for the judge of a watch. `observed` needs to contain only the readings
+/// that `carryover` does not cover, and those that axioms compare them with. `carryover` covers a reading once that is
+/// `settling` old. If `stop` was set, neither the result nor `carryover` may be used.
 pub fn follow(
     stop: &AtomicBool,
     plan: &Plan,
     observed: &[Observed],
     earliest_unseen: Timestamp,
     clock: Clock,
-    carryover: &Carryover,
+    settling: TimeSpan,
+    carryover: &mut Carryover,
 ) -> Followed {
-    with_evidence(plan, observed, &[], Some(clock), carryover, stop, |evidence, _| {
+    let tallies = std::mem::take(&mut carryover.courses);
+    let (followed, next) = with_evidence(plan, observed, &[], Some(clock), carryover, stop, |evidence, _| {
         let watching = Evidence { earliest_unseen: Some(earliest_unseen), ..*evidence };
-        let (Answers { findings: requirements, courses, .. }, next) =
-            requirements::judge(&watching, carryover);
-        Followed { requirements, courses, silent: silent(plan, evidence.table, clock, carryover), next }
-    })
+        let (courses, next) = requirements::follow(&watching, carryover, tallies, settling);
+        (Followed { courses, silent: silent(plan, evidence.table, clock, carryover) }, next)
+    });
+    *carryover = next;
+    followed
 }
 
 /// Returns the carryover after these readings, without computing a finding.
@@ -274,7 +274,7 @@ pub(crate) fn assemble(
     let now = present(clock);
     let Figures { mut estimated, mut undetermined, inventory, answers } = figures;
     thin_courses(table, &mut estimated);
-    let Answers { findings: requirements, remarks: of_requirements, checks, .. } = answers;
+    let Answers { findings: requirements, remarks: of_requirements, checks } = answers;
     undetermined.retain(|one| !pairing.is_swept(&one.quantity));
     undetermined.extend(missing(plan, table, failures));
     // Tests, formulas and the belief need estimates over the whole record of each quantity. The belief follows each

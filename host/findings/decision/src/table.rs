@@ -55,6 +55,8 @@ pub(crate) struct Table<'a> {
     /// For each observation, the position of the first row of each of its series. Positions are counted
     /// within the observation.
     series_starts: Vec<Vec<u32>>,
+    /// The rows of each instrument, in their order.
+    rows_by_instrument: BTreeMap<&'a str, Vec<Range<Row>>>,
     /// For each row, the index of its observation in `sources`.
     pub(crate) source: Column<'a, u32>,
     /// For each row, its position in the observation minus its row number, with wrapping arithmetic. This
@@ -138,6 +140,7 @@ impl<'a> Table<'a> {
             steps: ordered.iter().map(|(step, ..)| *step).collect(),
             points: ordered.iter().map(|(step, ..)| plan.steps.get(*step)?.point).collect(),
             series_starts: Vec::new(),
+            rows_by_instrument: BTreeMap::new(),
             source: Column::default(),
             offset: Column::default(),
             quantity: Column::default(),
@@ -168,6 +171,7 @@ impl<'a> Table<'a> {
         let mut quantities = Names::default();
         let mut units = Names::default();
         for (source, (one, rank)) in (0..).zip(self.sources.clone()) {
+            let first = self.rows().end;
             let mut position = 0;
             for reading in &one.observation.readings {
                 if self.duplicates.contains_key(&(reading.quantity.as_str(), one.instrument.as_str())) {
@@ -203,6 +207,8 @@ impl<'a> Table<'a> {
                 position += u32::try_from(n).unwrap_or(u32::MAX);
             }
             self.series_starts.push(starts);
+            let rows = first..self.rows().end;
+            self.rows_by_instrument.entry(&one.instrument).or_default().push(rows);
         }
         self.quantities = quantities.list;
         self.units = units.list;
@@ -263,13 +269,22 @@ impl<'a> Table<'a> {
     /// Iterates over the rows in runs. A run is a single reading or a whole series. The rows of a run differ
     /// only in time, value and uncertainty.
     pub(crate) fn runs(&self) -> impl Iterator<Item = Range<Row>> {
-        let run = |first: Row| {
-            self.rows().contains(&first).then(|| match self.place(first) {
+        self.runs_in(self.rows())
+    }
+
+    /// Iterates over the runs of one instrument.
+    pub(crate) fn runs_of(&self, id: &str) -> impl Iterator<Item = Range<Row>> {
+        self.rows_by_instrument.get(id).into_iter().flatten().flat_map(|rows| self.runs_in(rows.clone()))
+    }
+
+    fn runs_in(&self, Range { start, end }: Range<Row>) -> impl Iterator<Item = Range<Row>> {
+        let run = move |first: Row| {
+            (first < end).then(|| match self.place(first) {
                 Place::Single(_) => first..first + 1,
                 Place::Of(series) => first..first + series.values.len() as Row,
             })
         };
-        std::iter::successors(run(0), move |last| run(last.end))
+        std::iter::successors(run(start), move |last| run(last.end))
     }
 
     /// Returns the first row of each run. It represents the run in every field that the run's rows share.

@@ -67,18 +67,22 @@ pub(crate) struct Trace<'t> {
 
 /// The traces of a quantity, one for each instrument that gave a reading of it, in order of the instruments.
 pub(crate) fn traces<'t>(table: &'t Table<'_>, judged: &Judged, quantity: u32) -> Vec<Trace<'t>> {
-    traces_by(table, judged, quantity, |_| Some(())).into_iter().map(|((), trace)| trace).collect()
+    traces_by(table, table.runs(), judged, quantity, |_| Some(()))
+        .into_iter()
+        .map(|((), trace)| trace)
+        .collect()
 }
 
-/// Like [`traces`], but an instrument has a trace for each key of its rows. Rows without a key are left out.
+/// Like [`traces`], but only for these runs, and an instrument has a trace for each key of its rows. Rows without a key are left out.
 pub(crate) fn traces_by<'t, K: Ord>(
     table: &'t Table<'_>,
+    runs: impl Iterator<Item = Range<Row>>,
     judged: &Judged,
     quantity: u32,
     key: impl Fn(Row) -> Option<K>,
 ) -> Vec<(K, Trace<'t>)> {
     let mut of_instruments: BTreeMap<(u32, K), Vec<Range<Row>>> = BTreeMap::new();
-    for run in table.runs() {
+    for run in runs {
         if table.numeric[run.start as usize]
             && table.quantity[run.start as usize] == quantity
             && let Some(key) = key(run.start)

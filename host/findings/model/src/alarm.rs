@@ -105,6 +105,17 @@ pub struct Closing {
     pub value: Option<f64>,
 }
 
+/// The time that the values of an alarm were beyond the limit, as a report measures it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TimeBeyond {
+    /// When the values first crossed the limit. Late readings may have shown that this was before [`Incident::since`].
+    pub from: Timestamp,
+    /// When they last crossed it again, or the time of the last reading before a gap.
+    pub until: Timestamp,
+    /// Whether a gap follows, so that the excursion may have lasted longer.
+    pub ends_in_gap: bool,
+}
+
 /// Why an open alarm needs attention again.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -163,6 +174,8 @@ pub enum Transition {
     GoOn(Topic, Progress, String),
     /// The topic's open alarm needs attention again. This variant needs data format 10.
     Renew(Topic, RenewalCause),
+    /// The excursion of the topic's open alarm is over, and the alarm is about to close. This variant needs data format 11.
+    Measure(Topic, TimeBeyond),
 }
 
 impl Transition {
@@ -171,7 +184,8 @@ impl Transition {
         let (Self::Open(Incident { topic, .. })
         | Self::Close(topic, _)
         | Self::GoOn(topic, ..)
-        | Self::Renew(topic, _)) = self;
+        | Self::Renew(topic, _)
+        | Self::Measure(topic, _)) = self;
         topic
     }
 }
@@ -212,14 +226,18 @@ pub struct Alarm {
     /// This field exists since data format 10.
     #[serde(default, deserialize_with = "default_at_end")]
     pub follow_up: Option<FollowUp>,
+    /// The length of the excursion, once it is over. This field exists since data format 11.
+    #[serde(default, deserialize_with = "default_at_end")]
+    pub beyond: Option<TimeBeyond>,
 }
 
 /// Leaves out the appended fields at the end that have no value, so that earlier formats get the same bytes.
 impl Serialize for Alarm {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let has_follow_up = self.follow_up.is_some();
+        let has_beyond = self.beyond.is_some();
+        let has_follow_up = has_beyond || self.follow_up.is_some();
         let has_progress = has_follow_up || self.progress.is_some();
-        let count = 6 + usize::from(has_progress) + usize::from(has_follow_up);
+        let count = 6 + usize::from(has_progress) + usize::from(has_follow_up) + usize::from(has_beyond);
         let mut fields = serializer.serialize_struct("Alarm", count)?;
         fields.serialize_field("id", &self.id)?;
         fields.serialize_field("inquiry", &self.inquiry)?;
@@ -232,6 +250,9 @@ impl Serialize for Alarm {
         }
         if has_follow_up {
             fields.serialize_field("follow_up", &self.follow_up)?;
+        }
+        if has_beyond {
+            fields.serialize_field("beyond", &self.beyond)?;
         }
         fields.end()
     }

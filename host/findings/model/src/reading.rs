@@ -111,6 +111,22 @@ pub struct Observation {
 impl_json!(Observation);
 
 impl Observation {
+    /// Returns whether all numbers are finite. JSON cannot hold any other number.
+    pub fn is_finite(&self) -> bool {
+        let is_finite = |value: &Value| value.as_f64().is_none_or(f64::is_finite);
+        let has_finite_readings = self.readings.iter().all(|reading| {
+            reading.confidence.is_finite()
+                && reading.uncertainty.is_none_or(f64::is_finite)
+                && reading.attributes.values().chain([&reading.value]).all(is_finite)
+        });
+        let has_finite_series = self.series.iter().all(|series| {
+            series.confidence.is_finite()
+                && series.values.iter().chain(&series.uncertainties).all(|number| number.is_finite())
+                && series.attributes.values().all(is_finite)
+        });
+        has_finite_readings && has_finite_series
+    }
+
     /// How many readings there are, counting each row of each series.
     pub fn len(&self) -> usize {
         self.readings.len() + self.series.iter().map(|series| series.values.len()).sum::<usize>()

@@ -325,7 +325,7 @@ fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static s
             ("series-removed", json!({ "before": rfc3339(*before), "rule": rule }))
         }
         // These changes get no ledger entry.
-        LineageChange::Alarm(Transition::GoOn(..))
+        LineageChange::Alarm(Transition::GoOn(..) | Transition::Measure(..))
         | LineageChange::Append { .. }
         | LineageChange::Notified { .. }
         | LineageChange::Receipt { .. }

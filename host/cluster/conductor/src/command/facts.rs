@@ -98,7 +98,11 @@ impl RecordFacts {
     pub(crate) fn of(record: &StepRecord) -> Result<Self> {
         let (outcome, readings) = match &record.result {
             StepResult::Inline(observation) => {
-                let digest = Digest::of(to_json("the readings", observation)?);
+                // Only other numbers than finite ones need the check of `to_json`, which parses the JSON again.
+                let digest = match observation.to_json() {
+                    Ok(json) if observation.is_finite() => Digest::of(json),
+                    _ => Digest::of(to_json("the readings", observation)?),
+                };
                 ("completed", Some((digest, observation.len() as u64)))
             }
             StepResult::Blob { digest, readings, .. } => {

@@ -234,9 +234,9 @@ impl Concluder {
             topics.push(async move {
                 for one in own {
                     match self.change(id, "changing an alarm", LineageChange::Alarm(one.clone())).await {
-                        // Only a renewal can be too early. The watch must go on during a rolling upgrade.
+                        // Only a renewal or a length can be too early. The watch must go on during a rolling upgrade.
                         Err(EngineError::Journal(JournalError::TooEarly(why))) => {
-                            tracing::warn!(why, "an alarm has got worse, and cannot be renewed yet");
+                            tracing::warn!(why, "a change of an open alarm cannot be stored yet");
                         }
                         changed => changed?,
                     }

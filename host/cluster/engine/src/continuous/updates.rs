@@ -39,6 +39,10 @@ const LOOK_SHARE: u32 = 4;
 /// shows that the instruments are silent.
 const QUIET_INTERVALS: u64 = 4;
 
+/// The longest time between two updates while the delay of an alarm is running. The end of the delay is not computed
+/// ahead, because a person can change it with a pause.
+const DELAY_CHECK: Duration = Duration::from_secs(15);
+
 type Drawing<'a> =
     Pin<Box<dyn Future<Output = Result<Result<UpdateOutcome, Stop>, EngineError>> + Send + 'a>>;
 
@@ -70,6 +74,8 @@ pub(super) struct Updates<'a> {
     next: tokio::time::Instant,
     /// The longest time between two findings.
     longest_wait: Duration,
+    /// Whether the delay of an alarm may be running.
+    has_running_delay: bool,
     /// The finding that was stored last.
     last: Option<Arc<Updated>>,
     /// The state that each pair of requirement and subject had in the last finding.
@@ -93,6 +99,8 @@ impl<'a> Updates<'a> {
         Self {
             states: states.map(|one| ((one.requirement, one.subject), one.present.state)).collect(),
             longest_wait,
+            // Only the first update shows what an earlier driver has left.
+            has_running_delay: !plan.requirements.is_empty(),
             unseen: BTreeMap::new(),
             max_unseen: (plan.execution.history / 2).max(1),
             is_early: true,
@@ -216,6 +224,7 @@ impl<'a> Updates<'a> {
         let meanwhile = std::mem::replace(&mut progress.history, HistoryLocation::Stored);
         let Some(mut history) = history else { return Ok(None) };
         run.summaries.lock().add(history.news());
+        self.has_running_delay = history.has_running_delay;
         self.refills.begin(&history);
         if let HistoryLocation::Drawing(meanwhile) = meanwhile {
             history.catch_up(meanwhile);
@@ -259,6 +268,9 @@ impl<'a> Updates<'a> {
             match (is_urgent, self.unseen.is_empty() && !self.is_wanted) {
                 (true, _) => self.begun,
                 (false, false) => self.next,
+                (false, true) if self.has_running_delay => {
+                    self.next.max(self.begun + self.longest_wait.min(DELAY_CHECK))
+                }
                 (false, true) => self.next.max(self.begun + self.longest_wait),
             }
         })

@@ -83,10 +83,14 @@ impl History {
     fn advance_judge(&mut self, plan: &Plan, occasion: &Occasion, stop: &AtomicBool) -> Option<Status> {
         self.note_unread(plan, &occasion.behind);
         let since = self.since?;
-        let before = self.judge.get_or_insert_with(|| Summary::new(since, &self.memory));
-        let conditions = occasion.conditions(before, self.judged_at, &self.memory);
-        let Outcome { summary, status, transitions, clock_set } =
-            before.advance(plan, &self.kept.by_step(), conditions, stop)?;
+        let judge = self.judge.get_or_insert_with(|| Summary::new(since, &self.memory));
+        let conditions = occasion.conditions(judge, self.judged_at, &self.memory);
+        let Outcome { status, transitions, clock_set, has_running_delay, has_late_values } =
+            judge.advance(plan, &self.kept.by_step(), conditions, stop)?;
+        self.has_running_delay = has_running_delay;
+        if has_late_values {
+            self.last_finding = None;
+        }
 
         // The next driver could not work out such an event from the rounds alone.
         let opens_or_closes = transitions.iter().any(|one| !matches!(one, Transition::GoOn(..)));
@@ -98,7 +102,6 @@ impl History {
             self.is_news = true;
             self.last_finding = None;
         }
-        self.judge = Some(summary);
         self.judged_at = occasion.instant;
         self.transitions.extend(transitions);
         Some(status)
@@ -144,14 +147,17 @@ impl History {
         let since = self.since?;
         let status = self.advance_judge(plan, &occasion, stop)?;
         let (finding, next) = self.draw(plan, occasion, Some(&status), stop)?;
-        // Replace the summary when the new one reaches further by more than a third of the time span of the
+        // Replace the summary before the new one reaches further by more than a third of the time span of the
         // kept rounds. If steps have different intervals, the shortest span of any step is used.
         //
         // A third is large enough to keep journal writes rare, and small enough that every round is
         // summarized before the history drops it. In a short history, a larger fraction might never be
         // reached.
-        let oldest =
-            self.kept.steps.values().filter_map(|step| step.observed.iter().map(|one| one.time).min());
+        let oldest = self
+            .kept
+            .steps
+            .values()
+            .filter_map(|step| step.completed.iter().map(|one| one.observed.time).min());
         // These differences are signed, because they are negative after the clock was set back.
         let signed =
             |later: Timestamp, earlier: Timestamp| later.as_nanos().saturating_sub(earlier.as_nanos());
@@ -163,7 +169,8 @@ impl History {
         // A summary that has noted late readings is adopted at once, so that a refill can begin. Further late readings
         // wait for that refill, because it is in vain if the summary changes.
         let begins_refill = self.memory.late_readings() == 0 && next.late_readings() > 0;
-        let is_due = more > third || self.has_old_summary() || begins_refill;
+        // A summary that is half due is replaced now, which saves a further finding for that alone.
+        let is_due = more > third / 2 || self.has_old_summary() || begins_refill;
         if is_due {
             self.rounds_since_summary.clear();
         }

@@ -14,20 +14,12 @@ use crate::basis::JudgedRound;
 /// that runs once therefore keeps all its readings.
 pub(super) const MAX_KEPT: usize = 256_000_000;
 
-/// The call that a completed round made.
-#[derive(Clone, Copy)]
-pub(super) struct Call {
-    pub(super) round: u32,
-    pub(super) started: Timestamp,
-    pub(super) ended: Timestamp,
-}
-
 /// The rounds of one step, oldest first.
 #[derive(Default)]
 pub(super) struct StepRounds {
-    pub(super) observed: VecDeque<Observed>,
-    /// The call of each element of `observed`. The lists are separate, because a finding needs the readings alone.
-    calls: VecDeque<Call>,
+    pub(super) completed: VecDeque<Round>,
+    /// The number of each completed round.
+    numbers: VecDeque<u32>,
     /// The number and the message of each round that brought no readings.
     pub(super) failed: VecDeque<(u32, String)>,
     /// The time of the latest forgotten round that had readings.
@@ -53,21 +45,23 @@ impl KeptRounds {
     }
 
     pub(super) fn last(&self, position: usize) -> Option<&Observed> {
-        self.steps.get(&position)?.observed.back()
+        Some(&self.steps.get(&position)?.completed.back()?.observed)
     }
 
-    pub(super) fn push(&mut self, position: usize, mut call: Call, observed: Observed) {
+    pub(super) fn push(&mut self, position: usize, number: u32, mut round: Round) {
         // An unchanged file is read again in every round. Those reads count as one observation, made by the first call.
-        if let Some((step, index)) = self.find(&observed) {
-            call = Call { round: call.round, ..self.steps[&step].calls[index] };
+        if let Some((step, index)) = self.find(&round.observed) {
+            let first = &self.steps[&step].completed[index];
+            round.started = first.started;
+            round.ended = first.ended;
             self.forget(step, index);
         }
-        self.bytes_in_use += observed.observation.memory();
-        self.bytes_at_rest += observed.observation.memory_at_rest();
-        *self.times.entry(observed.time).or_default() += 1;
+        self.bytes_in_use += round.observed.observation.memory();
+        self.bytes_at_rest += round.observed.observation.memory_at_rest();
+        *self.times.entry(round.observed.time).or_default() += 1;
         let step = self.steps.entry(position).or_default();
-        step.calls.push_back(call);
-        step.observed.push_back(observed);
+        step.numbers.push_back(number);
+        step.completed.push_back(round);
         self.limit_depth(position);
         while self.bytes_in_use > MAX_KEPT
             && let Some(step) = self.step_with_oldest_round()
@@ -86,10 +80,12 @@ impl KeptRounds {
         if !self.times.contains_key(&wanted.time) {
             return None;
         }
-        let is_same = |known: &Observed| known.time == wanted.time && known.observation == wanted.observation;
+        let is_same = |Round { observed: known, .. }: &Round| {
+            known.time == wanted.time && known.observation == wanted.observation
+        };
         for (position, step) in &self.steps {
-            if step.observed.back().is_some_and(|last| last.instrument == wanted.instrument)
-                && let Some(index) = step.observed.iter().rposition(is_same)
+            if step.completed.back().is_some_and(|last| last.observed.instrument == wanted.instrument)
+                && let Some(index) = step.completed.iter().rposition(is_same)
             {
                 return Some((*position, index));
             }
@@ -100,11 +96,11 @@ impl KeptRounds {
     /// Removes the oldest round of a step that has one too many.
     fn limit_depth(&mut self, position: usize) {
         let step = self.steps.entry(position).or_default();
-        if step.calls.len() + step.failed.len() <= self.depth {
+        if step.numbers.len() + step.failed.len() <= self.depth {
             return;
         }
         let first_failed = step.failed.front().map_or(u32::MAX, |(round, _)| *round);
-        if step.calls.front().is_some_and(|first| first.round < first_failed) {
+        if step.numbers.front().is_some_and(|first| *first < first_failed) {
             self.forget(position, 0);
         } else {
             step.failed.pop_front();
@@ -113,14 +109,14 @@ impl KeptRounds {
 
     /// Returns the step whose first round is the oldest. A step with a single round keeps that.
     fn step_with_oldest_round(&self) -> Option<usize> {
-        let with_several = self.steps.iter().filter(|(_, step)| step.observed.len() > 1);
-        with_several.min_by_key(|(_, step)| step.observed[0].time).map(|(position, _)| *position)
+        let with_several = self.steps.iter().filter(|(_, step)| step.completed.len() > 1);
+        with_several.min_by_key(|(_, step)| step.completed[0].observed.time).map(|(position, _)| *position)
     }
 
     fn forget(&mut self, position: usize, index: usize) {
         let step = self.steps.entry(position).or_default();
-        let Some(forgotten) = step.observed.remove(index) else { return };
-        step.calls.remove(index);
+        let Some(Round { observed: forgotten, .. }) = step.completed.remove(index) else { return };
+        step.numbers.remove(index);
         if !forgotten.observation.is_empty() {
             step.forgotten = Some(forgotten.time);
         }
@@ -135,13 +131,12 @@ impl KeptRounds {
     }
 
     /// Returns the completed rounds as the judge takes them.
-    pub(super) fn by_step(&self) -> RoundsByStep<'_> {
+    pub(super) fn by_step(&mut self) -> RoundsByStep<'_> {
         let mut by_step = RoundsByStep::new();
-        for step in self.steps.values() {
-            let Some(first) = step.observed.front() else { continue };
-            let rounds = by_step.entry(&first.step).or_default();
-            for (observed, call) in step.observed.iter().zip(&step.calls) {
-                rounds.push(Round { observed, started: call.started, ended: call.ended });
+        for step in self.steps.values_mut() {
+            let rounds = &*step.completed.make_contiguous();
+            if let Some(last) = rounds.last() {
+                by_step.insert(&last.observed.step, rounds);
             }
         }
         by_step
@@ -151,8 +146,8 @@ impl KeptRounds {
     pub(super) fn listed(&self) -> Vec<JudgedRound> {
         let mut listed = Vec::new();
         for (position, step) in &self.steps {
-            for (observed, call) in step.observed.iter().zip(&step.calls) {
-                listed.push(JudgedRound { step: *position, round: call.round, time: observed.time });
+            for (round, number) in step.completed.iter().zip(&step.numbers) {
+                listed.push(JudgedRound { step: *position, round: *number, time: round.observed.time });
             }
         }
         listed
@@ -160,16 +155,22 @@ impl KeptRounds {
 
     /// Calls `work` with the readings of all steps in one slice.
     pub(super) fn with_observed<T>(&mut self, work: impl FnOnce(&[Observed]) -> T) -> T {
-        let all: Vec<Observed> = self.steps.values_mut().flat_map(|step| step.observed.drain(..)).collect();
+        let rounds = self.steps.values_mut().flat_map(|step| step.completed.drain(..));
+        let (all, calls): (Vec<_>, Vec<_>) =
+            rounds.map(|round| (round.observed, round.started..round.ended)).unzip();
         let result = work(&all);
-        let mut all = all.into_iter();
+        let mut rounds = all.into_iter().zip(calls).map(|(observed, call)| Round {
+            observed,
+            started: call.start,
+            ended: call.end,
+        });
         for step in self.steps.values_mut() {
-            step.observed.extend(all.by_ref().take(step.calls.len()));
+            step.completed.extend(rounds.by_ref().take(step.numbers.len()));
         }
         result
     }
 
     pub(super) fn into_observed(self) -> Vec<Observed> {
-        self.steps.into_values().flat_map(|step| step.observed).collect()
+        self.steps.into_values().flat_map(|step| step.completed).map(|round| round.observed).collect()
     }
 }

@@ -29,7 +29,7 @@ pub(crate) use self::draw::Occasion;
 pub(crate) use self::inheritance::Inheritances;
 pub(crate) use self::summaries::Summaries;
 use crate::basis::RoundsBasis;
-use kept::{Call, KeptRounds, MAX_KEPT, StepRounds};
+use kept::{KeptRounds, MAX_KEPT, StepRounds};
 use losses::{Reported, StepLosses};
 use reread::{Beginning, is_read_again};
 
@@ -79,6 +79,8 @@ pub(crate) struct History {
     judged_at: Option<Instant>,
     /// Whether `judge` must be stored with the next record.
     has_judge_news: bool,
+    /// Whether an alarm may open without a further round.
+    pub(crate) has_running_delay: bool,
     /// `None` if the next update must compute a finding.
     last_finding: Option<LastFinding>,
     /// For each step, the number of rounds since the summary was last replaced.
@@ -129,6 +131,7 @@ impl History {
             judge: None,
             judged_at: None,
             has_judge_news: false,
+            has_running_delay: false,
             last_finding: None,
             rounds_since_summary: BTreeMap::new(),
             failed_settings: BTreeMap::new(),
@@ -243,7 +246,8 @@ impl History {
                     last.memory_since += observed.observation.memory();
                     last.memory_since > MAX_KEPT / 4
                 });
-                self.kept.push(position, Call { round: number, started: reported.started, ended }, observed);
+                let round = inquisitor_alarms::Round { observed, started: reported.started, ended };
+                self.kept.push(position, number, round);
             }
             Err(message) => self.kept.push_failure(position, number, message),
         }
@@ -359,7 +363,7 @@ impl History {
             let step = plan.steps.get(*position)?;
             let (_, last) = rounds.failed.back()?;
             let failed = rounds.failed.len();
-            let message = match failed + rounds.observed.len() {
+            let message = match failed + rounds.completed.len() {
                 1 => last.clone(),
                 all => format!("{failed} of {all} rounds brought no readings; of the last of them: {last}"),
             };

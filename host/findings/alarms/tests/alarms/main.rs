@@ -12,4 +12,6 @@ mod channels;
 #[path = "../../../decision/tests/decision/common/mod.rs"]
 mod common;
 mod rules;
+mod seeded;
+mod standing;
 mod watch;

@@ -2,15 +2,16 @@
 
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_alarms::{Conditions, Round, RoundsByStep, Summary};
+use inquisitor_alarms::{Conditions, Round, RoundsByStep, Status, Summary};
 use inquisitor_decision::{Carryover, Clock, Draft, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{AlarmRule, Requirement};
 use inquisitor_model::alarm::{
-    AlarmCause, Incident, Pause, RenewalCause, Signature, Standing, Transition, Watch,
+    AlarmCause, Incident, Pause, RenewalCause, Signature, Standing, TimeBeyond, Transition, Watch,
 };
 use inquisitor_model::finding::State;
-use inquisitor_model::reading::{Observed, Series};
+use inquisitor_model::reading::{Observed, Series, Value};
+use inquisitor_model::reserved::HOLDS;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::common::{MINUTE, START, fridge, of_series, plan, temperatures};
@@ -26,11 +27,21 @@ pub(crate) struct Fridge {
     pub(crate) kept: Vec<(Timestamp, Observed)>,
     /// The date that the logger's file always shows, if it is not kept up to date.
     pub(crate) file_date: Option<Timestamp>,
+    /// Whether the logger reports only changes.
+    pub(crate) holds: bool,
+    /// The minutes by which the clocks of the host and the logger are wrong.
+    pub(crate) clock_error: i64,
+    /// The minute of the last round, unless the host has restarted since.
+    pub(crate) last_minute: Option<u64>,
+    pub(crate) has_running_delay: bool,
+    pub(crate) has_late_values: bool,
+    pub(crate) status: Status,
     pub(crate) watch: Watch,
     /// For each alarm: its cause, the minute at which it was raised, and the minute at which it closed.
     pub(crate) alarms: Vec<(AlarmCause, i64, Option<i64>)>,
     pub(crate) incidents: Vec<Incident>,
     pub(crate) renewals: Vec<RenewalCause>,
+    pub(crate) times_beyond: Vec<TimeBeyond>,
     pub(crate) since: Timestamp,
     pub(crate) finding: Option<Draft>,
 }
@@ -46,10 +57,17 @@ impl Fridge {
             judge: Summary::new(START, &Carryover::default()),
             kept: Vec::new(),
             file_date: None,
+            holds: false,
+            clock_error: 0,
+            last_minute: None,
+            has_running_delay: false,
+            has_late_values: false,
+            status: Status::default(),
             watch: Watch::default(),
             alarms: Vec::new(),
             incidents: Vec::new(),
             renewals: Vec::new(),
+            times_beyond: Vec::new(),
             since: START,
             finding: None,
         }
@@ -58,17 +76,25 @@ impl Fridge {
     /// Runs a round at `minute` that delivers `readings`. Each reading is a pair of its own minute and its
     /// value.
     pub(crate) fn round(&mut self, minute: u64, readings: &[(u64, f64)]) {
-        let now = START + minute * MINUTE;
+        let now = self.calendar(minute);
         let (times, values): (_, Vec<f64>) =
-            readings.iter().map(|(minute, value)| (START + *minute * MINUTE, *value)).unzip();
+            readings.iter().map(|(minute, value)| (self.calendar(*minute), *value)).unzip();
         if !values.is_empty() {
-            let observed = of_series("a", Series { times, ..temperatures(&values, 0.1) });
+            let mut series = Series { times, ..temperatures(&values, 0.1) };
+            if self.holds {
+                series.attributes.insert(HOLDS.to_owned(), Value::Boolean(true));
+            }
+            let observed = of_series("a", series);
             self.kept.push((now, Observed { time: self.file_date.unwrap_or(now), ..observed }));
         }
-        self.kept.retain(|(called, _)| *called > now - HISTORY as u64 * MINUTE);
-        let conditions = Conditions { now, elapsed: None, watch: Some(&self.watch), unread: &self.memory };
+        let old = self.kept.iter().take_while(|(called, _)| *called <= now - HISTORY as u64 * MINUTE).count();
+        self.kept.drain(..old);
+        let elapsed =
+            self.last_minute.replace(minute).and_then(|last| Some(minute.checked_sub(last)? * MINUTE));
+        let conditions = Conditions { now, elapsed, watch: Some(&self.watch), unread: &self.memory };
+        let rounds = self.rounds();
         let judged =
-            self.judge.advance(&self.plan, &self.rounds(), conditions, &AtomicBool::new(false)).unwrap();
+            self.judge.advance(&self.plan, &by_step(&rounds), conditions, &AtomicBool::new(false)).unwrap();
         let (mut finding, next) = conclude_running(
             &self.plan,
             &self.observed(),
@@ -78,21 +104,29 @@ impl Fridge {
         );
         judged.status.show_in(&mut finding);
         self.finding = Some(finding);
-        self.judge = serde_json::from_str(&serde_json::to_string(&judged.summary).unwrap()).unwrap();
+        self.status = judged.status;
+        self.has_running_delay = judged.has_running_delay;
+        self.has_late_values = judged.has_late_values;
+        self.judge = serde_json::from_str(&serde_json::to_string(&self.judge).unwrap()).unwrap();
         judged.transitions.iter().for_each(|transition| self.apply(transition));
         self.memory = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
     }
 
-    pub(crate) fn rounds(&self) -> RoundsByStep<'_> {
-        let mut by_step = RoundsByStep::new();
+    pub(crate) fn calendar(&self, minute: u64) -> Timestamp {
+        Timestamp::from_secs(START.as_secs() + 60 * (minute as i64 + self.clock_error))
+    }
+
+    pub(crate) fn is_open(&self, cause: AlarmCause) -> bool {
+        self.alarms.iter().any(|(own, _, until)| *own == cause && until.is_none())
+    }
+
+    fn rounds(&self) -> Vec<Round> {
+        let mut rounds = Vec::new();
         for (called, observed) in &self.kept {
-            by_step.entry(&observed.step).or_default().push(Round {
-                observed,
-                started: *called,
-                ended: *called,
-            });
+            rounds.push(Round { observed: observed.clone(), started: *called, ended: *called });
         }
-        by_step
+        rounds.sort_by(|a, b| a.observed.step.cmp(&b.observed.step));
+        rounds
     }
 
     pub(crate) fn observed(&self) -> Vec<Observed> {
@@ -116,6 +150,7 @@ impl Fridge {
                 let known = self.watch.progress.entry(topic.clone()).or_insert(*seen);
                 *known = known.followed_by(*seen, topic.cause);
             }
+            Transition::Measure(_, beyond) => self.times_beyond.push(*beyond),
             Transition::Renew(_, cause) => self.renewals.push(cause.clone()),
             Transition::Close(topic, closing) => {
                 self.watch.standings.insert(topic.clone(), Standing { is_open: false, at: closing.until });
@@ -141,11 +176,12 @@ impl Fridge {
     /// Replaces the requirement just before `minute`, and then continues with one of `values` each minute.
     pub(crate) fn edited(mut self, minute: u64, asked: Requirement, values: &[f64]) -> Self {
         let after = Plan { requirements: vec![asked], ..self.plan.clone() };
-        let at = START + minute * MINUTE - TimeSpan::NANOSECOND;
+        let at = self.calendar(minute) - TimeSpan::NANOSECOND;
+        self.last_minute = None;
         let clock = Clock { since: self.since, now: at + self.plan.settling(), has_ended: false };
         let conditions =
             Conditions { now: at, elapsed: None, watch: Some(&self.watch), unread: &self.memory };
-        self.judge = self.judge.handed_over((&self.plan, &after), at, &self.rounds(), conditions);
+        self.judge = self.judge.handed_over((&self.plan, &after), at, &by_step(&self.rounds()), conditions);
         self.memory = conclude_running(&self.plan, &self.observed(), &[], clock, &self.memory)
             .1
             .handed_over(&self.plan, &after);
@@ -163,6 +199,11 @@ impl Fridge {
         }
         self
     }
+}
+
+fn by_step(rounds: &[Round]) -> RoundsByStep<'_> {
+    let of_steps = rounds.chunk_by(|a, b| a.observed.step == b.observed.step);
+    of_steps.map(|own| (own[0].observed.step.as_str(), own)).collect()
 }
 
 pub(crate) fn delayed(minutes: u64) -> Requirement {

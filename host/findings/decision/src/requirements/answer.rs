@@ -7,7 +7,6 @@ use inquisitor_model::finding::{
 };
 
 use super::advice::{self, SubjectAdvice};
-use super::courses::Courses;
 use super::remarks::{self, RecordNotes};
 
 /// The results of all requirements.
@@ -18,17 +17,13 @@ pub(crate) struct Answers {
     pub(crate) remarks: Vec<Remark>,
     /// The decisions at the points of a sweep, each with the index of its point.
     pub(crate) checks: Vec<(usize, PointCheck)>,
-    /// The values of each requirement. They are empty unless the judge of a watch asks.
-    pub(crate) courses: Vec<Courses>,
 }
 
 impl Answers {
     /// `answers` has one for each requirement of the plan, in its order.
     pub(crate) fn of(plan: &Plan, answers: Vec<Answer>) -> Self {
         let mut all = Self::default();
-        for (asked, Answer { mut finding, over_time, checks, courses }) in
-            plan.requirements.iter().zip(answers)
-        {
+        for (asked, Answer { mut finding, over_time, checks }) in plan.requirements.iter().zip(answers) {
             if let Some(over_time) = over_time {
                 let mut own = over_time.sum_up(plan, asked, &mut finding);
                 own.retain(|own| !all.remarks.iter().any(|known| remarks::is_same(known, own)));
@@ -36,7 +31,6 @@ impl Answers {
             }
             all.findings.push(finding);
             all.checks.extend(checks);
-            all.courses.push(courses);
         }
         all
     }
@@ -49,7 +43,6 @@ pub(crate) struct Answer {
     /// `None` if the requirement is not judged over time. The finding is then complete.
     pub(super) over_time: Option<OverTime>,
     pub(super) checks: Vec<(usize, PointCheck)>,
-    pub(super) courses: Courses,
 }
 
 impl Answer {

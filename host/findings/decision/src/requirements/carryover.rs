@@ -12,10 +12,7 @@ use inquisitor_statistics::belief::Departures;
 use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::episode::Episode;
 use super::limits::Limits;
-use super::sample::Sample;
-use super::side::Side;
 use super::tally::Tally;
 use crate::channels::Channels;
 use crate::dissent::Dissenters;
@@ -60,7 +57,7 @@ pub struct Carryover {
     #[serde(default)]
     first_call: Option<Timestamp>,
     /// The summary of each subject's values over time, keyed by requirement and then by subject.
-    pub(super) courses: BTreeMap<String, BTreeMap<SubjectName, Tally>>,
+    pub(crate) courses: BTreeMap<String, BTreeMap<SubjectName, Tally>>,
     /// For each quantity, the instruments that have given a reading of it. They are still expected to measure
     /// it, even if they stop giving readings.
     #[serde(default)]
@@ -162,12 +159,6 @@ impl Carryover {
                 tally.replace_with(new, inherited.map(|inherited| inherited.until));
             }
         }
-    }
-
-    /// Returns the last value in the summary of a subject, and for each limit the excursion that was in progress then.
-    pub fn end_of_course(&self, requirement: &str, subject: &str) -> Option<(Sample, Vec<Option<Episode>>)> {
-        let tally = self.courses.get(requirement)?.get(subject)?;
-        Some((tally.last?, tally.sides.iter().map(Side::episode).collect()))
     }
 
     /// Takes the losses of `other`, with their times converted by `convert`.
@@ -307,12 +298,12 @@ impl Carryover {
             *called = observed.time.max(*called);
         }
         next.first_call = self.first_call.or(first_call(table));
-        for name in asked.filter(|_| settled.is_some()) {
+        for name in BTreeSet::from_iter(asked.filter(|_| settled.is_some())) {
             let quantity = table.quantity_named(name);
             for id in judged.incomparable(table, name) {
                 next.incomparable.entry(name.clone()).or_default().insert(id.to_owned());
             }
-            let rows = table.rows().filter(|row| Some(table.quantity[*row as usize]) == quantity);
+            let rows = table.firsts().filter(|row| Some(table.quantity[*row as usize]) == quantity);
             let gave: BTreeSet<u32> = rows.map(|row| table.instrument(row)).collect();
             let ids = gave.into_iter().map(|rank| table.instruments[rank as usize].to_owned());
             next.witnesses.entry(name.clone()).or_default().extend(ids);

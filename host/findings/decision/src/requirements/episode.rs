@@ -34,8 +34,7 @@ impl Episode {
             Some(before) => Some(Self { peak: side.worse(before.peak, sample.value), ..before }),
             None => (depth(sample) > 0.0).then(|| {
                 let inside = previous.filter(|previous| depth(*previous) <= 0.0);
-                let since = inside
-                    .map_or(sample.time, |inside| inside.time_of_zero(depth(inside), sample, depth(sample)));
+                let since = inside.map_or(sample.time, |inside| side.crossing(inside, sample));
                 Self { since, peak: sample.value }
             }),
         }

@@ -7,7 +7,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_model::finding::Unjudged;
 use inquisitor_model::loss::Losses;
 use inquisitor_model::reading::StepFailure;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::carryover::{Carryover, Clock};
 use crate::channels::Channels;
@@ -76,16 +76,9 @@ impl Evidence<'_, '_> {
         })
     }
 
-    /// Returns the time before which readings are final, because no axiom can exclude them later. Returns
-    /// `None` if the inquiry is not running.
-    fn settled(&self) -> Option<Timestamp> {
-        let clock = self.clock?;
-        Some((clock.now - self.plan.settling()).max(clock.since))
-    }
-
     /// Returns the carryover updated with the current readings, except for the subjects' summaries
-    /// (`courses`).
-    pub(super) fn remember(&self, carryover: &Carryover) -> Carryover {
+    /// (`courses`). A reading of a running inquiry is final once it is `settling` old.
+    pub(super) fn remember(&self, carryover: &Carryover, settling: TimeSpan) -> Carryover {
         let required = self.plan.requirements.iter().map(|asked| &asked.quantity);
         let believed = self.plan.belief.iter().map(|belief| &belief.quantity);
         let formulas = self.pairing.formulas.usable().filter(|(quantity, _)| self.plan.is_required(quantity));
@@ -95,7 +88,7 @@ impl Evidence<'_, '_> {
             self.table,
             self.judged,
             self.units,
-            self.settled(),
+            self.clock.map(|clock| (clock.now - settling).max(clock.since)),
         );
         next.channels.clone_from(self.channels);
         next

@@ -1,5 +1,6 @@
 //! Computes the numbers in a subject's finding.
 
+use inquisitor_manifest::spec::Requirement;
 use inquisitor_model::finding::{BudgetLine, Extreme, Mean, RecordFinding, SubjectFinding};
 use inquisitor_statistics::coverage;
 use inquisitor_values::TimeSpan;
@@ -92,6 +93,18 @@ pub(super) fn of_records(judged: &Judged<'_, '_, '_>) -> Vec<RecordFinding> {
         alone: judged.members.iter().find(|(id, _)| id == record.subject).map(|(_, alone)| *alone),
     });
     records.collect()
+}
+
+/// Describes the record of a subject that has given no reading yet.
+pub(super) fn of_missing_record(subject: &str, quantity: &str, asked: &Requirement) -> RecordFinding {
+    RecordFinding {
+        subject: subject.into(),
+        quantity: quantity.to_owned(),
+        max_gap: asked.max_gap,
+        holds: false,
+        standard_uncertainty: None,
+        alone: None,
+    }
 }
 
 /// Returns the uncertainty budget of a single instrument's sample.

@@ -13,8 +13,8 @@ pub(super) struct Input<'t, 'a> {
     pub(super) ids: Vec<&'t str>,
     /// Whether the formula names the instrument, as in `dut.temperature`.
     pub(super) is_named: bool,
-    /// The records of all instruments. Records of instruments that the requirement does not list are
-    /// included, because they show that the inquiry was still running.
+    /// The records. Unless the period is given, those of other instruments than `ids` are included, because they show
+    /// that the inquiry was still running.
     pub(super) records: Vec<Record<'t, 'a>>,
     /// The position of each instrument's record in `records`.
     positions: BTreeMap<&'t str, usize>,

@@ -8,7 +8,7 @@ use inquisitor_manifest::spec::{Allowance, DecisionRule, Requirement};
 use inquisitor_model::finding::Permitted;
 use inquisitor_model::units::{Converter, UnitError};
 use inquisitor_statistics::coverage;
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::sample::Sample;
 
@@ -35,7 +35,7 @@ pub struct Limits {
     /// The width of the guard band, as a multiple of the standard uncertainty.
     pub(crate) guard: f64,
     /// How far a value must be back within a limit to close an alarm, if the requirement sets this.
-    pub hysteresis: Option<f64>,
+    hysteresis: Option<f64>,
     /// How far an instrument may be from the others without an alarm, if the requirement sets this.
     pub(crate) agree_within: Option<f64>,
 }
@@ -76,6 +76,9 @@ pub(crate) struct KineticLimit {
     /// The length of the window.
     pub(crate) window: TimeSpan,
 }
+
+/// A reading is clearly on one side of a limit if it is this many standard uncertainties away from it.
+pub(super) const CLEAR_MARGIN: f64 = 2.0;
 
 /// ΔH/R in kelvin, for [`ACTIVATION_ENERGY`](inquisitor_model::finding::ACTIVATION_ENERGY).
 const ACTIVATION: f64 = 10_000.0;
@@ -170,7 +173,14 @@ impl Limits {
 
     /// Whether a sample is far enough within a limit to close an alarm.
     pub fn is_back(&self, side: &SideLimits, sample: &Sample) -> bool {
-        side.turned(sample.value) - side.limit + self.hysteresis.unwrap_or_else(|| self.band(sample)) <= 0.0
+        side.turned(sample.value) - side.limit + self.hysteresis_at(sample) <= 0.0
+    }
+
+    /// Returns how far a sample must be within a limit to close an alarm. By default that is the guard band, but the
+    /// middle half of the permitted range always closes an alarm.
+    pub fn hysteresis_at(&self, sample: &Sample) -> f64 {
+        let widest = self.min.zip(self.max).map_or(f64::INFINITY, |(min, max)| (max - min) / 4.0);
+        self.hysteresis.unwrap_or_else(|| self.band(sample).min(widest))
     }
 
     /// Whether a sample is inside the limits by at least its guard band.
@@ -183,7 +193,7 @@ impl Limits {
     pub(crate) fn separates(&self, sample: &Sample, value: f64) -> bool {
         self.sides.iter().any(|side| {
             let own = side.turned(sample.value);
-            let margin = 2.0 * sample.uncertainty;
+            let margin = CLEAR_MARGIN * sample.uncertainty;
             if side.turned(value) > side.limit {
                 own + margin <= side.limit
             } else {
@@ -202,13 +212,16 @@ impl Limits {
 
 /// Returns how far before the start of a period the evaluation begins, so that excursions and windows that
 /// cross the start are measured in full. The result is twice the plan's longest allowance duration, window or
-/// settling time, but at least one day. It is 0 for a plan without periods.
+/// settling time, but at least one day and the longest `max_gap`. It is 0 for a plan without periods.
 pub fn lead_in(plan: &Plan) -> TimeSpan {
     let allowances = plan.requirements.iter().flat_map(|asked| &asked.allow);
     let durations =
         allowances.flat_map(|one| [one.per_excursion, one.longest, one.kinetic.map(|bound| bound.window)]);
     let longest = durations.flatten().fold(plan.settling(), TimeSpan::max);
-    plan.calendar().map_or(TimeSpan::ZERO, |_| (longest * 2).max(TimeSpan::DAY))
+    // The last reading of a sensor that reports only changes may be that old.
+    let longest_gap =
+        plan.requirements.iter().filter_map(|asked| asked.max_gap).fold(TimeSpan::DAY, TimeSpan::max);
+    plan.calendar().map_or(TimeSpan::ZERO, |_| (longest * 2).max(longest_gap))
 }
 
 /// The mean kinetic temperature for a mean of [`Limits::activity`], in the given unit.
@@ -256,6 +269,11 @@ impl SideLimits {
             stated_ceiling: sign * level,
             spells,
         }
+    }
+
+    /// Returns when the straight line between two samples crosses the limit.
+    pub fn crossing(&self, from: Sample, to: Sample) -> Timestamp {
+        from.time_of_zero(self.turned(from.value) - self.limit, to, self.turned(to.value) - self.limit)
     }
 
     /// Returns a value as this side sees it, so that a larger one is worse.

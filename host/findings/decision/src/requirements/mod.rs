@@ -11,7 +11,7 @@
 //! | `lost` | which losses count against a requirement |
 //! | `tally`, `side`, `sums`, `kinetic` | summarize a course in bounded memory |
 //! | `decision` | the rule |
-//! | `courses`, `episode`, `comparison` | the values, excursions and disagreements that the judge of a watch needs |
+//! | `follow`, `courses`, `episode`, `comparison` | the values, excursions and disagreements that the judge of a watch needs |
 //! | `figures`, `reasons`, `advice`, `remarks`, `answer` | put the result into the finding |
 //! | `carryover`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
 //!
@@ -29,6 +29,7 @@ mod decision;
 mod episode;
 mod evidence;
 mod figures;
+mod follow;
 mod in_set;
 mod input;
 mod kinetic;
@@ -64,10 +65,11 @@ pub(crate) use self::answer::{Answer, Answers};
 use self::answer::{OverTime, SubjectAnswer};
 pub use self::carryover::{Carryover, Clock, ClockSet};
 pub use self::comparison::Comparison;
-pub use self::courses::{Courses, SubjectCourse};
+pub use self::courses::{CourseEnd, Courses, SubjectCourse, Values};
 use self::decision::Cause;
 pub use self::episode::Episode;
 pub(crate) use self::evidence::Evidence;
+pub(crate) use self::follow::follow;
 use self::input::{Input, subjects_of_formula};
 pub use self::limits::{Limits, SideLimits, SpellLimit, lead_in};
 use self::paired::Paired;
@@ -106,58 +108,44 @@ pub(crate) fn judge(evidence: &Evidence<'_, '_>, carryover: &Carryover) -> (Answ
 
 /// Like [`judge`], but does not sum up the subjects. If a range is judged in parts, this judges only those of one part.
 pub(crate) fn judge_subjects(evidence: &Evidence<'_, '_>, carryover: &Carryover) -> (Vec<Answer>, Carryover) {
-    let mut next = evidence.remember(carryover);
+    let mut next = evidence.remember(carryover, evidence.plan.settling());
     let mut answers = Vec::new();
     for (position, asked) in evidence.plan.requirements.iter().enumerate() {
         if !carryover.asks_for(asked) {
             continue;
         }
         let tallies = next.courses.entry(asked.id.clone()).or_default();
-        let mut courses = Courses::default();
         let mut checks = Vec::new();
         let (finding, over_time) =
-            evidence.requirement(position, carryover, next.settled, tallies, &mut courses, &mut checks);
-        answers.push(Answer { finding, over_time, checks, courses });
+            evidence.requirement(position, carryover, next.settled, tallies, &mut checks);
+        answers.push(Answer { finding, over_time, checks });
     }
     (answers, next)
 }
 
 impl<'t, 'a: 't> Evidence<'t, 'a> {
     /// Returns the finding of the requirement at `position` in the plan, and the subjects that it still lacks. Adds the
-    /// subjects' values to `values`, and the decisions at points to `checks`.
+    /// decisions at points to `checks`.
     fn requirement(
         &self,
         position: usize,
         carryover: &'t Carryover,
         settled: Option<Timestamp>,
         courses: &mut BTreeMap<SubjectName, Tally>,
-        values: &mut Courses,
         checks: &mut Vec<(usize, PointCheck)>,
     ) -> (RequirementFinding, Option<OverTime>) {
         let asked = &self.plan.requirements[position];
         let derived = self.plan.derived.iter().find(|derived| derived.quantity == asked.quantity);
         let formula = self.pairing.formulas.get(&asked.quantity);
         let variable = self.pairing.variable(Term::of(&asked.quantity));
-        let mut inputs: Vec<Input<'_, '_>> = match formula {
-            Some(formula) => formula
-                .into_iter()
-                .flat_map(Formula::terms)
-                .map(|term| self.input(asked, carryover, term))
-                .collect(),
-            None => vec![self.input(asked, carryover, Term::of(&asked.quantity))],
-        };
+        let mut inputs = self.inputs(asked, carryover);
         let (from, until) = self.period(asked, &inputs);
         inputs
             .iter_mut()
             .flat_map(|input| &mut input.records)
             .for_each(|record| record.date_untimed_rows(from));
         let period = Period { from, until, known_until: carryover.settled, settled };
-        let measured =
-            self.table.quantity_named(&asked.quantity).and_then(|number| self.units[number as usize]);
-        let unit =
-            derived.map(|derived| derived.unit.as_str()).or(measured).or(carryover.unit(&asked.quantity));
-        let unit =
-            unit.or(variable.map(|variable| variable.unit.as_str())).or(asked.unit.as_deref()).unwrap_or("1");
+        let unit = self.unit(asked, carryover);
         let mut finding = RequirementFinding {
             id: asked.id.clone(),
             quantity: asked.quantity.clone(),
@@ -195,13 +183,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         finding.max_mkt = limits.max_mkt;
         finding.allowances.clone_from(&limits.allowances);
 
-        let arbitration = &self.plan.arbitration;
-        let is_weighted = matches!(
-            arbitration.method,
-            Method::MandelPaule | Method::WeightedMean | Method::DersimonianLaird
-        );
-        let combination =
-            Combination { is_median: !is_weighted, max_faulty: arbitration.max_faulty as usize };
+        let combination = self.combination();
         finding.combination = (asked.of == Some(Subject::Consensus)).then_some(combination);
 
         let of_variable = variable.map(|variable| Formula::quantity(&variable.name));
@@ -262,14 +244,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
             channel_times,
             courses,
         };
-        let (mut subjects, refused) = match formula {
-            None => measured_subjects(&mut judge, &inputs[0]),
-            Some(Ok(formula)) => derived_subjects(&mut judge, formula, &inputs),
-            Some(Err(cause)) => {
-                let reason = SubjectReason::InvalidFormula { cause: cause.clone() };
-                (Vec::new(), vec![unanswered(&asked.quantity, reason)])
-            }
-        };
+        let (mut subjects, refused) = all_subjects(&mut judge, &inputs);
 
         for judged in &mut subjects {
             let instrument = self.plan.instrument_of(&judged.name);
@@ -313,22 +288,53 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         if self.clock.is_none() && !self.plan.is_continuous() && !is_derived {
             over_time.outside = remarks::outside(position, asked, &records);
         }
-        values.subjects = subjects.iter_mut().filter_map(|judged| judged.values.take()).collect();
-        if let Some(within) = limits.agree_within
-            && self.earliest_unseen.is_some()
-        {
-            values.comparisons = comparison::compare(self.plan, self.table, self.channels, asked, within);
-            let shared = inputs.iter().filter(|input| input.ids.len() > 1);
-            values.peers = shared.flat_map(|input| &input.ids).map(|id| (*id).into()).collect();
+        // After an edit, a sensor that sends rarely has no record yet. Readers still need the silence that it is permitted.
+        if self.clock.is_some_and(|clock| !clock.has_ended) && asked.max_gap.is_some() {
+            for (input, term) in inputs.iter().zip(&terms) {
+                let unheard = input.ids.iter().filter(|id| input.of(&[id]).is_empty());
+                finding
+                    .records
+                    .extend(unheard.map(|id| figures::of_missing_record(id, term.quantity, asked)));
+            }
         }
-        values.limits = Some(limits);
         (finding, Some(over_time))
+    }
+
+    /// Returns the unit in which a requirement is judged.
+    fn unit<'u>(&'u self, asked: &'u Requirement, carryover: &'u Carryover) -> &'u str {
+        let derived = self.plan.derived.iter().find(|derived| derived.quantity == asked.quantity);
+        let measured =
+            self.table.quantity_named(&asked.quantity).and_then(|number| self.units[number as usize]);
+        let variable = self.pairing.variable(Term::of(&asked.quantity));
+        let unit =
+            derived.map(|derived| derived.unit.as_str()).or(measured).or(carryover.unit(&asked.quantity));
+        unit.or(variable.map(|variable| variable.unit.as_str())).or(asked.unit.as_deref()).unwrap_or("1")
+    }
+
+    fn combination(&self) -> Combination {
+        let arbitration = &self.plan.arbitration;
+        let is_weighted = matches!(
+            arbitration.method,
+            Method::MandelPaule | Method::WeightedMean | Method::DersimonianLaird
+        );
+        Combination { is_median: !is_weighted, max_faulty: arbitration.max_faulty as usize }
+    }
+
+    fn inputs(&self, asked: &'t Requirement, carryover: &'t Carryover) -> Vec<Input<'t, 'a>> {
+        match self.pairing.formulas.get(&asked.quantity) {
+            Some(formula) => formula
+                .into_iter()
+                .flat_map(Formula::terms)
+                .map(|term| self.input(asked, carryover, term))
+                .collect(),
+            None => vec![self.input(asked, carryover, Term::of(&asked.quantity))],
+        }
     }
 
     fn input(&self, asked: &'t Requirement, carryover: &'t Carryover, term: Term<'t>) -> Input<'t, 'a> {
         let quantity = term.quantity;
-        let records = Record::all(self, asked, quantity);
         if let Some(id) = term.instrument {
+            let records = Record::all(self, asked, quantity, &[id]);
             return Input::new(self.plan, self.channels.subjects(quantity, id), true, records);
         }
         let is_input = quantity != asked.quantity;
@@ -345,6 +351,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         if let Some(stints) = carryover.stints.get(&asked.id) {
             ids.retain(|id| stints.contains_key(*id));
         }
+        let records = Record::all(self, asked, quantity, &ids);
         let subjects = ids.into_iter().flat_map(|id| self.channels.subjects(quantity, id)).collect();
         Input::new(self.plan, subjects, false, records)
     }
@@ -366,6 +373,21 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
 
 /// The subjects that were judged, and the findings of the subjects that could not be judged.
 type Subjects<'r, 't, 'a> = (Vec<Judged<'r, 't, 'a>>, Vec<SubjectFinding>);
+
+fn all_subjects<'r, 't, 'a>(
+    judge: &mut Judge<'r, 't, 'a>,
+    inputs: &'r [Input<'t, 'a>],
+) -> Subjects<'r, 't, 'a> {
+    let quantity = &judge.asked.quantity;
+    match judge.evidence.pairing.formulas.get(quantity) {
+        None => measured_subjects(judge, &inputs[0]),
+        Some(Ok(formula)) => derived_subjects(judge, formula, inputs),
+        Some(Err(cause)) => {
+            let reason = SubjectReason::InvalidFormula { cause: cause.clone() };
+            (Vec::new(), vec![unanswered(quantity, reason)])
+        }
+    }
+}
 
 fn measured_subjects<'r, 't, 'a>(
     judge: &mut Judge<'r, 't, 'a>,

@@ -6,7 +6,7 @@ use inquisitor_model::units::Converter;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::evidence::Evidence;
-use super::limits::Limits;
+use super::limits::{CLEAR_MARGIN, Limits};
 use super::sample::Sample;
 use super::tally::Period;
 use crate::combination::Value;
@@ -45,8 +45,17 @@ pub(super) enum Kind {
     Answers,
     /// Rows of a table. Each reading is judged separately, even if several readings have the same time.
     Rows,
+    /// Rows that were pushed or published. Each reading is judged separately, as in a table.
+    Messages,
     /// Rows without times. They have no gaps and no durations.
     Untimed,
+}
+
+impl Kind {
+    /// Whether different readings with the same time are separate facts, which must not be averaged.
+    fn keeps_readings_apart(self) -> bool {
+        matches!(self, Self::Rows | Self::Messages)
+    }
 }
 
 impl Value {
@@ -55,14 +64,16 @@ impl Value {
         Sample { time: self.time, value: self.value, uncertainty: self.uncertainty().max(0.0) }
     }
 
-    /// Returns a reading of this moment that is clearly beyond a limit although the mean is not.
+    /// Returns a reading of this moment that is clearly beyond a limit, or beyond all allowances, although the mean is not.
     pub(super) fn hidden_by_mean(&self, limits: &Limits) -> Option<Sample> {
         let [least, greatest] = self.extremes;
-        if least < greatest && limits.beyond(self.value).is_none() {
-            self.against(limits, self.value)
-        } else {
-            None
+        if least >= greatest {
+            return None;
         }
+        let Some(side) = limits.beyond(self.value) else { return self.against(limits, self.value) };
+        let worst = Sample { value: side.worse(least, greatest), ..self.sample() };
+        let is_hidden = side.turned(self.value) <= side.ceiling && side.excess(&worst) > CLEAR_MARGIN;
+        if is_hidden { Some(worst) } else { None }
     }
 
     /// Returns the lowest or the highest reading of this moment, if a limit separates it from `value`. The
@@ -115,11 +126,25 @@ impl Excluded {
 }
 
 impl<'t, 'a> Record<'t, 'a> {
-    /// The records of a quantity, one for each instrument or channel that gave a reading of it.
-    pub(super) fn all(evidence: &Evidence<'t, 'a>, asked: &Requirement, quantity: &str) -> Vec<Self> {
+    /// The records of a quantity, one for each instrument or channel that gave a reading of it. `needed` has the
+    /// instruments that are judged. The others are left out if they cannot affect the period or a `max_gap`.
+    pub(super) fn all(
+        evidence: &Evidence<'t, 'a>,
+        asked: &Requirement,
+        quantity: &str,
+        needed: &[&str],
+    ) -> Vec<Self> {
         let Evidence { plan, table, channels, judged, clock, .. } = *evidence;
         let Some(quantity) = table.quantity_named(quantity) else { return Vec::new() };
-        let traces = traces_by(table, judged, quantity, |row| channels.subject_of(evidence.plan, table, row));
+        let is_repeated = clock.is_some() || plan.calendar().is_some();
+        let probe_interval = |id: &str| plan.instruments.get(id)?.probe_interval.filter(|_| is_repeated);
+        let has_period = clock.is_some() || asked.from.and(asked.until).is_some();
+        let subject_of = |row| channels.subject_of(plan, table, row);
+        let traces = if has_period && needed.iter().all(|id| probe_interval(id).is_some()) {
+            traces_by(table, needed.iter().flat_map(|id| table.runs_of(id)), judged, quantity, subject_of)
+        } else {
+            traces_by(table, table.runs(), judged, quantity, subject_of)
+        };
         // The fallback for an instrument that was read only once, and so has no sampling interval of its own.
         let shortest = match evidence.part {
             Some(part) => part.shortest_intervals.get(table.quantities[quantity as usize]).copied(),
@@ -138,14 +163,12 @@ impl<'t, 'a> Record<'t, 'a> {
                 && (trace.points().len() > 1
                     || trace.points().iter().any(|point| !has_time(table, point.row)));
             let kind = match (has_rows, is_untimed) {
+                (false, _) if plan.source_of_id(id).is_some_and(Substrate::is_read_once) => Kind::Messages,
                 (false, _) => Kind::Answers,
                 (true, false) => Kind::Rows,
                 (true, true) => Kind::Untimed,
             };
-            let is_repeated = clock.is_some() || plan.calendar().is_some();
-            let probe_interval =
-                plan.instruments.get(id).and_then(|planned| planned.probe_interval).filter(|_| is_repeated);
-            let interval = probe_interval.or(trace.sampling_interval).or(shortest);
+            let interval = probe_interval(id).or(trace.sampling_interval).or(shortest);
             let by_default = interval.map_or(LONGEST_GAP, |interval| interval * INTERVALS_SEEN);
             let holds = reserved.is_some_and(Reserved::holds);
             // For a finished record that reports only changes, the longest silence in the record is the
@@ -239,19 +262,20 @@ impl<'t, 'a> Record<'t, 'a> {
     /// Splits `points` into groups, one for each moment.
     pub(super) fn moments<'p>(&self, points: Points<'p>) -> impl Iterator<Item = Points<'p>> {
         points.chunk_by(|a, b| match self.kind {
-            Kind::Answers => a.time == b.time,
+            Kind::Answers | Kind::Messages => a.time == b.time,
             Kind::Rows => a.time == b.time && has_time(self.table, a.row),
             Kind::Untimed => false,
         })
     }
 
     /// For a sensor that reports only changes, returns the last reading before `time`, with its timestamp set
-    /// to `time`. Returns `None` for other sensors. Also returns `None` if `time` is in a gap or is not
-    /// strictly between two readings.
-    pub(super) fn held_at(&self, time: Timestamp) -> Option<Points<'_>> {
+    /// to `time`. Returns `None` for other sensors, in a gap, and at the time of a reading. A file ends with its last
+    /// reading, but the last reading of a watch still holds.
+    pub(super) fn held_at(&self, time: Timestamp, is_watched: bool) -> Option<Points<'_>> {
         let (before, after) = self.points().split_at_time(time);
         let last = before.split_at(before.len().checked_sub(1)?).1;
-        (self.holds && time < after.first()?.time && self.sees(time)).then(|| last.dated(time))
+        let is_unchanged = after.first().map_or(is_watched, |next| time < next.time);
+        (self.holds && is_unchanged && self.sees(time)).then(|| last.dated(time))
     }
 
     /// Returns the distinct readings among the rows of one moment, in ascending order. Returns an empty list
@@ -260,7 +284,7 @@ impl<'t, 'a> Record<'t, 'a> {
     #[inline]
     pub(super) fn several(&self, moment: Points<'_>) -> Vec<Sample> {
         if moment.len() == 1
-            || self.kind != Kind::Rows
+            || !self.kind.keeps_readings_apart()
             || moment.iter().all(|point| point.value == moment.at(0).value)
         {
             return Vec::new();
@@ -288,7 +312,7 @@ impl<'t, 'a> Record<'t, 'a> {
 
     /// Returns the times for which the record has two different rows.
     pub(super) fn ambiguous(&self, period: Period) -> impl Iterator<Item = Timestamp> {
-        let rows = self.within(period).pairs().take_while(|_| self.kind == Kind::Rows);
+        let rows = self.within(period).pairs().take_while(|_| self.kind.keeps_readings_apart());
         let differ = |pair: &[Point; 2]| {
             pair[0].time == pair[1].time
                 && pair[0].value != pair[1].value

@@ -13,7 +13,7 @@ use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 
 use super::carryover::Carryover;
 use super::combined::{self, Group};
-use super::courses::SubjectCourse;
+use super::courses::Values;
 use super::decision::{self, Cause, decide};
 use super::evidence::Evidence;
 use super::limits::{Limits, lead_in};
@@ -25,6 +25,7 @@ use super::tally::{Period, Tallies, Tally};
 use super::untimely::Judging;
 use crate::dissent::{self, Dissent};
 use crate::formula::Formula;
+use crate::trace::INTERVALS_SEEN;
 
 /// The context for judging one requirement.
 pub(super) struct Judge<'r, 't, 'a> {
@@ -46,7 +47,7 @@ pub(super) struct Judged<'r, 't, 'a> {
     pub(super) period: Period,
     pub(super) tally: Tally,
     /// The values, if the judge of a watch asks for them.
-    pub(super) values: Option<SubjectCourse>,
+    pub(super) values: Option<Values>,
     pub(super) causes: Vec<Cause>,
     pub(super) records: Vec<&'r Record<'t, 'a>>,
     /// The first excluded reading beyond the limits that may be a real value. If there is none, the first
@@ -119,7 +120,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             // summary could not undo the gap.
             let for_good = lost::counting(&self.carryover.losses, self.asked, record.id);
             let period = tallies.followed();
-            let held = |time| record.held_at(time).filter(|_| self.evidence.clock.is_none());
+            let is_watched = self.probe_interval(record.id).is_some() && self.asked.until.is_some();
+            let held = |time| record.held_at(time, is_watched).filter(|_| self.evidence.clock.is_none());
             let mut first = held(period.from);
             let mut last = held(period.until);
             tallies.holds = record.holds;
@@ -321,6 +323,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             .map(|record| record.max_gap)
             .max()
             .or(self.asked.max_gap)
+            .or_else(|| self.evidence.clock.and(self.probe_interval(id)).map(|one| one * INTERVALS_SEEN))
             .unwrap_or(TimeSpan::ZERO);
         let Evidence { plan, clock, earliest_unseen, .. } = *self.evidence;
         if let Some(unseen) = earliest_unseen {
@@ -346,7 +349,13 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             all: earlier,
         };
         if earliest_unseen.is_some() {
-            tallies.watched = Some(Vec::new());
+            tallies.watched = Some(Values {
+                samples: Vec::new(),
+                max_gap,
+                holds: matches!(records, [only] if only.holds),
+                instruments: records.iter().map(|record| record.id.to_owned()).collect(),
+                earlier: tallies.kept.end_of_course(),
+            });
             tallies.lead_from = Timestamp::MIN;
         }
         if let Some(before) = stint.and(self.courses.get(&self.declared_name(name))) {
@@ -388,6 +397,10 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         tallies: &mut Tallies<'_>,
     ) {
         let Some(clock) = self.evidence.clock else { return };
+        // The judge of a watch has its own rules for such readings.
+        if tallies.watched.is_some() {
+            return;
+        }
         let Carryover { called, heard, .. } = self.carryover;
         let judging = Judging {
             plan: self.evidence.plan,
@@ -410,6 +423,10 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             tally.ahead = tally.ahead.or(ahead);
             tally.backdated = tally.backdated.or(backdated);
         }
+    }
+
+    fn probe_interval(&self, id: &str) -> Option<TimeSpan> {
+        self.evidence.plan.instruments.get(id)?.probe_interval
     }
 
     fn instrument_of<'s>(&self, subject: &'s str) -> &'s str {
@@ -474,9 +491,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         let is_edited = self.carryover.stints.contains_key(&self.asked.id);
         let used = is_edited.then(|| tallies.all.handed_over(self.limits, self.limits, false));
         tallies.end();
-        let Tallies { period, kept, all: tally, watched, max_gap, .. } = tallies;
-        let instruments = || records.iter().map(|record| record.id.to_owned()).collect();
-        let values = watched.map(|samples| SubjectCourse { samples, max_gap, instruments: instruments() });
+        let Tallies { period, kept, all: tally, watched: values, .. } = tallies;
         if let Some(kept) = used.unwrap_or(Some(kept)) {
             self.courses.insert(self.declared_name(name), kept);
         }

@@ -17,6 +17,7 @@ use inquisitor_model::finding::{Gap, Present, State};
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use super::courses::{CourseEnd, Values};
 use super::episode::Episode;
 use super::kinetic::Kinetic;
 use super::limits::{Limits, SideLimits};
@@ -57,7 +58,7 @@ pub(super) struct Tallies<'l> {
     /// Whether each sample stays valid until the next one, because the sensor reports only changes.
     pub(super) holds: bool,
     /// All samples, if the judge of a watch asks for them.
-    pub(super) watched: Option<Vec<Sample>>,
+    pub(super) watched: Option<Values>,
 }
 
 /// The data that are added to a summary for one point in time.
@@ -104,7 +105,7 @@ impl Tallies<'_> {
         let moment =
             Moment { sample, several, states_accuracy, follows_held: self.holds, max_gap: self.max_gap };
         if let Some(watched) = &mut self.watched {
-            watched.extend(moment.readings());
+            watched.samples.extend(moment.readings());
             if sample.time < self.period.from {
                 return;
             }
@@ -166,14 +167,24 @@ impl Tallies<'_> {
     /// Ends the course at the end of its period.
     pub(super) fn end(&mut self) {
         let has_begun = self.all.last.is_some() || self.all.samples > 0 || !self.all.dissenters.is_empty();
-        self.all.reach(self.period.until, if has_begun { self.max_gap } else { TimeSpan::ZERO });
+        let last = self.all.last.filter(|last| last.time == self.all.until);
+        let is_seen =
+            self.all.reach(self.period.until, if has_begun { self.max_gap } else { TimeSpan::ZERO });
+        // In a running inquiry, the last reading of a sensor that reports only changes holds up to the present.
+        let is_held = is_seen && self.holds && self.period.settled.is_some();
+        if is_held && let Some(last) = last {
+            let present = Sample { time: self.all.until, ..last };
+            for (side, of) in self.all.sides.iter_mut().zip(&self.limits.sides) {
+                side.segment(self.limits, of, last, present, None);
+            }
+        }
         self.all.interrupt();
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Tally {
+pub(crate) struct Tally {
     /// The end of the time that this summary covers.
     pub(super) until: Timestamp,
     pub(super) last: Option<Sample>,
@@ -249,6 +260,20 @@ impl Tally {
             kinetic: vec![Kinetic::new(from); limits.kinetic.len()],
             ..Self::default()
         }
+    }
+
+    pub(super) fn end_of_course(&self) -> Option<CourseEnd> {
+        let episodes = [0, 1].map(|side| self.sides.get(side).and_then(Side::episode));
+        Some(CourseEnd { last: self.last?, episodes })
+    }
+
+    /// Returns the latest value. Of several readings at that time, one that is beyond a limit is preferred to their mean.
+    pub(super) fn latest(&self, limits: &Limits) -> Option<Sample> {
+        let last = self.last?;
+        let mut extremes = self.spread.into_iter().flatten();
+        let side = extremes.find_map(|value| limits.beyond(value));
+        let Some((side, [least, greatest])) = side.zip(self.spread) else { return Some(last) };
+        Some(Sample { value: side.worse(least, greatest), ..last })
     }
 
     /// Takes over the moving windows from `lead`, the summary of the time before the period. If `is_unbroken`

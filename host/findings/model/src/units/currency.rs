@@ -15,7 +15,10 @@ const CODES: &str = "\
     XSU XUA YER ZAR ZMW ZWG ZWL";
 
 fn is_currency(code: &str) -> bool {
-    code.len() == 3 && CODES.split(' ').any(|known| known == code)
+    // Most units fail the quick checks, which saves the search.
+    code.len() == 3
+        && code.bytes().all(|byte| byte.is_ascii_uppercase())
+        && CODES.split(' ').any(|known| known == code)
 }
 
 /// A unit, split into its currency and its UCUM code.

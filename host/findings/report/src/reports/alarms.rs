@@ -62,7 +62,7 @@ impl Report<'_, '_> {
         let until = alarm.closing.map_or_else(
             || "still open".to_owned(),
             |closing| match closing.value {
-                Some(_) => self.second(closing.until),
+                Some(_) => self.second(alarm.beyond.map_or(closing.until, |beyond| beyond.until)),
                 None => format!("{} (no longer watched)", self.second(closing.until)),
             },
         );
@@ -71,7 +71,7 @@ impl Report<'_, '_> {
             alarm.id.to_string(),
             subject,
             wording::alarm::summary(alarm),
-            self.second(incident.since),
+            self.second(alarm.beyond.map_or(incident.since, |beyond| beyond.from)),
             until,
         ]
     }

@@ -29,6 +29,7 @@ fn report(format: ArtifactFormat) -> Vec<u8> {
             acknowledgement,
             progress: None,
             follow_up: None,
+            beyond: None,
         }
     };
     let back = Some(Closing { until: at(3), value: Some(5.0) });
@@ -96,6 +97,7 @@ fn an_alarm_has_the_digits_that_tell_its_reading_from_the_limit() {
             closing: None,
             acknowledgement: None,
             follow_up: None,
+            beyond: None,
             progress,
         })
     };

@@ -171,6 +171,7 @@ mod tests {
         let alarm = Alarm {
             progress: None,
             follow_up: None,
+            beyond: None,
             id: 7,
             inquiry: "q".into(),
             opened: Timestamp::from_nanos(1),

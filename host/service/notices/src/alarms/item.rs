@@ -6,7 +6,7 @@ use inquisitor_conductor::Unsettled;
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::Notice;
 use inquisitor_manifest::spec::Requirement;
-use inquisitor_model::alarm::{Alarm, AlarmCause, Closing, Incident, RenewalCause};
+use inquisitor_model::alarm::{Alarm, AlarmCause, Closing, Incident, RenewalCause, TimeBeyond};
 use inquisitor_model::format::{elapsed, plain, with_unit};
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_report::{printable, wording};
@@ -122,8 +122,14 @@ impl Item {
                 let peak = seen
                     .map(|seen| format!(", peak {}", wording::alarm::value(incident, seen.peak)))
                     .unwrap_or_default();
-                let length = elapsed(closing.until.abs_diff(incident.since).round_up(TimeSpan::SECOND));
-                let past = format!("{state} for {length} from {since}{peak}");
+                let TimeBeyond { from, until, ends_in_gap } = alarm.beyond.unwrap_or(TimeBeyond {
+                    from: incident.since,
+                    until: closing.until,
+                    ends_in_gap: false,
+                });
+                let length = elapsed(until.abs_diff(from));
+                let doubt = if ends_in_gap { "at least " } else { "" };
+                let past = format!("{state} for {doubt}{length} from {}{peak}", self.clock(from, now));
                 if self.is_bad_news() { format!("was {past}; {end}") } else { format!("{end}; {past}") }
             }
         };

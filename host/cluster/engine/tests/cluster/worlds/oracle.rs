@@ -288,6 +288,12 @@ impl Oracle<'_> {
             record.is_falsified || !was_warm,
             "The verdict is not FALSIFIED although the fridge was warm.",
         )?;
+        // A reading from before the last edit may arrive after it.
+        let may_be_warm = self.arrived_in(since..=END).any(|one| one.is_warm);
+        demand(
+            !record.is_falsified || may_be_warm,
+            "The verdict is FALSIFIED although the fridge was fine.",
+        )?;
         let gaps = own.windows(2).filter(|pair| pair[1].taken - pair[0].taken > MAX_GAP).count();
         demand(!record.is_verified || gaps == 0, "The verdict is VERIFIED although there is a gap.")?;
         // The first reading may also end a gap, which began before the edit.
@@ -387,7 +393,19 @@ impl Oracle<'_> {
             run[run.len() - 1].taken - run[0].taken + MAX_GAP >= self.world.delay || self.clock_steps() > 0
         };
         let mut recent = self.arrived_in(before.time - self.downtime(before.time..=look.time)..=look.time);
-        demand(recent.any(|one| one.is_warm && has_lasted(one)), "an alarm has opened without an excursion")
+        // The last reading stands until the next.
+        let has_stood = |warm: &Reading| {
+            look.time - self.run_around(warm, |_, _| true)[0].taken + MAX_GAP >= self.world.delay
+                || self.clock_steps() > 0
+        };
+        let is_standing = [before.time, look.time].into_iter().any(|time| {
+            let last = [self.newest(time), self.arrived_in(0..=time).last()];
+            last.into_iter().flatten().any(|one| one.is_warm && has_stood(one))
+        });
+        demand(
+            is_standing || recent.any(|one| one.is_warm && has_lasted(one)),
+            "an alarm has opened without an excursion",
+        )
     }
 
     fn an_alarm_of_a_silence_has_a_cause(&self, before: &Look, look: &Look) -> Checked {

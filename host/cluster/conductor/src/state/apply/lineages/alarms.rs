@@ -48,6 +48,7 @@ pub(super) fn transition(
                 acknowledgement: None,
                 progress: None,
                 follow_up: None,
+                beyond: None,
             };
             let tenant = row.tenant.clone();
             let lineage = link.lineage.clone();
@@ -72,6 +73,14 @@ pub(super) fn transition(
         }
         (Transition::GoOn(_, seen, unit), Some(latest)) if latest.standing.is_open => {
             return go_on(rows, latest.alarm, *seen, unit);
+        }
+        (Transition::Measure(_, beyond), Some(latest))
+            if latest.standing.is_open && link.successor.is_none() =>
+        {
+            let Some(mut stored) = lineages::alarm(rows, latest.alarm)? else { return already_done() };
+            stored.alarm.beyond = Some(*beyond);
+            put(rows, &stored)?;
+            return done_without_entry();
         }
         (Transition::Renew(_, cause), Some(latest)) if latest.standing.is_open => {
             let Some(mut stored) = lineages::alarm(rows, latest.alarm)? else { return already_done() };

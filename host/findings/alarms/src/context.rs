@@ -1,0 +1,51 @@
+//! One requirement in one call of the judge.
+
+use inquisitor_decision::requirements::{Courses, Limits};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Requirement;
+use inquisitor_model::alarm::Watch;
+use inquisitor_model::units::Converter;
+use inquisitor_values::{TimeSpan, Timestamp};
+
+use super::timeline::Timeline;
+use super::window::Window;
+
+pub(super) struct Context<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) asked: &'a Requirement,
+    pub(super) courses: &'a Courses,
+    pub(super) watch: &'a Watch,
+    pub(super) window: &'a Window,
+    /// The time before which the earlier calls have judged all readings for good.
+    pub(super) settled: Option<Timestamp>,
+    pub(super) timeline: &'a Timeline,
+}
+
+impl Context<'_> {
+    /// Returns `None` if the limits cannot be compared with the readings.
+    pub(super) fn limits(&self) -> Option<&Limits> {
+        self.courses.limits.as_ref()
+    }
+
+    /// Returns the delay that the manifest states.
+    pub(super) fn delay(&self) -> Option<TimeSpan> {
+        self.asked.alarm?.delay
+    }
+
+    /// Returns false once the requirement's period has ended.
+    pub(super) fn is_watched(&self) -> bool {
+        self.asked.until.is_none_or(|until| until >= self.timeline.now)
+    }
+
+    /// Converts a value to the unit used in the manifest, and rounds away the floating-point error of the
+    /// conversion.
+    pub(super) fn as_written(&self, value: f64) -> f64 {
+        if let Some(written) = &self.asked.unit
+            && *written != self.courses.unit
+            && let Ok(converter) = Converter::between(&self.courses.unit, written)
+        {
+            return format!("{:.11e}", converter.value(value)).parse().unwrap_or(value);
+        }
+        value
+    }
+}
