@@ -72,7 +72,8 @@ pub struct AlarmRule {
     /// and three probe intervals.
     #[field(value = duration_at_least(TimeSpan::ZERO))]
     pub delay: Option<TimeSpan>,
-    /// How far a value must be back within the limit to close the alarm. The default is the guard band.
+    /// How far a value must be back within the limit to close the alarm. The default is the guard band, but at most
+    /// a quarter of the distance between the limits.
     ///
     /// The value is in the requirement's unit.
     #[field(value = not_negative())]
