@@ -22,12 +22,17 @@ fn a_repeated_push_counts_once_in_its_round_in_a_later_one_and_after_an_edit() {
         (json(&server, "inquiry show fridge")["interim"]["finding"]["instruments"][0]["readings"] == 3)
             .then_some(())
     });
+    let export = || text(&server, "/v1/inquiries/fridge/readings?format=csv");
+    assert_eq!(column(&export(), "value"), ["4.25", "5.0", "6.0"]);
+    let page = text(&server, "/v1/inquiries/fridge/readings");
+    assert_eq!(page.matches(r#""used""#).count(), 3, "{page}");
 
     submit(&server, &FRIDGE.replace("max: 8", "max: 9"), &["--replace"]);
     push(&server, "fridge", &row);
     read(&server, "fridge", 7.0);
     let table = text(&server, "/v1/inquiries/fridge/periods/1h../readings");
     assert_eq!(column(&table, "value"), ["4.25", "5.0", "6.0", "7.0"]);
+    assert_eq!(column(&export(), "value"), ["4.25", "5.0", "6.0", "7.0"]);
 }
 
 #[test]

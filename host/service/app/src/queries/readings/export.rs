@@ -1,12 +1,12 @@
 //! Exports the readings of an inquiry, a period or a range as CSV.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::FutureExt as _;
 use inquisitor_access::error::Result;
 use inquisitor_access::gate::Principal;
-use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
-use inquisitor_api_types::time::Rfc3339;
+use inquisitor_api_types::readings::ReadingItem;
 use inquisitor_codec::archive::{Entry, Provenance};
 use inquisitor_engine::{Revisions, SeriesReader};
 use inquisitor_journal::LineageStore as _;
@@ -15,9 +15,10 @@ use inquisitor_model::reserved::IMPORTED;
 use inquisitor_resources::shares::Share;
 use inquisitor_values::Timestamp;
 
-use super::reader::{Exclusions, Parts, Reader, Selection, json};
+use super::reader::{Exclusions, Part, Parts, Reader, Selection};
+use super::repeats::{Repeats, may_repeat};
 use super::sheet::{Lines, Sheet};
-use super::stored::{Stored, instrument_of};
+use super::stored::{Stored, item_of};
 use crate::state::App;
 
 const OF_SERIES: [&str; 6] = ["time", "instrument", "quantity", "value", "unit", "uncertainty"];
@@ -80,7 +81,7 @@ impl Stored {
 }
 
 /// A CSV export of an inquiry's readings. For each step, the export first writes the archived readings that
-/// are older than the step's history, and then the history.
+/// are older than the step's history, and then the history. Like the series, it has a repeated reading once.
 pub(super) struct Export {
     /// The response slot, which is held until everything is sent.
     pub(super) _turn: Share,
@@ -106,15 +107,37 @@ impl Export {
         })
     }
 
+    async fn repeats(
+        &self,
+        app: &App,
+        principal: &Principal,
+        instrument: &str,
+        parts: &[Part],
+    ) -> Result<Repeats> {
+        if !may_repeat(&self.revisions.newest.plan, instrument) {
+            return Ok(Repeats::default());
+        }
+        let mut times = BTreeSet::new();
+        for part in parts {
+            let mut reader = Reader::open(app, part.clone(), principal.sees()).await?;
+            while let Some(item) = reader.next_in_turn(&self.exclusions).await {
+                if item.time.0 >= self.since {
+                    times.insert(item.time.0);
+                }
+            }
+        }
+        Repeats::find(app, principal, &self.revisions, instrument, &times).await
+    }
+
     async fn write(mut self, mut sheet: Sheet) -> Result<()> {
         let inquiry = self.revisions.newest.clone();
         // Read all of a step's rounds before sending its archived readings, because the step's history keeps
         // advancing while the archived readings are being sent.
         while let Some((position, parts)) = self.parts.next_step(&sheet.app).await? {
             let step = &inquiry.plan.steps[position];
+            let kept = (inquiry.submitted, parts.first().map_or(u32::MAX, |first| first.round));
             if inquiry.plan.probe_interval(step).is_some() {
                 let times = self.since..Timestamp::MAX;
-                let kept = (inquiry.submitted, parts.first().map_or(u32::MAX, |first| first.round));
                 let journal = sheet.app.conductor.as_ref();
                 let mut stored = journal.chunks(&inquiry.id, Chunks::Touching(times.clone())).await?;
                 // Skip chunks that were written before data format 9, because they do not record the rounds
@@ -132,42 +155,26 @@ impl Export {
                 };
                 Stored::new(reader, self.revisions.clone(), times).write(&mut sheet, line).await?;
             }
+            let instrument = step.action.instrument().unwrap_or_default();
+            let repeats = self.repeats(&sheet.app, &sheet.principal, instrument, &parts).await?;
             for part in parts {
                 let mut reader = Reader::open(&sheet.app, part, sheet.principal.sees()).await?;
                 reader.quantities().for_each(|quantity| {
-                    sheet.corrections.note(step.action.instrument().unwrap_or_default(), quantity);
+                    sheet.corrections.note(instrument, quantity);
                 });
                 while let Some(item) = reader.next_in_turn(&self.exclusions).await {
-                    if self.selection.takes(&item) {
+                    if let Some(original) = repeats.original_of(&item) {
+                        // The finding has dropped the repeats of the readings in its history.
+                        if (original.submitted, original.round) >= kept {
+                            reader.dropped += 1;
+                        }
+                    } else if self.selection.takes(&item) {
                         sheet.add(cells(&item), &item, &inquiry.plan).await?;
                     }
                 }
             }
         }
         sheet.send().await
-    }
-}
-
-fn item_of(
-    Entry { shape, time, provenance, value, uncertainty }: &Entry<'_>,
-    revisions: &Revisions,
-) -> ReadingItem {
-    let (value, value_type) = json(value);
-    ReadingItem {
-        step: shape.step.clone(),
-        instrument: instrument_of(shape, revisions).into_owned(),
-        round: provenance.round,
-        index: provenance.index as usize,
-        quantity: shape.quantity.clone(),
-        value,
-        value_type,
-        unit: shape.unit.clone(),
-        uncertainty: *uncertainty,
-        confidence: shape.confidence,
-        time: Rfc3339(*time),
-        attributes: shape.attributes.iter().map(|(name, value)| (name.clone(), json(value).0)).collect(),
-        used: ReadingUse::Unlisted,
-        exclusion: None,
     }
 }
 

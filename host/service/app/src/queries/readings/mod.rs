@@ -4,6 +4,7 @@ mod corrections;
 mod export;
 mod parquet;
 mod reader;
+mod repeats;
 mod sheet;
 mod stored;
 
@@ -29,6 +30,17 @@ pub(super) use stored::corrected;
 
 /// A page of the readings of an inquiry.
 pub async fn list(
+    app: &App,
+    principal: &Principal,
+    id: &InquiryId,
+    query: ReadingsQuery,
+) -> Result<Page<ReadingItem>> {
+    let mut page = read_page(app, principal, id, query).await?;
+    repeats::mark(app, principal, id, &mut page.items).await?;
+    Ok(page)
+}
+
+async fn read_page(
     app: &App,
     principal: &Principal,
     id: &InquiryId,

@@ -37,6 +37,7 @@ impl Selection {
 }
 
 /// The readings of one round of a step.
+#[derive(Clone)]
 pub(super) struct Part {
     pub(super) position: usize,
     pub(super) round: u32,
@@ -48,6 +49,7 @@ pub(super) struct Part {
     pub(super) content: Content,
 }
 
+#[derive(Clone)]
 pub(super) enum Content {
     Here(Observation),
     /// A blob, and the number of readings in it.
@@ -137,6 +139,8 @@ pub(super) struct Reader {
     part: Part,
     observation: Observation,
     index: usize,
+    /// How many of the readings so far the finding has dropped before it numbered them.
+    pub(super) dropped: usize,
     /// The index of the series that holds the next reading. `row` is the row in that series. Both apply only
     /// after all single readings have been returned.
     series: usize,
@@ -168,7 +172,7 @@ impl Reader {
                 parsed.map_err(|message| AppError::internal(&std::io::Error::other(message)))?
             }
         };
-        Ok(Self { part, observation, index: 0, series: 0, row: 0, _memory: memory })
+        Ok(Self { part, observation, index: 0, dropped: 0, series: 0, row: 0, _memory: memory })
     }
 
     /// Returns the quantities of the part's numeric readings.
@@ -224,7 +228,7 @@ impl Reader {
             (&series.quantity, value, &series.unit, uncertainty, series.confidence, time, &series.attributes)
         };
         self.index += 1;
-        let (used, exclusion) = exclusions.of_reading(&self.part, index, time);
+        let (used, exclusion) = exclusions.of_reading(&self.part, index - self.dropped, time);
         Some(ReadingItem {
             step: self.part.step.to_string(),
             instrument: self.part.instrument.to_string(),
@@ -348,7 +352,7 @@ pub(super) mod tests {
             ended: Timestamp::from_nanos(20),
             content: Content::Here(Observation::default()),
         };
-        Reader { part, observation, index: 0, series: 0, row: 0, _memory: None }
+        Reader { part, observation, index: 0, dropped: 0, series: 0, row: 0, _memory: None }
     }
 
     pub(crate) fn observation() -> Observation {

@@ -5,6 +5,8 @@ use std::ops::Range;
 
 use inquisitor_access::error::Result;
 use inquisitor_access::gate::Principal;
+use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
+use inquisitor_api_types::time::Rfc3339;
 use inquisitor_codec::archive::{Archive, Entry, Shape};
 use inquisitor_decision::revisions::Revision;
 use inquisitor_engine::{Revisions, SeriesReader};
@@ -12,6 +14,7 @@ use inquisitor_resources::shares::Share;
 use inquisitor_values::Timestamp;
 
 use super::corrections::Corrections;
+use super::reader::json;
 use crate::queries::recent::room;
 use crate::state::App;
 
@@ -76,6 +79,29 @@ impl UnreadWindow<'_> {
             corrections.note(&shape.instrument, &shape.quantity);
         }
         Ok(Window { readings, _room: room })
+    }
+}
+
+pub(super) fn item_of(
+    Entry { shape, time, provenance, value, uncertainty }: &Entry<'_>,
+    revisions: &Revisions,
+) -> ReadingItem {
+    let (value, value_type) = json(value);
+    ReadingItem {
+        step: shape.step.clone(),
+        instrument: instrument_of(shape, revisions).into_owned(),
+        round: provenance.round,
+        index: provenance.index as usize,
+        quantity: shape.quantity.clone(),
+        value,
+        value_type,
+        unit: shape.unit.clone(),
+        uncertainty: *uncertainty,
+        confidence: shape.confidence,
+        time: Rfc3339(*time),
+        attributes: shape.attributes.iter().map(|(name, value)| (name.clone(), json(value).0)).collect(),
+        used: ReadingUse::Unlisted,
+        exclusion: None,
     }
 }
 
