@@ -12,9 +12,9 @@ use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_values::TenantName;
 use serde_json::Value;
 
-use crate::alarms::{Item, deliveries, with_causes};
+use crate::alarms::{Group, Item, deliveries, with_causes};
 use crate::bulletins::{Board, Bulletin, Condition};
-use crate::message::Message;
+use crate::message::{Message, by_urgency};
 use crate::recipient::Recipient;
 use crate::sender::Sender;
 use crate::services::{self, Channel, SendResult, alertmanager, pagerduty, webhook};
@@ -51,13 +51,7 @@ impl Batch {
     pub(super) fn tidy(&mut self) -> bool {
         let Content::Alarms(items) = &mut self.content else { return true };
         // Remove duplicate alarms, which occur if a manifest lists the same recipient twice.
-        items.sort_by_key(|item| {
-            (
-                item.notices.contains(&Notice::Reminder),
-                item.outage.map(|outage| outage.until),
-                item.alarm().id,
-            )
-        });
+        items.sort_by_key(|item| (item.notices.contains(&Notice::Reminder), item.downtime, item.alarm().id));
         items.dedup_by_key(|item| item.alarm().id);
         if self.to.receiver.is_person()
             && items.iter().all(|item| item.can_wait || item.notices != [Notice::Reminder])
@@ -102,14 +96,34 @@ impl Batch {
             }
         };
         match channel.receiver.kind {
-            _ if channel.receiver.is_person() => {
-                let items = with_causes(&sender.conductor, items).await;
-                services::tell(channel, &Message::of(&items, &channel.pages, channel.now)).await?;
+            _ if channel.receiver.is_person() => self.tell_person(sender, channel, items).await,
+            ReceiverKind::Alertmanager => {
+                alertmanager::post(channel, items).await?;
+                self.note(sender, items, None).await
             }
-            ReceiverKind::Alertmanager => alertmanager::post(channel, items).await?,
-            _ => return self.send_singly(sender, channel, items).await,
+            _ => self.send_singly(sender, channel, items).await,
         }
-        self.note(sender, items, None).await
+    }
+
+    /// Sends one message, and also records which sensors of an outage it has named.
+    async fn tell_person(&self, sender: &Sender, channel: &Channel, items: &[Item]) -> SendResult {
+        let items = with_causes(&sender.conductor, items).await;
+        let message = Message::of(&items, &channel.pages, channel.now);
+        services::tell(channel, &message).await?;
+        let at = sender.now();
+        for group in Group::all(&by_urgency(&items)) {
+            let namings = group.namings(|passage| services::carries(channel, &message, passage), channel.now);
+            for naming in namings {
+                let change = LineageChange::Notified {
+                    alarm: naming.item.alarm().id,
+                    receiver: deliveries::naming_key(&self.to.key, naming.part, naming.sensors),
+                    delivery: Delivery { last: at, is_closed: false },
+                };
+                let inquiry = naming.item.inquiry.id.clone();
+                sender.conductor.propose(Command::Lineage { inquiry, change, at }).await?;
+            }
+        }
+        self.note(sender, &items, None).await
     }
 
     async fn send_bulletins(&self, channel: &Channel, bulletins: &[Bulletin], board: &Board) -> SendResult {
@@ -131,14 +145,14 @@ impl Batch {
         Ok(())
     }
 
-    /// Sends one request per notice. For PagerDuty, the alarms of one outage are combined into one incident.
+    /// Sends one request per notice. For PagerDuty, the alarms of the host's outage are one incident.
     async fn send_singly(&self, sender: &Sender, channel: &Channel, items: &[Item]) -> SendResult {
         let is_pager = channel.receiver.kind == ReceiverKind::Pagerduty;
         let mut outcome = Ok(());
         for incident in Vec::from_iter(items.chunk_by(|a, b| {
             is_pager
-                && a.outage.is_some()
-                && (a.outage, &a.notices, a.round()) == (b.outage, &b.notices, b.round())
+                && a.downtime.is_some()
+                && (a.downtime, &a.notices, a.round()) == (b.downtime, &b.notices, b.round())
         })) {
             for &notice in &incident[0].notices {
                 let sent = match is_pager {

@@ -5,16 +5,18 @@
 //! leader stopped, although it may repeat the last notice.
 //!
 //! `outbox` reads the pending notices, and `alarms` has their rules. `bulletins` finds the troubles of the host, which
-//! every member reports by itself, and `endings` finds the watches that have ended.
+//! every member reports by itself, and `endings` finds the watches that have ended. `outages` finds the silences with one cause.
 //! `scheduler` and `queue` decide when each `batch` starts. A batch composes its
 //! `message`, has the `sender` open a channel to its `recipient`, and passes both to one of the `services`.
 
+mod ages;
 mod alarms;
 mod batch;
 mod bulletins;
 mod endings;
 mod heartbeat;
 mod message;
+mod outages;
 mod outbox;
 mod queue;
 mod recipient;
@@ -28,7 +30,8 @@ mod watches;
 pub use self::alarms::{Edit, ending_edit};
 pub use self::batch::send_test;
 pub use self::bulletins::{CALIBRATION_NOTICE, Member, MemberMemory, calibration_words};
+pub use self::outages::{Outage, OutageCause, OutagePart, Outages, SensorState, SilentSensor};
 pub use self::recipient::{Recipient, in_words};
-pub use self::saved::{Failure, NamedReceiver, Outage};
+pub use self::saved::{Failure, NamedReceiver};
 pub use self::scheduler::{LeaderNotices, MemberNotices, send_verdicts};
 pub use self::sender::{PagesAddress, Sender};

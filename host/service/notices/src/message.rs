@@ -5,11 +5,10 @@ use std::collections::HashSet;
 
 use inquisitor_journal::lineage::Notice;
 use inquisitor_model::alarm::RenewalCause;
-use inquisitor_model::format::counted;
 use inquisitor_report::printable;
 use inquisitor_values::Timestamp;
 
-use crate::alarms::Item;
+use crate::alarms::{Group, Item};
 use crate::bulletins::{Bulletin, Urgency};
 
 /// The maximum number of alarms that a message's subject line names. `MAX_DESCRIBED` is the maximum number
@@ -74,31 +73,35 @@ impl Message {
         Self { subject, text: paragraphs.join("\n\n"), link, status: Status::of_bulletin(first) }
     }
 
-    /// Builds one message about one or more alarms. Alarms that report a problem come first, starting with
-    /// those that are open and new.
+    /// Builds one message about one or more alarms. The alarms of an outage share one paragraph.
     pub(super) fn of(items: &[Item], pages: &str, now: Timestamp) -> Self {
-        let mut items = Vec::from_iter(items);
-        items.sort_by_key(|item| {
-            (
-                !item.is_bad_news(),
-                !item.is_open(),
-                !item.ends_out_of_limits(),
-                item.outage.is_some(),
-                item.renewal().is_none() && item.notices.first() != Some(&Notice::Opened),
-                item.notices.first(),
-                item.alarm().incident.limit.is_none(),
-            )
-        });
+        let items = by_urgency(items);
+        let groups = Group::all(&items);
         let first = items[0];
-        let mut text =
-            Vec::from_iter(items.iter().take(MAX_DESCRIBED).map(|item| item.paragraph(pages, now)));
-        let link = if items.len() == 1 { first.page(pages) } else { format!("{pages}/alarms") };
-        if items.len() > 1 {
+        let group_of = |item: &Item| {
+            groups.iter().find(|group| group.items.iter().any(|own| own.alarm().id == item.alarm().id))
+        };
+        let mut text = Vec::new();
+        let mut link = first.page(pages);
+        for item in &items {
+            match group_of(item).filter(|group| !group.is_single()) {
+                None => text.push(item.paragraph(pages, now)),
+                Some(group) if group.items[0].alarm().id == item.alarm().id => {
+                    text.push(group.paragraph(pages, now));
+                    link = group.page(pages);
+                }
+                Some(_) => {}
+            }
+        }
+        if text.len() > 1 {
+            link = format!("{pages}/alarms");
+            text.truncate(MAX_DESCRIBED);
             text.push(format!("All {} alarms: {link}", items.len()));
         }
         let prefix = match (first.renewal(), first.notices.first()) {
             (Some(RenewalCause::PassedBound(..) | RenewalCause::Worsened(_)), _) => "Worse: ",
             (Some(_), _) | (None, Some(Notice::Opened)) if first.is_escalated => "Not acknowledged: ",
+            _ if first.outlasted.is_some() => "Still silent: ",
             (Some(RenewalCause::NewExcursion), _) => "Again: ",
             (Some(RenewalCause::Expired), _) => "Still open: ",
             (None, Some(Notice::Reminder)) => "Reminder: ",
@@ -111,11 +114,31 @@ impl Message {
         } else {
             Status::Closed
         };
-        Self { subject: format!("{prefix}{}", subject(&items, now)), text: text.join("\n\n"), link, status }
+        let subject = subject(&items, group_of(first), now);
+        Self { subject: format!("{prefix}{subject}"), text: text.join("\n\n"), link, status }
     }
 }
 
-fn subject(items: &[&Item], now: Timestamp) -> String {
+/// Alarms that report a problem come first, starting with those that are open and new.
+pub(super) fn by_urgency(items: &[Item]) -> Vec<&Item> {
+    let mut items = Vec::from_iter(items);
+    items.sort_by_key(|item| {
+        (
+            !item.is_bad_news(),
+            // The names in an outage must not push an excursion out of a short message.
+            item.membership.is_some() && !item.ends_out_of_limits(),
+            !item.is_open(),
+            !item.ends_out_of_limits(),
+            item.renewal().is_none() && item.notices.first() != Some(&Notice::Opened),
+            item.notices.first(),
+            item.alarm().incident.limit.is_none(),
+        )
+    });
+    items
+}
+
+/// `group` is that of the first item.
+fn subject(items: &[&Item], group: Option<&Group<'_>>, now: Timestamp) -> String {
     let first = items[0];
     let alike = Vec::from_iter(items.iter().filter(|item| item.is_bad_news() == first.is_bad_news()));
     let mut all_names: Vec<String> = Vec::new();
@@ -126,25 +149,16 @@ fn subject(items: &[&Item], now: Timestamp) -> String {
         }
     }
     // A name has a comma between the watch and the sensor.
-    let names = |skipped: usize| {
-        let more = all_names.len().checked_sub(MAX_NAMED + 1).map(|more| format!("and {} more", more + 1));
-        Vec::from_iter(all_names.iter().take(MAX_NAMED).skip(skipped).cloned().chain(more)).join("; ")
-    };
-    match first.outage.map(|outage| first.clock(outage.until, now)) {
-        Some(until) if first.is_open() => {
-            format!("The host was down until {until}; still no reading of {}", names(0))
-        }
-        Some(until) if first.ends_out_of_limits() => {
-            format!("The host was down until {until}. {}", first.headline(now))
-        }
-        Some(until) => format!(
-            "The host was down until {until}; the gap in the readings of {} has ended",
-            counted(alike.len(), "sensor")
-        ),
+    let more = all_names.len().checked_sub(MAX_NAMED + 1).map(|more| format!("and {} more", more + 1));
+    let other_names =
+        Vec::from_iter(all_names.iter().take(MAX_NAMED).skip(1).cloned().chain(more)).join("; ");
+    match group {
+        Some(group) if alike.len() <= group.items.len() => group.headline(now),
+        Some(group) => format!("{}; also other alarms", group.headline(now)),
         None if alike.len() == 1 => first.headline(now),
         None => {
             let ended = if first.is_bad_news() { "" } else { " ended" };
-            let others = if all_names.len() > 1 { format!("; also {}", names(1)) } else { String::new() };
+            let others = if all_names.len() > 1 { format!("; also {other_names}") } else { String::new() };
             format!("{} alarms{ended}. {}{others}", alike.len(), first.headline(now))
         }
     }

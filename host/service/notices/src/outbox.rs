@@ -1,7 +1,7 @@
 //! Reads all pending notices, and groups them into one batch per queue. Also removes notices that do not need
 //! to be sent.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use inquisitor_conductor::{SummaryStage, Unsettled};
@@ -15,23 +15,28 @@ use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
 use inquisitor_model::alarm::{AlarmCause, RenewalCause, Transition};
 use inquisitor_report::failed_cleanups;
-use inquisitor_values::{InquiryId, InstrumentId, TenantName, TimeSpan};
+use inquisitor_values::{InquiryId, InstrumentId, SubjectName, TenantName, TimeSpan, Timestamp};
 use serde_json::json;
 
-use crate::alarms::{Ages, Chatter, Item, Situation, deliveries, ending_edit};
+use crate::ages::Ages;
+use crate::alarms::{Chatter, Item, Membership, Situation, coverage, deliveries, ending_edit};
 use crate::batch::{Batch, Batches, Content, discard_verdict};
+use crate::outages::{Outage, OutagePart, Outages, Tracker, WatchState};
 use crate::recipient::{Recipient, UNREACHED_AFTER};
-use crate::saved::Outage;
+use crate::route_key::RouteKey;
 use crate::sender::Sender;
 
 pub(super) struct Outbox {
     sender: Arc<Sender>,
-    /// The time before this member became the leader. It is treated as an `Outage`, in which no host was
-    /// monitoring.
-    before_start: Outage,
+    /// When this member became the leader. It assumes that no host was monitoring before.
+    started: Timestamp,
+    /// `None` after a pass that failed, so that the next pass begins with what was saved.
+    tracker: Option<Tracker>,
     /// A cache of inquiries in two generations: the inquiries that the current pass over the outbox has used,
     /// and those that the previous pass used.
     inquiries: [HashMap<InquiryId, Arc<Inquiry>>; 2],
+    /// The outages of the host that still have an open alarm. Each is one incident in PagerDuty.
+    open_downtimes: Vec<Outage>,
     ages: Ages,
     chatter: Chatter,
     /// The tenants that have an alarm which none of its recipients can be told of, as of the last pass.
@@ -41,9 +46,11 @@ pub(super) struct Outbox {
 impl Outbox {
     pub(super) fn new(sender: Arc<Sender>) -> Self {
         Self {
-            before_start: Outage { until: sender.now() },
+            started: sender.now(),
+            tracker: None,
             sender,
             inquiries: Default::default(),
+            open_downtimes: Vec::new(),
             ages: Ages::new(),
             chatter: Chatter::default(),
             unreached: BTreeSet::new(),
@@ -134,42 +141,26 @@ impl Outbox {
         Ok(batches)
     }
 
-    /// Returns a map from the id of each alarm that an outage caused to a pair: the outage, and whether all
-    /// alarms of that outage have closed.
-    async fn outages(&self, alarms: &[Unsettled]) -> Result<HashMap<u64, (Outage, bool)>, JournalError> {
-        let conductor = &self.sender.conductor;
-        let name = self.before_start.until.as_nanos().to_string();
-        for one in alarms.iter().filter(|one| self.before_start.explains(&one.stored.alarm)) {
-            if conductor.saved::<Outage>(&one.stored.tenant, &name)?.is_none() {
-                conductor.propose(Command::save(&one.stored.tenant, &name, &self.before_start)).await?;
-            }
-        }
-        let mut found = HashMap::new();
-        for Saved { tenant, value: outage, .. } in conductor.all_saved::<Outage>(None)? {
-            let own = || {
-                alarms
-                    .iter()
-                    .map(|one| &one.stored)
-                    .filter(|one| one.tenant == tenant && outage.explains(&one.alarm))
-            };
-            let is_over = own().all(|one| one.alarm.closing.is_some());
-            found.extend(own().map(|one| (one.alarm.id, (outage, is_over))));
-        }
-        Ok(found)
-    }
-
     async fn alarms(&mut self, batches: &mut Batches) -> Result<(), JournalError> {
         let conductor = self.sender.conductor.clone();
         let mut all = conductor.unsettled_alarms().await?;
-        let outages = self.outages(&all).await?;
+        let mut tracker = match self.tracker.take() {
+            Some(tracker) => tracker,
+            None => Tracker::load(conductor.clone())?,
+        };
+        tracker.begin_pass(&all, self.started).await?;
+        let open = all.iter().filter(|one| one.stored.alarm.closing.is_none());
+        self.open_downtimes =
+            open.filter_map(|one| tracker.outages.downtime_of(&one.stored)).cloned().collect();
+        self.open_downtimes.dedup();
         self.chatter.note(&all);
         self.unreached.clear();
         all.sort_by(|a, b| a.stored.lineage.cmp(&b.stored.lineage));
         let mut changes = Vec::new();
-        for alarms in Vec::from_iter(all.chunk_by(|a, b| a.stored.lineage == b.stored.lineage)) {
+        for alarms in Vec::from_iter(all.chunk_by_mut(|a, b| a.stored.lineage == b.stored.lineage)) {
             let newest = conductor.lineage(&alarms[0].stored.lineage).await?.1.newest;
             let own = match self.inquiry(&newest).await? {
-                Some(inquiry) => self.alarms_of_watch(&inquiry, alarms, &outages, batches).await?,
+                Some(inquiry) => self.alarms_of_watch(&inquiry, alarms, &mut tracker, batches).await?,
                 None => alarms.iter().map(settled).collect(),
             };
             let at = self.sender.now();
@@ -187,6 +178,8 @@ impl Outbox {
                 proposed?;
             }
         }
+        tracker.save().await;
+        self.tracker = Some(tracker);
         Ok(())
     }
 
@@ -194,8 +187,8 @@ impl Outbox {
     async fn alarms_of_watch(
         &mut self,
         inquiry: &Arc<Inquiry>,
-        alarms: &[Unsettled],
-        outages: &HashMap<u64, (Outage, bool)>,
+        alarms: &mut [Unsettled],
+        tracker: &mut Tracker,
         batches: &mut Batches,
     ) -> Result<Vec<LineageChange>, JournalError> {
         let conductor = &self.sender.conductor;
@@ -215,7 +208,10 @@ impl Outbox {
                 .iter()
                 .map(|to| to.queue_name(if is_grouped(to) { "" } else { &alarms[0].stored.lineage })),
         );
-        let mut changes = Vec::new();
+        let mut changes = follow_outages(tracker, inquiry, alarms, &recipients, &situation).await;
+        let alarms = &*alarms;
+        let outages = &tracker.outages;
+        let mut memberships = Memberships::new(alarms);
         for one in alarms {
             let alarm = &one.stored.alarm;
             if situation.is_settled(one, &recipients) {
@@ -229,12 +225,24 @@ impl Outbox {
                 )));
             }
             let mut items = Vec::new();
+            let part = outages.part_of(&one.stored);
             for to in &recipients {
-                let mut own = item(situation, inquiry, one, to, outages.get(&alarm.id).copied());
+                let mut own = item(situation, inquiry, one, to);
                 if is_grouped(to)
                     && let Some(own) = &mut own
                 {
-                    self.chatter.hold_back(own, to, alarms, &situation);
+                    own.downtime = outages.downtime_of(&one.stored).map(|outage| outage.noticed);
+                    if to.receiver.is_person() || own.downtime.is_some() {
+                        own.membership = part.map(|part| memberships.of(part, to));
+                    }
+                    if own.is_open() {
+                        own.outlasted = outages.outlasted_by(&one.stored).map(|outage| outage.cause.clone());
+                    }
+                    self.hold_back_end(own, to, outages);
+                    // The sensors of an outage would calm down one by one, each with a message.
+                    if own.membership.as_ref().is_none_or(|member| member.part.sensors.len() == 1) {
+                        self.chatter.hold_back(own, to, alarms, &situation);
+                    }
                 }
                 items.push(own.filter(|own| !own.notices.is_empty() || !is_grouped(to)));
             }
@@ -259,6 +267,75 @@ impl Outbox {
             }
         }
         Ok(changes)
+    }
+
+    /// Sensors return from an outage one by one. Holds back the end of each until the last has returned.
+    fn hold_back_end(&self, item: &mut Item, to: &Recipient, outages: &Outages) {
+        if to.receiver.is_person() {
+            let lasts = item.membership.as_ref().is_some_and(|member| !outages.is_over(&member.part.outage));
+            if lasts && !item.is_open() {
+                item.notices.clear();
+            }
+        } else if outages.downtime_of(&item.one.stored).is_some_and(|own| self.open_downtimes.contains(own)) {
+            item.notices.retain(|notice| *notice != Notice::Closed);
+        }
+    }
+}
+
+/// Updates the outages of a watch, and what their messages and acknowledgements cover. Returns the changes of its alarms.
+async fn follow_outages(
+    tracker: &mut Tracker,
+    inquiry: &Arc<Inquiry>,
+    alarms: &mut [Unsettled],
+    recipients: &[Recipient],
+    situation: &Situation<'_>,
+) -> Vec<LineageChange> {
+    let Situation { is_running, pauses, now, ages, .. } = *situation;
+    let outlasting = tracker.update(&WatchState { inquiry, alarms, is_running, pauses, now, ages }).await;
+    let people = Vec::from_iter(recipients.iter().filter(|to| to.receiver.is_person()));
+    let mut changes = Vec::new();
+    let mut by_part = BTreeMap::new();
+    for one in alarms {
+        if outlasting.contains(&one.stored.alarm.id) && one.stored.alarm.closing.is_none() {
+            changes.extend(coverage::withdraw(one, &people));
+        }
+        if let Some(part) = tracker.outages.part_of(&one.stored) {
+            let (_, own) = by_part.entry(part.id).or_insert((part, Vec::new()));
+            own.push(one);
+        }
+    }
+    for (part, mut own) in by_part.into_values() {
+        changes.extend(coverage::extend_acknowledgement(part, &mut own, situation));
+        for to in &people {
+            changes.extend(coverage::extend_message(part, &mut own, to));
+        }
+    }
+    changes
+}
+
+/// Computes each [`Membership`] in one watch once, because an outage may have many alarms.
+struct Memberships<'a> {
+    alarms: &'a [Unsettled],
+    silent_now: Arc<BTreeSet<SubjectName>>,
+    named: HashMap<(i64, RouteKey), usize>,
+}
+
+impl<'a> Memberships<'a> {
+    fn new(alarms: &'a [Unsettled]) -> Self {
+        let mut silent_now = BTreeSet::new();
+        for alarm in alarms.iter().map(|one| &one.stored.alarm) {
+            if alarm.closing.is_none() && alarm.incident.topic.cause == AlarmCause::NoData {
+                silent_now.insert(alarm.incident.topic.subject.clone());
+            }
+        }
+        Self { alarms, silent_now: Arc::new(silent_now), named: HashMap::new() }
+    }
+
+    fn of(&mut self, part: &Arc<OutagePart>, to: &Recipient) -> Membership {
+        let find =
+            || deliveries::named(self.alarms.iter(), &to.key, part.id).map_or(0, |named| named.sensors);
+        let named = *self.named.entry((part.id, to.key.clone())).or_insert_with(find);
+        Membership { part: part.clone(), named, silent_now: self.silent_now.clone() }
     }
 }
 
@@ -301,19 +378,8 @@ fn is_grouped(to: &Recipient) -> bool {
     to.receiver.is_person() || to.receiver.kind == ReceiverKind::Pagerduty
 }
 
-fn item(
-    situation: Situation<'_>,
-    inquiry: &Arc<Inquiry>,
-    one: &Unsettled,
-    to: &Recipient,
-    outage: Option<(Outage, bool)>,
-) -> Option<Item> {
+fn item(situation: Situation<'_>, inquiry: &Arc<Inquiry>, one: &Unsettled, to: &Recipient) -> Option<Item> {
     let mut notices = situation.due(one, to);
-    // Sensors recover from an outage one by one. Hold back the closing notices until the last sensor has
-    // recovered.
-    notices.retain(|notice| {
-        !(*notice == Notice::Closed && is_grouped(to) && matches!(outage, Some((_, false))))
-    });
     let can_wait = notices.is_empty();
     let is_open = one.stored.alarm.closing.is_none();
     if can_wait && is_open && to.receiver.is_person() {
@@ -332,7 +398,9 @@ fn item(
         notices,
         can_wait,
         is_escalated: to.after.is_some(),
-        outage: outage.map(|(outage, _)| outage),
+        membership: None,
+        downtime: None,
+        outlasted: None,
         told,
         chatters: false,
         edit: None,

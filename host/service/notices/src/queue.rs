@@ -9,6 +9,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
+use crate::alarms::Item;
 use crate::batch::{Batch, Content};
 use crate::services::{SendResult, Undelivered};
 
@@ -21,9 +22,9 @@ const LONGEST_RETRY_AFTER: Duration = Duration::from_secs(3600);
 /// each recent message after the first.
 const GATHER: Duration = Duration::from_secs(5);
 const RECENT: Duration = Duration::from_secs(600);
-/// How long a message waits for further alarms after an outage. The watches report their gaps one after
-/// another, so these alarms do not arrive together.
-const GATHER_OUTAGE: Duration = Duration::from_secs(20);
+/// How long a message waits if it has only new silences, whose cause may affect further sensors. Sensors take turns, and
+/// watches are judged one after another, so these alarms do not arrive together.
+const GATHER_SILENCES: Duration = Duration::from_secs(30);
 
 /// The delivery state for one recipient. Only one batch is sent at a time, so that the notices of an alarm
 /// arrive in order.
@@ -122,10 +123,10 @@ impl Queue {
         if !batch.to.receiver.is_person() {
             return true;
         }
-        let is_outage = matches!(batch.content, Content::Alarms(_))
-            && batch.due_items().all(|item| item.outage.is_some());
-        let gather = if is_outage { GATHER_OUTAGE } else { GATHER };
-        let wait = gather * (1 << (self.recent.len().clamp(1, 5) - 1));
+        let has_only_silences =
+            matches!(batch.content, Content::Alarms(_)) && batch.due_items().all(Item::may_get_company);
+        let least = if has_only_silences { GATHER_SILENCES } else { GATHER };
+        let wait = least.max(GATHER * (1 << (self.recent.len().clamp(1, 5) - 1)));
         self.waiting.get_or_insert_with(Instant::now).elapsed() >= wait.min(LONGEST_WAIT)
     }
 

@@ -5,8 +5,7 @@ use inquisitor_api_types::receivers::FailingReceiver;
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_manifest::spec::Receiver;
-use inquisitor_model::alarm::{Alarm, AlarmCause};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// A saved receiver that manifests refer to by name. Its strings are literal values rather than secret
@@ -43,23 +42,6 @@ pub struct Failure {
     pub alarms: Vec<u64>,
 }
 
-/// An interval in which no host was monitoring, and which was long enough to cause alarms.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Outage {
-    /// When a host resumed monitoring.
-    pub until: Timestamp,
-}
-
-impl Outage {
-    /// Returns whether the outage caused this alarm: it is a no-data alarm whose delay ran out during the
-    /// outage, and it was opened when the outage ended.
-    pub fn explains(self, alarm: &Alarm) -> bool {
-        alarm.incident.topic.cause == AlarmCause::NoData
-            && alarm.incident.raised <= self.until
-            && (self.until..self.until + 10 * TimeSpan::MINUTE).contains(&alarm.opened)
-    }
-}
-
 impl From<&Failure> for FailingReceiver {
     fn from(failure: &Failure) -> Self {
         Self { receiver: failure.receiver.clone(), why: failure.why.clone(), since: Rfc3339(failure.since) }
@@ -76,8 +58,4 @@ impl Savable for NamedReceiver {
 
 impl Savable for Failure {
     const KIND: SavedKind = SavedKind::Failure;
-}
-
-impl Savable for Outage {
-    const KIND: SavedKind = SavedKind::Outage;
 }

@@ -19,6 +19,7 @@ use crate::batch::{Batches, due_bulletins};
 use crate::bulletins::{Board, EndConditions, Member, MemberConditions, Storage, conditions_of_watches};
 use crate::endings::Endings;
 use crate::heartbeat::Heartbeats;
+use crate::outages::FilledSilences;
 use crate::outbox::Outbox;
 use crate::queue::Queue;
 use crate::saved::Failure;
@@ -41,6 +42,7 @@ const LAST_BULLETIN_TIMEOUT: Duration = Duration::from_secs(20);
 pub struct LeaderNotices {
     scheduler: Scheduler,
     outbox: Outbox,
+    filled: FilledSilences,
     watches: Watches,
     endings: Endings,
     /// See [`EndConditions::unreached`].
@@ -60,6 +62,7 @@ impl LeaderNotices {
         let sender = Arc::new(sender);
         Self {
             outbox: Outbox::new(sender.clone()),
+            filled: FilledSilences::default(),
             watches: Watches::default(),
             endings: Endings::default(),
             untold_ends: BTreeSet::new(),
@@ -77,6 +80,9 @@ impl LeaderNotices {
     pub fn follow(mut self, failing: IntGauge) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             let failing = ZeroAtEnd(&failing);
+            // Filled silences are found by reading series, for which no notice should wait.
+            let filled = follow_filled(std::mem::take(&mut self.filled), self.scheduler.sender.clone());
+            let _filled = AbortOnDropHandle::new(tokio::spawn(filled));
             loop {
                 if let Err(error) = self.round().await {
                     tracing::warn!(problem = error.to_string(), "notices cannot be sent now");
@@ -95,6 +101,8 @@ impl LeaderNotices {
     /// If the journal cannot be read or written.
     pub fn step(&mut self) -> BoxFuture<'_, Result<(), JournalError>> {
         Box::pin(async move {
+            let sender = &self.scheduler.sender;
+            self.filled.acknowledge(&sender.conductor, sender.now()).await?;
             self.round().await?;
             self.scheduler.collect(true).await;
             Ok(())
@@ -144,6 +152,15 @@ impl LeaderNotices {
         self.surveyed = Some(Instant::now());
         self.has_bulletins = !batches.is_empty();
         Ok(batches)
+    }
+}
+
+async fn follow_filled(mut filled: FilledSilences, sender: Arc<Sender>) {
+    loop {
+        tokio::time::sleep(SURVEY_EVERY).await;
+        if let Err(error) = filled.acknowledge(&sender.conductor, sender.now()).await {
+            tracing::warn!(problem = error.to_string(), "filled silences cannot be acknowledged now");
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use inquisitor_api_types::alarms::{Alarm, ListQuery, NewAcknowledgement};
 use inquisitor_api_types::page::MAX_LIMIT;
 use inquisitor_app::App;
 use inquisitor_app::admission::alarms as admission;
-use inquisitor_app::queries::{alarms, watches};
+use inquisitor_app::queries::{alarms, outages, watches};
 use inquisitor_conductor::Summary;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_server::api::auth::Caller;
@@ -38,6 +38,7 @@ struct One {
     frame: Frame,
     alarm: Alarm,
     watch: Summary,
+    is_of_outage: bool,
 }
 
 /// A subject, among the instruments of its watch.
@@ -92,15 +93,13 @@ pub(super) async fn one(
 ) -> Result<Response> {
     let (stored, _permit) = alarms::look_up(&app, &principal, Action::InquiryRead, &id).await?;
     let watch = watches::newest_of_lineage(&app, &principal, &stored.lineage).await?;
-    render(&One {
-        frame,
-        alarm: alarms::with_notices(&app, &principal, vec![stored]).await?.remove(0),
-        watch,
-    })
+    let mut shown = alarms::with_notices(&app, &principal, vec![stored]).await?;
+    let is_of_outage = !outages::among(&app, &principal, &shown).await?.is_empty();
+    render(&One { frame, alarm: shown.remove(0), watch, is_of_outage })
 }
 
 /// Reads the acknowledgement of the alarm `id` from a form.
-fn acknowledgement(form: &Form, id: &str) -> NewAcknowledgement {
+pub(super) fn acknowledgement(form: &Form, id: &str) -> NewAcknowledgement {
     NewAcknowledgement {
         reason: form.get("reason").to_owned(),
         cover: form.filled("for").map(str::to_owned),

@@ -19,6 +19,7 @@ mod inquiries;
 mod inquiry;
 mod menu;
 mod now;
+mod outage;
 mod pace;
 mod parameters;
 mod people;
@@ -68,6 +69,7 @@ pub fn routes(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/cleanups", post(cleanups::acknowledge))
         .route("/alarms", get(alarms::list).post(alarms::acknowledge_several))
         .route("/alarms/{id}", get(alarms::one).post(alarms::acknowledge))
+        .route("/alarms/{id}/outage", get(outage::page).post(outage::acknowledge))
         .route("/sensors", get(sensors::list::page))
         .route("/sensors/new", on(FORM, sensors::add::connect))
         .route("/sensors/new/{draft}", on(FORM, sensors::add::pick))

@@ -7,7 +7,7 @@ use inquisitor_api_types::page::{MAX_LIMIT, Page};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::AlarmFilter;
 use inquisitor_journal::lineage::{Receipt, StoredAlarm};
-use inquisitor_notices::{Failure, Outage, ending_edit};
+use inquisitor_notices::{Failure, Outages, ending_edit};
 use inquisitor_values::TenantName;
 
 use super::{inquiries, page};
@@ -19,7 +19,7 @@ const UNSETTLED_PAGES: usize = 20;
 /// Converts stored alarms to the form that clients see, and adds the delivery status of their notices.
 pub async fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAlarm>) -> Result<Vec<Alarm>> {
     let failures = app.conductor.all_saved::<Failure>(principal.sees())?;
-    let outages = app.conductor.all_saved::<Outage>(principal.sees())?;
+    let outages = Outages::load(&app.conductor, principal.sees())?;
     let mut all = Vec::new();
     for stored in alarms {
         let edit = ending_edit(&app.conductor, &stored).await?;
@@ -33,10 +33,7 @@ pub async fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAl
             ended_by_edit: edit.map(|edit| EndingEdit { by: edit.by, at: Rfc3339(edit.at) }),
             told: app.conductor.receipts(stored.alarm.id)?.into_iter().map(told).collect(),
             undelivered: failing.map(Into::into).collect(),
-            outage: outages
-                .iter()
-                .rfind(|one| one.value.explains(&stored.alarm))
-                .map(|one| Rfc3339(one.value.until)),
+            outage: outages.downtime_of(&stored).map(|outage| Rfc3339(outage.noticed)),
             ..stored.into()
         });
     }

@@ -19,6 +19,7 @@ pub mod keys;
 pub mod ledger;
 pub mod manifests;
 pub mod measurements;
+pub mod outages;
 pub mod page;
 pub mod pauses;
 pub mod periods;

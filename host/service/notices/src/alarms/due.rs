@@ -6,8 +6,8 @@ use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_model::alarm::{AlarmCause, Pause};
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use super::ages::Ages;
 use super::deliveries::{self, Told};
+use crate::ages::Ages;
 use crate::recipient::Recipient;
 
 /// How long the host keeps trying to deliver an alarm's notices after the alarm has closed.

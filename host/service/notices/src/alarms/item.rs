@@ -1,5 +1,6 @@
 //! One alarm in a batch of notices, and the words for it. This module does no I/O.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use inquisitor_conductor::Unsettled;
@@ -10,11 +11,21 @@ use inquisitor_model::alarm::{Alarm, AlarmCause, Closing, Incident, RenewalCause
 use inquisitor_model::format::{elapsed, plain, with_unit};
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_report::{printable, wording};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 
 use super::deliveries::{self, Told};
 use super::edit::Edit;
-use crate::saved::Outage;
+use crate::outages::{OutageCause, OutagePart};
+
+/// The part of an outage that an alarm belongs to, as one recipient sees it.
+#[derive(Clone)]
+pub(crate) struct Membership {
+    pub(crate) part: Arc<OutagePart>,
+    /// The number of the part's sensors that earlier messages have named.
+    pub(crate) named: usize,
+    /// The subjects of the watch's open silences. A sensor that was back may have fallen silent again.
+    pub(crate) silent_now: Arc<BTreeSet<SubjectName>>,
+}
 
 /// An alarm, with the notices that still have to be sent to one recipient.
 #[derive(Clone)]
@@ -27,7 +38,12 @@ pub(crate) struct Item {
     /// alone.
     pub(crate) can_wait: bool,
     pub(crate) is_escalated: bool,
-    pub(crate) outage: Option<Outage>,
+    /// Set if the recipient is told of the alarm together with the others of its outage.
+    pub(crate) membership: Option<Membership>,
+    /// The end of the host's outage during which the silence ran out.
+    pub(crate) downtime: Option<Timestamp>,
+    /// The cause of an outage that is over, although this silence lasts.
+    pub(crate) outlasted: Option<OutageCause>,
     /// What the recipient has been told so far.
     pub(crate) told: Option<Told>,
     /// Whether the value keeps crossing its limit.
@@ -77,10 +93,49 @@ impl Item {
 
     /// Returns the alarm's label in a message: `<watch>, <subject>`, such as `Lab 2, fridge-1`.
     pub(crate) fn name(&self) -> String {
+        self.name_of(&self.alarm().incident.topic.subject)
+    }
+
+    /// Returns the label of any subject of the alarm's watch.
+    pub(super) fn name_of(&self, subject: &str) -> String {
+        let sensor = self.sensor_name(subject);
+        let watch = printable(&self.inquiry.plan.name);
+        if sensor == watch { sensor } else { format!("{watch}, {sensor}") }
+    }
+
+    pub(super) fn sensor_name(&self, subject: &str) -> String {
         let plan = &self.inquiry.plan;
-        let subject = plan.renamed(&self.alarm().incident.topic.subject, |id| plan.name_of(id));
-        let watch = &plan.name;
-        printable(&if subject == *watch { subject } else { format!("{watch}, {subject}") }).to_string()
+        printable(&plan.renamed(subject, |id| plan.name_of(id))).into_owned()
+    }
+
+    /// Returns whether this is a new silence, and further silences with its cause may be found soon.
+    pub(crate) fn may_get_company(&self) -> bool {
+        if self.alarm().incident.topic.cause != AlarmCause::NoData || self.told.is_some() {
+            return false;
+        }
+        match &self.membership {
+            // Only a gateway belongs to one watch alone.
+            Some(Membership { part, .. }) => {
+                !(part.is_total && matches!(part.outage.cause, OutageCause::Gateway(_)))
+            }
+            None => self.inquiry.plan.instruments.len() > 1,
+        }
+    }
+
+    /// Says why a person is told again of an alarm.
+    pub(super) fn reason_to_repeat(&self) -> Option<String> {
+        match &self.outlasted {
+            Some(OutageCause::Host) => {
+                Some("The host is back, so this silence has another cause.".to_owned())
+            }
+            Some(cause) => Some(format!(
+                "Other sensors behind {} are back, so this silence has another cause.",
+                printable(&cause.to_string())
+            )),
+            None => {
+                Some(format!("It needs a new acknowledgement: {}.", wording::alarm::renewal(self.renewal()?)))
+            }
+        }
     }
 
     /// Formats a time in the time zone that the plan uses for its periods. The date is omitted if it is
@@ -210,8 +265,7 @@ impl Item {
             .or(incident.value.map(|last| ("Last reading before", last)));
         let lines = [
             Some(self.headline(now)),
-            self.renewal()
-                .map(|cause| format!("It needs a new acknowledgement: {}.", wording::alarm::renewal(cause))),
+            self.reason_to_repeat(),
             self.chatter_remark(),
             self.failure.as_ref().map(|failure| format!("Last error: {}", printable(failure))),
             self.limits().map(|limits| format!("Limits: {limits}")),

@@ -13,9 +13,16 @@ const MAX_SUBJECT: usize = 500;
 const MAX_TEXT: usize = 2900;
 const OPEN: &str = "Open in Inquisitor";
 
+/// Returns whether a passage is within the text that Slack gets. The other chats get at least as much.
+pub(super) fn carries(message: &Message, passage: &str) -> bool {
+    escaped(&whole(message), MAX_TEXT).contains(&escaped(passage, usize::MAX))
+}
+
+fn escaped(text: &str, most: usize) -> String {
+    cut(&text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;"), most)
+}
+
 pub(super) async fn slack(channel: &Channel, message: &Message) -> SendResult {
-    let escaped =
-        |text: &str, most| cut(&text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;"), most);
     let body = json!({
         "text": escaped(&message.subject, MAX_SUBJECT),
         "mrkdwn": false,

@@ -33,6 +33,15 @@ pub(super) async fn tell(channel: &Channel, message: &Message) -> SendResult {
     }
 }
 
+/// Returns whether a person gets this passage of a message. Most services limit the length of a message.
+pub(super) fn carries(channel: &Channel, message: &Message, passage: &str) -> bool {
+    match channel.receiver.kind {
+        ReceiverKind::Email => message.text.contains(passage),
+        ReceiverKind::Webhook => webhook::carries(channel, message, passage),
+        _ => chats::carries(message, passage),
+    }
+}
+
 /// Sends a heartbeat.
 pub(super) async fn beat(channel: &Channel) -> SendResult {
     let answer = channel.get(&channel.receiver.url).await?;

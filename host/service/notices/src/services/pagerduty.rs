@@ -12,13 +12,13 @@ use crate::message::Message;
 /// The maximum length of an event's summary. PagerDuty allows up to 1,024 characters.
 const MAX_SUMMARY: usize = 1000;
 
-/// Sends one event. `incident` is a single alarm, or the alarms of one outage.
+/// Sends one event. `incident` is a single alarm, or the alarms of one outage of the host.
 pub(crate) async fn post(channel: &Channel, incident: &[Item], notice: Notice) -> SendResult {
     let first = &incident[0];
     let alarm = incident[0].alarm();
-    let key = first.outage.map_or_else(
+    let key = first.downtime.map_or_else(
         || format!("{}-{}", alarm.inquiry, alarm.id),
-        |outage| format!("outage-{}", outage.until.as_nanos()),
+        |until| format!("outage-{}", until.as_nanos()),
     );
     let action = match notice {
         Notice::Opened | Notice::Reminder => "trigger",

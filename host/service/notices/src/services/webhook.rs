@@ -82,12 +82,22 @@ pub(super) async fn tell(channel: &Channel, message: &Message) -> SendResult {
     post(channel, &digest(format!("{}{body}", Timestamp::now().as_nanos()).as_bytes())[..32], &body).await
 }
 
+/// Returns whether the receiver's template has room for a passage of the message.
+pub(super) fn carries(channel: &Channel, message: &Message, passage: &str) -> bool {
+    let template = channel.receiver.body.as_deref().unwrap_or_default();
+    let most = channel.receiver.max_length.unwrap_or(DEFAULT_LENGTH) as usize;
+    filled(template, "text/plain", message, most).is_some_and(|body| body.contains(&without_markup(passage)))
+}
+
+/// Inserts zero-width spaces so that chat services do not interpret part of a name as a mention, a tag or a link.
+fn without_markup(text: &str) -> String {
+    text.replace('@', "@\u{200b}").replace('<', "<\u{200b}").replace("](", "]\u{200b}(")
+}
+
 /// Fills in a template. Its placeholders get at most `most` characters together, unless the link alone needs more.
 fn filled(template: &str, content_type: &str, message: &Message, most: usize) -> Option<String> {
-    // Insert zero-width spaces so that chat services do not interpret part of a name as a mention, a tag or a
-    // link.
-    let [subject, text] = [&message.subject, &message.text]
-        .map(|text| text.replace('@', "@\u{200b}").replace('<', "<\u{200b}").replace("](", "]\u{200b}("));
+    let subject = without_markup(&message.subject);
+    let text = without_markup(&message.text);
     let status: &str = message.status.into();
     let count = |index: usize| {
         fill(template, |at| "\0".repeat(usize::from(at == index))).map_or(0, |all| all.matches('\0').count())

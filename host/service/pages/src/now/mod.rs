@@ -2,7 +2,6 @@
 
 mod sparkline;
 
-use std::collections::HashSet;
 use std::ops::RangeFrom;
 use std::sync::Arc;
 
@@ -12,11 +11,13 @@ use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::alarms::Alarm;
 use inquisitor_app::App;
 use inquisitor_app::queries::board::{self, Board, GAUGES_ON_A_PAGE, Gauge, Order, STUCK_AFTER};
+use inquisitor_app::queries::outages::{self, OutageView};
 use inquisitor_app::queries::search::Search;
 use inquisitor_app::queries::{alarms, manifests, procedures, receivers, storage, watches};
 use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_model::alarm::AlarmCause;
 use inquisitor_model::finding::State;
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_notices::calibration_words;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::Result;
@@ -27,6 +28,7 @@ use crate::badge::Badge;
 use crate::cleanups::Warnings;
 use crate::form::Form;
 use crate::frame::{Age, Frame, link, render};
+use crate::outage;
 use crate::search::Narrowing;
 
 /// The maximum number of matters that are listed. A matter is an item that needs attention, such as an open
@@ -94,6 +96,7 @@ async fn matters(
 ) -> Result<Vec<Matter>> {
     let mut unsettled = alarms::unsettled(app, principal, None).await?;
     unsettled.retain(|alarm| search.has_watch(&alarm.manifest_id));
+    let outages = outages::among(app, principal, &unsettled).await?;
     let (open, closed) = unsettled.split_at(unsettled.partition_point(|alarm| alarm.until.is_none()));
     let mut matters = Vec::from_iter(full_disk(app, frame));
     matters.extend(receivers::failing(app, principal)?.into_iter().map(|one| Matter {
@@ -104,13 +107,20 @@ async fn matters(
         age: Some(frame.age(one.since.0)),
         action: None,
     }));
-    add_alarms(app, frame, open, &mut matters).await?;
+    add_alarms(app, frame, open, &outages, &mut matters).await?;
     for (inquiry, silence) in board.silent.iter().take(MAX_MATTERS + 1) {
         let is_told = |alarm: &Alarm| {
             (alarm.cause, alarm.tenant.as_str(), &alarm.manifest_id, &alarm.subject)
                 == (AlarmCause::NoData, inquiry.tenant.as_str(), &inquiry.manifest_id, &silence.instrument)
         };
-        if open.iter().any(is_told) {
+        let instrument = silence.instrument.as_str();
+        let of_tenant = outages.iter().filter(|view| view.outage.tenant == inquiry.tenant);
+        let is_in_outage = of_tenant.flat_map(|view| &view.sensors).any(|sensor| {
+            sensor.manifest_id == inquiry.manifest_id
+                && sensor.is_silent
+                && [instrument].is_part_of(&sensor.subject, instrument)
+        });
+        if is_in_outage || open.iter().any(is_told) {
             continue;
         }
         matters.push(Matter {
@@ -136,7 +146,7 @@ async fn matters(
         }
     }));
     matters.extend(damage(app, principal, frame).await?);
-    add_alarms(app, frame, closed, &mut matters).await?;
+    add_alarms(app, frame, closed, &outages, &mut matters).await?;
     add_missing_files(app, principal, search, &mut matters);
     for (inquiry, instrument, due) in board.calibrations.iter().take(MAX_MATTERS + 1) {
         matters.push(Matter {
@@ -204,25 +214,41 @@ async fn damage(app: &App, principal: &Principal, frame: &Frame) -> Result<Optio
 }
 
 /// Adds a matter for each alarm. All alarms of one outage are merged into a single matter.
-async fn add_alarms(app: &App, frame: &Frame, alarms: &[Alarm], matters: &mut Vec<Matter>) -> Result<()> {
-    let mut outages = HashSet::new();
+async fn add_alarms(
+    app: &App,
+    frame: &Frame,
+    alarms: &[Alarm],
+    outages: &[OutageView],
+    matters: &mut Vec<Matter>,
+) -> Result<()> {
     for alarm in alarms {
-        if matters.len() > MAX_MATTERS || alarm.outage.as_ref().is_some_and(|outage| !outages.insert(outage))
-        {
-            continue;
+        if matters.len() > MAX_MATTERS {
+            break;
         }
-        let mut matter = of_alarm(app, frame, alarm).await?;
-        if let Some(until) = &alarm.outage {
-            let names =
-                Vec::from_iter(alarms.iter().filter(|one| one.outage == alarm.outage).map(Alarm::name))
-                    .join(", ");
-            let state = if alarm.until.is_some() { "a gap in the readings" } else { "still no reading" };
-            matter.text = cut(&format!("until {}: {state} of {names}", frame.time(until)), MAX_TEXT);
-            (matter.title, matter.link) = ("The host was down".to_owned(), "/alarms".to_owned());
+        match outages.iter().find(|view| view.has(alarm.id)) {
+            None => matters.push(of_alarm(app, frame, alarm).await?),
+            Some(view) if view.alarms[0].alarm.id == alarm.id => matters.push(of_outage(frame, view)),
+            Some(_) => {}
         }
-        matters.push(matter);
     }
     Ok(())
+}
+
+fn of_outage(frame: &Frame, view: &OutageView) -> Matter {
+    let most_urgent = &view.alarms[0].alarm;
+    let since = view.alarms.iter().map(|one| one.alarm.since.0).min();
+    Matter {
+        badge: Badge::of_alarm(most_urgent),
+        title: outage::title(view),
+        link: format!("/alarms/{}/outage", most_urgent.id),
+        text: cut(&format!("{}: {}", outage::summary(view, frame), outage::names(view).join(", ")), MAX_TEXT),
+        age: if view.lasts() { since.map(|since| frame.age(since)) } else { None },
+        action: if !view.is_acknowledged() && frame.may(Action::AlarmAcknowledge) {
+            Some("Acknowledge")
+        } else {
+            None
+        },
+    }
 }
 
 async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {

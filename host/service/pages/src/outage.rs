@@ -1,0 +1,108 @@
+//! The page of an outage, and the form that acknowledges all its alarms.
+
+use std::collections::BTreeSet;
+
+use askama::Template;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use inquisitor_access::gate::Action;
+use inquisitor_api_types::alarms::Alarm;
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_app::admission::alarms as admission;
+use inquisitor_app::queries::alarms;
+use inquisitor_app::queries::outages::{self, OutageAlarm, OutageSensor, OutageView};
+use inquisitor_notices::OutageCause;
+use inquisitor_server::api::auth::Caller;
+use inquisitor_server::api::extract::Path;
+use inquisitor_server::problem::{HttpError, Result};
+
+use crate::alarms::acknowledgement;
+use crate::badge::Badge;
+use crate::form::Form;
+use crate::frame::{Frame, render};
+
+#[derive(Template)]
+#[template(path = "alarms/outage.html")]
+struct Page {
+    frame: Frame,
+    view: OutageView,
+}
+
+impl Page {
+    fn lists(&self) -> BTreeSet<&str> {
+        self.view.alarms.iter().map(|one| one.list.as_str()).collect()
+    }
+
+    fn alarm_of(&self, sensor: &OutageSensor) -> Option<&Alarm> {
+        let mut alarms = self.view.alarms.iter().map(|one| &one.alarm);
+        alarms.find(|alarm| alarm.manifest_id == sensor.manifest_id && alarm.subject == sensor.subject)
+    }
+}
+
+/// Returns the names of the sensors that are still silent, or of all once the outage is over.
+pub(super) fn names(view: &OutageView) -> Vec<&str> {
+    let lasts = view.lasts();
+    view.sensors
+        .iter()
+        .filter(|sensor| sensor.is_silent == lasts)
+        .map(|sensor| sensor.name.as_str())
+        .collect()
+}
+
+pub(super) fn title(view: &OutageView) -> String {
+    if view.outage.cause == OutageCause::Host {
+        return "The host was down".to_owned();
+    }
+    let watches = BTreeSet::from_iter(view.sensors.iter().map(|sensor| sensor.watch.as_str()));
+    Vec::from_iter(watches).join(", ")
+}
+
+pub(super) fn summary(view: &OutageView, frame: &Frame) -> String {
+    let state = if view.lasts() { "no reading" } else { "a gap in the readings" };
+    let sensors = view.outage.sensors(names(view).len());
+    match view.outage.cause {
+        OutageCause::Host => {
+            format!("until {}, {state} of {sensors}", frame.time(&Rfc3339(view.outage.noticed)))
+        }
+        _ => format!("{state} of {sensors}"),
+    }
+}
+
+/// Shows the outage of the alarm `id`, or else that alarm. Messages about an outage link to this page.
+pub(super) async fn page(
+    Caller(app, principal): Caller,
+    frame: Frame,
+    Path(id): Path<String>,
+) -> Result<Response> {
+    let alarm = alarms::show(&app, &principal, &id).await?;
+    match outages::of_alarm(&app, &principal, &alarm).await? {
+        Some(view) => render(&Page { frame, view }),
+        None => Ok(Redirect::to(&format!("/alarms/{}", alarm.id)).into_response()),
+    }
+}
+
+/// Acknowledges the alarms of the sensors that the page has listed, including alarms that have opened since.
+pub(super) async fn acknowledge(
+    Caller(app, principal): Caller,
+    Path(id): Path<String>,
+    form: Form,
+) -> Result<Redirect> {
+    app.gate.require(&principal, Action::AlarmAcknowledge).await?;
+    let first = alarms::show(&app, &principal, &id).await?;
+    let Some(view) = outages::of_alarm(&app, &principal, &first).await? else {
+        return Err(HttpError::bad_request(
+            "the outage has changed since you looked at it; look at it again",
+        ));
+    };
+    let seen = BTreeSet::from_iter(form.all("list"));
+    for OutageAlarm { alarm, list } in &view.alarms {
+        let id = alarm.id.to_string();
+        if seen.contains(list.as_str())
+            && alarms::show(&app, &principal, &id).await?.acknowledgement.is_none()
+        {
+            let mut new = acknowledgement(&form, &id);
+            new.renewals.get_or_insert(0);
+            admission::acknowledge(&app, &principal, &id, &new).await?;
+        }
+    }
+    Ok(Redirect::to(&format!("/alarms/{}/outage", first.id)))
+}
