@@ -211,6 +211,8 @@ impl Outbox {
         let mut changes = follow_outages(tracker, inquiry, alarms, &recipients, &situation).await;
         let alarms = &*alarms;
         let outages = &tracker.outages;
+        let chattering =
+            if situation.is_running { self.chattering_parts(alarms, outages) } else { BTreeSet::new() };
         let mut memberships = Memberships::new(alarms);
         for one in alarms {
             let alarm = &one.stored.alarm;
@@ -238,11 +240,8 @@ impl Outbox {
                     if own.is_open() {
                         own.outlasted = outages.outlasted_by(&one.stored).map(|outage| outage.cause.clone());
                     }
-                    self.hold_back_end(own, to, outages);
-                    // The sensors of an outage would calm down one by one, each with a message.
-                    if own.membership.as_ref().is_none_or(|member| member.part.sensors.len() == 1) {
-                        self.chatter.hold_back(own, to, alarms, &situation);
-                    }
+                    self.hold_back_end(own, to, outages, &chattering);
+                    self.chatter.hold_back(own, to, alarms, &situation);
                 }
                 items.push(own.filter(|own| !own.notices.is_empty() || !is_grouped(to)));
             }
@@ -269,10 +268,19 @@ impl Outbox {
         Ok(changes)
     }
 
-    /// Sensors return from an outage one by one. Holds back the end of each until the last has returned.
-    fn hold_back_end(&self, item: &mut Item, to: &Recipient, outages: &Outages) {
+    /// Returns the ids of the parts in which one of several sensors keeps falling silent.
+    fn chattering_parts(&self, alarms: &[Unsettled], outages: &Outages) -> BTreeSet<i64> {
+        let chattering = alarms.iter().filter(|one| self.chatter.first_chattering(one).is_some());
+        let parts = chattering.filter_map(|one| outages.part_of(&one.stored));
+        parts.filter(|part| part.sensors.len() > 1).map(|part| part.id).collect()
+    }
+
+    /// Sensors return from an outage, and calm down, one by one. Holds back the end of each until the last has.
+    fn hold_back_end(&self, item: &mut Item, to: &Recipient, outages: &Outages, chattering: &BTreeSet<i64>) {
         if to.receiver.is_person() {
-            let lasts = item.membership.as_ref().is_some_and(|member| !outages.is_over(&member.part.outage));
+            let lasts = item.membership.as_ref().is_some_and(|member| {
+                !outages.is_over(&member.part.outage) || chattering.contains(&member.part.id)
+            });
             if lasts && !item.is_open() {
                 item.notices.clear();
             }

@@ -82,6 +82,12 @@ impl Chatter {
         });
     }
 
+    /// Returns the id of the alarm with which this alarm's topic began to chatter, unless it is calm.
+    pub(crate) fn first_chattering(&self, one: &Unsettled) -> Option<u64> {
+        let recent = self.0.get(&key(one)).filter(|recent| recent.changed.elapsed() < CALM)?;
+        recent.openings.get(ALARMS - 1).map(|(id, _)| *id)
+    }
+
     /// Removes those notices of an item that would only tell of another crossing. `alarms` are those of its watch.
     pub(crate) fn hold_back(
         &self,
@@ -90,10 +96,7 @@ impl Chatter {
         alarms: &[Unsettled],
         situation: &Situation<'_>,
     ) {
-        let recent = self.0.get(&key(&item.one)).filter(|recent| recent.changed.elapsed() < CALM);
-        let Some((first_chattering, _)) = recent.and_then(|recent| recent.openings.get(ALARMS - 1)) else {
-            return;
-        };
+        let Some(first_chattering) = self.first_chattering(&item.one) else { return };
         item.chatters = true;
         if !situation.is_running {
             return;
@@ -114,7 +117,7 @@ impl Chatter {
         let is_acknowledged = of_topic.iter().any(|other| {
             since_told.contains(&other.stored.alarm.id) && other.stored.alarm.acknowledgement.is_some()
         });
-        let knows = since_told.start >= *first_chattering
+        let knows = since_told.start >= first_chattering
             && !is_acknowledged
             && situation.ages.of(*told_at, situation.now) < situation.remind;
         if knows && !left_open.iter().all(|(earlier, _)| is_worse(&item.one, earlier, situation)) {

@@ -132,8 +132,13 @@ impl<'a> Group<'a> {
             (_, true) => format!("no reading of {sensors} since {since}:"),
             (_, false) => format!("readings of {sensors} arrive again:"),
         };
+        let warning = if self.is_open() && self.items.iter().any(|item| item.chatters) {
+            "alarm keeps coming back; "
+        } else {
+            ""
+        };
         let heading = self.watch().map(|watch| format!("{watch}: ")).unwrap_or_default();
-        printable(&format!("{heading}{words}")).into_owned()
+        printable(&format!("{heading}{warning}{words}")).into_owned()
     }
 
     /// Returns the first line of the paragraph, up to the end of this many names.
@@ -162,6 +167,7 @@ impl<'a> Group<'a> {
         let names = self.names();
         let mut lines = vec![self.line(&names, names.len(), now)];
         lines.extend(self.items[0].reason_to_repeat());
+        lines.extend(self.items.iter().find_map(|item| item.chatter_remark()));
         if let Some(age) = self.items.iter().find_map(|item| item.age) {
             lines.push(format!("Readings arrive {} old, so check the clock.", elapsed(age)));
         }

@@ -239,7 +239,7 @@ impl Item {
         asked.min.is_some_and(|min| value < min) || asked.max.is_some_and(|max| value > max)
     }
 
-    fn chatter_remark(&self) -> Option<String> {
+    pub(super) fn chatter_remark(&self) -> Option<String> {
         let remark =
             "Take this alarm as open until you are told that it has ended. Only worse crossings are told.";
         if self.chatters && self.is_bad_news() { Some(remark.to_owned()) } else { None }

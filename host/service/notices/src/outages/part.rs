@@ -38,11 +38,11 @@ pub struct OutagePart {
     /// The outage that the part belongs to.
     pub outage: Outage,
     /// The lineage of the watch.
-    pub lineage: InquiryId,
+    pub(crate) lineage: InquiryId,
     /// When the sensors were found.
     pub(crate) found: Timestamp,
     /// The time of the last reading that any of the sensors gave before.
-    pub since: Timestamp,
+    pub(crate) since: Timestamp,
     /// Whether all sensors of the watch that depend on the cause were silent.
     pub(crate) is_total: bool,
     /// When the host first saw one of the sensors read again.

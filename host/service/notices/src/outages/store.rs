@@ -106,8 +106,7 @@ impl Outages {
         Some(&part.outage)
     }
 
-    /// Returns the parts of an outage.
-    pub fn parts<'a>(&'a self, outage: &'a Outage) -> impl Iterator<Item = &'a Arc<OutagePart>> {
+    fn parts<'a>(&'a self, outage: &'a Outage) -> impl Iterator<Item = &'a Arc<OutagePart>> {
         self.parts.iter().filter(move |part| part.outage == *outage)
     }
 
