@@ -142,6 +142,11 @@ impl Cluster {
         }
     }
 
+    /// Start members with this binary from now on.
+    pub fn use_program(&mut self, program: fn() -> Command) {
+        self.program = program;
+    }
+
     /// Start members with one more option.
     pub fn add_option(&mut self, option: &str) {
         self.options.push(option.to_owned());

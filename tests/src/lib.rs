@@ -87,6 +87,19 @@ pub fn released() -> Command {
     apart(&existing(other.unwrap_or_else(|| target().join("release/inquisitor")), "cargo build --release"))
 }
 
+/// The binary of the last release, if `INQUISITOR_TEST_OLD_BINARY` names one.
+pub fn old_binary() -> Option<PathBuf> {
+    std::env::var_os("INQUISITOR_TEST_OLD_BINARY").map(PathBuf::from)
+}
+
+/// Like [`inquisitor`], with [`old_binary`].
+///
+/// # Panics
+/// If there is none.
+pub fn old_release() -> Command {
+    apart(&old_binary().unwrap_or_else(|| panic!("INQUISITOR_TEST_OLD_BINARY is not set")))
+}
+
 /// Like [`inquisitor`], started by a simulator of devices, a Python script that runs its arguments.
 ///
 /// # Panics

@@ -72,6 +72,11 @@ impl LeftOut {
                 all = false;
             }
         }
+        // No package has that binary, so its absence is never an error.
+        if std::env::var_os("INQUISITOR_TEST_OLD_BINARY").is_none() {
+            let line = "alarms during an upgrade: it needs INQUISITOR_TEST_OLD_BINARY".to_owned();
+            self.lines.lock().unwrap_or_else(PoisonError::into_inner).push(line);
+        }
         Ok(all)
     }
 
