@@ -5,15 +5,18 @@
 
 #![deny(missing_docs, unsafe_code)]
 
+mod contact;
+mod entries;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use inquisitor_payload::{LastMeasured, Place, http_time};
 use inquisitor_sdk::{
     ANY_QUANTITY, About, Accuracy, Capability, Channel, Context, Error, Instrument, NoParameters,
-    Observation, Poll, http, log,
+    Observation, Poll, Reading, http, log,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -41,6 +44,9 @@ struct Parameters {
 struct Field {
     /// Where the value is, as `value: /tank/level`.
     value: String,
+    /// Picks an entry of a list by its id, as `value: /tanks/*/level` with `where: { /tanks/*/id: "7" }`.
+    #[serde(default, rename = "where")]
+    conditions: BTreeMap<String, String>,
     /// What it is a value of, as `quantity: level`.
     #[schemars(regex(pattern = r"^[a-z][a-z0-9_]{0,63}$"))]
     quantity: String,
@@ -105,9 +111,8 @@ impl Instrument for Document {
                 return Err(Error::invalid(format!("/values/{index}/accuracy"), message));
             }
         }
-        let channels = Channel::all(
-            parameters.values.iter().map(|field| (field.quantity.as_str(), field.value.clone())),
-        );
+        let channels =
+            Channel::all(parameters.values.iter().map(|field| (field.quantity.as_str(), field.name())));
         Ok(Self { parameters, channels })
     }
 
@@ -156,10 +161,10 @@ impl Document {
         let Parameters { url, values, .. } = &self.parameters;
         let mut poll = Poll::new(context);
         for (field, channel) in values.iter().zip(&self.channels) {
-            let mut reading = field.place().read(&last.document);
+            let mut reading = field.read(&last.document);
             if let Ok(reading) = &mut reading {
                 reading.time = reading.time.or(age);
-                if !last.seen.is_new(&field.value, reading) {
+                if !last.seen.is_new(&field.name(), reading) {
                     log::info!("{} was not measured again since it was read last", field.quantity);
                     continue;
                 }
@@ -236,15 +241,33 @@ fn measured(last: &Last, response: &http::Response, now: i64) -> Option<i64> {
 }
 
 impl Field {
-    fn place(&self) -> Place<'_> {
-        Place {
-            value: &self.value,
+    /// Tells this value from the others of the instrument.
+    fn name(&self) -> String {
+        self.conditions.values().fold(self.value.clone(), |name, id| format!("{name} {id}"))
+    }
+
+    fn read(&self, document: &Json) -> Result<Reading, String> {
+        let positions = entries::find(document, &self.value, &self.conditions)?;
+        let in_entry = |pointer: &str| entries::filled(pointer, &positions);
+        let value = in_entry(&self.value);
+        let unit_at = self.unit_at.as_deref().map(in_entry);
+        let time = self.time.as_deref().map(in_entry);
+        let place = Place {
+            value: &value,
             quantity: &self.quantity,
             unit: self.unit.as_deref(),
-            unit_at: self.unit_at.as_deref(),
-            time: self.time.as_deref(),
+            unit_at: unit_at.as_deref(),
+            time: time.as_deref(),
             accuracy: self.accuracy,
+        };
+        if let Some(unit) = place.unit
+            && let Some(words) = contact::words(unit)
+            && let Some(sent) = document.pointer(&value)
+        {
+            let reading = Place { unit: None, ..place }.read(document)?;
+            return contact::with_state(reading.unit(unit), sent, words);
         }
+        place.read(document)
     }
 }
 

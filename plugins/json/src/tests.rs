@@ -130,3 +130,26 @@ fn the_state_does_not_hold_the_url_which_may_have_a_secret() {
     let state = String::from_utf8(tank.kept_state().unwrap()).unwrap();
     assert!(state.contains("document") && !state.contains("http"), "{state}");
 }
+
+fn value_in(document: &'static str, field: Json) -> Option<f64> {
+    let device = bench(move |_| Some(http::Response::new(200, document))).parameters(level(field));
+    device.observe(json!({})).ok()?.readings()[0].value.as_f64()
+}
+
+#[test]
+fn an_entry_of_a_list_is_found_by_its_id() {
+    let read = |document| value_in(document, json!({ "value": "/*/v", "where": { "/*/id": "7" } }));
+    assert_eq!(read(r#"[{"id":7,"v":1},{"id":8,"v":2}]"#), Some(1.0));
+    assert_eq!(read(r#"[{"id":"007","v":2},{"id":"7","v":1}]"#), Some(1.0));
+    assert_eq!(read(r#"[{"id":8,"v":2}]"#), None);
+    assert_eq!(read(r#"[{"id":7,"v":1},{"id":7,"v":2}]"#), None);
+}
+
+#[test]
+fn a_contact_has_only_the_two_words_of_its_unit() {
+    let read = |document| value_in(document, json!({ "value": "/0", "unit": "{(0=closed,1=open)}" }));
+    assert_eq!(
+        [r#"["OPEN"]"#, r#"["closed"]"#, r#"["ajar"]"#, "[0]"].map(read),
+        [Some(1.0), Some(0.0), None, None]
+    );
+}

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 
 const MAX_WATCHES: NonZeroUsize = NonZeroUsize::new(64).expect("not zero");
 /// The limits for the messages of one watch. A larger message is not kept.
-const MAX_MESSAGES: usize = 128;
+const MAX_MESSAGES: usize = 1024;
 const MAX_BYTES: usize = 256 << 10;
 
 /// A message as it arrived.
@@ -70,7 +70,7 @@ mod tests {
     fn the_latest_messages_of_a_watch_are_kept_within_their_limits() {
         let watch = |tenant: &str| WatchId::new(&tenant.into(), "fridges");
         let recent = RecentMessages::default();
-        for number in 0..=255 {
+        for number in (0..=255).cycle().take(2 * MAX_MESSAGES) {
             recent.note(&watch("a"), None, &[number], Timestamp::from_nanos(0));
         }
         assert_eq!(recent.of(&watch("a")).len(), MAX_MESSAGES);

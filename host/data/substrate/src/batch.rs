@@ -73,7 +73,8 @@ pub struct Selection {
     /// Columns by name; empty means all.
     pub columns: Vec<String>,
     /// Selects only the rows in which each of these columns equals the given value. Numbers, integers and
-    /// texts are equal if they parse as the same number. In a file, surrounding whitespace is ignored, and
+    /// texts are equal if they parse as the same number, but two texts must have the same spelling.
+    /// In a file, surrounding whitespace is ignored, and
     /// case is usually ignored. See `docs/reference/files.md`.
     pub where_equal: Vec<(String, Scalar)>,
     /// The index of the source's row at which reading starts.

@@ -92,18 +92,19 @@ impl Wanted {
             || self.equals(&Cell::Text(Cow::Borrowed(text)))
     }
 
-    /// Whether a cell equals the filter value. An absent cell equals nothing. A timestamp cell equals an
-    /// integer with the same number of nanoseconds, and also an RFC 3339 text for the same time.
+    /// Whether a cell equals the filter value. An absent cell equals only the empty text. A timestamp cell
+    /// equals an integer with the same number of nanoseconds, and also an RFC 3339 text for the same time.
     pub(crate) fn equals(&self, cell: &Cell<'_>) -> bool {
         let numeric = |other| self.numeric.is_some_and(|own| own.equals(other));
         match cell {
-            Cell::Absent => false,
+            Cell::Absent => matches!(&self.scalar, Scalar::Text(own) if own.is_empty()),
             Cell::Number(number) => numeric(Numeric::Float(*number)),
             Cell::Integer(integer) => numeric(Numeric::Integer(*integer)),
-            Cell::Text(text) => {
-                matches!(&self.scalar, Scalar::Text(own) if own == text)
-                    || (self.numeric.is_some() && Numeric::read(text).is_some_and(numeric))
-            }
+            Cell::Text(text) => match &self.scalar {
+                // Both may be ids, and `1.1` is not `1.10`.
+                Scalar::Text(own) => own == text,
+                _ => Numeric::read(text).is_some_and(numeric),
+            },
             Cell::Boolean(flag) => numeric(Numeric::Integer((*flag).into())),
             Cell::Bytes(bytes) => matches!(&self.scalar, Scalar::Bytes(own) if **own == **bytes),
             Cell::Timestamp(moment) => self.moment == Some(*moment),
@@ -276,13 +277,20 @@ mod tests {
             [Scalar::Number(5.0), Scalar::Integer(5), Scalar::Text("5.00".into()), Scalar::Text("5".into())];
         for scalar in five {
             let wanted = Wanted::new(&scalar);
-            for cell in [Cell::Number(5.0), Cell::Integer(5), Cell::Text("5e0".into())] {
+            for cell in [Cell::Number(5.0), Cell::Integer(5)] {
                 assert!(wanted.equals(&cell), "{scalar:?} {cell:?}");
             }
             for cell in [Cell::Number(5.1), Cell::Integer(4), Cell::Text("five".into()), Cell::Absent] {
                 assert!(!wanted.equals(&cell), "{scalar:?} {cell:?}");
             }
         }
+    }
+
+    #[test]
+    fn a_text_is_read_as_a_number_only_beside_a_number() {
+        let id = Cell::Text("007".into());
+        assert!(Wanted::new(&Scalar::Integer(7)).equals(&id));
+        assert!(!Wanted::new(&Scalar::Text("7".into())).equals(&id));
     }
 
     #[test]

@@ -23,6 +23,7 @@
 pub mod alarm;
 pub mod call;
 pub mod cause;
+pub mod contact;
 pub mod detail;
 pub mod explanation;
 pub mod files;

@@ -7,19 +7,27 @@ use std::collections::{BTreeMap, HashMap};
 use inquisitor_journal::Route;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_substrate::batch::ColumnType;
 use inquisitor_substrate::lost::Marker;
 use inquisitor_substrate::message::Decoder;
-use inquisitor_substrate::message::conditions::{Conditions, comparable, comparable_value};
+use inquisitor_substrate::message::conditions::{Comparison, Conditions};
 use serde_json::Value;
 
-/// The values of some columns, each as [`comparable`] returns it.
+/// The values of some columns, each as [`Comparison::key`] returns it.
 type Labels = Vec<String>;
+
+/// A column by which a step selects its rows.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct LabelColumn {
+    name: String,
+    comparison: Comparison,
+}
 
 /// The steps of one plan that read pushed rows.
 pub struct Router {
     /// The steps that select by the same columns, under the labels that they want. Steps that get all rows have no
     /// columns.
-    selections: BTreeMap<Vec<String>, HashMap<Labels, Vec<u32>>>,
+    selections: BTreeMap<Vec<LabelColumn>, HashMap<Labels, Vec<u32>>>,
 }
 
 impl Router {
@@ -32,7 +40,7 @@ impl Router {
             if plan.probe_interval(step).is_some()
                 && matches!(plan.source_of_step(step), Some(Substrate::Push { .. }))
             {
-                let (columns, labels): (Vec<String>, Labels) =
+                let (columns, labels): (Vec<LabelColumn>, Labels) =
                     conditions(plan, step, &decoder).into_iter().unzip();
                 selections.entry(columns).or_default().entry(labels).or_default().push(position);
             }
@@ -59,21 +67,33 @@ impl Router {
 }
 
 /// Returns the conditions of a step that the router can check, by column.
-fn conditions(plan: &Plan, step: &PlannedStep, decoder: &Decoder) -> BTreeMap<String, String> {
+fn conditions(plan: &Plan, step: &PlannedStep, decoder: &Decoder) -> BTreeMap<LabelColumn, String> {
     let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
     let Some(instrument) = instrument.filter(|_| plan.only_reads_pushed_rows(step)) else {
         return BTreeMap::new();
     };
-    let Conditions(mut conditions) = Conditions::of(&instrument.parameters);
-    conditions.retain(|column, _| decoder.is_label(column));
+    let mut conditions = BTreeMap::new();
+    for (name, wanted) in Conditions::of(&instrument.parameters).0 {
+        let comparison = match decoder.column_type(&name) {
+            Some(ColumnType::Text) => wanted.comparison,
+            Some(ColumnType::Integer) => Comparison::AsNumber,
+            _ => continue,
+        };
+        conditions.insert(LabelColumn { name, comparison }, comparison.key(&wanted.text).into_owned());
+    }
     conditions
 }
 
 /// Returns the labels of a row, or `None` if the row was lost and may have had any.
-fn labels(row: &Value, marker: Option<&Marker>, columns: &[String]) -> Option<Labels> {
-    let label = |column: &String| match marker {
-        Some(marker) => marker.labels.get(column).map(|text| comparable(text)),
-        None => Some(comparable_value(&row[column])),
+fn labels(row: &Value, marker: Option<&Marker>, columns: &[LabelColumn]) -> Option<Labels> {
+    let label = |LabelColumn { name, comparison }: &LabelColumn| {
+        let text = match (marker, &row[name]) {
+            (Some(marker), _) => marker.labels.get(name)?.clone(),
+            (None, Value::String(text)) => text.clone(),
+            (None, Value::Null) => String::new(),
+            (None, other) => other.to_string(),
+        };
+        Some(comparison.key(&text).into_owned())
     };
     columns.iter().map(label).collect()
 }
@@ -103,6 +123,8 @@ mod tests {
         let lines = "{\"sensor\":\"a\",\"port\":1}\n{\"sensor\":\"07\",\"port\":2}\n{\"sensor\":\"a\",\"port\":2}\n{\"t\":4}\n";
         assert_eq!(routed(&json!({ "sensor": "a" }), lines), Some(vec![0, 2]));
         assert_eq!(routed(&json!({ "sensor": 7 }), lines), Some(vec![1]));
+        assert_eq!(routed(&json!({ "sensor": "7" }), lines), Some(vec![]));
+        assert_eq!(routed(&json!({ "sensor": "" }), lines), Some(vec![3]));
         assert_eq!(routed(&json!({ "sensor": "a", "port": "2", "t": 4 }), lines), Some(vec![2]));
         assert_eq!(routed(&json!({ "sensor": "${secret:id}" }), lines), None);
     }

@@ -11,6 +11,9 @@ use super::record::Record;
 /// for the values that are not nested.
 const MAX_FOUND_NESTED: usize = MAX_COLUMNS / 2;
 
+/// The number of columns of a preview. It suffices for a list of some hundred sensors in one message.
+const MAX_PREVIEWED: usize = 4096;
+
 /// The names that the column for a row's time may have.
 pub const TIMES: [&str; 2] = ["time", "timestamp"];
 
@@ -29,6 +32,8 @@ pub(super) struct Members {
     /// Whether each new name becomes a column. This is true for the first rows of a file that has no
     /// `columns` parameter.
     pub(super) is_open: bool,
+    /// Whether the rows are only shown, so that they may have more columns than a table.
+    is_preview: bool,
     /// The columns that were found inside of an object or a list.
     pub(super) nested: HashSet<usize>,
     /// The indexes of the value columns, which are the columns that are neither times nor labels.
@@ -46,6 +51,10 @@ impl Members {
         let mut members = Self { is_open: names.is_none(), has_comma: mark == Some(b','), ..Self::default() };
         names.into_iter().flatten().for_each(|name| members.add(name));
         Arc::new(members)
+    }
+
+    pub(super) fn for_preview() -> Arc<Self> {
+        Arc::new(Self { is_open: true, is_preview: true, ..Self::default() })
     }
 
     fn add(&mut self, name: &str) {
@@ -66,8 +75,14 @@ impl Members {
         record: &mut Record,
     ) -> Option<usize> {
         let (known, next) = (self.position(name), self.names.len());
-        if known.is_some() || !self.is_open || next >= if is_nested { MAX_FOUND_NESTED } else { MAX_COLUMNS }
-        {
+        let most = if self.is_preview {
+            MAX_PREVIEWED
+        } else if is_nested {
+            MAX_FOUND_NESTED
+        } else {
+            MAX_COLUMNS
+        };
+        if known.is_some() || !self.is_open || next >= most {
             return known;
         }
         let members = Arc::make_mut(self);

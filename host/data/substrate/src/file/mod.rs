@@ -23,6 +23,7 @@ mod fields;
 mod json;
 mod limits;
 mod lines;
+pub mod list;
 mod members;
 pub mod message;
 mod narrow;

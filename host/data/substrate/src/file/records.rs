@@ -294,7 +294,9 @@ impl Records for FileRecords {
         match &self.record.fault {
             Some(_) if info.kind != ColumnType::Text => return Ok(true),
             Some(_) if has_label => return Ok(self.is_match(column, wanted).unwrap_or(true)),
-            Some(fault) => return Ok(!fault.has_all_labels || fault.loses(&info.name)),
+            Some(fault) => {
+                return Ok(!fault.has_all_labels || fault.loses(&info.name) || wanted.equals(&Cell::Absent));
+            }
             // The row has no label and no readable time, so it may have been truncated. Treat it as a match.
             None if !has_label && self.clock.is_some_and(|clock| self.read(clock).is_err()) => {
                 return Ok(true);

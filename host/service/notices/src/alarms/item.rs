@@ -154,7 +154,7 @@ impl Item {
         let cause = incident.topic.cause;
         let since = self.clock(incident.since, now);
         let state = match incident.limit {
-            Some(limit) => format!("{} {}", cause.name(), wording::alarm::value(incident, limit)),
+            Some(limit) => wording::alarm::beyond(incident, limit),
             None if cause == AlarmCause::Disagrees => "disagreement with the other instruments".to_owned(),
             None => "no reading".to_owned(),
         };
@@ -167,7 +167,7 @@ impl Item {
                 None => format!("{state} since {since}"),
             },
             (None, Some(seen)) if (Some(seen.latest) > incident.limit) == (cause == AlarmCause::Above) => {
-                format!("{}, {state} since {since}", wording::alarm::value(incident, seen.latest))
+                format!("{} since {since}", wording::alarm::reading_in(incident, seen.latest, &state))
             }
             (None, Some(seen)) => {
                 format!("{}, near or {state} since {since}", wording::alarm::value(incident, seen.latest))

@@ -29,16 +29,18 @@ use std::io::Read as _;
 use std::sync::Arc;
 
 use encoding_rs::Encoding;
+use inquisitor_manifest::spec::Parameters;
 use serde_json::Value;
 
 use self::refusal::Refusal;
 use self::sample::Sample;
 use super::content::{Content, whole_lines};
+use super::delimited::Layout;
 use super::dialect::{Dialect, Notation, Syntax};
 use super::limits::BUFFER_BYTES;
 use super::lines::{Lines, unreadable};
 use super::members::Members;
-use super::options::{Options, TextFormat};
+use super::options::{self, Options, TextFormat};
 use super::origin::Origin;
 use crate::description::Description;
 
@@ -106,6 +108,16 @@ pub(super) fn dialect(
     };
     let sample = Sample::read(content, &mut syntax)?;
     columns::dialect(syntax, sample, options, origin, description)
+}
+
+/// Detects the encoding and the layout of a list, whose header has some of the known `headings`.
+pub(super) fn list(content: &mut Content, headings: &[&str]) -> Result<Layout, Refusal> {
+    let options =
+        options::read("the list", &Parameters::new(), Origin::Finished).map_err(Refusal::Parameters)?;
+    content.encoding = encoding(content, &options, &mut Description::default())?;
+    layout::with_headings(&head(content, 0)?, headings).ok_or_else(|| {
+        Refusal::malformed(format!("no line names the columns, which may be {}", headings.join(", ")))
+    })
 }
 
 fn delimited(

@@ -22,6 +22,12 @@ pub(super) struct Entry {
 /// The entries of the latest object that are still to be read.
 #[derive(Default)]
 pub(super) struct Entries {
+    /// The lists that have been begun, the innermost last.
+    lists: Vec<List>,
+    repeated_bytes: usize,
+}
+
+struct List {
     /// What the object says about all of its entries, such as the name of the device.
     shared: Record,
     waiting: std::vec::IntoIter<Entry>,
@@ -33,26 +39,36 @@ impl Entries {
         if found.is_empty() || object.fault.is_some() {
             return true;
         }
-        if object.size().saturating_mul(found.len()) > MAX_REPEATED_BYTES {
+        self.repeated_bytes = self.repeated_bytes.saturating_add(object.size().saturating_mul(found.len()));
+        if self.repeated_bytes > MAX_REPEATED_BYTES {
             object.lose(RowFault::TooLarge { max_bytes: MAX_REPEATED_BYTES });
             return true;
         }
-        self.shared = object.clone();
-        self.waiting = found.into_iter();
+        let mut shared = object.clone();
         // A value outside of the list was measured once, so the entries must not repeat it.
         for field in &members.values {
-            self.shared.forget(*field);
+            shared.forget(*field);
         }
+        self.lists.push(List { shared, waiting: found.into_iter() });
         members.values.iter().any(|field| *field < object.len() && object.is_named(*field))
     }
 
     /// Reads the next entry into `record`. Returns false if none is left.
     pub(super) fn read(&mut self, record: &mut Record, members: &mut Arc<Members>) -> bool {
-        let Some(Entry { path, json }) = self.waiting.next() else { return false };
-        record.clone_from(&self.shared);
-        let level = path.matches('.').count();
-        // The entries of a list inside of an entry are no rows.
-        Walk { members, record, path, entries: &mut Vec::new() }.value(&json, level);
-        true
+        while let Some(list) = self.lists.last_mut() {
+            let Some(Entry { path, json }) = list.waiting.next() else {
+                self.lists.pop();
+                continue;
+            };
+            record.clone_from(&list.shared);
+            let level = path.matches('.').count();
+            let mut inner = Vec::new();
+            Walk { members, record, path, entries: &mut inner }.value(&json, level);
+            if self.begin(inner, record, members) {
+                return true;
+            }
+        }
+        self.repeated_bytes = 0;
+        false
     }
 }

@@ -152,9 +152,7 @@ impl Walk<'_> {
             if let Some(field) = self.members.position(&self.path) {
                 self.record.put_unreadable(field, FieldFault::Nested);
             }
-            if json.starts_with('[') {
-                self.note_entries(json);
-            }
+            self.note_entries(json);
             if self.path == lost::MEMBER {
                 self.marker(json);
             } else if level < MAX_PATH_LEVELS
@@ -188,9 +186,14 @@ impl Walk<'_> {
 
     fn note_entries(&mut self, list: &str) {
         let Some(path) = self.members.path_of_entries(&self.path) else { return };
-        for entry in serde_json::from_str::<Vec<&RawValue>>(list).unwrap_or_default() {
-            self.entries.push(Entry { path: path.clone(), json: entry.get().to_owned() });
-        }
+        // Some devices write a list as an object whose keys are numbers.
+        let visitor = EachValue(|position: &str, json: &str| {
+            if position.bytes().all(|byte| byte.is_ascii_digit()) {
+                self.entries.push(Entry { path: path.clone(), json: json.to_owned() });
+            }
+        });
+        // The text was parsed as a part of its object, so it is valid.
+        let _ = serde_json::Deserializer::from_str(list).deserialize_any(visitor);
     }
 
     /// Parses a stored loss marker, and turns the record into a faulty one that represents the lost rows.

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use inquisitor_model::cause::{Cause, CellProblem, Channel, Excerpt, RowFault, UnreadableRow};
+use inquisitor_model::contact::ContactWords;
 use serde_json::{Map, Value as Json};
 
 use super::schema::{Declared, RECEIVED, Schema, TOPIC};
@@ -19,6 +20,7 @@ use crate::file::record::Record;
 use crate::file::time::rfc3339;
 use crate::file::value::Value;
 use crate::lost::{Marker, Timeline};
+use crate::parameters::shown;
 use crate::units::Conversion;
 
 /// The maximum size of a stored row in bytes.
@@ -141,6 +143,8 @@ impl LostPart {
 pub(super) struct Collector<'a> {
     schema: &'a Schema,
     expected_units: &'a [ExpectedUnit],
+    /// The columns that an instrument reads as a contact.
+    contact_columns: BTreeSet<&'a str>,
     message: &'a Message<'a>,
     decoded: Decoded,
     timeline: Timeline,
@@ -157,7 +161,18 @@ impl<'a> Collector<'a> {
         message: &'a Message<'a>,
     ) -> Self {
         let (decoded, timeline, untimed) = Default::default();
-        Self { schema, expected_units, message, decoded, timeline, untimed, has_values: false }
+        let contacts = expected_units.iter().filter(|one| ContactWords::of_unit(&one.unit).is_some());
+        let contact_columns = contacts.map(|one| one.column.as_str()).collect();
+        Self {
+            schema,
+            expected_units,
+            contact_columns,
+            message,
+            decoded,
+            timeline,
+            untimed,
+            has_values: false,
+        }
     }
 
     /// Returns true if no row so far had a value for a declared column, and no row was unreadable.
@@ -212,6 +227,15 @@ impl<'a> Collector<'a> {
                 }
             }
         }
+        for (column, sources) in self.schema.columns.iter().zip(reading.sources) {
+            if self.contact_columns.contains(column.info.name.as_str())
+                && let Some(&source) = sources.iter().find(|source| !record.get(**source).is_empty())
+                && record.why_unreadable(source).is_none()
+                && !reading.dialect.numbers.is_null(record.trimmed(source))
+            {
+                self.read_contact(&mut row, column, &record.text(source));
+            }
+        }
         let unit_fields = reading.unit_fields(record);
         if !unit_fields.is_empty() {
             let is_json =
@@ -227,6 +251,52 @@ impl<'a> Collector<'a> {
         row
     }
 
+    /// Returns the units of the instruments that may read this column of a row.
+    fn units_of_readers(&self, row: &Row<'a>, column: &str) -> BTreeSet<&'a str> {
+        let label = |name: &str| {
+            // Only a text is a label. A column of another type rules no instrument out.
+            let is_text =
+                |column: &Declared| column.info.name == name && column.info.kind == ColumnType::Text;
+            match row.labels.get(name) {
+                Some(label) => Some(label.as_str()),
+                None if self.schema.columns.iter().any(is_text) => Some(""),
+                None => None,
+            }
+        };
+        let readers =
+            self.expected_units.iter().filter(|one| one.column == column && one.conditions.may_hold(label));
+        readers.map(|one| one.unit.as_str()).collect()
+    }
+
+    /// Stores the number of a contact's word. Any other text is lost, even a number. The column may also hold the numbers
+    /// of other devices, which stay as they are.
+    fn read_contact(&self, row: &mut Row<'a>, column: &'a Declared, word: &str) {
+        let name = &column.info.name;
+        let units = self.units_of_readers(row, name);
+        let words = units.iter().find_map(|unit| ContactWords::of_unit(unit));
+        // The word of a contact that nobody watches is no mistake of its sender.
+        if words.is_some() || units.is_empty() {
+            row.unreadable.retain(|(other, _)| !std::ptr::eq(*other, column));
+        }
+        let Some(words) = words else { return };
+        let message = match words.number(word) {
+            Some(number) if units.len() == 1 => {
+                row.members.insert(name.clone(), number.into());
+                return;
+            }
+            Some(_) => format!("several instruments read the contact {} with different units", shown(name)),
+            None => format!(
+                "the contact {} says {}, which is neither {} nor {}",
+                shown(name),
+                shown(word),
+                shown(words.zero),
+                shown(words.one)
+            ),
+        };
+        row.members.remove(name);
+        row.unreadable.push((column, RowFault::Refused { message }));
+    }
+
     /// Converts a value whose unit another field of its row states. The value is lost if that is not possible.
     fn apply_stated_unit(
         &self,
@@ -237,12 +307,10 @@ impl<'a> Collector<'a> {
     ) {
         let name = &column.info.name;
         let Some(value) = row.members.get(name).and_then(Json::as_f64) else { return };
-        let label = |column: &str| row.labels.get(column).map(String::as_str);
-        let readers =
-            self.expected_units.iter().filter(|one| one.column == *name && one.conditions.may_hold(label));
+
         let expected: BTreeSet<&str> = match &column.info.unit {
             Some(declared) => BTreeSet::from([declared.as_str()]),
-            None => readers.map(|one| one.unit.as_str()).collect(),
+            None => self.units_of_readers(row, name),
         };
         let mut conversions = expected.iter().map(|unit| conversion(name, unit, fields, is_only_value));
         let Some(mut first) = conversions.next() else { return };

@@ -1,47 +1,79 @@
 //! Tells from a message's labels whether an instrument may select it, before the instrument has run.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::spec::Parameters;
 use serde_json::Value as Json;
 
 /// The conditions of an instrument's `where` that can be checked without running it. Maps each column to the
-/// [`comparable`] spelling of the wanted label.
+/// wanted label.
 #[derive(Debug, Clone, Default)]
-pub struct Conditions(pub BTreeMap<String, String>);
+pub struct Conditions(pub BTreeMap<String, WantedLabel>);
+
+/// The label that one condition asks for.
+#[derive(Debug, Clone)]
+pub struct WantedLabel {
+    /// The label as the manifest has it.
+    pub text: String,
+    /// How a row's label is compared with it.
+    pub comparison: Comparison,
+}
+
+impl WantedLabel {
+    /// Whether a row with this label meets the condition.
+    pub fn accepts(&self, label: &str) -> bool {
+        self.comparison.key(label) == self.comparison.key(&self.text)
+    }
+}
+
+/// How two labels are compared.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Comparison {
+    /// By their spelling, so `1.1` is not `1.10`.
+    AsText,
+    /// By their value, so `7`, `07` and `7.0` are equal.
+    AsNumber,
+}
+
+impl Comparison {
+    /// Returns one spelling for all labels that count as equal.
+    pub fn key(self, label: &str) -> Cow<'_, str> {
+        let label = label.trim();
+        if self == Self::AsNumber
+            && let Ok(number) = label.parse::<f64>()
+        {
+            // Adding zero turns −0 into 0.
+            return format!("{:e}", number + 0.0).into();
+        }
+        label.into()
+    }
+}
 
 impl Conditions {
     /// Reads the parameter `where`.
     pub fn of(parameters: &Parameters) -> Self {
         let mut conditions = BTreeMap::new();
         for (column, wanted) in parameters.get("where").and_then(Json::as_object).into_iter().flatten() {
-            // The value of a secret is not known here.
-            if wanted.is_number() || wanted.as_str().is_some_and(|text| !text.contains("${")) {
-                conditions.insert(column.clone(), comparable_value(wanted));
-            }
+            let wanted = match wanted {
+                Json::Number(number) => {
+                    WantedLabel { text: number.to_string(), comparison: Comparison::AsNumber }
+                }
+                // The value of a secret is not known here.
+                Json::String(text) if !text.contains("${") => {
+                    WantedLabel { text: text.clone(), comparison: Comparison::AsText }
+                }
+                _ => continue,
+            };
+            conditions.insert(column.clone(), wanted);
         }
         Self(conditions)
     }
 
     /// Returns whether no label of a row contradicts a condition. `label` returns the row's text in a column.
     pub fn may_hold<'a>(&self, label: impl Fn(&str) -> Option<&'a str>) -> bool {
-        self.0.iter().all(|(column, wanted)| label(column).is_none_or(|text| comparable(text) == *wanted))
+        self.0.iter().all(|(column, wanted)| label(column).is_none_or(|text| wanted.accepts(text)))
     }
-}
-
-/// Like [`comparable`], for a label that may be a number in JSON.
-pub fn comparable_value(value: &Json) -> String {
-    match value {
-        Json::String(text) => comparable(text),
-        other => comparable(&other.to_string()),
-    }
-}
-
-/// Returns one spelling for all texts that `where` takes as equal, such as `7`, `07` and `7.0`.
-pub fn comparable(text: &str) -> String {
-    let text = text.trim();
-    // Adding zero turns −0 into 0.
-    text.parse::<f64>().map_or_else(|_| text.to_owned(), |number| format!("{:e}", number + 0.0))
 }
 
 #[cfg(test)]

@@ -150,10 +150,9 @@ impl Decoder {
         self.schema.time.is_some()
     }
 
-    /// Returns whether a column has exactly this name, and holds texts or integers.
-    pub fn is_label(&self, name: &str) -> bool {
-        let mut columns = self.schema.columns.iter().map(|column| &column.info);
-        columns.any(|info| info.name == name && matches!(info.kind, ColumnType::Text | ColumnType::Integer))
+    /// Returns the type of the column that has exactly this name.
+    pub fn column_type(&self, name: &str) -> Option<ColumnType> {
+        self.schema.columns.iter().find(|column| column.info.name == name).map(|column| column.info.kind)
     }
 
     /// Returns whether the source declares binary messages: its column `value` holds bytes, and it names no
@@ -373,7 +372,7 @@ pub fn preview(body: &[u8]) -> Vec<Vec<(String, String)>> {
     let value = Parameters::from_iter([("types".to_owned(), serde_json::json!({ VALUE: "number" }))]);
     let (Ok(decoder), Ok(body)) = (Decoder::new(&value), unpacked(body)) else { return Vec::new() };
     let named =
-        |notation| (Syntax::Named { notation, skip_rows: 0, members: Members::new(None, None) }, Vec::new());
+        |notation| (Syntax::Named { notation, skip_rows: 0, members: Members::for_preview() }, Vec::new());
     let body = without_final_zero(&body);
     let mut content = Content::of(body);
     let (syntax, header) = match decoder.format(body, None) {
