@@ -1,7 +1,7 @@
 //! The values that the server [saves](inquisitor_journal::saved) for tenants. Their JSON encoding is part of
 //! the data format.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_journal::sign_off::SignedReport;
@@ -51,6 +51,12 @@ pub struct Sample {
     /// If the sample is one value of a device's own list, the entry of the plugin's parameter `values` that reads it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub entry: Option<serde_json::Map<String, serde_json::Value>>,
+    /// If the sample is one entry of a message's list, where it stood, such as `probes.1`. Its cells have `*` there.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub position: String,
+    /// Cells that tell probes apart, although their names do not say so.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub further_ids: BTreeSet<String>,
 }
 
 impl Savable for SensorDraft {

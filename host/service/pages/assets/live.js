@@ -10,6 +10,7 @@
   // A page is fetched at least this often, because a connection may die without a sign.
   const LONGEST_SILENCE = 30000;
   const TIMEOUT = 15000;
+  const TYPING_PAUSE = 300;
 
   const main = document.querySelector("main");
   const offline = document.getElementById("offline");
@@ -105,12 +106,17 @@
     return true;
   }
 
-  /** A preset fills the fields for the limits, in the sensor's unit. Typing a limit deselects the preset. */
+  /** The time for a door that a preset has filled in, until the user types one. */
+  let suggestedDoor = document.getElementById("preset")?.selectedOptions[0].dataset.door ?? "";
+
+  /** A preset fills the limits, in the sensor's unit, and the time for a door. Typing a limit takes the preset back. */
   function fillLimits({ target }) {
     const fields = target.form?.elements;
     if (!fields?.preset) return;
     if (target === fields.min || target === fields.max) fields.preset.value = "";
+    if (target === fields.door) suggestedDoor = null;
     const limits = fields.preset.selectedOptions[0].dataset;
+    if (fields.door.value === suggestedDoor) fields.door.value = suggestedDoor = limits.door ?? "";
     if (!limits.min || (target !== fields.preset && target !== fields.unit)) return;
     const fromCelsius = { C: (degrees) => degrees, F: (degrees) => degrees * 1.8 + 32, K: (degrees) => degrees + 273.15 };
     const convert = fromCelsius[/^°?([CFK])$/i.exec(fields.unit?.value.trim() ?? "")?.[1].toUpperCase()];
@@ -118,8 +124,29 @@
     for (const name of ["min", "max"]) fields[name].value = convert ? Math.round(convert(Number(limits[name])) * 100) / 100 : "";
   }
 
+  let ruleRequest;
+
+  /** Asks the host what would raise an alarm with the present answers. The fields are those in `rule.rs`. */
+  async function updateRule({ target }) {
+    const rule = target.form?.querySelector("#rule");
+    const names = ["unit", "preset", "min", "max", "door", "reach", "silence", "bad", "good"];
+    if (!rule || !names.includes(target.name)) return;
+    ruleRequest?.abort();
+    const { signal } = (ruleRequest = new AbortController());
+    await sleep(TYPING_PAUSE);
+    const address = new URL(location.href);
+    for (const [name, value] of new FormData(target.form)) if (names.includes(name)) address.searchParams.set(`if.${name}`, value);
+    try {
+      const page = new DOMParser().parseFromString(await (await fetch(address, { signal })).text(), "text/html");
+      rule.textContent = page.getElementById("rule").textContent;
+    } catch {
+      if (!signal.aborted) rule.textContent = "The host does not answer.";
+    }
+  }
+
   async function run() {
     document.addEventListener("input", fillLimits);
+    document.addEventListener("input", updateRule);
     if (noteZone() && main.querySelector(".foot[data-zone]")) await refresh();
     // A browser has only six connections to a host, so a hidden page gives its stream up.
     document.addEventListener("visibilitychange", () => document.hidden && stream.abort?.abort());

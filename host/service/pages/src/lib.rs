@@ -79,6 +79,8 @@ pub fn routes(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/sensors/{id}/check", on(FORM, reviews::daily_check::page))
         .route("/sensors/{id}", get(sensors::one::page))
         .route("/sensors/{id}/edit", on(FORM, sensors::change::edit))
+        .route("/sensors/{id}/split", on(FORM, sensors::split::page))
+        .route("/sensors/{id}/unwatched", post(sensors::unwatched::add))
         .route("/sensors/{id}/pause", on(FORM, sensors::change::pause))
         .route("/sensors/{id}/retire", on(FORM, sensors::change::retire))
         .route("/sensors/{id}/manifest", on(FORM, sensors::manifest::page))

@@ -116,7 +116,7 @@ impl Contact<'_> {
                     found = Box::pin(self.list(draft.instrument.clone(), narrowed)).await?;
                 }
                 (None, Sampling::Fetch) => {
-                    found.push(self.fetch(&draft.instrument).await?);
+                    found = samples::of_row(self.fetch(&draft.instrument).await?.cells);
                 }
                 (None, Sampling::Observe) => {
                     found.push(Box::pin(self.observe(draft.instrument.clone())).await?);
@@ -124,6 +124,16 @@ impl Contact<'_> {
             }
             samples::keep(&self.app.conductor, self.tenant, &draft.channel, found).await?;
             self.commit(&draft, Command::save(self.tenant, &name, &draft)).await.map(|()| name)
+        })
+    }
+
+    /// Saves a sensor draft whose samples have arrived already. Returns the name of the draft.
+    pub fn begin_with(&self, mut draft: SensorDraft, found: Vec<Sample>) -> BoxFuture<'_, Result<String>> {
+        Box::pin(async move {
+            draft.channel = uuid::Uuid::new_v4().simple().to_string();
+            self.commit(&draft, Command::save(self.tenant, &draft.channel, &draft)).await?;
+            samples::keep(&self.app.conductor, self.tenant, &draft.channel, found).await?;
+            Ok(draft.channel)
         })
     }
 
@@ -304,7 +314,7 @@ fn sample_of(offer: Offer) -> Sample {
         None => cut(&offer.note.unwrap_or_default(), MAX_OFFER_TEXT),
     };
     let measured = offer.unit.map(|unit| (name.clone(), (unit, false))).into_iter().collect();
-    Sample { topic: None, cells: vec![(name, text)], measured, entry: Some(offer.entry) }
+    Sample { cells: vec![(name, text)], measured, entry: Some(offer.entry), ..Sample::default() }
 }
 
 /// Returns the `host:port` of each server that a form has granted to its instrument.

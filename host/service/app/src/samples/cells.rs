@@ -7,38 +7,24 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
+use super::contacts::is_state;
+use super::names::{self, leaf};
 use crate::saved::Sample;
-
-/// The usual names of a field that identifies a device, in order of preference.
-const DEVICE_NAMES: [&str; 14] = [
-    "sensorid",
-    "sensorname",
-    "sensor",
-    "deviceid",
-    "deveui",
-    "devicename",
-    "device",
-    "mac",
-    "serial",
-    "serialnumber",
-    "sn",
-    "src",
-    "name",
-    "id",
-];
 
 /// The usual names of a field that holds the name which people have given to a device.
 const LABELS: [&str; 4] = ["sensorname", "devicename", "friendlyname", "name"];
 
-type Cell = (String, String);
+/// The name and the text of a cell.
+pub(super) type Cell = (String, String);
 
-/// The letters and digits of the last part of a path, in lower case.
-pub fn leaf(path: &str) -> String {
-    path.rsplit(['.', '/'])
-        .next()
-        .unwrap_or(path)
-        .replace(|one: char| !one.is_ascii_alphanumeric(), "")
-        .to_ascii_lowercase()
+pub(super) fn is_number(text: &str) -> bool {
+    text.replace(',', ".").parse().is_ok_and(f64::is_finite)
+}
+
+/// Whether the text or the name of a cell suggests a time.
+pub(super) fn may_be_time(cell: &Cell) -> bool {
+    let name = leaf(&cell.0);
+    name.contains("time") || name.contains("date") || name == "ts" || time_in(cell, &TimeZone::UTC).is_some()
 }
 
 /// Returns a sort key for `path`. The more leading segments `path` shares with the path `value`, the earlier
@@ -70,14 +56,23 @@ impl Sample {
 
     /// Whether the cell with this name holds a number, with a decimal point or comma.
     pub fn is_number(&self, name: &str) -> bool {
-        self.text(name).is_some_and(|text| text.replace(',', ".").parse().is_ok_and(f64::is_finite))
+        self.text(name).is_some_and(is_number)
     }
 
-    /// Returns the cell that identifies the device to which the cell named `value` belongs.
-    pub fn device(&self, value: &str) -> Option<&Cell> {
-        let rank = |name: &str| DEVICE_NAMES.iter().position(|known| *known == leaf(name));
-        let named = self.cells.iter().filter(|(name, _)| name != value && rank(name).is_some());
-        named.min_by_key(|(name, _)| (rank(name), distance(name, value)))
+    /// Returns the names of the cells that a sensor can watch: numbers, and the states of contacts. An entry of a list has
+    /// only its own values.
+    pub fn values(&self) -> impl Iterator<Item = &str> {
+        self.cells.iter().filter(|cell| self.holds_value(cell)).map(|(name, _)| name.as_str())
+    }
+
+    /// Whether the cell with this name is one of the [values](Self::values).
+    pub fn is_value(&self, name: &str) -> bool {
+        self.cells.iter().any(|cell| cell.0 == name && self.holds_value(cell))
+    }
+
+    pub(super) fn holds_value(&self, (name, text): &Cell) -> bool {
+        let is_own = self.position.is_empty() || names::is_in_entry(name, &self.position);
+        is_own && (is_number(text) || (is_state(text) && self.entry.is_none()))
     }
 
     /// Returns the name that people have given to the device, if the message has one beside its id.
@@ -170,8 +165,9 @@ mod tests {
                 cells: inquisitor_substrate::message::preview(message.as_bytes()).remove(0),
                 ..Sample::default()
             };
+            let ids = sample.ids(value);
             let [device, time] =
-                [sample.device(value), sample.time(value, Timestamp::from_nanos(arrived), &TimeZone::UTC)]
+                [ids.0.first(), sample.time(value, Timestamp::from_nanos(arrived), &TimeZone::UTC)]
                     .map(|cell| cell.map_or("", |cell| &cell.0));
             assert_eq!([device, time, sample.unit(value)], expected);
         }

@@ -1,7 +1,13 @@
-//! Keeps the first message of each device while a user adds a sensor. The messages are saved in the
+//! Keeps the first message of each probe while a user adds a sensor. The messages are saved in the
 //! replicated state, so that every member can show them.
 
 mod cells;
+mod contacts;
+mod names;
+mod probes;
+mod recent;
+mod rows;
+mod selector;
 mod unread;
 
 use std::collections::{BTreeMap, HashSet};
@@ -14,11 +20,15 @@ use inquisitor_conductor::Conductor;
 use inquisitor_journal::saved::{MAX_SAVED_BYTES, Saved, SavedKind};
 use inquisitor_journal::{Command, Journal as _};
 use inquisitor_manifest::digest;
-use inquisitor_substrate::message::preview;
 use inquisitor_values::{TenantName, Timestamp, WatchId};
 use serde_json::json;
 
-pub use self::cells::leaf;
+pub use self::names::leaf;
+pub use self::probes::{ProbeIds, ids_among};
+pub use self::recent::{MixedProbe, Unwatched, mixed, unwatched};
+use self::rows::MAX_CELL;
+pub(crate) use self::rows::of_row;
+pub use self::selector::Selector;
 pub use self::unread::{StoredReadings, Unread, unread};
 use crate::saved::{Sample, SensorDraft};
 use crate::state::{App, off_thread};
@@ -27,9 +37,6 @@ use crate::state::{App, off_thread};
 /// a sensor listens to. `MAX_OF_TENANT` is the maximum for one tenant.
 pub const MAX_SAMPLES: usize = 250;
 const MAX_OF_TENANT: usize = 750;
-/// The maximum length in bytes of a cell's name or text. A longer cell is dropped, because it can be neither
-/// a value nor the name of a device.
-const MAX_CELL: usize = 200;
 
 /// Returns the name of the channel for the rows that are pushed to a manifest. The latest sensor draft that
 /// waits for these rows is saved under the same name.
@@ -83,17 +90,12 @@ pub(crate) async fn keep_rows(
     topic: Option<String>,
     body: Bytes,
 ) -> Result<()> {
-    let rows = off_thread(move || preview(&body)).await?.into_iter();
-    keep(
-        conductor,
-        tenant,
-        channel,
-        rows.map(|cells| Sample { topic: topic.clone(), cells, ..Sample::default() }).collect(),
-    )
-    .await
+    let rows = off_thread(move || probes::distinct([rows::of_message(&body)])).await?.into_iter();
+    keep(conductor, tenant, channel, rows.map(|sample| Sample { topic: topic.clone(), ..sample }).collect())
+        .await
 }
 
-/// Saves the samples that come from a new device, or whose numeric fields differ from those of the samples
+/// Saves the samples that come from a new probe, or whose values differ from those of the samples
 /// that are already saved.
 pub(crate) async fn keep(
     conductor: &Conductor,
@@ -110,13 +112,7 @@ pub(crate) async fn keep(
             bytes += json!(cell).to_string().len();
             bytes < MAX_SAVED_BYTES / 2
         });
-        let numbers =
-            Vec::from_iter(sample.cells.iter().map(|(name, _)| name).filter(|name| sample.is_number(name)));
-        let kind = match &sample.entry {
-            Some(entry) => json!(entry),
-            None => json!([sample.topic, sample.device(""), numbers]),
-        };
-        let name = format!("{channel}{}", &digest(kind.to_string().as_bytes())[..16]);
+        let name = format!("{channel}{}", &digest(sample.kind().as_bytes())[..16]);
         if new.len() < MAX_SAMPLES
             && looked_up.insert(name.clone())
             && conductor.saved::<Sample>(tenant, &name)?.is_none()

@@ -5,11 +5,12 @@ use inquisitor_conductor::Summary;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_sources::RecentMessage;
 use inquisitor_substrate::message::conditions::Conditions;
-use inquisitor_substrate::message::{RECEIVED, TIMES, preview};
+use inquisitor_substrate::message::{RECEIVED, TIMES};
 use inquisitor_values::Timestamp;
 use jiff::tz::TimeZone;
 
-use super::leaf;
+use super::names::leaf;
+use super::rows;
 use crate::queries::plan::from_plan;
 use crate::saved::Sample;
 use crate::state::{App, off_thread};
@@ -52,7 +53,7 @@ impl Sample {
             }
             let entry = format!("{list}.{position}.");
             // Entries that name a device belong to different sensors.
-            if self.device(name).is_some_and(|(device, _)| device.starts_with(&entry)) {
+            if self.ids(name).0.iter().any(|(device, _)| device.starts_with(&entry)) {
                 return None;
             }
             let mut times = self.times(true).filter(|(time, _)| time != name);
@@ -93,8 +94,7 @@ impl Reader {
         let value = self.text("value")?;
         let conditions = Conditions::of(&self.parameters);
         let (sample, received) = messages.iter().find_map(|message| {
-            let mut samples =
-                preview(&message.body).into_iter().map(|cells| Sample { cells, ..Sample::default() });
+            let mut samples = rows::of_message(&message.body).into_iter();
             let sample = samples
                 .find(|sample| sample.is_number(value) && conditions.may_hold(|name| sample.text(name)))?;
             Some((sample, message.received))

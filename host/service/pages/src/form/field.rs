@@ -22,10 +22,22 @@ pub(crate) enum Kind {
     Checkbox,
     /// A field that offers a fixed list of values. Each pair is a value and its label.
     Choice(Vec<(String, String)>),
-    /// A choice of usual limits, each with a name, a minimum and a maximum in °C.
-    Presets(Vec<(&'static str, f64, f64)>),
+    /// A choice of usual limits.
+    Presets(Vec<Preset>),
     /// A file to upload.
     File,
+}
+
+/// The usual limits of one kind of storage, in °C.
+#[derive(Clone, Copy)]
+pub(crate) struct Preset {
+    pub(crate) name: &'static str,
+    pub(crate) min: f64,
+    pub(crate) max: f64,
+    /// The suggested time for an open door. It is empty if none is suggested.
+    pub(crate) door: &'static str,
+    /// How far an open door may take the temperature.
+    pub(crate) reach: Option<f64>,
 }
 
 impl Field {

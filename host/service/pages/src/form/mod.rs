@@ -4,6 +4,6 @@ mod field;
 mod page;
 mod values;
 
-pub(super) use self::field::{Field, Group, Kind};
+pub(super) use self::field::{Field, Group, Kind, Preset};
 pub(super) use self::page::FormPage;
 pub(super) use self::values::{Form, own_path};

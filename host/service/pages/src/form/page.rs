@@ -16,9 +16,11 @@ use crate::frame::{Frame, render};
 pub(crate) struct FormPage {
     pub(crate) title: String,
     pub(crate) intro: String,
-    /// A warning above the fields: its text, followed by the label and the URL of a helpful link.
-    pub(crate) warning: Option<(&'static str, &'static str, String)>,
+    /// The warnings above the fields. Each has its text, followed by the label and the URL of a helpful link.
+    pub(crate) warnings: Vec<(&'static str, &'static str, String)>,
     pub(crate) groups: Vec<Group>,
+    /// The sentence above the button that says what will raise an alarm.
+    pub(crate) rule: Option<String>,
     pub(crate) button: &'static str,
     /// The URL that "Cancel" links to.
     pub(crate) back: String,
@@ -57,7 +59,7 @@ impl FormPage {
     ) -> Result<Response> {
         let mut shown = Shown { frame, page: &self, form, mistakes: Vec::new() };
         let mut status = StatusCode::OK;
-        if form.is_sent {
+        if form.is_sent && form.filled("preview").is_none() {
             match Box::pin(change).await {
                 Ok(next) => return Ok(Redirect::to(&next).into_response()),
                 Err(error) => {

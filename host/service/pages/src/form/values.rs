@@ -11,8 +11,10 @@ use futures::stream;
 use http::{HeaderMap, header};
 use inquisitor_access::gate::Principal;
 use inquisitor_app::App;
+use inquisitor_model::format::date;
 use inquisitor_server::api::extract;
 use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_substrate::file::list::DateReader;
 use inquisitor_values::TimeSpan;
 use jiff::civil::Date;
 use multer::Multipart;
@@ -164,16 +166,20 @@ impl Form {
         self.filled(name).map(read).transpose()
     }
 
-    /// Returns a field's date as a manifest has it. A date with dots has its day first, and one with slashes is
-    /// refused, because its order is not known.
+    /// Returns a field's date as a manifest has it. A date that may mean several days is refused.
     pub(crate) fn date(&self, name: &str) -> Result<Option<String>> {
         let Some(text) = self.filled(name) else { return Ok(None) };
         if text.contains(':') || text.parse::<Date>().is_ok() {
             return Ok(Some(text.to_owned()));
         }
-        match Date::strptime("%d.%m.%Y", text) {
-            Ok(date) if date.year() >= 1000 => Ok(Some(date.to_string())),
-            _ => Err(HttpError::bad_request(format!("`{name}` must be a date such as 2030-06-30"))),
+        match DateReader::of([]).meanings(text)[..] {
+            [day] => Ok(Some(date(day))),
+            [one, other, ..] => Err(HttpError::bad_request(format!(
+                "`{name}` is {text}, which may be {} or {}; write it in that way",
+                date(one),
+                date(other)
+            ))),
+            [] => Err(HttpError::bad_request(format!("`{name}` must be a date such as 2030-06-30"))),
         }
     }
 

@@ -1,6 +1,7 @@
 //! The three steps that add or replace a sensor: connect to it, pick its value, and set its limits.
 
 use std::borrow::Borrow;
+use std::collections::HashSet;
 
 use askama::Template;
 use axum::response::Response;
@@ -11,10 +12,11 @@ use inquisitor_api_types::plugins::Plugin;
 use inquisitor_app::App;
 use inquisitor_app::admission::sampling::{Contact, NewSecrets};
 use inquisitor_app::queries::{plugins, tenants, watches};
-use inquisitor_app::samples::{self, SampledDraft};
+use inquisitor_app::samples::{self, ProbeIds, SampledDraft};
 use inquisitor_app::saved::{Sample, SensorDraft};
 use inquisitor_journal::saved::Saved;
 use inquisitor_manifest::digest;
+use inquisitor_model::contact::ContactWords;
 use inquisitor_model::format::{unit, with_unit};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Path;
@@ -24,13 +26,13 @@ use inquisitor_values::{TenantName, Timestamp, WatchId};
 
 use super::connection::{WAYS, Way};
 use super::json::{set, text};
-use super::limits;
 use super::rebase::rebase;
 use super::told::Told;
 use super::value::Picked;
+use super::{contact, limits, rule};
 use crate::form::{Field, Form, FormPage, Group};
 use crate::frame::{Frame, link, render};
-use crate::setup::{self, Document, Sensor, Watch};
+use crate::setup::{self, Document, Readers, Sensor, Watch};
 
 /// The built-in plugins that read a device and have no dedicated connection form.
 const DEVICE_PLUGINS: [&str; 2] = ["scpi", "line"];
@@ -56,8 +58,7 @@ struct Pick {
     samples: Vec<Saved<Sample>>,
     /// The secret of the key that was just created for a gateway.
     key: Option<String>,
-    /// The sensors that the watch already has on this connection.
-    sensors: Vec<Sensor>,
+    readers: Readers,
 }
 
 impl Pick {
@@ -73,23 +74,30 @@ impl Pick {
         offers
     }
 
-    fn reader(&self, sample: &Sample, cell: &str) -> Option<String> {
-        self.sensors.iter().find(|one| one.reads(sample, cell)).map(|one| one.name().to_owned())
+    /// Returns the name of a sample's probe, or nothing if the sample has several.
+    fn probe_name(sample: &Sample) -> String {
+        let all = sample.all_ids();
+        let own = all.last().filter(|last| all.iter().all(|ids| last.0.starts_with(&ids.0)));
+        own.map(ProbeIds::name).unwrap_or_default()
     }
 
-    /// Returns each value that the messages have, with a sample that has it, and the number of devices that send it and
+    /// Returns each value that the messages have, with a sample that has it, and the number of probes that send it and
     /// are not watched yet.
     fn values(&self) -> Vec<(&str, &str, usize)> {
         let mut values: Vec<(&str, &str, usize)> = Vec::new();
         if self.draft.value.instrument["type"] != "table" || self.draft.value.replaces.is_some() {
             return values;
         }
+        let mut watched = HashSet::new();
         for Saved { name, value: sample, .. } in &self.samples {
-            for (cell, _) in sample.cells.iter().filter(|(cell, _)| sample.is_number(cell)) {
-                let new = usize::from(self.reader(sample, cell).is_none());
-                match values.iter_mut().find(|(known, ..)| known == cell) {
-                    Some((.., count)) => *count += new,
-                    None => values.push((cell, name, new)),
+            watched.extend(self.readers.of(sample).into_keys().map(|cell| (name.as_str(), cell)));
+        }
+        for Saved { name, value: sample, .. } in &self.samples {
+            for cell in sample.values() {
+                if values.iter().all(|(known, ..)| *known != cell) {
+                    let mut probes = Picked::probes(&self.samples, cell);
+                    probes.retain(|one| !watched.contains(&(one.sample.name.as_str(), cell)));
+                    values.push((cell, name, probes.len()));
                 }
             }
         }
@@ -244,11 +252,8 @@ pub(crate) async fn pick(
         key = Some(keys::create(&app.gate, &principal, new).await?.secret);
     }
     let (_, document) = watch(&app, &principal, &frame, &draft.tenant, &draft.value.watch).await?;
-    let sensors = document
-        .sensors()
-        .filter(|one| one.instrument["source"]["url"] == draft.value.instrument["source"]["url"])
-        .collect();
-    render(&Pick { sensors, frame, title: title(draft.value.replaces.as_deref()), draft, samples, key })
+    let readers = Readers::beside(&draft.value.instrument, &document);
+    render(&Pick { readers, frame, title: title(draft.value.replaces.as_deref()), draft, samples, key })
 }
 
 pub(crate) async fn finish(
@@ -259,11 +264,8 @@ pub(crate) async fn finish(
 ) -> Result<Response> {
     let SampledDraft { draft: Saved { tenant, value: draft, .. }, samples } =
         draft(&app, &principal, &name).await?;
-    let sample = samples
-        .into_iter()
-        .find(|one| one.name == form.get("sample") && one.value.is_number(form.raw("cell")))
-        .ok_or_else(expired)?;
-    let picked = Picked { sample, cell: form.raw("cell").to_owned() };
+    let picked = Picked::named(&samples, &form).ok_or_else(expired)?;
+    let is_contact = picked.contact(&form).is_some();
     let (watch, mut document) = watch(&app, &principal, &frame, &tenant, &draft.watch).await?;
     let told = Told::of(&app, &principal, &tenant).await?;
     if let Some(watch) = &watch {
@@ -288,17 +290,32 @@ pub(crate) async fn finish(
         document.time_zone()
     );
     if let Some(old) = &old {
-        limits::suggest(&Sensor { requirement: old.clone(), ..Sensor::default() }, &mut form);
-        intro = format!("{intro} The limits stay in {}.", unit(&text(&old["unit"])));
+        let old = Sensor { requirement: old.clone(), ..Sensor::default() };
+        limits::suggest(&old, &mut form);
+        match picked.contact(&form) {
+            // The new contact may send other words.
+            Some(words) => contact::suggest(words, &mut form),
+            None => intro = format!("{intro} The limits stay in {}.", unit(&text(&old.requirement["unit"]))),
+        }
     } else {
-        suggest_times(&picked, &document, &mut form);
+        suggest_silence(is_contact, &document, &mut form);
     }
-    let groups =
-        [Group::open("Sensor", fields)].into_iter().chain(limits::groups(&sensor, old.is_none())).collect();
+    let mut groups = vec![Group::open("Sensor", fields)];
+    groups.extend(limits::groups(&sensor, is_contact, old.is_none() && picked.fits_presets()));
+    let make = |form: &Form| {
+        let mut sensor = sensor.clone();
+        picked.with_chosen_ids(&picked, form).apply(&mut sensor, form)?;
+        if let Some(old) = &old {
+            take_over(&mut sensor, old.clone())?;
+        }
+        limits::apply(&mut sensor, form).map(|()| sensor)
+    };
     let mut page = FormPage {
         title: title(draft.replaces.as_deref()),
         intro,
         groups,
+        warnings: Vec::from_iter(offer_contact(&picked, &sensor, &frame, &form)),
+        rule: rule::of_form(&form, make),
         button: "Start watching",
         back: format!("/sensors/new/{name}"),
         ..FormPage::default()
@@ -311,13 +328,11 @@ pub(crate) async fn finish(
         let principal = form.with_reason(&principal)?;
         told.apply(&mut document, &form)?;
         let id = draft.replaces.clone().map_or_else(|| keys::checked_name(form.get("name")), Ok)?;
-        picked.apply(&mut sensor, &form)?;
-        match old {
-            Some(old) => take_over(&mut sensor, old)?,
-            None => check_name(&document, &id)?,
+        if old.is_none() {
+            check_name(&document, &id)?;
         }
+        let sensor = make(&form)?;
         check_value(document.sensors().filter(|other| other.instrument["id"] != id), &sensor)?;
-        limits::apply(&mut sensor, &form)?;
         document.put(&id, sensor);
         let inquiry = setup::save(&app, &principal, &tenant, &document, watch.as_ref()).await?;
         Ok(link(
@@ -328,14 +343,34 @@ pub(crate) async fn finish(
     page.answer(&frame, &form, save).await
 }
 
-/// Pre-fills the times of a new sensor.
-pub(super) fn suggest_times(picked: &Picked, document: &Document, form: &mut Form) {
-    form.suggest("door", if picked.sample.value.unit(&picked.cell).starts_with('°') { "15 min" } else { "" });
+/// Returns the link to the form for a contact, if the value is a number that may stand for a state.
+pub(super) fn offer_contact(
+    picked: &Picked,
+    sensor: &Sensor,
+    frame: &Frame,
+    form: &Form,
+) -> Option<(&'static str, &'static str, String)> {
+    let sample = &picked.sample.value;
+    let reads_contacts = sensor.instrument["type"] == "table" || sensor.instrument["type"] == "json";
+    let may_be_state = sample.contact(&picked.cell).is_some() && sample.unit(&picked.cell).is_empty();
+    if reads_contacts && may_be_state && picked.contact(form).is_none() {
+        return Some((
+            "Is this value always 0 or 1?",
+            "Watch it as a contact",
+            format!("{}&contact=on", frame.path),
+        ));
+    }
+    None
+}
+
+/// Pre-fills the longest silence of a new sensor.
+pub(super) fn suggest_silence(is_contact: bool, document: &Document, form: &mut Form) {
     // Suggest the last sensor's `max_gap`, because the sensors of a watch tend to be of the same make. Do
     // not suggest that sensor's limits, because limits differ between sensors and a person must choose
     // them.
-    let last = document.sensors().last().map(|last| text(&last.requirement["max_gap"]));
-    form.suggest("silence", last.unwrap_or_else(|| "30 min".to_owned()));
+    let last = document.sensors().filter(|one| one.contact().is_some() == is_contact).last();
+    let usual = if is_contact { "25 h" } else { "30 min" };
+    form.suggest("silence", last.map_or_else(|| usual.to_owned(), |last| text(&last.requirement["max_gap"])));
 }
 
 pub(super) fn check_name(document: &Document, name: &str) -> Result<()> {
@@ -363,6 +398,11 @@ pub(super) fn check_value<S: Borrow<Sensor>>(
 /// monitored without a break.
 fn take_over(sensor: &mut Sensor, mut old: serde_json::Value) -> Result<()> {
     let [before, after] = [&old, &sensor.requirement].map(|asked| text(&asked["unit"]));
+    if ContactWords::of_unit(&before).is_some() != sensor.contact().is_some() {
+        return Err(HttpError::bad_request(
+            "a contact and a measured value cannot replace each other; add a new sensor",
+        ));
+    }
     if !before.is_empty() && !inquisitor_model::units::is_comparable(&before, &after) {
         return Err(HttpError::bad_request(format!(
             "the limits are in {}, and this value is in {}",

@@ -1,4 +1,4 @@
-//! The form that adds many sensors of one connection: all devices that have sent a value, or the rows of a CSV file.
+//! The form that adds many sensors of one connection: all probes that have sent a value, or the rows of a CSV file.
 //!
 //! Each sensor is made as if somebody had filled in the form for one sensor, so both forms follow the same rules.
 
@@ -8,7 +8,6 @@ use axum::response::Response;
 use inquisitor_access::keys::checked_name;
 use inquisitor_app::queries::search::natural_order;
 use inquisitor_app::samples::SampledDraft;
-use inquisitor_app::saved::Sample;
 use inquisitor_journal::saved::Saved;
 use inquisitor_manifest::spec::MAX_INSTRUMENTS;
 use inquisitor_server::api::auth::Caller;
@@ -19,10 +18,10 @@ use serde_json::Value;
 use super::rebase::rebase;
 use super::told::Told;
 use super::value::Picked;
-use super::{add, limits, sheet};
+use super::{add, limits, rule, sheet};
 use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::{Frame, link};
-use crate::setup::{self, Document, Sensor};
+use crate::setup::{self, Document, Readers, Sensor};
 
 /// One sensor to add.
 struct Wanted {
@@ -32,31 +31,42 @@ struct Wanted {
     form: Form,
 }
 
-fn name_field(sample: &Saved<Sample>) -> String {
-    format!("name.{}", sample.name)
+fn name_field(probe: &Picked) -> String {
+    format!("name.{}", probe.sample.name)
 }
 
-fn device_name(sample: &Sample, cell: &str) -> String {
-    sample.device(cell).map(|(_, name)| name).or(sample.topic.as_ref()).cloned().unwrap_or_default()
+/// Returns the ids of a probe, or else its topic.
+fn probe_name(probe: &Picked) -> String {
+    let ids = probe.ids.name();
+    if ids.is_empty() { probe.sample.value.topic.clone().unwrap_or_default() } else { ids }
 }
 
-/// Suggests a name for each sample: its label, or else the parts of its topic that not all topics have, or else its id.
-fn suggested_names(samples: &[Saved<Sample>], cell: &str) -> Vec<String> {
-    let parts = |sample: &Sample| {
-        Vec::from_iter(sample.topic.iter().flat_map(|topic| topic.split('/')).map(str::to_owned))
-    };
-    let topics = Vec::from_iter(samples.iter().map(|one| parts(&one.value)));
-    let own_parts = |topic: &Vec<String>| {
+/// Suggests a name for each probe. The first that tells all probes apart wins: its label, the parts of its topic that not
+/// all topics have, its ids, or both of these.
+fn suggested_names(probes: &[Picked]) -> Vec<String> {
+    let topics = Vec::from_iter(
+        probes
+            .iter()
+            .map(|one| Vec::from_iter(one.sample.value.topic.iter().flat_map(|topic| topic.split('/')))),
+    );
+    let own_parts = |topic: &Vec<&str>| {
         let mut own = topic.clone();
         own.retain(|part| !topics.iter().all(|other| other.contains(part)));
         own.join(" ")
     };
-    let labels = samples.iter().map(|one| one.value.label(cell).unwrap_or_default().to_owned()).collect();
+    let labels =
+        probes.iter().map(|one| one.sample.value.label(&one.cell).unwrap_or_default().to_owned()).collect();
     let tell_apart = |names: &Vec<String>| {
         names.iter().all(|name| !name.is_empty()) && BTreeSet::from_iter(names).len() == names.len()
     };
-    let found = [labels, topics.iter().map(own_parts).collect()].into_iter().find(tell_apart);
-    found.unwrap_or_else(|| samples.iter().map(|one| device_name(&one.value, cell)).collect())
+    let found = [labels, topics.iter().map(own_parts).collect(), probes.iter().map(probe_name).collect()]
+        .into_iter()
+        .find(tell_apart);
+    let both = topics
+        .iter()
+        .zip(probes)
+        .map(|(topic, one)| format!("{} {}", own_parts(topic), one.ids.name()).trim().to_owned());
+    found.unwrap_or_else(|| both.collect())
 }
 
 pub(crate) async fn page(
@@ -65,63 +75,70 @@ pub(crate) async fn page(
     Path(name): Path<String>,
     mut form: Form,
 ) -> Result<Response> {
-    let SampledDraft { draft: Saved { tenant, value: draft, .. }, mut samples } =
+    let SampledDraft { draft: Saved { tenant, value: draft, .. }, samples } =
         add::draft(&app, &principal, &name).await?;
-    let cell = form.raw("cell").to_owned();
-    samples.retain(|one| one.value.is_number(&cell));
-    let sample = samples.iter().find(|one| one.name == form.get("sample")).cloned();
-    let example = Picked {
-        sample: sample.filter(|_| draft.instrument["type"] == "table").ok_or_else(add::expired)?,
-        cell,
-    };
+    let example = Picked::named(&samples, &form)
+        .filter(|_| draft.instrument["type"] == "table")
+        .ok_or_else(add::expired)?;
+    let is_contact = example.contact(&form).is_some();
     let (watch, mut document) = add::watch(&app, &principal, &frame, &tenant, &draft.watch).await?;
     let told = Told::of(&app, &principal, &tenant).await?;
     if let Some(watch) = &watch {
         rebase(&app, &principal, (watch, &told), None, &mut form).await?;
     }
-    let spellings = Vec::from_iter(samples.iter().map(|one| device_name(&one.value, &example.cell)));
-    let url = &draft.instrument["source"]["url"];
-    let watched = Vec::from_iter(document.sensors().filter(|one| one.instrument["source"]["url"] == *url));
-    samples.retain(|one| !watched.iter().any(|sensor| sensor.reads(&one.value, &example.cell)));
-    let mut named = Vec::from_iter(suggested_names(&samples, &example.cell).into_iter().zip(&samples));
+    let readers = Readers::beside(&draft.instrument, &document);
+    let probes = Picked::probes(&samples, &example.cell);
+    let mut named = Vec::from_iter(suggested_names(&probes).into_iter().zip(&probes));
+    named.retain(|(_, one)| !readers.of(&one.sample.value).contains_key(one.cell.as_str()));
     named.sort_by_cached_key(|(name, _)| natural_order(name));
     let blank = Sensor { instrument: draft.instrument.clone(), ..Sensor::default() };
     let mut names = Vec::new();
-    for (suggested, sample) in named {
-        let device = device_name(&sample.value, &example.cell);
-        let hint = format!("Now {}", add::shown(&sample.value, &example.cell));
-        names.push(Field::new(&name_field(sample), &format!("Name of {device}"), &hint));
-        form.suggest(&name_field(sample), suggested);
+    for (suggested, probe) in &named {
+        let mut hint = format!("Now {}", add::shown(&probe.sample.value, &probe.cell));
+        if sends_like(probe, &example, &form) {
+            form.suggest(&name_field(probe), suggested);
+        } else {
+            hint += ", which is another kind of value";
+        }
+        names.push(Field::new(&name_field(probe), &format!("Name of {}", probe_name(probe)), &hint));
     }
-    add::suggest_times(&example, &document, &mut form);
-    let [limits, alarms, _calibration] = limits::groups(&blank, true);
+    add::suggest_silence(is_contact, &document, &mut form);
     let hint =
         format!("With a row for each sensor, and some of these columns: {}", sheet::COLUMNS.join(", "));
     let mut page = FormPage {
         title: "Add several sensors".to_owned(),
         intro: format!(
-            "Step 3 of 3. Each sensor reads {}. A device with an empty name is left out.",
+            "Step 3 of 3. Each sensor reads {}. A probe with an empty name is left out.",
             example.cell
         ),
         groups: vec![
             Group::open("Devices", names),
             Group::open("Or the devices of a file", [Field::new("file", "CSV file", &hint).of(Kind::File)]),
             Group::open("For all of them", example.fields(&blank, document.time_zone(), &mut form)),
-            limits,
-            alarms,
         ],
+        warnings: Vec::from_iter(add::offer_contact(&example, &blank, &frame, &form)),
+        rule: rule::of_form(&form, |form| sensor_of(&draft.instrument, &example, form)),
         button: "Start watching",
         back: format!("/sensors/new/{name}"),
         ..FormPage::default()
     };
+    page.groups.extend(
+        limits::groups(&blank, is_contact, example.fits_presets())
+            .into_iter()
+            .filter(|group| !group.is_folded),
+    );
     told.add_to(&mut page, &frame, &document, &mut form);
     if watch.is_some() {
         page.ask_reason(&app, &tenant);
     }
     let save = async {
-        let wanted = match form.files.first() {
-            Some((_, file)) => of_file(file, &example, &spellings, &form)?,
-            None => of_samples(samples, &example, &form),
+        let chosen = |probe: &Picked| probe.with_chosen_ids(&example, &form);
+        let wanted = match form.files.first().cloned() {
+            Some((_, file)) => {
+                let rows = app.in_turn(&principal, move || sheet::read(&file)).await??;
+                of_file(&rows, &chosen(&example), &Vec::from_iter(probes.iter().map(chosen)), &form)?
+            }
+            None => of_samples(named.iter().map(|(_, probe)| chosen(probe)).collect(), &form),
         };
         told.apply(&mut document, &form)?;
         let instrument = draft.instrument.clone();
@@ -132,64 +149,41 @@ pub(crate) async fn page(
     page.answer(&frame, &form, save).await
 }
 
-fn of_samples(samples: Vec<Saved<Sample>>, example: &Picked, form: &Form) -> Vec<Wanted> {
+/// Whether both send numbers, or both send the same words.
+fn sends_like(probe: &Picked, example: &Picked, form: &Form) -> bool {
+    probe.contact(form).map(|words| words.one) == example.contact(form).map(|words| words.one)
+}
+
+fn of_samples(probes: Vec<Picked>, form: &Form) -> Vec<Wanted> {
     let mut wanted = Vec::new();
-    for sample in samples {
-        // A device that has begun to send since the form was opened has no field, and is left out too.
-        let Some(name) = form.filled(&name_field(&sample)) else { continue };
+    for picked in probes {
+        // A probe that has begun to send since the form was opened has no field, and is left out too.
+        let Some(name) = form.filled(&name_field(&picked)) else { continue };
         let mut own = form.clone();
         own.set("name", name);
-        wanted.push(Wanted {
-            place: format!("“{name}”"),
-            picked: Picked { sample, ..example.clone() },
-            form: own,
-        });
+        wanted.push(Wanted { place: format!("“{name}”"), picked, form: own });
     }
     wanted
 }
 
-/// `spellings` has the ids of the devices that have sent a message.
-fn of_file(file: &[u8], example: &Picked, spellings: &[String], form: &Form) -> Result<Vec<Wanted>> {
-    let rows = sheet::read(file)?;
+/// `known` has the probes that have sent a message.
+fn of_file(rows: &[sheet::Row], example: &Picked, known: &[Picked], form: &Form) -> Result<Vec<Wanted>> {
     check_count(rows.len())?;
     let mut wanted = Vec::new();
-    for sheet::Row { line, cells } in rows {
-        let place = format!("Line {line}");
-        let mut picked = example.clone();
-        let mut own = form.clone();
-        let mut names_device = false;
-        for (column, text) in cells {
-            let sample = &mut picked.sample.value;
-            names_device |= ["device", "topic"].contains(&column);
-            match column {
-                "device"
-                    if let Some(cell) =
-                        sample.cells.iter_mut().find(|(name, _)| name == form.get("device")) =>
-                {
-                    // Labels print hexadecimal ids in upper case, and many gateways send them in lower case.
-                    let known = spellings.iter().filter(|known| known.eq_ignore_ascii_case(&text));
-                    cell.1 = known.min_by_key(|known| **known != text).unwrap_or(&text).clone();
-                }
-                "topic" if sample.topic.is_some() => sample.topic = Some(text),
-                "device" | "topic" => {
-                    return Err(HttpError::bad_request(format!(
-                        "{place}: these messages are not told apart by a {column}"
-                    )));
-                }
-                "value" => picked.cell = text,
-                "min" | "max" => {
-                    own.set("preset", "");
-                    own.set(column, text);
-                }
-                _ => own.set(column, text),
-            }
-        }
-        if !names_device {
-            return Err(HttpError::bad_request(format!("{place} has neither a device nor a topic")));
-        }
-        wanted.push(Wanted { place, picked, form: own });
+    for row in rows {
+        let place = format!("Line {}", row.line);
+        let picked =
+            row.probe(example, known).map_err(|why| HttpError::bad_request(format!("{place}: {why}")))?;
+        wanted.push(Wanted { place, picked, form: row.answers(form) });
     }
     Ok(wanted)
+}
+
+fn sensor_of(instrument: &Value, picked: &Picked, form: &Form) -> Result<Sensor> {
+    let mut sensor = Sensor { instrument: instrument.clone(), ..Sensor::default() };
+    picked.apply(&mut sensor, form)?;
+    limits::apply(&mut sensor, form)?;
+    Ok(sensor)
 }
 
 fn check_count(sensors: usize) -> Result<()> {
@@ -212,11 +206,9 @@ fn add_all(mut document: Document, instrument: &Value, wanted: Vec<Wanted>) -> R
         let mut add_one = || {
             let name = checked_name(form.get("name"))?;
             add::check_name(&document, &name)?;
-            let mut sensor = Sensor { instrument: instrument.clone(), ..Sensor::default() };
+            let mut sensor = sensor_of(instrument, &picked, &form)?;
             sensor.instrument["id"] = name.as_str().into();
-            picked.apply(&mut sensor, &form)?;
             add::check_value(present.iter(), &sensor)?;
-            limits::apply(&mut sensor, &form)?;
             present.push(sensor.clone());
             document.put(&name, sensor);
             Ok(())

@@ -16,16 +16,21 @@ use inquisitor_server::problem::{HttpError, Result};
 use super::json::{set, text};
 use super::rebase::rebase;
 use super::told::Told;
-use super::{limits, unread};
+use super::{limits, rule, unread};
 use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::{Frame, link};
 use crate::setup::{self, Document, Sensor, Watch};
 
-fn page_of(watch: &str, sensor: &str) -> String {
+pub(super) fn page_of(watch: &str, sensor: &str) -> String {
     link(&format!("/sensors/{watch}"), &[("sensor", sensor)])
 }
 
-async fn find(app: &App, principal: &Principal, id: &str, name: &str) -> Result<(Watch, Document, Sensor)> {
+pub(super) async fn find(
+    app: &App,
+    principal: &Principal,
+    id: &str,
+    name: &str,
+) -> Result<(Watch, Document, Sensor)> {
     let watch = Watch::find(app, principal, id).await?;
     app.gate.require(principal, Action::InquirySubmit).await?;
     let document = watch.document()?;
@@ -48,13 +53,20 @@ pub(crate) async fn edit(
     rebase(&app, &principal, (&watch, &told), Some(&name), &mut form).await?;
     limits::suggest(&sensor, &mut form);
     form.suggest("name", sensor.name());
+    let is_contact = sensor.contact().is_some();
+    let limits_unit = if is_contact {
+        String::new()
+    } else {
+        format!("The limits are in {}. ", unit(&text(&sensor.requirement["unit"])))
+    };
     let mut page = FormPage {
         title: format!("Change {}", sensor.name()),
-        intro: format!(
-            "The limits are in {}. A change applies from now on, and the day’s report lists it.",
-            unit(&text(&sensor.requirement["unit"]))
-        ),
-        groups: limits::groups(&sensor, false).into(),
+        intro: format!("{limits_unit}A change applies from now on, and the day’s report lists it."),
+        groups: limits::groups(&sensor, is_contact, false),
+        rule: rule::of_form(&form, |form| {
+            let mut changed = sensor.clone();
+            limits::apply(&mut changed, form).map(|()| changed)
+        }),
         button: "Save",
         back: page_of(&id, &name),
         ..FormPage::default()

@@ -177,15 +177,14 @@ impl Way {
         document: &Document,
         secrets: &mut NewSecrets,
     ) -> Result<Value> {
-        let table = |source: Value| json!({ "type": "table", "source": source, "probeInterval": MESSAGES_JUDGED, "parameters": {} });
         let mut polled = match self {
             // Reuse an existing push source, because all push sources of a manifest must be identical.
             Self::Webhook => {
-                return Ok(table(sources(document, "push").next().unwrap_or(
+                return Ok(table(&sources(document, "push").next().unwrap_or(
                     json!({ "type": "push", "parameters": { "time_zone": document.time_zone() } }),
                 )));
             }
-            Self::Mqtt => return broker(form, document, secrets).map(table),
+            Self::Mqtt => return Ok(table(&broker(form, document, secrets)?)),
             Self::Http => http(form, secrets)?,
             Self::Modbus => modbus(form)?,
             Self::Driver(driver) => driver.instrument(form, secrets)?,
@@ -197,6 +196,11 @@ impl Way {
         .into();
         Ok(polled)
     }
+}
+
+/// Returns the instrument that reads the messages of a source.
+pub(super) fn table(source: &Value) -> Value {
+    json!({ "type": "table", "source": source, "probeInterval": MESSAGES_JUDGED, "parameters": {} })
 }
 
 fn sources(document: &Document, kind: &str) -> impl Iterator<Item = Value> {

@@ -3,35 +3,23 @@
 //! Only fields that the user changed are written to the manifest, so that the form preserves edits that were
 //! made to the manifest's text.
 
-use inquisitor_check::NamedLimits;
 use inquisitor_manifest::show_duration;
-use inquisitor_model::units::Converter;
 use inquisitor_report::sensor_form;
 use inquisitor_server::problem::{HttpError, Result};
 use serde_json::{Value, json};
 
 use super::json::{number, set, text};
+use super::{contact, presets};
 use crate::form::{Field, Form, Group, Kind};
 use crate::setup::Sensor;
 
-/// How far an open door may raise the temperature above the upper limit, in kelvin, unless the form gives
-/// another value.
-const DOOR_REACH: f64 = 7.0;
 const CALIBRATION: [&str; 5] = ["certificate", "serial", "date", "due", "offset"];
-
-/// Returns the preset limits: a name, and a minimum and a maximum in °C.
-fn presets() -> [(&'static str, f64, f64); 4] {
-    let [fridge, freezer] = [NamedLimits::Refrigerated, NamedLimits::Frozen].map(NamedLimits::range);
-    [
-        ("Fridge", fridge.0, fridge.1),
-        ("Freezer", freezer.0, freezer.1),
-        ("Ultra-low freezer", -90.0, -60.0),
-        ("Room", 15.0, 25.0),
-    ]
-}
 
 /// Pre-fills the form with the sensor's current settings.
 pub(super) fn suggest(sensor: &Sensor, form: &mut Form) {
+    if let Some(words) = sensor.contact() {
+        contact::suggest(words, form);
+    }
     let asked = &sensor.requirement;
     let door = &sensor.requirement["allow"][0];
     let reach = door.get("up_to").unwrap_or(&door["down_to"]);
@@ -51,10 +39,14 @@ pub(super) fn suggest(sensor: &Sensor, form: &mut Form) {
         .for_each(|name| form.suggest(name, text(&sensor.instrument["calibration"][name])));
 }
 
-pub(super) fn groups(sensor: &Sensor, has_presets: bool) -> [Group; 3] {
+/// Returns the fields for a contact, or else those for limits. The calibration's group is the only folded one.
+pub(super) fn groups(sensor: &Sensor, is_contact: bool, has_presets: bool) -> Vec<Group> {
+    if is_contact {
+        return vec![contact::group()];
+    }
     let limits = [
         has_presets.then(|| {
-            Field::new("preset", "Usual limits", "Or type your own").of(Kind::Presets(presets().into()))
+            Field::new("preset", "Usual limits", "Or type your own").of(Kind::Presets(presets::all().into()))
         }),
         Some(Field::new("min", "Lowest value", "")),
         Some(Field::new("max", "Highest value", "")),
@@ -75,7 +67,7 @@ pub(super) fn groups(sensor: &Sensor, has_presets: bool) -> [Group; 3] {
         Field::new(
             "reach",
             "And may reach",
-            &format!("Beyond this, the alarm is immediate. Empty: {DOOR_REACH} °C above the highest value"),
+            "Beyond this, the alarm is immediate. Usual limits have a usual value for it",
         ),
         Field::new("silence", sensor_form::SILENCE, "At least twice the time between two messages")
             .required(true),
@@ -92,7 +84,7 @@ pub(super) fn groups(sensor: &Sensor, has_presets: bool) -> [Group; 3] {
         Field::new("offset", "Correction", "Added to each reading, such as -0.2"),
     ];
     let calibration = calibration.into_iter().filter(|_| !sensor.instrument["calibration"].is_array());
-    [
+    vec![
         Group::open("Limits", limits.into_iter().flatten()),
         Group::open("Doors and silence", alarms),
         Group::folded("Calibration", calibration),
@@ -110,6 +102,20 @@ pub(super) fn set_rule(sensor: &mut Sensor, has_uncertainty: bool) {
 }
 
 pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<()> {
+    if sensor.contact().is_some() {
+        let limits = contact::apply(sensor, form)?;
+        apply_limits(sensor, &limits)?;
+        // The form of a contact has no calibration, but a list of sensors may have one.
+        if CALIBRATION.iter().all(|name| form.filled(name).is_none()) {
+            return Ok(());
+        }
+    } else {
+        apply_limits(sensor, form)?;
+    }
+    apply_calibration(sensor, form)
+}
+
+fn apply_limits(sensor: &mut Sensor, form: &Form) -> Result<()> {
     let mut before = Form::default();
     suggest(sensor, &mut before);
     let is_changed = |name: &str| before.get(name) != form.get(name);
@@ -156,6 +162,12 @@ pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<()> {
             set_rule(sensor, accuracy.is_some());
         }
     }
+    Ok(())
+}
+
+fn apply_calibration(sensor: &mut Sensor, form: &Form) -> Result<()> {
+    let before = sensor.instrument["calibration"].clone();
+    let is_changed = |name: &str| text(&before[name]).trim() != form.get(name);
     let mut calibration = sensor.instrument.get("calibration").cloned().unwrap_or(json!({}));
     let is_one = calibration.is_object();
     for name in CALIBRATION.into_iter().filter(|name| is_one && is_changed(name)) {
@@ -179,19 +191,8 @@ fn are_apart([min, max]: [Option<f64>; 2], [other_min, other_max]: [Option<f64>;
     is_below(max, other_min) || is_below(other_max, min)
 }
 
-/// Converts a temperature from °C to the unit of a requirement.
-fn from_celsius(asked: &Value, degrees: f64) -> Option<f64> {
-    Some(Converter::between("Cel", asked["unit"].as_str()?).ok()?.value(degrees))
-}
-
-/// Rounds to two decimal places, to remove the floating-point error of a unit conversion.
-fn rounded(value: f64) -> f64 {
-    (value * 100.0).round() / 100.0
-}
-
 fn range(asked: &Value, form: &Form) -> Result<[Option<f64>; 2]> {
-    let preset = presets().into_iter().find(|(name, ..)| *name == form.get("preset"));
-    let preset = preset.map(|(_, min, max)| [min, max].map(|limit| from_celsius(asked, limit).map(rounded)));
+    let preset = presets::chosen(form).map(|preset| presets::range(&preset, &text(&asked["unit"])));
     let why = match (preset, [form.number("min")?, form.number("max")?]) {
         (None, [None, None]) => "choose limits, or fill in `min` or `max`",
         (None, [Some(min), Some(max)]) if min >= max => "`min` must be below `max`",
@@ -231,8 +232,7 @@ fn door(asked: &mut Value, range: [Option<f64>; 2], form: &Form) -> Result<()> {
     }
     let mut door = None;
     if let Some(length) = form.duration("door")? {
-        let usual =
-            || Some(rounded(range[1]? + from_celsius(asked, DOOR_REACH)? - from_celsius(asked, 0.0)?));
+        let usual = || presets::reach(range, &text(&asked["unit"]));
         let reach = form.number("reach")?.or_else(usual).ok_or_else(reach_within_limits)?;
         door = Some(
             json!({ side(reach, range).ok_or_else(reach_within_limits)?: number(reach), "per_excursion": show_duration(length) }),
@@ -272,10 +272,10 @@ mod tests {
     #[test]
     fn the_door_of_a_fridge_does_not_carry_over_to_a_freezer() {
         let fridge = json!({ "unit": "Cel", "min": 2, "max": 8, "allow": [{ "up_to": 15, "per_excursion": "15min" }] });
-        let freezer = |more| after(fridge.clone(), &[("min", "-25"), ("max", "-15"), more]);
+        let freezer = |more| after(fridge.clone(), &[("min", "-25"), ("max", "-10"), more]);
         assert!(freezer(("door", "15min")).is_err() && freezer(("door", "5min")).is_err());
-        for reach in ["-8", ""] {
-            assert_eq!(freezer(("reach", reach)).unwrap()["allow"][0]["up_to"], -8);
+        for reach in ["-3", ""] {
+            assert_eq!(freezer(("reach", reach)).unwrap()["allow"][0]["up_to"], -3);
         }
         assert_eq!(after(fridge, &[("max", "7")]).unwrap()["allow"][0]["up_to"], 15);
     }

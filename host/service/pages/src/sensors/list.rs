@@ -1,11 +1,15 @@
 //! The page "Sensors": a table of all sensors, and each watch with the receivers that it notifies.
 
+use std::sync::Arc;
+
 use askama::Template;
 use axum::response::Response;
 use inquisitor_access::gate::Action;
 use inquisitor_app::queries::plan::from_plan;
+use inquisitor_app::queries::search::natural_order;
 use inquisitor_app::queries::sensors::{self, Column, Sensor};
 use inquisitor_app::queries::{receivers, watches};
+use inquisitor_app::samples::{self, Unwatched};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Route;
 use inquisitor_model::format::elapsed;
@@ -32,6 +36,8 @@ const ORDERS: [(&str, &str, Column); 7] = [
     ("due", "Calibration due", Column::Due),
 ];
 const MAX_UNCOVERED: usize = 8;
+/// The maximum number of probes that one notice names.
+const MAX_NAMED: usize = 12;
 
 #[derive(Template)]
 #[template(path = "sensors/list.html")]
@@ -54,6 +60,17 @@ struct Row {
     told: Vec<String>,
     /// The first times of the coming week in which nobody is on duty.
     uncovered: Vec<String>,
+    unwatched: Arc<Vec<Unwatched>>,
+}
+
+/// Lists the names of probes for a notice.
+pub(super) fn some_of<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
+    let mut names = Vec::from_iter(names.into_iter().map(|name| format!("“{name}”")));
+    names.sort_by_cached_key(|name| natural_order(name));
+    if names.len() > MAX_NAMED {
+        return format!("{} and {} more", names[..MAX_NAMED].join(", "), names.len() - MAX_NAMED);
+    }
+    names.join(", ")
 }
 
 /// Returns a description of each of a plan's receivers, for display.
@@ -90,7 +107,14 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, form: For
         let uncovered =
             uncovered.map(|times| format!("{} to {}", frame.at(times.start), frame.at(times.end))).collect();
         let retired = watches::retired(&app, inquiry).await?.into_keys().map(String::from).collect();
-        rows.push(Row { watch: Watch::find(&app, &principal, &inquiry.id).await?, retired, told, uncovered });
+        let unwatched = samples::unwatched(&app, inquiry).await?;
+        rows.push(Row {
+            watch: Watch::find(&app, &principal, &inquiry.id).await?,
+            retired,
+            told,
+            uncovered,
+            unwatched,
+        });
     }
     let next = Some(first.saturating_add(SENSORS_ON_A_PAGE)).filter(|next| *next < found);
     render(&List { frame, narrowing, sensors, found, ticks_all: form.get("tick") == "all", next, rows })

@@ -1,7 +1,7 @@
 //! The pages of sensors, and the forms that add and change them.
 //!
-//! `connection`, `drivers`, `value`, `offer`, `limits` and `told` each implement one section of those forms: its
-//! fields, and how their values are written to the manifest.
+//! `connection`, `drivers`, `value`, `offer`, `limits`, `contact` and `told` each implement one section of those
+//! forms: its fields, and how their values are written to the manifest.
 
 pub(super) mod add;
 pub(super) mod add_several;
@@ -9,6 +9,7 @@ mod address;
 pub(super) mod change;
 pub(super) mod change_several;
 mod connection;
+mod contact;
 mod drivers;
 mod json;
 mod limits;
@@ -16,9 +17,13 @@ pub(super) mod list;
 pub(super) mod manifest;
 mod offer;
 pub(super) mod one;
+mod presets;
 mod rebase;
+mod rule;
 mod sheet;
+pub(super) mod split;
 mod told;
 mod unit;
 mod unread;
+pub(super) mod unwatched;
 mod value;

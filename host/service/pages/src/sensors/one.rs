@@ -25,7 +25,8 @@ use inquisitor_server::problem::Result;
 use inquisitor_values::text::cut;
 use inquisitor_values::{InstrumentId, Timestamp};
 
-use super::list::told;
+use super::list::{some_of, told};
+use super::rule;
 use crate::alarms;
 use crate::badge::Badge;
 use crate::form::Form;
@@ -59,6 +60,10 @@ struct Sensor {
     failure: Option<String>,
     /// What the messages have beyond what is read.
     unread: Option<String>,
+    /// The names of the probes whose rows the sensor reads, if there are several.
+    mixed: Vec<String>,
+    /// What raises an alarm, and when.
+    rule: Option<String>,
     /// The lowest and the highest reading of today, each with its time.
     today: Vec<(&'static str, String, Timestamp)>,
     from: String,
@@ -153,11 +158,16 @@ pub(crate) async fn page(
         pause.subjects.is_empty() || pause.subjects.iter().any(|one| *one == name || *one == subject)
     });
     let unread = if is_retired { None } else { samples::unread(&app, &watch.inquiry, &name).await? };
+    let mixed = if is_retired { Vec::new() } else { samples::mixed(&app, &watch.inquiry, &name).await? };
+    let sensor = watch.document().ok().and_then(|document| document.sensor(&name));
+    let is_contact = sensor.as_ref().is_some_and(|sensor| sensor.contact().is_some());
     render(&Sensor {
+        mixed: mixed.iter().map(|probe| probe.ids.name()).collect(),
+        rule: sensor.as_ref().and_then(rule::of),
         title: board::name_of(&app, id, &subject).await?,
         ranges: ranges::offered(time_zone.to_datetime(frame.now.to_jiff()).date()),
         unread: unread.as_ref().map(super::unread::notice),
-        today: today.await.unwrap_or_default(),
+        today: if is_contact { Vec::new() } else { today.await.unwrap_or_default() },
         failure: if is_retired {
             None
         } else {

@@ -1,35 +1,36 @@
 //! Reads a CSV file that lists sensors. Each column is named after a field of the form for one sensor.
 
 use inquisitor_access::error::shortened;
+use inquisitor_model::format::date;
 use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_substrate::file::list::{self, DateReader};
+
+use super::presets;
+use super::value::Picked;
+use crate::form::Form;
 
 #[rustfmt::skip]
-pub(super) const COLUMNS: [&str; 16] = [
-    "name", "device", "topic", "value", "unit", "min", "max", "accuracy", "door", "reach", "silence", "certificate", "serial",
-    "date", "due", "offset",
+pub(super) const COLUMNS: [&str; 17] = [
+    "name", "device", "probe", "topic", "value", "unit", "min", "max", "accuracy", "door", "reach", "silence", "certificate",
+    "serial", "date", "due", "offset",
 ];
+
+const DATES: [&str; 2] = ["date", "due"];
 
 /// One sensor of the file.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Row {
     pub(super) line: u64,
     /// The column and the text of each cell that is not empty.
-    pub(super) cells: Vec<(&'static str, String)>,
+    cells: Vec<(&'static str, String)>,
 }
 
 pub(super) fn read(file: &[u8]) -> Result<Vec<Row>> {
     let wrong =
         |why: &dyn std::fmt::Display| HttpError::bad_request(format!("the file cannot be read: {why}"));
-    // A spreadsheet program writes Windows-1252 unless it is asked for UTF-8, and then it writes a byte order mark.
-    let encoding = if str::from_utf8(file).is_ok() { encoding_rs::UTF_8 } else { encoding_rs::WINDOWS_1252 };
-    let text = encoding.decode(file).0;
-    let delimiter = text.bytes().take_while(|byte| *byte != b'\n').find(|byte| b",;\t".contains(byte));
-    let mut reader = csv::ReaderBuilder::new()
-        .delimiter(delimiter.unwrap_or(b','))
-        .trim(csv::Trim::All)
-        .from_reader(text.as_bytes());
+    let list = list::read(file, &COLUMNS).map_err(|error| wrong(&error))?;
     let mut columns = Vec::new();
-    for heading in reader.headers().map_err(|error| wrong(&error))? {
+    for heading in &list.headings {
         let column = COLUMNS.into_iter().find(|known| known.eq_ignore_ascii_case(heading));
         if !heading.is_empty() && (column.is_none() || columns.contains(&column)) {
             let known = COLUMNS.join(", ");
@@ -41,20 +42,154 @@ pub(super) fn read(file: &[u8]) -> Result<Vec<Row>> {
         columns.push(column);
     }
     let mut rows = Vec::new();
-    for record in reader.records() {
-        let record = record.map_err(|error| wrong(&error))?;
-        let line = record.position().map_or(0, csv::Position::line);
+    for list::Row { line, cells: texts } in list.rows {
         let mut cells = Vec::new();
-        for (column, text) in columns.iter().zip(&record).filter(|(_, text)| !text.is_empty()) {
+        for (column, text) in columns.iter().zip(texts).filter(|(_, text)| !text.is_empty()) {
             let column =
                 column.ok_or_else(|| wrong(&format!("line {line} has a cell in a column without a name")))?;
-            cells.push((column, text.to_owned()));
+            cells.push((column, text));
         }
         if !cells.is_empty() {
             rows.push(Row { line, cells });
         }
     }
+    settle_dates(&mut rows);
     Ok(rows)
+}
+
+/// Rewrites each date that has one meaning among the dates of the file. The form refuses the others.
+fn settle_dates(rows: &mut [Row]) {
+    let reader = DateReader::of(rows.iter().flat_map(|row| DATES.map(|column| row.get(column))).flatten());
+    for (column, text) in rows.iter_mut().flat_map(|row| &mut row.cells) {
+        if DATES.contains(column)
+            && let [day] = reader.meanings(text)[..]
+        {
+            *text = date(day);
+        }
+    }
+}
+
+impl Row {
+    fn get(&self, column: &str) -> Option<&str> {
+        self.cells.iter().find(|(own, _)| *own == column).map(|(_, text)| text.as_str())
+    }
+
+    /// Returns the form as if the row's cells had been typed into it.
+    pub(super) fn answers(&self, form: &Form) -> Form {
+        let mut own = form.clone();
+        let has_limits = self.get("min").or(self.get("max")).is_some();
+        // The form's door was meant for the form's limits.
+        if has_limits && ["preset", "min", "max"].iter().any(|name| form.filled(name).is_some()) {
+            presets::fill_in(&mut own, self.get("unit").unwrap_or(form.get("unit")));
+            for name in ["preset", "door", "reach"] {
+                own.set(name, "");
+            }
+        }
+        for (column, text) in &self.cells {
+            own.set(column, text);
+        }
+        own
+    }
+
+    /// Returns the probe that the row names. If it is not among the `known` ones, it is expected to send like `example`.
+    pub(super) fn probe(&self, example: &Picked, known: &[Picked]) -> Result<Picked, String> {
+        let topic = self.get("topic");
+        if topic.or(self.get("device")).is_none() {
+            return Err("it has neither a device nor a topic".to_owned());
+        }
+        let mut fitting = Vec::from_iter(
+            known.iter().filter(|one| topic.is_none() || one.sample.value.topic.as_deref() == topic),
+        );
+        let mut ids = Vec::new();
+        let mut nearest = example;
+        for column in ["device", "probe"] {
+            let Some(written) = self.get(column) else { continue };
+            let id = spelling(written, &Vec::from_iter(fitting.iter().map(|one| id_in(one, column))))?;
+            fitting.retain(|one| id_in(one, column) == id);
+            nearest = fitting.first().unwrap_or(&nearest);
+            ids.push(id);
+        }
+        let mut picked = match fitting[..] {
+            [] => expected_like(nearest, topic, &ids)?,
+            [only] => only.clone(),
+            [one, other, ..] => {
+                return Err(format!(
+                    "it fits several probes, such as “{}” and “{}”; name one in the column probe or topic",
+                    one.ids.name(),
+                    other.ids.name()
+                ));
+            }
+        };
+        if let Some(value) = self.get("value") {
+            value.clone_into(&mut picked.cell);
+        }
+        Ok(picked)
+    }
+}
+
+/// Returns a probe's first id for the column `device`, and its other ids for the column `probe`.
+fn id_in(probe: &Picked, column: &str) -> String {
+    let mut ids = probe.ids.0.iter().map(|(_, id)| id.as_str());
+    let device = ids.next().unwrap_or_default();
+    if column == "device" { device.to_owned() } else { Vec::from_iter(ids).join(" ") }
+}
+
+/// Returns a probe that has not sent a message yet.
+fn expected_like(example: &Picked, topic: Option<&str>, ids: &[String]) -> Result<Picked, String> {
+    let mut picked = example.clone();
+    if let Some(topic) = topic {
+        topic.clone_into(picked.sample.value.topic.as_mut().ok_or("these messages have no topic")?);
+    }
+    let fields = example.ids.fields();
+    let mut texts = Vec::from_iter(ids.first().map(String::as_str));
+    if let Some(probe) = ids.get(1) {
+        texts.extend(probe.splitn(fields.len().max(2) - 1, ' '));
+    }
+    if texts.len() > fields.len() {
+        return Err(format!(
+            "these messages are not told apart by a {}",
+            if fields.is_empty() { "device" } else { "probe" }
+        ));
+    }
+    // A topic can stand for the only id.
+    if texts.len() < fields.len() && fields.len() > 1 {
+        return Err(format!(
+            "these messages are told apart by {}; fill in the columns device and probe",
+            fields.join(" and ")
+        ));
+    }
+    picked.ids.0 =
+        fields.into_iter().zip(texts).map(|(field, text)| (field.to_owned(), text.to_owned())).collect();
+    Ok(picked)
+}
+
+/// Returns an id as its device spells it, or why a spreadsheet seems to have changed it.
+fn spelling(written: &str, known: &[String]) -> Result<String, String> {
+    // Labels print hexadecimal ids in upper case, and many gateways send them in lower case.
+    if let Some(id) =
+        known.iter().filter(|id| id.eq_ignore_ascii_case(written)).min_by_key(|id| *id != written)
+    {
+        return Ok(id.clone());
+    }
+    let number = |text: &str| text.replace(',', ".").parse::<f64>().ok().filter(|number| number.is_finite());
+    // A spreadsheet keeps 15 digits, and writes zeros for the rest.
+    let is_cut = |id: &str| {
+        id.len() == written.len()
+            && written
+                .split_at_checked(15)
+                .is_some_and(|(kept, rest)| id.starts_with(kept) && rest.bytes().all(|digit| digit == b'0'))
+    };
+    let is_shortened = |id: &str| written.len() < 15 && number(id) == number(written);
+    let effect = match known.iter().find(|id| is_cut(id) || is_shortened(id)) {
+        _ if number(written).is_none() => return Ok(written.to_owned()),
+        _ if written.to_ascii_uppercase().contains("E+") => "has lost digits".to_owned(),
+        Some(id) => format!("is probably “{id}”"),
+        None => return Ok(written.to_owned()),
+    };
+    Err(format!(
+        "the id “{}” {effect}, because a spreadsheet took it for a number; format its column as text, and enter the id again",
+        shortened(written)
+    ))
 }
 
 #[cfg(test)]

@@ -93,7 +93,7 @@ impl Told {
         }
         page.groups.push(Group::open("Who is told, for all sensors of this watch", fields));
         if routes.is_empty() && self.receivers.is_empty() {
-            page.warning = Some((
+            page.warnings.push((
                 "Nobody would be told of an alarm.",
                 "Add a receiver first",
                 link("/receivers", &[("tenant", &self.tenant), ("back", &frame.path)]),

@@ -1,20 +1,23 @@
 //! The section of the sensor forms that selects which value of a message is the reading, and what that value
 //! means.
 
-use inquisitor_app::samples::{StoredReadings, Unread, leaf};
+use std::collections::BTreeSet;
+
+use inquisitor_app::samples::{ProbeIds, StoredReadings, Unread, ids_among, leaf};
 use inquisitor_app::saved::Sample;
 use inquisitor_journal::saved::Saved;
 use inquisitor_manifest::secret::escape;
 use inquisitor_manifest::spec::time_zone_named;
-use inquisitor_server::problem::Result;
+use inquisitor_model::contact::ContactWords;
+use inquisitor_server::problem::{HttpError, Result};
 use inquisitor_substrate::message::RECEIVED;
 use jiff::tz::TimeZone;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::json::set;
 use super::offer::Offered;
 use super::unit::{typed_unit, unit_field};
-use super::unread;
+use super::{contact, unread};
 use crate::form::{Field, Form};
 use crate::setup::Sensor;
 
@@ -23,9 +26,111 @@ use crate::setup::Sensor;
 pub(super) struct Picked {
     pub(super) sample: Saved<Sample>,
     pub(super) cell: String,
+    /// The ids of the probe that has measured it.
+    pub(super) ids: ProbeIds,
+}
+
+/// The name of the form field that chooses one of a probe's ids.
+fn id_field(position: usize) -> String {
+    match position {
+        0 => "device".to_owned(),
+        1 => "probe".to_owned(),
+        _ => format!("probe.{position}"),
+    }
+}
+
+/// Makes an instrument read only the rows of one probe. `reading` has the instrument's parameters for its value.
+pub(super) fn select(reading: &mut Value, ids: &ProbeIds) {
+    for (field, id) in &ids.0 {
+        reading["where"][field] = escape(id).into();
+    }
 }
 
 impl Picked {
+    /// Returns the cell of each sample that has it.
+    pub(super) fn all(samples: &[Saved<Sample>], cell: &str) -> Vec<Self> {
+        let samples = Vec::from_iter(samples.iter().filter(|one| one.value.is_value(cell)));
+        let ids = ids_among(&Vec::from_iter(samples.iter().map(|one| &one.value)), cell);
+        samples
+            .into_iter()
+            .zip(ids)
+            .map(|(sample, ids)| Self { sample: sample.clone(), cell: cell.to_owned(), ids })
+            .collect()
+    }
+
+    /// Returns the cell that the form's address names.
+    pub(super) fn named(samples: &[Saved<Sample>], form: &Form) -> Option<Self> {
+        Self::all(samples, form.raw("cell")).into_iter().find(|one| one.sample.name == form.get("sample"))
+    }
+
+    /// Like [`Self::all`], but with one sample for each probe.
+    pub(super) fn probes(samples: &[Saved<Sample>], cell: &str) -> Vec<Self> {
+        let mut seen = BTreeSet::new();
+        let mut probes = Self::all(samples, cell);
+        probes.retain(|one| seen.insert((one.sample.value.topic.clone(), one.ids.clone())));
+        probes
+    }
+
+    /// Returns the suggested words, if the value is watched as a contact. For 0 and 1, the user must ask for that.
+    pub(super) fn contact(&self, form: &Form) -> Option<ContactWords<'static>> {
+        let sample = &self.sample.value;
+        if sample.is_number(&self.cell) && form.filled("contact").is_none() {
+            None
+        } else {
+            sample.contact(&self.cell)
+        }
+    }
+
+    /// Whether the value may be a temperature.
+    pub(super) fn fits_presets(&self) -> bool {
+        match self.sample.value.measured.get(&self.cell) {
+            Some((unit, _)) if unit != "1" => inquisitor_model::units::is_comparable(unit, "Cel"),
+            _ => self.sample.value.unit(&self.cell) != "%",
+        }
+    }
+
+    /// Returns the probe with the ids that the user has chosen in the form for `example`. If the user has kept the
+    /// suggestions, each probe keeps its own ids, because the devices of a gateway may differ.
+    pub(super) fn with_chosen_ids(&self, example: &Self, form: &Form) -> Self {
+        let chosen = Vec::from_iter(
+            (0..=example.ids.0.len())
+                .map(|position| form.raw(&id_field(position)))
+                .filter(|field| !field.is_empty()),
+        );
+        if chosen == example.ids.fields() {
+            return self.clone();
+        }
+        let id =
+            |field: &str| (field.to_owned(), self.sample.value.text(field).unwrap_or_default().to_owned());
+        Self { ids: ProbeIds(chosen.into_iter().map(id).collect()), ..self.clone() }
+    }
+
+    /// Returns a field for each id, and one for a further id.
+    fn id_fields(&self, form: &mut Form) -> Vec<Field> {
+        let mut choices = vec![(String::new(), "Anything".to_owned())];
+        for (name, text) in self.sample.value.cells.iter().filter(|(name, _)| *name != self.cell) {
+            choices.push((name.clone(), format!("{name} = {text}")));
+        }
+        for (name, _) in self.ids.0.iter().filter(|(_, text)| text.is_empty()) {
+            choices.push((name.clone(), format!("No {name}")));
+        }
+        let mut fields = Vec::new();
+        for position in (0..=self.ids.0.len()).take(choices.len() - 1) {
+            let name = id_field(position);
+            form.suggest(&name, self.ids.0.get(position).map_or("", |(field, _)| field));
+            let field = match position {
+                0 => Field::new(
+                    &name,
+                    "Its messages have",
+                    "The field that tells this device from others that send here",
+                ),
+                _ => Field::new(&name, "And they have", "A field that tells the probes of one device apart"),
+            };
+            fields.push(field.choice(choices.clone()));
+        }
+        fields
+    }
+
     /// Returns the offer to read every entry of a list, if the message has one for the picked value.
     fn stored_readings(&self, sensor: &Sensor) -> Option<Unread> {
         let stored = self.sample.value.stored_readings(&self.cell)?;
@@ -52,25 +157,10 @@ impl Picked {
         let name_of =
             |found: Option<&(String, String)>| found.map(|(name, _)| name.clone()).unwrap_or_default();
         form.suggest("unit", sample.unit(cell));
-        form.suggest("device", name_of(sample.device(cell)));
+
         form.suggest(
             "time",
             name_of(sample.time(cell, self.sample.at, &time_zone_named(time_zone).unwrap_or(TimeZone::UTC))),
-        );
-        let choice = |field: Field, none: &str, cells: Vec<&(String, String)>| {
-            let others = Vec::from_iter(
-                cells
-                    .into_iter()
-                    .filter(|(name, _)| name != cell)
-                    .map(|(name, text)| (name.clone(), format!("{name} = {text}"))),
-            );
-            (!others.is_empty())
-                .then(|| field.choice([(String::new(), none.to_owned())].into_iter().chain(others)))
-        };
-        let device = Field::new(
-            "device",
-            "Its messages have",
-            "The field that tells this sensor from others that send here",
         );
         let time = Field::new(
             "time",
@@ -84,13 +174,24 @@ impl Picked {
         {
             form.suggest(unread::FIELD, unread::answer(offer));
         }
-        let fields = [
-            Some(unit_field()),
-            choice(device, "Anything", sample.cells.iter().filter(|_| is_table).collect()),
-            choice(time, "When it arrives", sample.times(is_table).collect()),
-            stored.as_ref().map(unread::field),
-        ];
-        fields.into_iter().flatten().collect()
+        let mut fields = Vec::new();
+        match self.contact(form) {
+            Some(words) => contact::suggest(words, form),
+            None => fields.push(unit_field()),
+        }
+        // A polled document needs ids only to find an entry of a list.
+        if is_table || !sample.position.is_empty() {
+            fields.extend(self.id_fields(form));
+        }
+        let mut times = vec![(String::new(), "When it arrives".to_owned())];
+        for (name, text) in sample.times(is_table).filter(|(name, _)| name != cell) {
+            times.push((name.clone(), format!("{name} = {text}")));
+        }
+        if times.len() > 1 {
+            fields.push(time.choice(times));
+        }
+        fields.extend(stored.as_ref().map(unread::field));
+        fields
     }
 
     /// Configures the sensor to read the picked value.
@@ -110,9 +211,11 @@ impl Picked {
             super::limits::set_rule(sensor, has_uncertainty);
             return Ok(());
         };
-        let unit = typed_unit(form)?;
+        let is_contact = self.contact(form).is_some();
+        let unit = if is_contact { contact::unit(form)? } else { typed_unit(form)? };
         let meaning = sample.meaning(cell);
         let quantity = match inquisitor_check::quantity_of(&unit) {
+            _ if is_contact => "contact",
             Some(known) => known,
             None if sample.unit(cell) == "%" || leaf(form.get("unit")) == "rh" => "humidity",
             None if meaning.starts_with(char::is_alphabetic) => &meaning,
@@ -121,12 +224,20 @@ impl Picked {
         (reading["quantity"], reading["unit"]) = (quantity.into(), unit.as_str().into());
         set(reading, "value", (plugin != "modbus").then(|| escape(cell)));
         set(reading, "time", form.filled("time").or((plugin == "table").then_some(RECEIVED)).map(escape));
-        set(
-            reading,
-            "where",
-            form.filled("device").and_then(|name| Some(json!({ name: escape(sample.text(name)?) }))),
-        );
+        if self.ids.0.is_empty() && plugin == "json" && !sample.position.is_empty() {
+            return Err(HttpError::bad_request(
+                "`device` must name the field that tells the entries of the list apart",
+            ));
+        }
+        select(reading, &self.ids);
+        if plugin == "table" {
+            // Otherwise the plugin refuses different values with one time, and none of them raises an alarm.
+            reading["repeats"] = true.into();
+        }
         sensor.requirement = json!({ "quantity": quantity, "unit": unit });
+        if is_contact {
+            sensor.requirement["max"] = Sensor::CONTACT_LIMIT.into();
+        }
         super::limits::set_rule(sensor, false);
         unread::apply(self.stored_readings(sensor).as_ref(), sensor, form)
     }

@@ -3,7 +3,9 @@
 
 use std::collections::HashMap;
 
+use inquisitor_app::samples::Selector;
 use inquisitor_app::saved::Sample;
+use inquisitor_model::contact::ContactWords;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
@@ -136,7 +138,36 @@ impl Document {
     }
 }
 
+/// The sensors that a watch has on one connection.
+pub(crate) struct Readers(Vec<(Sensor, Selector)>);
+
+impl Readers {
+    /// Finds the sensors that share the connection of an instrument.
+    pub(crate) fn beside(instrument: &Value, document: &Document) -> Self {
+        let mut readers = Vec::new();
+        for sensor in document.sensors() {
+            if ["type", "url"]
+                .iter()
+                .all(|name| sensor.instrument["source"][name] == instrument["source"][name])
+                && let Some(selector) = sensor.instrument["parameters"].as_object().and_then(Selector::of)
+            {
+                readers.push((sensor, selector));
+            }
+        }
+        Self(readers)
+    }
+
+    /// Returns the name of the sensor for each cell of a sample that one reads.
+    pub(crate) fn of<'a>(&'a self, sample: &'a Sample) -> HashMap<&'a str, &'a str> {
+        let of_topic = self.0.iter().filter(|(sensor, _)| sensor.topic() == sample.topic.as_deref());
+        of_topic.filter_map(|(sensor, selector)| Some((selector.cell(sample)?, sensor.name()))).collect()
+    }
+}
+
 impl Sensor {
+    /// The `max` of a contact, which lies between its two states.
+    pub(crate) const CONTACT_LIMIT: f64 = 0.5;
+
     /// The name by which people know the sensor. It is the sensor's id until somebody renames the sensor.
     pub(crate) fn name(&self) -> &str {
         self.instrument["name"].as_str().or(self.instrument["id"].as_str()).unwrap_or_default()
@@ -162,24 +193,30 @@ impl Sensor {
         self.instrument.pointer_mut(self.reading()?)
     }
 
-    /// Whether this sensor takes its value from the given cell of the sample message.
-    pub(crate) fn reads(&self, sample: &Sample, cell: &str) -> bool {
-        let own = &self.instrument["parameters"];
-        own["value"] == cell
-            && self.instrument["source"]["parameters"]["topics"][0].as_str() == sample.topic.as_deref()
-            && own["where"]
-                .as_object()
-                .into_iter()
-                .flatten()
-                .all(|(name, text)| sample.text(name) == text.as_str())
+    /// The words that the sensor sends, if it is a contact as the forms make it.
+    pub(crate) fn contact(&self) -> Option<ContactWords<'_>> {
+        let words = ContactWords::of_unit(self.requirement["unit"].as_str()?)?;
+        if self.requirement["max"] == Self::CONTACT_LIMIT && self.requirement["min"].is_null() {
+            Some(words)
+        } else {
+            None
+        }
+    }
+
+    /// The topic that the sensor reads, if its messages come from a broker.
+    pub(crate) fn topic(&self) -> Option<&str> {
+        self.instrument["source"]["parameters"]["topics"][0].as_str()
     }
 
     /// Whether this sensor and `other` could read the same value from the same message.
     pub(crate) fn overlaps(&self, other: &Self) -> bool {
         let [own, theirs] = [self, other].map(|one| &one.instrument["parameters"]["where"]);
         let same = |pointer| self.instrument.pointer(pointer) == other.instrument.pointer(pointer);
+        let is_part = |part: &Value, whole: &Value| {
+            part.as_object().into_iter().flatten().all(|(field, id)| whole[field] == *id)
+        };
         self.instrument["type"] == "table"
-            && (own.is_null() || theirs.is_null() || own == theirs)
+            && (is_part(own, theirs) || is_part(theirs, own))
             && ["/source/parameters/topics", "/source/url", "/parameters/value"].into_iter().all(same)
     }
 }

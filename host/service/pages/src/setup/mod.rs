@@ -4,5 +4,5 @@
 mod document;
 mod watch;
 
-pub(crate) use self::document::{Document, Sensor};
+pub(crate) use self::document::{Document, Readers, Sensor};
 pub(crate) use self::watch::{Watch, save, submit, validate};

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
 use inquisitor_decision::numbers::Numbers;
+use inquisitor_model::contact::ContactWords;
 use inquisitor_model::finding::{
     Finding, InstrumentSummary, Remark, RequirementFinding, Spot, State, SubjectFinding,
 };
@@ -148,7 +149,11 @@ impl<'a> Requirement<'a> {
         for (position, record) in asked.records.iter().enumerate() {
             positions.entry(record.subject.as_str()).or_insert(position);
         }
-        Self { asked, scale: Scale::of(asked), limits: answer::limits(asked), positions }
+        let limits = match (ContactWords::of_unit(&asked.unit), asked.min, asked.max) {
+            (Some(words), None, Some(0.0..1.0)) => format!("should be {}", words.zero),
+            _ => answer::limits(asked),
+        };
+        Self { asked, scale: Scale::of(asked), limits, positions }
     }
 }
 
@@ -204,7 +209,10 @@ fn watched(
         is_outdated: false,
         goes_by_subject: asked.id == subject.subject,
         is_paused,
-        value: subject.latest.map(|value| (scale.number(value), format::unit(scale.unit()))),
+        value: subject.latest.map(|value| match ContactWords::of_unit(&asked.unit) {
+            Some(words) => (words.word(value).to_owned(), String::new()),
+            None => (scale.number(value), format::unit(scale.unit())),
+        }),
         number: subject.latest,
         read: subject.latest_time.or(read.max()),
         limits: Some(limits.clone()),
