@@ -21,15 +21,16 @@ def messages(world, device, time, value_of):
     if device.is_dated:
         head["time"] = world.date(date).isoformat()
     values = {probe.name: value_of(probe) for probe in device.probes}
-    first = value_of(device.probes[0])
+    sent = {probe.name: probe.uncorrected(value_of(probe)) for probe in device.probes}
+    first = sent[device.probes[0].name]
     if device.shape == "contact":
         return [Message(head | {"door": device.words[first]}, date, values)]
     if device.shape == "single":
         return [Message(head | {"temperature": first}, date, values)]
     ports = dict(zip(values, "AB", strict=True))
     if device.shape == "in turn":
-        return [Message(head | {"probe": ports[name], "temperature": value}, date, {name: value}) for name, value in values.items()]
-    entries = [{"id": ports[name], "temperature": value} for name, value in values.items()]
+        return [Message(head | {"probe": ports[name], "temperature": sent[name]}, date, {name: values[name]}) for name in sent]
+    entries = [{"id": ports[name], "temperature": value} for name, value in sent.items()]
     world.random.shuffle(entries)
     return [Message(head | {"probes": entries}, date, values)]
 
@@ -55,7 +56,7 @@ def _arrivals(world, message, time):
         arrivals.append(time + 20)
     # The gateway tries again until the host is back.
     for crash in (event for event in world.events if event.kind == "crash"):
-        back = crash.time + crash.length
+        back = crash.time + crash.length + 10
         if message.date is None and crash.time <= time <= back:
             return []
         arrivals = [back + 1 if crash.time <= arrival <= back else arrival for arrival in arrivals]

@@ -183,7 +183,7 @@ class _Oracle:
         has_backlog = any(one.date < sensor.added for one in sensor.readings)
         if sensor.decision not in expected and not has_backlog:
             yield f"the report says {sensor.decision}, and not {' or '.join(expected)}"
-        values = [one.value for one in rules.known(sensor, END)]
+        values = [sensor.probe.uncorrected(one.value) for one in rules.known(sensor, END)]
         exported = sensor.exported_values[len(sensor.exported_values) - len(values) :] if has_backlog else sensor.exported_values
         if exported != values:
             yield f"the export has {sensor.exported_values}"

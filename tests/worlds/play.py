@@ -3,10 +3,12 @@
 import csv
 import json
 import re
+from contextlib import nullcontext
 from datetime import datetime
 from functools import partial
 
 import gateway
+from broker import Broker
 from mail import MailServer
 from reader import Reader
 from simulation import SimulatedHost
@@ -21,14 +23,15 @@ def play(world, folder):
     host = SimulatedHost(folder, world.start)
     try:
         host.boot()
-        with MailServer(host) as mail_server:
-            return _Laboratory(world, host, mail_server).live()
+        with MailServer(host) as mail_server, Broker(host) if world.has_broker else nullcontext() as broker:
+            return _Laboratory(world, host, mail_server, broker).live()
     finally:
         host.kill()
 
 
 class _Laboratory:
-    def __init__(self, world, host, mail_server):
+    def __init__(self, world, host, mail_server, broker):
+        self.broker = broker
         self.world = world
         self.host = host
         self.mail_server = mail_server
@@ -63,27 +66,35 @@ class _Laboratory:
             self.reader.open("/receivers/edit?type=email").send(answers | {"url": f"127.0.0.1:{self.mail_server.server_address[1]}"})
 
     def connect_gateway(self):
-        self.samples_page = self.reader.open("/sensors/new?via=webhook").send({"watch": WATCH}).path
+        if self.broker:
+            self.reader.open("/sensors/new?via=mqtt").send({"watch": WATCH, "url": f"127.0.0.1:{self.broker.port}"})
+        else:
+            self.reader.open("/sensors/new?via=webhook").send({"watch": WATCH})
+        samples_page = self.reader.path
         # The form has a link for each value. People who add a sensor later have kept its page open.
         for device in self.world.devices:
             for message in gateway.messages(self.world, device, self.host.now, lambda probe: probe.usual):
                 self.push([message])
-        self.host.run_until(self.host.now + 2)
+        self.host.run_until(self.host.now + 10)
         self.forms = {}
         for device in self.world.devices:
             for probe in device.probes:
-                shown = json.dumps(device.words[0]).strip('"') if probe.is_contact else probe.usual
+                shown = json.dumps(device.words[0]).strip('"') if probe.is_contact else probe.uncorrected(probe.usual)
                 pattern = f"^door {shown}$" if probe.is_contact else f"temperature {shown}$"
-                self.forms[probe.name] = self.reader.open(self.samples_page).follow(pattern).path
+                self.forms[probe.name] = self.reader.open(samples_page).follow(pattern).path
 
     def add_sensor(self, probe):
-        answers = {"name": probe.name, "accuracy": probe.accuracy or ""} | probe.kind.answers | WHO_IS_TOLD
-        self.reader.open(self.forms[probe.name]).send(answers)
+        answers = {"name": probe.name, "accuracy": probe.accuracy or "", "offset": probe.correction or ""}
+        self.reader.open(self.forms[probe.name]).send(answers | probe.kind.answers | WHO_IS_TOLD)
         self.story.sensors[probe.name] = Sensor(probe, added=self.host.now)
 
     def push(self, messages):
         now = self.host.now
-        self.host.api(f"/v1/manifests/{WATCH}/rows", [message.body for message in messages])
+        if self.broker:
+            for message in messages:
+                self.broker.publish(message.body)
+        else:
+            self.host.api(f"/v1/manifests/{WATCH}/rows", [message.body for message in messages])
         for message in messages:
             date = now if message.date is None else message.date
             for name, value in message.values.items():

@@ -46,6 +46,8 @@ class SimulatedHost:
         self.waker = None
         # The test's own servers, which answer the host while the clocks stand still.
         self.servers = []
+        # Other processes that must sleep before the clocks move on.
+        self.peers = []
         self._write_time()
 
     def boot(self):
@@ -135,19 +137,20 @@ class SimulatedHost:
         while self.process and idle_looks < 2:
             assert self.process.poll() is None, f"the host has ended:\n{(self.folder / 'log').read_text()}"
             assert time.monotonic() < deadline, "the host never rests"
-            is_idle = self._is_idle()
+            is_idle = all(_sleeps(process) for process in [self.process, *self.peers])
             called, _, _ = select.select(self.servers, [], [], 0 if is_idle else 0.002)
             for server in called:
                 server.handle_request()
             idle_looks = idle_looks + 1 if is_idle and not called else 0
 
-    def _is_idle(self):
-        try:
-            for thread in os.listdir(f"/proc/{self.process.pid}/task"):
-                with open(f"/proc/{self.process.pid}/task/{thread}/stat", "rb", buffering=0) as file:
-                    if b") S " not in file.read(64):
-                        return False
-        except (FileNotFoundError, ProcessLookupError):
-            # A thread has just ended.
-            return False
-        return True
+
+def _sleeps(process):
+    try:
+        for thread in os.listdir(f"/proc/{process.pid}/task"):
+            with open(f"/proc/{process.pid}/task/{thread}/stat", "rb", buffering=0) as file:
+                if b") S " not in file.read(64):
+                    return False
+    except (FileNotFoundError, ProcessLookupError):
+        # A thread has just ended.
+        return False
+    return True

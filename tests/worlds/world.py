@@ -27,7 +27,7 @@ class Kind:
     delay: int = 0
 
 
-FRIDGE = Kind({"preset": "Fridge"}, 2, 8, 5, reach=15, delay=15 * MINUTE)
+FRIDGE = Kind({"preset": "Fridge", "door": "15 min"}, 2, 8, 5, reach=15, delay=15 * MINUTE)
 FREEZER = Kind({"preset": "Ultra-low freezer", "door": "5 min", "reach": "-50"}, -90, -60, -80, reach=-50, delay=5 * MINUTE)
 INCUBATOR = Kind({"min": "36", "max": "38"}, 36, 38, 37)
 BATH = Kind({"min": "36.5", "max": "37.5", "door": "4 min", "reach": "30"}, 36.5, 37.5, 37.1, reach=30, delay=4 * MINUTE)
@@ -45,6 +45,8 @@ class Probe:
     accuracy: float | None
     # No other probe has this value, so a person can pick the probe by it.
     usual: float
+    # What its certificate adds to each value that it sends.
+    correction: float = 0
     # The start, the end and the value of each time with another value.
     spells: list = field(default_factory=list)
 
@@ -55,6 +57,9 @@ class Probe:
     @property
     def silence(self):
         return 24 * 60 * MINUTE if self.is_contact else SILENCE
+
+    def uncorrected(self, value):
+        return round(value - self.correction, 2)
 
     def value(self, time):
         return next((value for start, end, value in self.spells if start <= time < end), self.usual)
@@ -108,6 +113,7 @@ class World:
         self.shift_change = self.random.randint(20, 80) * MINUTE
         self.acknowledges_after = self.random.choice([None, 3 * MINUTE, 20 * MINUTE])
         self.events = self._events()
+        self.has_broker = self.random.random() < 0.25
 
     def date(self, time):
         return self.start + timedelta(seconds=time)
@@ -133,6 +139,7 @@ class World:
         name = next(self._names)
         kind = self.random.choice([FRIDGE, FRIDGE, FREEZER, INCUBATOR, BATH])
         probe = Probe(name, kind, self.random.choice([None, 0.2, 0.5]), round(kind.usual + 0.01 * (1 + NAMES.index(name)), 2))
+        probe.correction = self.random.choice([0, 0, -0.4])
         for start in self.random.sample([self._minutes(8, 20), self._minutes(60, 75)], self.random.randint(0, 2)):
             limit, outwards = self.random.choice([(kind.high, 1), (kind.high, 1), (kind.low, -1)])
             for _ in range(self.random.randint(1, 3)):
@@ -157,6 +164,8 @@ class World:
 
     def __str__(self):
         lines = [f"World {self.seed} begins at {self.start:%H:%M}, and the shift changes at {clock(self.shift_change)}."]
+        if self.has_broker:
+            lines.append("The gateway publishes to a broker.")
         if self.outage:
             lines.append(f"The gateway is out from {clock(self.outage.start)} to {clock(self.outage.stop)}.")
         for device in self.devices:

@@ -11,7 +11,7 @@ pub(super) const SLOW_SEEDS: &str = "100..120";
 
 /// Why the worlds cannot run here.
 pub(super) fn obstacle() -> Option<String> {
-    peers::FAKETIME.obstacle()
+    peers::FAKETIME.obstacle().or_else(|| peers::MOSQUITTO.obstacle())
 }
 
 /// Run the tests of `tests/worlds`, with their usual seeds unless others are given.

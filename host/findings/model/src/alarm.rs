@@ -15,6 +15,9 @@ use crate::subject::Instruments;
 /// How long an acknowledgement covers an open alarm, unless the person chooses another time.
 pub const DEFAULT_COVER: TimeSpan = TimeSpan::HOUR;
 
+/// The key in an acknowledgement that the host has made.
+pub const HOST_KEY: &str = "host";
+
 /// Why an alarm opens.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -268,6 +271,12 @@ impl Alarm {
     pub fn acknowledgements(&self) -> impl Iterator<Item = &Signature> {
         let earlier = self.renewals().iter().filter_map(|renewal| renewal.acknowledgement.as_ref());
         earlier.chain(&self.acknowledgement)
+    }
+
+    /// Returns whether a silence has got this acknowledgement without a request: from the host, or from its outage.
+    pub fn is_automatic(&self, acknowledgement: &Signature) -> bool {
+        self.incident.topic.cause == AlarmCause::NoData
+            && (acknowledgement.key == HOST_KEY || acknowledgement.at < self.opened)
     }
 
     /// How long the present acknowledgement covers the alarm.

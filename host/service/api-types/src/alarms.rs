@@ -62,6 +62,9 @@ pub struct Alarm {
     /// The reading that closed the alarm. If this is `null` for a closed alarm, the host stopped monitoring
     /// the subject, and the incident may still be going on.
     pub closing_value: Option<f64>,
+    /// The time that the values were beyond the limit, as reports measure it. It is set when a reading closes the alarm.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub beyond: Option<TimeBeyond>,
     /// Who acknowledged the alarm, when and why; `null` until somebody acknowledges it, and again after
     /// a renewal.
     pub acknowledgement: Option<Signature>,
@@ -111,6 +114,25 @@ pub struct EndingEdit {
     /// When the edit was made (RFC 3339).
     #[schema(value_type = String)]
     pub at: Rfc3339,
+}
+
+/// The time that the values of an alarm were beyond the limit.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct TimeBeyond {
+    /// When the values first crossed the limit (RFC 3339).
+    #[schema(value_type = String)]
+    pub from: Rfc3339,
+    /// When they last crossed it again, or the time of the last reading before a gap (RFC 3339).
+    #[schema(value_type = String)]
+    pub until: Rfc3339,
+    /// Whether a gap follows, so that the excursion may have lasted longer.
+    pub ends_in_gap: bool,
+}
+
+impl From<alarm::TimeBeyond> for TimeBeyond {
+    fn from(alarm::TimeBeyond { from, until, ends_in_gap }: alarm::TimeBeyond) -> Self {
+        Self { from: Rfc3339(from), until: Rfc3339(until), ends_in_gap }
+    }
 }
 
 impl From<&alarm::Renewal> for Renewal {
@@ -185,6 +207,7 @@ impl From<StoredAlarm> for Alarm {
             opened: Rfc3339(alarm.opened),
             until: alarm.closing.map(|closing| Rfc3339(closing.until)),
             closing_value: alarm.closing.and_then(|closing| closing.value),
+            beyond: alarm.beyond.map(Into::into),
             acknowledgement: alarm.acknowledgement.map(Into::into),
             acknowledged_until,
             renewals,

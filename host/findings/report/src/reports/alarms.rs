@@ -62,7 +62,11 @@ impl Report<'_, '_> {
         let until = alarm.closing.map_or_else(
             || "still open".to_owned(),
             |closing| match closing.value {
-                Some(_) => self.second(alarm.beyond.map_or(closing.until, |beyond| beyond.until)),
+                Some(_) => match alarm.beyond {
+                    Some(beyond) if beyond.ends_in_gap => format!("{} or later", self.second(beyond.until)),
+                    Some(beyond) => self.second(beyond.until),
+                    None => self.second(closing.until),
+                },
                 None => format!("{} (no longer watched)", self.second(closing.until)),
             },
         );

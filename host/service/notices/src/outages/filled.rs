@@ -7,7 +7,7 @@ use inquisitor_conductor::{AlarmFilter, Conductor};
 use inquisitor_engine::Revisions;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Journal as _, JournalError, LineageStore as _};
-use inquisitor_model::alarm::{Alarm, AlarmCause, Signature};
+use inquisitor_model::alarm::{Alarm, AlarmCause, HOST_KEY, Signature};
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio::time::Instant;
@@ -76,7 +76,7 @@ impl FilledSilences {
 
 fn signature(at: Timestamp) -> Signature {
     let reason = "Late readings have filled the gap".to_owned();
-    Signature { key: "host".to_owned(), name: "the host".to_owned(), reason, at }
+    Signature { key: HOST_KEY.to_owned(), name: "the host".to_owned(), reason, at }
 }
 
 /// Returns whether usable readings leave no gap from the start of a silence until `over`.

@@ -18,8 +18,11 @@ use super::json::set;
 use super::offer::Offered;
 use super::unit::{typed_unit, unit_field};
 use super::{contact, unread};
-use crate::form::{Field, Form};
+use crate::form::{Field, Form, Kind};
 use crate::setup::Sensor;
+
+/// The name of a checkbox, and of the parameter that it sets.
+const ON_CHANGE: &str = "on_change";
 
 /// The cell of a sample that the user picked as the sensor's value.
 #[derive(Clone)]
@@ -191,6 +194,14 @@ impl Picked {
             fields.push(time.choice(times));
         }
         fields.extend(stored.as_ref().map(unread::field));
+        if is_table && self.contact(form).is_none() {
+            // A 0 or a 1 without a unit is a state, which jumps.
+            if !form.is_sent && sample.contact(cell).is_some() && sample.unit(cell).is_empty() {
+                form.suggest(ON_CHANGE, "on");
+            }
+            let hint = "Each value then counts until the next. Otherwise the course between two values is a straight line";
+            fields.push(Field::new(ON_CHANGE, "It sends when its value changes", hint).of(Kind::Checkbox));
+        }
         fields
     }
 
@@ -233,6 +244,9 @@ impl Picked {
         if plugin == "table" {
             // Otherwise the plugin refuses different values with one time, and none of them raises an alarm.
             reading["repeats"] = true.into();
+            if form.filled(ON_CHANGE).is_some() {
+                reading[ON_CHANGE] = true.into();
+            }
         }
         sensor.requirement = json!({ "quantity": quantity, "unit": unit });
         if is_contact {

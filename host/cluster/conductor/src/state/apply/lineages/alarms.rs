@@ -3,12 +3,13 @@
 use inquisitor_journal::lineage::{Delivery, Link, MAX_PAUSES, Receipt, StoredAlarm};
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_model::alarm::{Alarm, Closing, Pause, Progress, Signature, Standing, Transition};
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
 
 use crate::command::entry::Note;
 use crate::error::Result;
 use crate::state::apply::effect::{Effect, already_done, done, done_without_entry, refused};
 use crate::state::apply::inquiries::inquiry_row;
+use crate::state::head::read_format;
 use crate::state::keys::{numbered_key, pause_key, topic_key};
 use crate::state::lineages;
 use crate::state::record::{InquiryRow, InquiryStage, OutboxRow, TopicRow};
@@ -133,6 +134,15 @@ pub(super) fn acknowledge(
     let Some(mut stored) = lineages::alarm(rows, alarm)? else {
         return refused(Refusal::NoSuchAlarm { alarm });
     };
+    // A program that acknowledges each alarm must not be refused because the host was quicker.
+    let has_automatic =
+        stored.alarm.acknowledgement.as_ref().is_some_and(|earlier| stored.alarm.is_automatic(earlier));
+    if has_automatic && !stored.alarm.is_automatic(signature) && read_format(rows)? >= DataFormat::V11 {
+        stored.alarm.acknowledgement = None;
+        if let Some(follow_up) = &mut stored.alarm.follow_up {
+            follow_up.cover = None;
+        }
+    }
     if let Some(earlier) = stored.alarm.acknowledgement.replace(signature.clone()) {
         // If the same key gives the same reason, treat the request as a repetition. A client may repeat its
         // request if the answer was lost.
