@@ -103,7 +103,9 @@ class _Oracle:
             if alarm.cause == "no_data":
                 goes_on = [rules.silent_since(sensor, time) <= alarm.since + SLACK for time in (last, END)]
             else:
-                goes_on = [any(_covers(alarm, one) and not one.end for one in rules.episodes(sensor, time)) for time in (last, END)]
+                goes_on = [
+                    any(_covers(alarm, one) and not one.end for one in rules.episodes(sensor, time)) for time in (last, END)
+                ]
             if alarm.until is None and (sensor.retired < END or not any(goes_on)):
                 yield f"the alarm at {clock(alarm.opened)} never ends"
             if alarm.until is not None and alarm.until < last and all(goes_on):
@@ -125,9 +127,10 @@ class _Oracle:
                 yield f"nobody on duty was told of the alarm at {clock(alarm.opened)}"
             escalates = self.after(alarm.opened + ESCALATION, TELLING)
             is_waiting = (alarm.acknowledged or END) > escalates and not alarm.is_renewed and not sensor.pauses
-            if is_waiting and escalates < sensor.retired and (not is_silence or (alarm.until or END) > escalates):
-                if all(mail.person != "on-call" for mail in self.mails_about(sensor, alarm.since, escalates)):
-                    yield f"the alarm at {clock(alarm.opened)} did not escalate"
+            still_matters = escalates < sensor.retired and (not is_silence or (alarm.until or END) > escalates)
+            has_escalated = any(mail.person == "on-call" for mail in self.mails_about(sensor, alarm.since, escalates))
+            if is_waiting and still_matters and not has_escalated:
+                yield f"the alarm at {clock(alarm.opened)} did not escalate"
         for mail in self.mails_about(sensor, 0, END):
             if mail.person == "late" and mail.time < change:
                 yield f"a person off duty was told at {clock(mail.time)}"
@@ -196,7 +199,9 @@ class _Oracle:
             is_outdated = any(one.date < mail.time - TELLING < one.arrived for one in sensor.readings)
             is_cut = mail.time >= sensor.retired or any(alarm.since < sensor.added for alarm in sensor.alarms)
             for written in [] if is_outdated or is_cut else re.findall(pattern, mail.text):
-                parts = [(int(count), {"h": 3600, "min": 60, "s": 1}[unit]) for count, unit in re.findall(r"(\d+) (\w+)", written)]
+                parts = [
+                    (int(count), {"h": 3600, "min": 60, "s": 1}[unit]) for count, unit in re.findall(r"(\d+) (\w+)", written)
+                ]
                 told = sum(count * unit for count, unit in parts)
                 if not any(abs(told - length) <= parts[-1][1] for length in lengths):
                     yield f"the mail at {clock(mail.time)} says {written.strip()}, and the report {[clock(one) for one in lengths]}"

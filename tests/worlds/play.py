@@ -63,7 +63,9 @@ class _Laboratory:
         duties = {"early": f"06:00-{change:%H:%M}", "late": f"{change:%H:%M}-06:00", "on-call": ""}
         for name, duty in duties.items():
             answers = {"name": name, "to": f"{name}@example.org", "from": "lab@example.org", "duty": duty}
-            self.reader.open("/receivers/edit?type=email").send(answers | {"url": f"127.0.0.1:{self.mail_server.server_address[1]}"})
+            self.reader.open("/receivers/edit?type=email").send(
+                answers | {"url": f"127.0.0.1:{self.mail_server.server_address[1]}"}
+            )
 
     def connect_gateway(self):
         if self.broker:

@@ -31,7 +31,9 @@ FRIDGE = Kind({"preset": "Fridge", "door": "15 min"}, 2, 8, 5, reach=15, delay=1
 FREEZER = Kind({"preset": "Ultra-low freezer", "door": "5 min", "reach": "-50"}, -90, -60, -80, reach=-50, delay=5 * MINUTE)
 INCUBATOR = Kind({"min": "36", "max": "38"}, 36, 38, 37)
 BATH = Kind({"min": "36.5", "max": "37.5", "door": "4 min", "reach": "30"}, 36.5, 37.5, 37.1, reach=30, delay=4 * MINUTE)
-DOOR = Kind({"unit": "1", "max": "0.5", "reach": "1", "door": "3 min", "silence": "24 h"}, None, 0.5, 0, reach=1, delay=3 * MINUTE)
+DOOR = Kind(
+    {"unit": "1", "max": "0.5", "reach": "1", "door": "3 min", "silence": "24 h"}, None, 0.5, 0, reach=1, delay=3 * MINUTE
+)
 
 NAMES = ["Alder", "Birch", "Cedar", "Elm", "Fir", "Hazel", "Larch", "Maple", "Oak", "Pine", "Rowan", "Spruce"]
 # Ids that are equal as numbers, and different as text.

@@ -231,4 +231,7 @@ fn only_a_silence_that_a_buffer_has_filled_needs_no_acknowledgement() {
     let filled = site.alarm_with("buffered", "acknowledgement", &["buffered", "lost"]);
     assert_eq!(filled["acknowledgement"]["reason"], "Late readings have filled the gap");
     assert_eq!(site.alarm_with("lost", "until", &[])["acknowledgement"], Value::Null);
+
+    let again = json(&site.server, &format!("alarm ack {} --reason Checked", filled["id"]));
+    assert_eq!(again["acknowledgement"]["reason"], "Checked", "a program may still acknowledge each alarm");
 }
