@@ -122,7 +122,7 @@ fn a_dead_gateway_is_one_message_one_line_and_one_acknowledgement_across_a_resta
     let mut site = Site::start(&[("a", "12s"), ("b", "12s"), ("c", "30s"), ("d", "35s")], "");
     let message = site.message_with("no reading", &[]);
     assert!(message.starts_with("North: no reading of any sensor behind the gateway since "), "{message}");
-    assert!(message.contains(": a; b; c; d\n"), "{message}");
+    assert!(message.contains(": a; b; c; d\nAcknowledge all: "), "{message}");
     site.acknowledge(&message);
     site.server.until("the receipts", || site.alarm_with("b", "told", &[])["told"].get(1).cloned());
 

@@ -6,12 +6,14 @@ use std::collections::HashMap;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::{Attached, Inquiry, StepRecord, StepResult};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::alarm::{AlarmCause, Incident};
 use inquisitor_model::call::LogLevel;
 use inquisitor_model::finding::Remark;
 use inquisitor_model::reading::Value;
 use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
+use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_values::text::cut;
 use inquisitor_values::{InquiryId, SubjectName, TimeSpan};
 use serde::Deserialize;
@@ -52,7 +54,7 @@ pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item]) -> Vec<It
         if !by_instrument.contains_key(&key) {
             by_instrument.insert(key.clone(), latest_rounds(conductor, &item.inquiry, instrument).await);
         }
-        item.failure = last_failure(&by_instrument[&key], &item.inquiry.plan, &item.alarm().incident);
+        item.failure = last_failure(&by_instrument[&key], item);
     }
     items
 }
@@ -84,19 +86,33 @@ async fn latest_rounds(conductor: &Conductor, inquiry: &Inquiry, instrument: &st
 }
 
 /// Returns the latest error of the silent subject, from the rounds of its instrument.
-fn last_failure(rounds: &[StepRecord], plan: &Plan, incident: &Incident) -> Option<String> {
+fn last_failure(rounds: &[StepRecord], item: &Item) -> Option<String> {
+    let plan = &item.inquiry.plan;
+    let incident = &item.alarm().incident;
+    let source = plan.source_of_id(plan.instrument_of(&incident.topic.subject));
+    // In an outage of a gateway or a broker, an instrument can only warn that it got no rows.
+    let only_lacks_rows = item.membership.is_some() && source.is_some_and(Substrate::is_read_once);
     let mut of_silence = rounds.iter().filter(|record| record.started > incident.since);
-    let failure = of_silence.find_map(|record| failure_in(record, plan, incident))?;
+    let failure = of_silence.find_map(|record| match error_in(record) {
+        None if !only_lacks_rows => warning_in(record, plan, incident),
+        error => error,
+    })?;
     Some(cut(&failure, MAX_FAILURE))
 }
 
-/// Returns why a round failed. If it did not, returns the text that the subject's channel gave in place of a value, or
-/// the instrument's first warning.
-fn failure_in(record: &StepRecord, plan: &Plan, incident: &Incident) -> Option<String> {
+/// Returns why a round failed, or why its source lost data.
+fn error_in(record: &StepRecord) -> Option<String> {
+    match &record.result {
+        StepResult::Failed(failure) => Some(failure.to_string()),
+        _ => record.losses.last().map(|loss| cause_in_words(&loss.cause, Audience::Manifest)),
+    }
+}
+
+/// Returns the text that the subject's channel gave in place of a value, or the instrument's first warning.
+fn warning_in(record: &StepRecord, plan: &Plan, incident: &Incident) -> Option<String> {
     let subject = &incident.topic.subject;
     let id = plan.instrument_of(subject);
     match (&record.result, &record.logs) {
-        (StepResult::Failed(failure), _) => Some(failure.to_string()),
         (StepResult::Inline(observation), _) if plan.is_channel(subject) => {
             observation.readings.iter().find_map(|reading| {
                 let Value::Text(why) = &reading.value else { return None };
