@@ -45,7 +45,9 @@ def expect_values(page, values):
     page.goto("/sensors")
     expect(page.locator("#sensors tbody th")).to_have_count(len(values))
     for name, value in values.items():
-        expect(page.get_by_role("row").filter(has=page.get_by_role("link", name=name, exact=True)).locator("b")).to_have_text(value)
+        expect(page.get_by_role("row").filter(has=page.get_by_role("link", name=name, exact=True)).locator("b")).to_have_text(
+            value
+        )
 
 
 def row(device, probe=None, degrees=4.5):
@@ -126,9 +128,23 @@ def test_a_contact_is_watched_in_its_own_words(gateway, page, field, good, bad):
     gateway.push({"device": "Store", field: bad}, {"device": "Store", "battery": 3}, {"device": "Hall", field: good})
     assert gateway.alarms() == ["Store"]
     expect_values(page, {"Store": word})
+    report = page.request.get("/v1/inquiries/sensors/periods/1d..").json()
+    assert report["finding"]["requirements"][-1]["records"][0]["holds"]
     for unknown in ["ajar", "unavailable", -1]:
         with pytest.raises(RuntimeError, match="neither"):
             gateway.push({"device": "Store", field: unknown})
+
+
+@pytest.mark.slow
+def test_contacts_of_one_watch_keep_their_words(gateway, page):
+    choice = page.url
+    messages = {"door": {"device": "A", "door": "open"}, "leak": {"device": "B", "leak": "wet"}}
+    for field, message in messages.items():
+        page.goto(choice)
+        gateway.choose(f"All with {field}", message)
+        send(page, "Start watching")
+    gateway.push(*messages.values())
+    expect_values(page, {"A": "open", "B": "wet"})
 
 
 def test_the_form_says_what_raises_an_alarm_and_typed_limits_get_no_door(gateway, page):

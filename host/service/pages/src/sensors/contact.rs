@@ -51,6 +51,12 @@ pub(super) fn unit(form: &Form) -> Result<String> {
     Ok(ContactWords { zero: form.get("good"), one: form.get("bad") }.unit())
 }
 
+/// A finding has one unit for each quantity, so contacts with other words need another quantity.
+pub(super) fn quantity(form: &Form) -> String {
+    let words = format!("{}_{}", form.get("good"), form.get("bad")).to_lowercase().replace('-', "_");
+    if words == "closed_open" { "contact".to_owned() } else { format!("contact_{words}") }
+}
+
 /// Gives a contact the words of the form. Returns the form with the limits that stand for those words.
 pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<Form> {
     let mut limits = form.clone();
@@ -64,9 +70,15 @@ pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<Form> {
     }
     limits.set("reach", reach);
     let unit = unit(form)?;
+    if sensor.requirement["unit"] == unit {
+        return Ok(limits);
+    }
+    let quantity = quantity(form);
     if let Some(reading) = sensor.reading_mut() {
         reading["unit"] = unit.as_str().into();
+        reading["quantity"] = quantity.as_str().into();
     }
     sensor.requirement["unit"] = unit.into();
+    sensor.requirement["quantity"] = quantity.into();
     Ok(limits)
 }

@@ -67,7 +67,7 @@ pub(super) fn groups(sensor: &Sensor, is_contact: bool, has_presets: bool) -> Ve
         Field::new(
             "reach",
             "And may reach",
-            "Beyond this, the alarm is immediate. Usual limits have a usual value for it",
+            "Beyond this, the alarm is immediate. It may stay empty with usual limits",
         ),
         Field::new("silence", sensor_form::SILENCE, "At least twice the time between two messages")
             .required(true),

@@ -12,7 +12,7 @@ use crate::setup::Sensor;
 const FIELDS: [&str; 9] = ["unit", "preset", "min", "max", "door", "reach", "silence", "bad", "good"];
 
 /// The sentence for a form whose answers are not complete.
-const GENERAL: &str = "An alarm is raised at once beyond a limit, unless you permit a door for some time, and after the silence that you enter.";
+const GENERAL: &str = "An alarm is raised at once beyond a limit, except during a delay that you enter, and after the silence that you enter.";
 
 /// Returns the sentence for the sensor that `make` would make of the form's answers.
 pub(super) fn of_form(form: &Form, make: impl FnOnce(&Form) -> Result<Sensor>) -> Option<String> {

@@ -224,9 +224,9 @@ impl Picked {
         };
         let is_contact = self.contact(form).is_some();
         let unit = if is_contact { contact::unit(form)? } else { typed_unit(form)? };
-        let meaning = sample.meaning(cell);
+        let meaning = if is_contact { contact::quantity(form) } else { sample.meaning(cell) };
         let quantity = match inquisitor_check::quantity_of(&unit) {
-            _ if is_contact => "contact",
+            _ if is_contact => &meaning,
             Some(known) => known,
             None if sample.unit(cell) == "%" || leaf(form.get("unit")) == "rh" => "humidity",
             None if meaning.starts_with(char::is_alphabetic) => &meaning,
