@@ -47,8 +47,7 @@ pub fn read(file: &[u8], headings: &[&str]) -> Result<List, UnreadableList> {
 
 fn read_rows(mut content: Content, headings: &[&str]) -> Result<List, Refusal> {
     let layout = Arc::new(detect::list(&mut content, headings)?);
-    let texts =
-        |record: &Record| Vec::from_iter((0..layout.width).map(|field| record.text(field).trim().to_owned()));
+    let texts = |record: &Record| Vec::from_iter((0..layout.width).map(|field| text_of(record.get(field))));
     let mut reader = Delimited::new(content.open(), &layout)?;
     let mut record = Record::default();
     let mut rows = Vec::new();
@@ -64,6 +63,12 @@ fn read_rows(mut content: Content, headings: &[&str]) -> Result<List, Refusal> {
         rows.push(Row { line: record.line, cells: texts(&record) });
     }
     Ok(List { headings: layout.header.iter().flat_map(texts).collect(), rows })
+}
+
+/// The detection of the encoding skips a last line without a line break, so that line may still be in Windows-1252.
+fn text_of(cell: &[u8]) -> String {
+    let encoding = if str::from_utf8(cell).is_ok() { encoding_rs::UTF_8 } else { encoding_rs::WINDOWS_1252 };
+    encoding.decode_without_bom_handling(cell).0.trim().to_owned()
 }
 
 /// Reads dates that were written together, so that `6/30/2035` tells what `6/7/2035` means.
