@@ -60,4 +60,4 @@ def _arrivals(world, message, time):
         if message.date is None and crash.time <= time <= back:
             return []
         arrivals = [back + 1 if crash.time <= arrival <= back else arrival for arrival in arrivals]
-    return arrivals
+    return set(arrivals)

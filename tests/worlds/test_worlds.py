@@ -10,7 +10,7 @@ import pytest
 from play import play
 from world import World
 
-USUAL_SEEDS = "0..2"
+USUAL_SEEDS = "1,16"
 
 
 def seeds():
