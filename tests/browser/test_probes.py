@@ -86,7 +86,8 @@ def test_a_sensor_with_a_second_probe_keeps_all_values_and_can_be_split(gateway,
     push(3, 7)
     readings = until("readings", lambda: host.api("GET", "/v1/inquiries/sensors/readings", key=tenant.key)["items"])
     assert sorted(one["value"] for one in readings) == [3, 7]
-    page.goto("/sensors/sensors?sensor=L")
+    page.goto("/")
+    page.get_by_role("link", name="Several probes").click()
     follow(page, "Split this sensor")
     send(page, "Split")
     push(4.5, 20.5)
@@ -130,9 +131,12 @@ def test_a_contact_is_watched_in_its_own_words(gateway, page, field, good, bad):
     expect_values(page, {"Store": word})
     report = page.request.get("/v1/inquiries/sensors/periods/1d..").json()
     assert report["finding"]["requirements"][-1]["records"][0]["holds"]
-    for unknown in ["ajar", "unavailable", -1]:
-        with pytest.raises(RuntimeError, match="neither"):
-            gateway.push({"device": "Store", field: unknown})
+    with pytest.raises(RuntimeError, match="neither"):
+        gateway.push({"device": "Store", field: "unavailable"})
+    gateway.push({"device": "Store", field: good})
+    expect_values(page, {"Store": str(good).lower()})
+    gateway.push({"device": "Store", field: "ajar"})
+    expect_values(page, {"Store": word})
 
 
 @pytest.mark.slow
@@ -184,10 +188,13 @@ def test_a_list_is_read_as_excel_saves_it(gateway, page):
         upload(wrong)
         expect(page.locator("#problem")).to_contain_text("Line 3")
         expect(page.locator("#problem")).to_contain_text(why)
-    upload("Kühl;007;A;;6/7/2035", "Max;008;B;7,5;6/30/2035")
+    upload("Kühl;007;A;8,0;6/7/2035", "Max;008;B;7,5;6/30/2035")
     expect(page.locator("#sensors tbody tr")).to_contain_text(["2035-06-07", "2035-06-30"])
     follow(page, "Max")
     expect(page.locator("#rule")).to_contain_text("at once below 2 °C or above 7.5 °C, and")
+    page.goto("/sensors")
+    follow(page, "Kühl")
+    expect(page.locator("#rule")).to_contain_text("after 15 min above 8 °C")
 
 
 @pytest.mark.slow

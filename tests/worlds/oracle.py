@@ -2,6 +2,7 @@
 
 import math
 import re
+from itertools import pairwise
 
 import rules
 from rules import SLACK
@@ -10,6 +11,8 @@ from world import END, ESCALATION, MINUTE, clock
 # How long the host may take to judge a reading, and then to tell a person.
 JUDGING = 30
 TELLING = 90
+
+SECONDS = {"h": 3600, "min": 60, "s": 1}
 
 
 def breaches(world, story):
@@ -192,19 +195,21 @@ class _Oracle:
             yield f"the export has {sensor.exported_values}"
 
     def messages_agree_with_the_report(self, sensor):
-        lengths = [end - start for start, _ in sensor.excursions for _, end in sensor.excursions if start <= end]
-        pattern = rf"{sensor.probe.name}.*?(?:above|below|open)[^;\n]*? for (?:at least )?((?:\d+ (?:h|min|s) )+)from"
+        # A message may join the excursions on both sides of a gap, and any others if it says "on and off".
+        joined = [(start, end) for start, _ in sensor.excursions for _, end in sensor.excursions if start <= end]
+        has_gap = any(b.date - a.date > sensor.probe.silence for a, b in pairwise(rules.known(sensor, END)))
+        pattern = rf"{sensor.probe.name}.*?(?:above|below|open|true)([^;\n]*?) for (?:at least )?((?:\d+ (?:h|min|s) )+)from"
         for mail in self.story.mails:
             # The report also has the readings that came after the message.
             is_outdated = any(one.date < mail.time - TELLING < one.arrived for one in sensor.readings)
-            is_cut = mail.time >= sensor.retired or any(alarm.since < sensor.added for alarm in sensor.alarms)
-            for written in [] if is_outdated or is_cut else re.findall(pattern, mail.text):
-                parts = [
-                    (int(count), {"h": 3600, "min": 60, "s": 1}[unit]) for count, unit in re.findall(r"(\d+) (\w+)", written)
-                ]
-                told = sum(count * unit for count, unit in parts)
-                if not any(abs(told - length) <= parts[-1][1] for length in lengths):
-                    yield f"the mail at {clock(mail.time)} says {written.strip()}, and the report {[clock(one) for one in lengths]}"
+            if is_outdated or mail.time >= sensor.retired or any(alarm.since < sensor.added for alarm in sensor.alarms):
+                continue
+            for words, written in re.findall(pattern, mail.text):
+                lengths = [end - start for start, end in (joined if has_gap or "on and off" in words else sensor.excursions)]
+                told = sum(int(count) * SECONDS[unit] for count, unit in re.findall(r"(\d+) (\w+)", written))
+                rounding = MINUTE if told >= SECONDS["h"] else 1
+                if not any(abs(told - length) <= rounding for length in lengths):
+                    yield f"the mail at {clock(mail.time)} says {written.strip()}, and the report {list(map(clock, lengths))}"
 
     def one_outage_is_one_problem(self):
         outage = self.world.outage

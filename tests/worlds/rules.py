@@ -119,7 +119,7 @@ def silent_since(sensor, time):
     return max((one.date for one in known(sensor, time)), default=sensor.added)
 
 
-def longest_beyond(sensor, side, level):
+def longest_beyond(sensor, side, level, last_stands):
     """Returns the longest unbroken time beyond a level."""
     probe = sensor.probe
     readings = known(sensor, math.inf)
@@ -137,7 +137,7 @@ def longest_beyond(sensor, side, level):
         if is_seen and start is not None:
             longest = max(longest, crossing(probe, side, before, reading, level) - start)
         start = None
-    if probe.is_contact and start is not None:
+    if last_stands and start is not None and side.depth(readings[-1].value) > 0:
         longest = max(longest, sensor.retired - start)
     return longest
 
@@ -146,16 +146,16 @@ def decision(sensor, slack):
     band = guard_band(sensor.probe)
     readings = known(sensor, math.inf)
 
-    def is_broken(margin):
+    def is_broken(margin, last_stands):
         for side in sides(sensor.probe):
             if any(side.depth(one.value) > side.reach + margin for one in readings):
                 return True
-            if side.delay and longest_beyond(sensor, side, margin) > side.delay + slack:
+            if side.delay and longest_beyond(sensor, side, margin, last_stands) > side.delay + slack:
                 return True
         return False
 
-    if is_broken(band):
+    if is_broken(band, last_stands=sensor.probe.is_contact):
         return "does not conform"
     times = [sensor.added, *(one.date for one in readings), sensor.retired]
     has_gap = any(later - earlier > sensor.probe.silence + slack for earlier, later in pairwise(times))
-    return "undecided" if has_gap or not readings or is_broken(-band) else "conforms"
+    return "undecided" if has_gap or not readings or is_broken(-band, last_stands=True) else "conforms"

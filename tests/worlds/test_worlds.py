@@ -10,7 +10,9 @@ import pytest
 from play import play
 from world import World
 
-USUAL_SEEDS = "1,16"
+# Together they have probes in turn and in a list, ids that are equal as numbers, a door that stays open, a hot incubator,
+# outages with and without a buffer, and each kind of event.
+USUAL_SEEDS = "14,16"
 
 
 def seeds():

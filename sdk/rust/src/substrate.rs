@@ -177,7 +177,7 @@ impl Selection {
     }
 
     /// Select only rows in which this column equals the value. Several conditions must all hold. The column need not
-    /// be among the selected ones. Numbers, integers and texts are equal if they read as the same number. In a file, a
+    /// be among the selected ones. A text equals a number that it reads as, but `1.1` is not the text `1.10`. In a file, a
     /// label also matches with space around it, and in another case if it has three or more characters.
     #[must_use]
     pub fn where_equal(mut self, column: impl Into<String>, value: impl Into<Value>) -> Self {

@@ -235,3 +235,17 @@ fn the_row_of_one_probe_costs_another_probe_nothing_and_does_not_stand_in_for_it
         assert_eq!(proved["outcome"], "agrees", "{proved:#}");
     }
 }
+
+#[test]
+fn the_column_of_a_new_sensor_is_no_change_of_the_others() {
+    let server = Server::start();
+    let sensor = |id: &str| json!({ "id": id, "type": "table", "source": { "type": "push" }, "probeInterval": "1s", "parameters": { "value": id } });
+    submit(&server, &json!({ "id": "north", "instruments": [sensor("a")] }).to_string(), &[]);
+    submit(
+        &server,
+        &json!({ "id": "north", "instruments": [sensor("a"), sensor("b")] }).to_string(),
+        &["--replace"],
+    );
+    let shown = json(&server, "inquiry show north");
+    assert_eq!(shown["predecessor"]["changes"], json!(["instruments.b: added"]));
+}

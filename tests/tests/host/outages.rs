@@ -235,3 +235,17 @@ fn only_a_silence_that_a_buffer_has_filled_needs_no_acknowledgement() {
     let again = json(&site.server, &format!("alarm ack {} --reason Checked", filled["id"]));
     assert_eq!(again["acknowledgement"]["reason"], "Checked", "a program may still acknowledge each alarm");
 }
+
+#[test]
+#[ignore = "slow: a gateway drops three times"]
+fn a_flat_battery_after_a_gateway_that_keeps_dropping_is_news() {
+    let site = Site::start(&[("a", "10s"), ("b", "10s")], "");
+    for drop in 1..=3 {
+        site.server.until("the next message", || {
+            let told = site.messages().iter().filter(|message| message.contains("no reading")).count();
+            (told >= drop).then_some(())
+        });
+        site.alarm_with("b", "until", &["a", "b"]);
+    }
+    site.message_with("North, a: no reading since", &["b"]);
+}

@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::plan::Plan;
-use crate::spec::{Calibration, Monitoring, Route};
+use crate::spec::{Calibration, Monitoring, Route, Substrate};
 
 /// The maximum number of lines in the list, and the maximum length of a line in bytes.
 const MAX_LINES: usize = 40;
@@ -102,6 +102,14 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
         outline["instruments"][id.as_str()]["script_line"] = Value::Null;
         outline["instruments"][id.as_str()]["only_reads_pushed_rows"] = Value::Null;
         outline["instruments"][id.as_str()]["name"] = plan.name_of(id).into();
+        // All instruments share the columns of a push, so another sensor's column is no change of this one.
+        if let Some(Substrate::Push { parameters }) = other.source_of_id(id)
+            && let Some(others) = parameters.get("types")
+            && let Some(Value::Object(own)) =
+                outline["instruments"][id.as_str()].pointer_mut("/source/parameters/types")
+        {
+            own.retain(|column, _| others.get(column).is_some());
+        }
     }
     outline["names"] = Value::Null;
     outline

@@ -33,6 +33,12 @@ pub(super) struct Excursion {
     last_beyond: Option<LastBeyond>,
     /// Whether an alarm has covered the excursion.
     pub(super) is_told: bool,
+    /// Whether that alarm is still open.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_open_alarm: bool,
+    /// Whether the values have dipped within the limit, and left it again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_dip: bool,
     /// The last of its values that are new in this call of the judge.
     #[serde(skip)]
     pub(super) news: Option<f64>,
@@ -50,6 +56,8 @@ impl Excursion {
             end: None,
             last_beyond: None,
             is_told: false,
+            has_open_alarm: false,
+            has_dip: false,
             news: None,
             raised: None,
         }
@@ -97,6 +105,8 @@ impl Excursion {
         self.last_beyond =
             self.last_beyond.into_iter().chain(other.last_beyond).max_by_key(|last| last.sample.time);
         self.is_told |= other.is_told;
+        self.has_open_alarm |= other.has_open_alarm;
+        self.has_dip |= other.has_dip;
         self.raised = self.raised.or(other.raised);
         self
     }
@@ -183,6 +193,6 @@ impl Excursion {
         } else {
             limit.side.crossing(sample, next)
         };
-        Some(TimeBeyond { from: self.episode.since, until, ends_in_gap })
+        Some(TimeBeyond { from: self.episode.since, until, ends_in_gap, is_interrupted: self.has_dip })
     }
 }

@@ -4,7 +4,7 @@
 //! value extends, ends or begins one of them. This covers late buffers, and senders whose clock was set back.
 
 use inquisitor_decision::requirements::{Episode, Sample};
-use inquisitor_model::alarm::Progress;
+use inquisitor_model::alarm::{Progress, TimeBeyond};
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -66,6 +66,7 @@ impl Excursions {
         self.add(news, limit, alarms);
         let mut has_running_delay = false;
         for excursion in &mut self.0 {
+            excursion.has_open_alarm &= alarms.is_open();
             excursion.follow_to_next_value(news, limit, alarms);
             if news.is_watched && !alarms.is_open() {
                 has_running_delay |= excursion.follow_clock(news, limit, alarms);
@@ -141,6 +142,9 @@ impl Excursions {
             let mut excursion = known.into_iter().fold(own, |own, known| known.merge(&own, limit.side));
             excursion.news = Some(sample.value);
             if limit.is_beyond(&sample) {
+                excursion.has_dip |= before.is_some_and(|before| {
+                    !is_first && excursion.includes(before) && !limit.is_beyond(&before)
+                });
                 excursion.note_beyond(sample, news.age_at_arrival(&sample));
                 excursion.raise(sample, excursion.until, limit, alarms);
             }
@@ -157,11 +161,14 @@ impl Excursions {
             let readings = Progress { latest, peak: excursion.episode.peak };
             if alarms.was_judged(excursion.until) {
                 excursion.is_told |= excursion.raised.is_some();
+                excursion.has_open_alarm |=
+                    alarms.is_open() && excursion.end.is_none_or(|end| alarms.is_later(end.time));
                 continue;
             }
             if alarms.is_open() {
                 alarms.note(readings);
                 excursion.is_told = true;
+                excursion.has_open_alarm = true;
                 continue;
             }
             let Some(raised) = excursion.raised else { continue };
@@ -184,10 +191,11 @@ impl Excursions {
                 && excursion.fine_before.is_some()
                 && !excursion.is_told
             {
-                measure(excursion, news, limit, alarms);
+                measure([&*excursion], news, limit, alarms);
                 alarms.close(end);
             }
             excursion.is_told = true;
+            excursion.has_open_alarm = alarms.is_open();
         }
     }
 
@@ -201,19 +209,25 @@ impl Excursions {
         let returned =
             since_last_beyond.filter(|one| limit.is_back(one) && !alarms.was_judged(one.time)).last();
         let Some(returned) = returned else { return };
-        let told = self.0.iter().rfind(|one| one.is_told);
-        if let Some(told) = told {
-            measure(told, news, limit, alarms);
-        }
-        let end = told.and_then(|one| one.end);
+        // The summary may not know which excursion the alarm was opened for, as after an upgrade or a crash.
+        let is_covered = |one: &&Excursion| {
+            one.has_open_alarm || news.previous.is_some_and(|last| one.includes(last) && !alarms.has_opened())
+        };
+        measure(Vec::from_iter(self.0.iter().filter(is_covered)), news, limit, alarms);
+        let end = self.0.iter().rfind(|one| one.is_told).and_then(|one| one.end);
         alarms.close(end.filter(|end| alarms.is_later(end.time)).unwrap_or(*returned));
     }
 }
 
-/// Gives the open alarm the length of its excursion, unless the dates come from a wrong clock.
-fn measure(excursion: &Excursion, news: &News<'_>, limit: &Limit<'_>, alarms: &mut TopicAlarms<'_>) {
-    if excursion.until >= news.began
-        && let Some(beyond) = excursion.time_beyond(news, limit)
+/// Gives the open alarm the length of its excursions, unless their dates come from a wrong clock.
+fn measure<'e>(
+    excursions: impl IntoIterator<Item = &'e Excursion>,
+    news: &News<'_>,
+    limit: &Limit<'_>,
+    alarms: &mut TopicAlarms<'_>,
+) {
+    let dated = excursions.into_iter().filter(|one| one.until >= news.began);
+    if let Some(beyond) = dated.filter_map(|one| one.time_beyond(news, limit)).reduce(TimeBeyond::joined_with)
     {
         alarms.measure(beyond);
     }

@@ -1,5 +1,6 @@
 //! Opens and closes the alarm about a subject's silence.
 
+use inquisitor_decision::requirements::Sample;
 use inquisitor_values::TimeSpan;
 
 use super::news::News;
@@ -13,9 +14,11 @@ pub(super) fn judge(news: &News<'_>, delay: TimeSpan, alarms: &mut TopicAlarms<'
         // The silence ended with the first value after its alarm was raised.
         let first = unjudged.clone().find(|sample| alarms.is_later(sample.time));
         if let Some(end) = first.or(unjudged.next_back())
+            && let Some(latest) = in_order.last()
             && news.is_fresh()
         {
-            alarms.close(*end);
+            // People take the closing value for the present one, and a buffer may have brought later ones.
+            alarms.close(Sample { time: end.time, ..*latest });
         }
         return;
     }

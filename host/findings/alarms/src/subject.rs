@@ -63,8 +63,8 @@ struct Stale {
 #[derive(Default)]
 pub(super) struct Judged {
     pub(super) transitions: Vec<Transition>,
-    /// The state and the value to show, if they come from a stale value that is beyond a limit.
-    bad_news: Option<(Present, Stale)>,
+    /// The state and the value to show, if the subject's course lacks that value.
+    shown: Option<(Present, Sample)>,
     /// The calendar time at which each open alarm was raised.
     open: BTreeMap<AlarmCause, Timestamp>,
     /// How old the subject's values get, if values arrive but none is fresh.
@@ -145,7 +145,7 @@ impl Subject {
         if !news.is_fresh() {
             judged.age = self.stale.map(|stale| stale.age);
         }
-        judged.bad_news = self.bad_news(context, &news);
+        judged.shown = self.bad_news(context, &news).or_else(|| from_before_edit(context, course, &news));
         judged
     }
 
@@ -225,20 +225,34 @@ impl Subject {
     }
 
     /// Returns the state of a stale value that has just arrived, if it is beyond a limit.
-    fn bad_news(&mut self, context: &Context<'_>, news: &News<'_>) -> Option<(Present, Stale)> {
+    fn bad_news(&mut self, context: &Context<'_>, news: &News<'_>) -> Option<(Present, Sample)> {
         let stale = self.stale.filter(|stale| news.now.since(stale.arrived) <= news.max_age)?;
         let side = context.limits()?.beyond(stale.sample.value)?;
         let is_told = self.excursions(side).is_told_at(stale.sample)?;
         let state = if is_told { State::Alarm } else { State::Warning };
-        Some((Present { state, since: stale.since }, stale))
+        Some((Present { state, since: stale.since }, Sample { time: stale.arrived, ..stale.sample }))
     }
+}
+
+/// Returns the state of a fresh value that is dated before the last edit, if the course only begins with that edit.
+fn from_before_edit(
+    context: &Context<'_>,
+    course: &SubjectCourse,
+    news: &News<'_>,
+) -> Option<(Present, Sample)> {
+    let latest = news.latest()?;
+    let is_in_course = course.latest.is_some_and(|known| known.time >= latest.time);
+    if is_in_course || latest.time >= context.courses.from || !news.is_fresh() {
+        return None;
+    }
+    Some((Present { state: context.limits()?.state_of(latest.value), since: latest.time }, latest))
 }
 
 impl Judged {
     /// Completes the state that a subject has according to its course, and converts its times to the calendar.
     pub(super) fn status(&self, course: &SubjectCourse, context: &Context<'_>) -> SubjectStatus {
-        let (mut present, latest) = match self.bad_news {
-            Some((present, stale)) => (present, Some(Sample { time: stale.arrived, ..stale.sample })),
+        let (mut present, latest) = match self.shown {
+            Some((present, sample)) => (present, Some(sample)),
             None => (course.present, course.latest),
         };
         let skew = context.timeline.skew;

@@ -117,6 +117,17 @@ pub struct TimeBeyond {
     pub until: Timestamp,
     /// Whether a gap follows, so that the excursion may have lasted longer.
     pub ends_in_gap: bool,
+    /// Whether the values were back within the limit in between, so that a report lists several excursions.
+    pub is_interrupted: bool,
+}
+
+impl TimeBeyond {
+    /// Returns the time from the start of the earlier excursion to the end of the later one.
+    #[must_use]
+    pub fn joined_with(self, other: Self) -> Self {
+        let later = if self.until < other.until { other } else { self };
+        Self { from: self.from.min(other.from), is_interrupted: true, ..later }
+    }
 }
 
 /// Why an open alarm needs attention again.

@@ -1,6 +1,9 @@
 //! The unit of a contact, such as `{(0=closed,1=open)}`. It is a UCUM annotation, so the numbers carry their meaning
 //! into every report and export.
 
+/// The words that gateways send for a contact that they cannot reach.
+const NO_STATE: [&str; 3] = ["unknown", "unavailable", "offline"];
+
 /// The two words that a contact sends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ContactWords<'a> {
@@ -27,12 +30,14 @@ impl<'a> ContactWords<'a> {
         if number < 0.5 { self.zero } else { self.one }
     }
 
-    /// Returns the number of a word, whatever its case.
+    /// Returns the number of a word, whatever its case. A contact that sends only changes may say nothing more for a day,
+    /// so a third state, such as `ajar`, counts as 1 too. Returns `None` if the word says that the state is unknown.
     pub fn number(self, word: &str) -> Option<f64> {
-        if word.eq_ignore_ascii_case(self.one) {
-            Some(1.0)
-        } else if word.eq_ignore_ascii_case(self.zero) {
+        let is = |other: &str| word.trim().eq_ignore_ascii_case(other);
+        if is(self.zero) {
             Some(0.0)
+        } else if is(self.one) || !NO_STATE.into_iter().any(is) {
+            Some(1.0)
         } else {
             None
         }

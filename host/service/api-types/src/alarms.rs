@@ -127,11 +127,13 @@ pub struct TimeBeyond {
     pub until: Rfc3339,
     /// Whether a gap follows, so that the excursion may have lasted longer.
     pub ends_in_gap: bool,
+    /// Whether the values were back within the limit in between, so that a report lists several excursions.
+    pub is_interrupted: bool,
 }
 
 impl From<alarm::TimeBeyond> for TimeBeyond {
-    fn from(alarm::TimeBeyond { from, until, ends_in_gap }: alarm::TimeBeyond) -> Self {
-        Self { from: Rfc3339(from), until: Rfc3339(until), ends_in_gap }
+    fn from(alarm::TimeBeyond { from, until, ends_in_gap, is_interrupted }: alarm::TimeBeyond) -> Self {
+        Self { from: Rfc3339(from), until: Rfc3339(until), ends_in_gap, is_interrupted }
     }
 }
 

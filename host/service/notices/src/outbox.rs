@@ -241,7 +241,9 @@ impl Outbox {
                         own.outlasted = outages.outlasted_by(&one.stored).map(|outage| outage.cause.clone());
                     }
                     self.hold_back_end(own, to, outages, &chattering);
-                    self.chatter.hold_back(own, to, alarms, &situation);
+                    if !is_alone_after_outage(one, alarms, outages) {
+                        self.chatter.hold_back(own, to, alarms, &situation);
+                    }
                 }
                 items.push(own.filter(|own| !own.notices.is_empty() || !is_grouped(to)));
             }
@@ -288,6 +290,17 @@ impl Outbox {
             item.notices.retain(|notice| *notice != Notice::Closed);
         }
     }
+}
+
+/// Returns whether a sensor is silent by itself, while its last silence was part of an outage. The cause is then new.
+fn is_alone_after_outage(one: &Unsettled, alarms: &[Unsettled], outages: &Outages) -> bool {
+    let alarm = &one.stored.alarm;
+    if alarm.incident.limit.is_some() || alarm.closing.is_some() || outages.part_of(&one.stored).is_some() {
+        return false;
+    }
+    let mut earlier = alarms.iter().map(|other| &other.stored).filter(|other| other.alarm.id < alarm.id);
+    let previous = earlier.rfind(|other| other.alarm.incident.topic == alarm.incident.topic);
+    previous.is_some_and(|previous| outages.part_of(previous).is_some())
 }
 
 /// Updates the outages of a watch, and what their messages and acknowledgements cover. Returns the changes of its alarms.

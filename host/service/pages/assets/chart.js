@@ -101,7 +101,7 @@
       this.span = this.spanOf(table[0]);
       this.digits = digitsOf(lines);
       this.area.hidden = !this.whole.lines.length;
-      const shape = JSON.stringify([this.series.map(({ line }) => [line.name, colorOf(line)]), this.size()]);
+      const shape = JSON.stringify([this.series.map(({ line }) => [line.name, line.holds, colorOf(line)]), this.size()]);
       if (shape !== this.shape) {
         this.shape = shape;
         this.plot?.destroy();
@@ -190,7 +190,7 @@
         width: rem() / (line.points.length > 500 ? 13 : 8),
         // Excluded readings do not set the scale: they may lie so far off that all others are one flat line.
         auto: !isExcluded,
-        paths: isExcluded || !has_times ? () => null : undefined,
+        paths: isExcluded || !has_times ? () => null : line.holds ? uPlot.paths.stepped({ align: 1 }) : undefined,
         points: {
           size: rem() / (isExcluded ? 6 : 3.5),
           fill: colorOf(line),

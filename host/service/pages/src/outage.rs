@@ -63,7 +63,8 @@ pub(super) fn summary(view: &OutageView, frame: &Frame) -> String {
         OutageCause::Host => {
             format!("until {}, {state} of {sensors}", frame.time(&Rfc3339(view.outage.noticed)))
         }
-        _ => format!("{state} of {sensors}"),
+        _ if view.lasts() => format!("{state} of {sensors}"),
+        _ => format!("{state} of {sensors}, noticed {}", frame.time(&Rfc3339(view.outage.noticed))),
     }
 }
 

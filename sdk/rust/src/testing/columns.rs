@@ -141,8 +141,11 @@ impl Columns {
     }
 }
 
-/// Whether two values are equal. Numbers, integers and texts are equal if they read as the same number.
+/// Whether two values are equal. A text equals a number that it reads as, but two texts need the same spelling.
 fn equal(left: &Value, right: &Value) -> bool {
+    if let (Value::Text(left), Value::Text(right)) = (left, right) {
+        return left == right;
+    }
     let number = |value: &Value| match value {
         Value::Text(text) => text.parse::<f64>().ok(),
         other => other.as_f64(),

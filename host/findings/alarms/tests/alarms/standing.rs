@@ -164,3 +164,35 @@ fn a_fine_value_restarts_no_delay_if_another_one_of_its_time_is_not_fine() {
         assert!(fridge.is_open(Above), "{values:?}");
     }
 }
+
+#[test]
+fn a_sensor_does_not_conform_while_its_last_reading_has_stood_too_long() {
+    let mut fridge = after(pushed(with_door()), &[(1, 5.0), (3, 11.0)]);
+    for (minute, verdict) in [(11, Verdict::Verified), (13, Verdict::Inconclusive)] {
+        fridge.round(minute, &[]);
+        assert_eq!(fridge.finding.as_ref().unwrap().verdict, verdict);
+    }
+}
+
+#[test]
+fn an_alarm_says_if_it_covers_several_excursions() {
+    for (between, is_interrupted) in [(5.0, true), (7.9, true), (9.0, false)] {
+        let mut fridge = after(pushed(with_door()), &[(1, 5.0), (3, 11.0), (20, 11.0)]);
+        fridge.round(32, &[(22, between), (30, 11.0), (32, 5.0)]);
+        assert_eq!(minutes_beyond(&fridge), [[2, 31]]);
+        assert_eq!(fridge.times_beyond[0].is_interrupted, is_interrupted);
+
+        let again = after(fridge, &[(34, 11.0), (50, 11.0), (52, 5.0)]);
+        assert_eq!((minutes_beyond(&again)[1], again.times_beyond[1].is_interrupted), ([33, 51], false));
+    }
+}
+
+#[test]
+fn a_first_reading_from_before_an_edit_shows_the_present_while_it_is_fresh() {
+    let asked = Requirement { instruments: vec!["a".into()], ..with_door() };
+    let mut fridge = pushed(asked.clone()).reads(&[f64::NAN]).edited(20, asked, &[f64::NAN]);
+    fridge.round(22, &[(18, 20.0)]);
+    assert_eq!(fridge.state(), (State::Alarm, Some(20.0)));
+    fridge.round(80, &[]);
+    assert_eq!(fridge.state().0, State::NoData);
+}

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Allowance, DecisionRule, Requirement};
-use inquisitor_model::finding::Permitted;
+use inquisitor_model::finding::{Permitted, State};
 use inquisitor_model::units::{Converter, UnitError};
 use inquisitor_statistics::coverage;
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -157,6 +157,15 @@ impl Limits {
     /// Returns the side whose limit `value` exceeds, or `None` if the value is within the limits.
     pub fn beyond(&self, value: f64) -> Option<&SideLimits> {
         self.sides.iter().find(|side| side.turned(value) > side.limit)
+    }
+
+    /// Returns the state of a value whose allowances have not run out.
+    pub fn state_of(&self, value: f64) -> State {
+        match self.beyond(value) {
+            None if self.calm.contains(&value) => State::Ok,
+            Some(side) if side.turned(value) > side.ceiling => State::Alarm,
+            _ => State::Warning,
+        }
     }
 
     /// Returns how long an excursion to `value` may last. This is the `per_excursion` of the allowance that

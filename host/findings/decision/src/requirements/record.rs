@@ -269,12 +269,12 @@ impl<'t, 'a> Record<'t, 'a> {
     }
 
     /// For a sensor that reports only changes, returns the last reading before `time`, with its timestamp set
-    /// to `time`. Returns `None` for other sensors, in a gap, and at the time of a reading. A file ends with its last
-    /// reading, but the last reading of a watch still holds.
-    pub(super) fn held_at(&self, time: Timestamp, is_watched: bool) -> Option<Points<'_>> {
+    /// to `time`. Returns `None` for other sensors, in a gap, and at the time of a reading. After the last reading, it
+    /// returns that one only if `outlasts_record` is set.
+    pub(super) fn held_at(&self, time: Timestamp, outlasts_record: bool) -> Option<Points<'_>> {
         let (before, after) = self.points().split_at_time(time);
         let last = before.split_at(before.len().checked_sub(1)?).1;
-        let is_unchanged = after.first().map_or(is_watched, |next| time < next.time);
+        let is_unchanged = after.first().map_or(outlasts_record, |next| time < next.time);
         (self.holds && is_unchanged && self.sees(time)).then(|| last.dated(time))
     }
 

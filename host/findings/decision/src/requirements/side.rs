@@ -118,10 +118,16 @@ impl Side {
         }
     }
 
-    /// Handles a moment that has several readings and no earlier sample to interpolate from. The `worst`
+    /// Handles a reading that has no neighbour to interpolate with. The `worst`
     /// reading may have lasted for `length`, so that time is added to the `WORSE` variant of each threshold
     /// that the reading may exceed.
-    pub(super) fn before_first(&mut self, limits: &Limits, of: &SideLimits, worst: Sample, length: TimeSpan) {
+    pub(super) fn may_have_lasted(
+        &mut self,
+        limits: &Limits,
+        of: &SideLimits,
+        worst: Sample,
+        length: TimeSpan,
+    ) {
         for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
             if of.turned(worst.value) + limits.band(&worst) > spell_limit.beyond {
                 spells[WORSE].add(length, true);

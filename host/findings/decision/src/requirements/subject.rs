@@ -120,8 +120,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             // summary could not undo the gap.
             let for_good = lost::counting(&self.carryover.losses, self.asked, record.id);
             let period = tallies.followed();
-            let is_watched = self.probe_interval(record.id).is_some() && self.asked.until.is_some();
-            let held = |time| record.held_at(time, is_watched).filter(|_| self.evidence.clock.is_none());
+            // A period without any change needs the value that held.
+            let outlasts_record = tallies.last_stands && record.within(tallies.period).is_empty();
+            let held = |time| record.held_at(time, outlasts_record).filter(|_| self.evidence.clock.is_none());
             let mut first = held(period.from);
             let mut last = held(period.until);
             tallies.holds = record.holds;
@@ -343,6 +344,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
                 .max(stint.map_or(Timestamp::MIN, |stint| stint.start.min(period.from))),
             lead: None,
             holds: false,
+            last_stands: records.iter().all(|record| self.probe_interval(record.id).is_some())
+                && (clock.is_some() || self.asked.until.is_some()),
             is_joined: plan.calendar().is_some(),
             watched: None,
             kept: earlier.clone(),

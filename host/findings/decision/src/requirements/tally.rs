@@ -57,6 +57,8 @@ pub(super) struct Tallies<'l> {
     pub(super) is_joined: bool,
     /// Whether each sample stays valid until the next one, because the sensor reports only changes.
     pub(super) holds: bool,
+    /// Whether the last sample stands until the end of the period, as in a watch. A file ends with its last sample.
+    pub(super) last_stands: bool,
     /// All samples, if the judge of a watch asks for them.
     pub(super) watched: Option<Values>,
 }
@@ -170,12 +172,17 @@ impl Tallies<'_> {
         let last = self.all.last.filter(|last| last.time == self.all.until);
         let is_seen =
             self.all.reach(self.period.until, if has_begun { self.max_gap } else { TimeSpan::ZERO });
-        // In a running inquiry, the last reading of a sensor that reports only changes holds up to the present.
-        let is_held = is_seen && self.holds && self.period.settled.is_some();
-        if is_held && let Some(last) = last {
-            let present = Sample { time: self.all.until, ..last };
+        if is_seen
+            && self.last_stands
+            && let Some(last) = last
+        {
+            let end = Sample { time: self.all.until, ..last };
             for (side, of) in self.all.sides.iter_mut().zip(&self.limits.sides) {
-                side.segment(self.limits, of, last, present, None);
+                if self.holds {
+                    side.segment(self.limits, of, last, end, None);
+                } else if of.turned(last.value) > of.limit {
+                    side.may_have_lasted(self.limits, of, last, end.time.since(last.time));
+                }
             }
         }
         self.all.interrupt();
@@ -408,7 +415,7 @@ impl Tally {
                 from.value = self.spread.map_or(from.value, |spread| spread[usize::from(!of.is_upper)]);
                 side.segment(limits, of, from, end_of_line(from, mildest), worst);
             } else if let Some(worst) = worst {
-                side.before_first(limits, of, worst, moment.max_gap);
+                side.may_have_lasted(limits, of, worst, moment.max_gap);
             }
             // Process the least extreme reading last, because it decides whether an excursion continues.
             for at in 0..readings.len() {
@@ -441,10 +448,10 @@ impl Tally {
 
     /// Returns the state (ok, warning or alarm) that results if `value` is the latest value.
     fn state_at(&self, limits: &Limits, value: f64) -> State {
-        match limits.beyond(value) {
-            None if limits.calm.contains(&value) => State::Ok,
-            Some(side) if side.turned(value) > side.ceiling || self.is_overdue(limits) => State::Alarm,
-            _ => State::Warning,
+        if limits.beyond(value).is_some() && self.is_overdue(limits) {
+            State::Alarm
+        } else {
+            limits.state_of(value)
         }
     }
 

@@ -65,6 +65,9 @@ pub struct Line {
     pub name: String,
     /// The index of the line's colour. `None` for the consensus, and for a line that needs no attention.
     pub color: Option<usize>,
+    /// Whether each value holds until the next one, so that the line has steps.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub holds: bool,
     /// The readings that no axiom excluded.
     pub points: Vec<Point>,
     /// The readings that an axiom excluded.
@@ -108,6 +111,7 @@ impl Plot {
         let lines = records.series.iter().map(|series| Line {
             name: series.name.to_owned(),
             color: if let Ink::Series(number) = series.ink { Some(number) } else { None },
+            holds: selection.holds(series),
             points: line(selection.parts(series), x),
             excluded: line([series.excluded.kept.as_slice()].into_iter(), x),
         });
@@ -188,6 +192,7 @@ fn consensus(selection: &Selection<'_, '_>) -> Option<Line> {
     (points.len() > 1).then(|| Line {
         name: "consensus".to_owned(),
         color: None,
+        holds: false,
         points,
         excluded: Vec::new(),
     })

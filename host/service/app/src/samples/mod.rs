@@ -25,7 +25,7 @@ use serde_json::json;
 
 pub use self::names::leaf;
 pub use self::probes::{ProbeIds, ids_among};
-pub use self::recent::{MixedProbe, Unwatched, mixed, unwatched};
+pub use self::recent::{MixedProbe, Unwatched, all_mixed, mixed, unwatched};
 use self::rows::MAX_CELL;
 pub(crate) use self::rows::of_row;
 pub use self::selector::Selector;

@@ -19,6 +19,8 @@ use crate::state::{App, off_thread};
 
 /// The unwatched probes are kept for this many times as long as it took to find them.
 const FRESH_SHARE: u32 = 20;
+/// The same for the sensors with several probes. The page Now asks for those of all watches again and again.
+const MIXED_FRESH_SHARE: u32 = 300;
 
 /// One of several probes whose rows a sensor reads.
 pub struct MixedProbe {
@@ -78,23 +80,23 @@ impl Connection {
     }
 
     fn mixed(&self, sensor: &str, messages: &[RecentMessage]) -> Option<Vec<MixedProbe>> {
-        let selector = self.selectors.get(sensor)?.as_ref()?;
-        let mut rows = self.rows(sensor, messages);
-        for of_message in &mut rows {
-            of_message.retain(|sample| selector.cell(sample).is_some());
+        probes_read_by(self.selectors.get(sensor)?.as_ref()?, &self.rows(sensor, messages))
+    }
+
+    /// Returns the ids of the sensors that read several probes. This decodes the messages once for all sensors.
+    fn all_mixed(&self, messages: &[RecentMessage]) -> Option<Vec<String>> {
+        let rows = self.rows(self.selectors.keys().next()?, messages);
+        let samples = distinct(rows.clone());
+        let mut mixed = Vec::new();
+        for (id, selector) in &self.selectors {
+            if let Some(selector) = selector
+                && samples.iter().filter(|sample| selector.cell(sample).is_some()).count() > 1
+                && probes_read_by(selector, &rows).is_some()
+            {
+                mixed.push(id.clone());
+            }
         }
-        let samples = distinct(rows);
-        let cell = selector.cell(samples.first()?)?;
-        let samples = Vec::from_iter(samples.iter().filter(|sample| sample.is_value(cell)));
-        let mut probes = BTreeMap::new();
-        for (ids, sample) in ids_among(&samples, cell).into_iter().zip(samples) {
-            probes.entry(ids.clone()).or_insert_with(|| MixedProbe {
-                ids,
-                sample: sample.clone(),
-                cell: cell.to_owned(),
-            });
-        }
-        if probes.len() > 1 { Some(probes.into_values().collect()) } else { None }
+        Some(mixed)
     }
 
     fn unwatched(&self, messages: &[RecentMessage]) -> Option<Unwatched> {
@@ -138,6 +140,25 @@ impl Connection {
     }
 }
 
+/// Returns the probes that a sensor reads among the rows of some messages, if there are several.
+fn probes_read_by(selector: &Selector, messages: &[Vec<Sample>]) -> Option<Vec<MixedProbe>> {
+    let rows = messages
+        .iter()
+        .map(|rows| rows.iter().filter(|sample| selector.cell(sample).is_some()).cloned().collect());
+    let samples = distinct(rows);
+    let cell = selector.cell(samples.first()?)?;
+    let samples = Vec::from_iter(samples.iter().filter(|sample| sample.is_value(cell)));
+    let mut probes = BTreeMap::new();
+    for (ids, sample) in ids_among(&samples, cell).into_iter().zip(samples) {
+        probes.entry(ids.clone()).or_insert_with(|| MixedProbe {
+            ids,
+            sample: sample.clone(),
+            cell: cell.to_owned(),
+        });
+    }
+    if probes.len() > 1 { Some(probes.into_values().collect()) } else { None }
+}
+
 async fn look<T: Send + 'static>(
     app: &App,
     watch: &Summary,
@@ -163,4 +184,15 @@ pub async fn mixed(app: &App, watch: &Summary, sensor: &str) -> Result<Vec<Mixed
 /// Returns the probes that send to a watch, and that none of its sensors reads.
 pub async fn unwatched(app: &App, watch: &Summary) -> Result<Arc<Vec<Unwatched>>> {
     app.caches.recent.get_or_make(&watch.id, FRESH_SHARE, look(app, watch, Connection::unwatched)).await
+}
+
+/// Returns the ids of a watch's sensors that read several probes.
+pub async fn all_mixed(app: &App, watch: &Summary) -> Result<Vec<String>> {
+    let key = format!("mixed {}", watch.id);
+    Ok(app
+        .caches
+        .recent
+        .get_or_make(&key, MIXED_FRESH_SHARE, look(app, watch, Connection::all_mixed))
+        .await?
+        .concat())
 }

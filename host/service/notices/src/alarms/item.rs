@@ -8,6 +8,7 @@ use inquisitor_journal::Inquiry;
 use inquisitor_journal::lineage::Notice;
 use inquisitor_manifest::spec::Requirement;
 use inquisitor_model::alarm::{Alarm, AlarmCause, Closing, Incident, RenewalCause, TimeBeyond};
+use inquisitor_model::contact::ContactWords;
 use inquisitor_model::format::{elapsed, plain, with_unit};
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_report::{printable, wording};
@@ -172,24 +173,26 @@ impl Item {
             (None, Some(seen)) => {
                 format!("{}, near or {state} since {since}", wording::alarm::value(incident, seen.latest))
             }
-            (Some(closing), seen) => {
+            (Some(closing), _) => {
                 let end = self.ending(closing);
-                let peak = seen
-                    .map(|seen| format!(", peak {}", wording::alarm::value(incident, seen.peak)))
-                    .unwrap_or_default();
-                let TimeBeyond { from, until, ends_in_gap } = alarm.beyond.unwrap_or(TimeBeyond {
-                    from: incident.since,
-                    until: closing.until,
-                    ends_in_gap: false,
-                });
+                let peak = self.peak().map(|peak| format!(", peak {peak}")).unwrap_or_default();
+                let TimeBeyond { from, until, ends_in_gap, is_interrupted } =
+                    alarm.beyond.unwrap_or(TimeBeyond {
+                        from: incident.since,
+                        until: closing.until,
+                        ends_in_gap: false,
+                        is_interrupted: false,
+                    });
                 let length = elapsed(until.abs_diff(from));
                 let doubt = if ends_in_gap { "at least " } else { "" };
-                let past = format!("{state} for {doubt}{length} from {}{peak}", self.clock(from, now));
+                let breaks = if is_interrupted { " on and off" } else { "" };
+                let past =
+                    format!("{state}{breaks} for {doubt}{length} from {}{peak}", self.clock(from, now));
                 if self.is_bad_news() { format!("was {past}; {end}") } else { format!("{end}; {past}") }
             }
         };
-        // Omit the quantity for a temperature, because the unit makes it obvious.
-        let quantity = if incident.quantity == "temperature" {
+        // Omit the quantity for a temperature or a contact, because the value makes it obvious.
+        let quantity = if incident.quantity == "temperature" || self.is_of_contact() {
             String::new()
         } else {
             format!(" ({})", printable(&incident.quantity))
@@ -213,6 +216,7 @@ impl Item {
             (None, None) => "no longer watched".to_owned(),
             (None, Some(value)) => {
                 let recovery = match incident.topic.cause {
+                    AlarmCause::Above | AlarmCause::Below if self.is_of_contact() => "now",
                     AlarmCause::Above | AlarmCause::Below => "back at",
                     AlarmCause::NoData => "reads again, at",
                     AlarmCause::Disagrees => "agrees again, at",
@@ -245,7 +249,24 @@ impl Item {
         if self.chatters && self.is_bad_news() { Some(remark.to_owned()) } else { None }
     }
 
+    fn is_of_contact(&self) -> bool {
+        ContactWords::of_unit(&self.alarm().incident.unit).is_some()
+    }
+
+    /// Returns the reading that was farthest beyond the limit. A contact has only one such value.
+    fn peak(&self) -> Option<String> {
+        let alarm = self.alarm();
+        if self.is_of_contact() {
+            None
+        } else {
+            Some(wording::alarm::value(&alarm.incident, alarm.readings()?.peak))
+        }
+    }
+
     fn limits(&self) -> Option<String> {
+        if self.is_of_contact() {
+            return None;
+        }
         let incident = &self.alarm().incident;
         let asked = self.requirement()?;
         let range = match (asked.min.map(plain), asked.max.map(plain)) {
@@ -259,17 +280,16 @@ impl Item {
     pub(crate) fn paragraph(&self, pages: &str, now: Timestamp) -> String {
         let alarm = self.alarm();
         let incident = &self.alarm().incident;
-        let peak = alarm
-            .readings()
-            .map(|seen| ("Peak", seen.peak))
-            .or(incident.value.map(|last| ("Last reading before", last)));
+        let last_before = if alarm.readings().is_none() { incident.value } else { None };
         let lines = [
             Some(self.headline(now)),
             self.reason_to_repeat(),
             self.chatter_remark(),
             self.failure.as_ref().map(|failure| format!("Last error: {}", printable(failure))),
             self.limits().map(|limits| format!("Limits: {limits}")),
-            peak.map(|(name, value)| format!("{name}: {}", wording::alarm::value(incident, value))),
+            self.peak().map(|peak| format!("Peak: {peak}")),
+            last_before
+                .map(|value| format!("Last reading before: {}", wording::alarm::value(incident, value))),
             Some(format!("Watch: {}", printable(&self.inquiry.plan.name))),
             Some(match &alarm.acknowledgement {
                 Some(signed) => format!("Acknowledged by {}: {}", printable(&signed.name), self.page(pages)),

@@ -90,11 +90,12 @@ fn last_failure(rounds: &[StepRecord], item: &Item) -> Option<String> {
     let plan = &item.inquiry.plan;
     let incident = &item.alarm().incident;
     let source = plan.source_of_id(plan.instrument_of(&incident.topic.subject));
-    // In an outage of a gateway or a broker, an instrument can only warn that it got no rows.
-    let only_lacks_rows = item.membership.is_some() && source.is_some_and(Substrate::is_read_once);
+    let reads_messages = source.is_some_and(Substrate::is_read_once);
     let mut of_silence = rounds.iter().filter(|record| record.started > incident.since);
     let failure = of_silence.find_map(|record| match error_in(record) {
-        None if !only_lacks_rows => warning_in(record, plan, incident),
+        // Without a message, an instrument can only warn that it got no rows.
+        None if reads_messages && record.usage.rows == 0 => None,
+        None => warning_in(record, plan, incident),
         error => error,
     })?;
     Some(cut(&failure, MAX_FAILURE))

@@ -9,11 +9,11 @@ use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::alarms::Alarm;
-use inquisitor_app::App;
 use inquisitor_app::queries::board::{self, Board, GAUGES_ON_A_PAGE, Gauge, Order, STUCK_AFTER};
 use inquisitor_app::queries::outages::{self, OutageView};
 use inquisitor_app::queries::search::Search;
 use inquisitor_app::queries::{alarms, manifests, procedures, receivers, storage, watches};
+use inquisitor_app::{App, samples};
 use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_model::alarm::AlarmCause;
 use inquisitor_model::finding::State;
@@ -145,6 +145,7 @@ async fn matters(
             action: None,
         }
     }));
+    add_mixed_sensors(app, board, &mut matters).await?;
     matters.extend(damage(app, principal, frame).await?);
     add_alarms(app, frame, closed, &outages, &mut matters).await?;
     add_missing_files(app, principal, search, &mut matters);
@@ -159,6 +160,22 @@ async fn matters(
         });
     }
     Ok(matters)
+}
+
+async fn add_mixed_sensors(app: &App, board: &Board, matters: &mut Vec<Matter>) -> Result<()> {
+    for inquiry in &board.watches {
+        for sensor in &samples::all_mixed(app, inquiry).await? {
+            matters.push(Matter {
+                badge: Badge::new("bad", "Several probes"),
+                title: format!("{}, {}", inquiry.name, board::name_of(app, &inquiry.id, sensor).await?),
+                link: link(&format!("/sensors/{}", inquiry.id), &[("sensor", sensor)]),
+                text: "one probe may hide the alarm of another, so split this sensor".to_owned(),
+                age: None,
+                action: None,
+            });
+        }
+    }
+    Ok(())
 }
 
 fn add_missing_files(app: &App, principal: &Principal, search: &Search, matters: &mut Vec<Matter>) {
@@ -253,8 +270,8 @@ fn of_outage(frame: &Frame, view: &OutageView) -> Matter {
 
 async fn of_alarm(app: &App, frame: &Frame, alarm: &Alarm) -> Result<Matter> {
     let watch = watches::name_for_alarm(app, alarm).await?;
-    let ended =
-        alarm.until.as_ref().map(|until| format!("; ended {}", frame.time(until))).unwrap_or_default();
+    let until = alarm.beyond.as_ref().map(|beyond| &beyond.until).or(alarm.until.as_ref());
+    let ended = until.map(|until| format!("; ended {}", frame.time(until))).unwrap_or_default();
     // If the requirement is named after the sensor, the sensor is what people know.
     let (title, part) = match alarm.requirement == alarm.subject {
         true if watch == alarm.name() => (watch, String::new()),
@@ -316,7 +333,7 @@ impl Now {
     }
 
     fn sparkline(&self, gauge: &Gauge) -> Sparkline {
-        Sparkline::of(&gauge.course, [gauge.min, gauge.max], gauge.max_gap)
+        Sparkline::of(&gauge.course, [gauge.min, gauge.max], gauge.max_gap, gauge.holds)
     }
 
     /// Splits the matters into the first few, which are always shown, and the rest.

@@ -15,8 +15,7 @@ pub(super) fn group() -> Group {
         "Contact",
         [
             Field::new("bad", "Alarm while it sends", "Such as open, true or ON").required(true),
-            Field::new("good", "All is well while it sends", "Any third word counts as a lost reading")
-                .required(true),
+            Field::new("good", "All is well while it sends", "Only this word ends the alarm").required(true),
             Field::new("door", "Delay of the alarm", "Such as 2 min. Empty: the alarm is immediate"),
             Field::new(
                 "silence",

@@ -78,11 +78,17 @@ impl Row {
     pub(super) fn answers(&self, form: &Form) -> Form {
         let mut own = form.clone();
         let has_limits = self.get("min").or(self.get("max")).is_some();
-        // The form's door was meant for the form's limits.
         if has_limits && ["preset", "min", "max"].iter().any(|name| form.filled(name).is_some()) {
             presets::fill_in(&mut own, self.get("unit").unwrap_or(form.get("unit")));
-            for name in ["preset", "door", "reach"] {
-                own.set(name, "");
+            own.set("preset", "");
+            let mut of_row = own.clone();
+            for name in ["min", "max"] {
+                of_row.set(name, self.get(name).unwrap_or(own.get(name)));
+            }
+            // The form's door was meant for the form's limits.
+            if ["min", "max"].iter().any(|name| of_row.number(name).ok() != own.number(name).ok()) {
+                own.set("door", "");
+                own.set("reach", "");
             }
         }
         for (column, text) in &self.cells {

@@ -268,7 +268,7 @@ impl<'a> Collector<'a> {
         readers.map(|one| one.unit.as_str()).collect()
     }
 
-    /// Stores the number of a contact's word. Any other text is lost, even a number. The column may also hold the numbers
+    /// Stores the number of a contact's word. A word that names no state is lost. The column may also hold the numbers
     /// of other devices, which stay as they are.
     fn read_contact(&self, row: &mut Row<'a>, column: &'a Declared, word: &str) {
         let name = &column.info.name;

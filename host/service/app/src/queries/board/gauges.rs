@@ -63,6 +63,8 @@ pub struct Gauge {
     pub max: Option<f64>,
     /// The longest interval between two readings that does not count as a gap.
     pub max_gap: Option<TimeSpan>,
+    /// Whether each value holds until the next one.
+    pub holds: bool,
     /// The latest values, oldest first.
     pub course: Vec<Spot>,
 }
@@ -125,6 +127,7 @@ pub(super) fn of(
             min: None,
             max: None,
             max_gap: None,
+            holds: false,
             course: Vec::new(),
         }));
     }
@@ -220,6 +223,7 @@ fn watched(
         min: asked.min,
         max: asked.max,
         max_gap: records.iter().filter_map(|record| record.max_gap).max(),
+        holds: records.iter().any(|record| record.holds),
         course: combined.unwrap_or_else(|| last_in(&asked.unit, &asked.unit, subject.course.iter().copied())),
     }
 }

@@ -51,6 +51,8 @@ pub struct Board {
     pub silent: Vec<(Arc<Summary>, Silence)>,
     /// The instruments whose calibration is due within a month or overdue, each with its date.
     pub calibrations: Vec<(Arc<Summary>, String, Timestamp)>,
+    /// The inquiries that have a gauge with limits, over all pages.
+    pub watches: Vec<Arc<Summary>>,
     /// The inquiries that make no progress.
     pub waiting: Vec<Waiting>,
     /// The inquiries that have started but have no gauge, because they are not continuous or have not
@@ -110,6 +112,8 @@ async fn read(app: &App, principal: &Principal, search: &Search, order: Order, p
         }
         if gauges.is_empty() {
             board.others.push(inquiry);
+        } else if gauges.iter().any(|gauge| gauge.limits.is_some()) {
+            board.watches.push(inquiry);
         }
         board.gauges.extend(gauges);
     }
