@@ -202,9 +202,11 @@ impl Cache {
 
 /// Removes the temporary files of hosts that were killed while compiling.
 fn remove_leftovers(folder: &Path) {
+    // The file system has dated the files, and its clock may differ from that of this host.
+    let Ok(now) = tempfile::tempfile_in(folder).and_then(|file| file.metadata()?.modified()) else { return };
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         let written = entry.metadata().and_then(|about| about.modified());
-        let is_old = written.is_ok_and(|written| written.elapsed().is_ok_and(|age| age > MAX_AGE));
+        let is_old = written.is_ok_and(|written| now.duration_since(written).is_ok_and(|age| age > MAX_AGE));
         if is_old && entry.file_name().to_string_lossy().starts_with(TEMPORARY) {
             let _ = fs::remove_file(entry.path());
         }
