@@ -25,5 +25,5 @@ pub(crate) fn with_state(
     } else {
         return Err(format!("the contact says `{word:.40}`, which is neither `{zero}` nor `{one}`"));
     };
-    Ok(reading.attribute("inquisitor:holds", true))
+    Ok(reading)
 }

@@ -26,9 +26,6 @@ const COMPARED_WHOLE: usize = 1_000_000;
 /// The attribute that holds [`Output::skipped_rows`].
 const SKIPPED_ROWS: &str = "inquisitor:skipped-rows";
 
-/// The start of a contact's unit, such as `{(0=closed,1=open)}`. The host has turned the words into numbers.
-const CONTACT_UNIT: &str = "{(0=";
-
 /// The result of one column.
 struct Output<'p> {
     column: &'p ValueColumn,
@@ -121,8 +118,7 @@ impl<'p> Output<'p> {
         if plan.values.len() > 1 {
             template = template.attribute("column", column.name.as_str());
         }
-        // A row without a contact's value is another message of its device, so it begins no outage as with `on_change`.
-        if plan.on_change || column.unit.starts_with(CONTACT_UNIT) {
+        if plan.on_change {
             template = template.attribute("inquisitor:holds", true);
         }
         Self {

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_decision::INTERVALS_SEEN;
 use inquisitor_decision::requirements::{CourseEnd, Sample, SideLimits, SubjectCourse};
+use inquisitor_decision::{INTERVALS_SEEN, freshness};
 use inquisitor_model::alarm::{AlarmCause, Standing, Transition};
 use inquisitor_model::finding::{Present, State};
 use inquisitor_model::subject::Instruments as _;
@@ -151,9 +151,7 @@ impl Subject {
 
     fn news<'a>(&mut self, context: &Context<'a>, course: &'a SubjectCourse) -> News<'a> {
         let SubjectCourse { name, values, .. } = course;
-        let id = context.plan.instrument_of(name);
-        let own_interval = context.plan.instruments.get(id).and_then(|planned| planned.probe_interval);
-        let interval = own_interval.unwrap_or_else(|| context.plan.longest_interval());
+        let interval = freshness::probe_interval(context.plan, name);
         let mut news = News {
             values,
             window: context.window,
@@ -165,7 +163,7 @@ impl Subject {
             expected_since: Timestamp::MIN,
             now: context.timeline.now,
             is_watched: context.is_watched(),
-            max_age: values.max_gap.max(interval * INTERVALS_SEEN),
+            max_age: freshness::max_age(values.max_gap, interval),
         };
         if self.latest.is_some() {
             self.watched_since = None;

@@ -51,6 +51,7 @@ mod duplicates;
 pub mod estimate;
 mod exclusions;
 mod formula;
+pub mod freshness;
 mod groups;
 mod in_parts;
 mod instruments;

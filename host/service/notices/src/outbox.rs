@@ -15,15 +15,14 @@ use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
 use inquisitor_model::alarm::{AlarmCause, RenewalCause, Transition};
 use inquisitor_report::failed_cleanups;
-use inquisitor_values::{InquiryId, InstrumentId, SubjectName, TenantName, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, InstrumentId, TenantName, TimeSpan, Timestamp};
 use serde_json::json;
 
 use crate::ages::Ages;
-use crate::alarms::{Chatter, Item, Membership, Situation, coverage, deliveries, ending_edit};
+use crate::alarms::{Chatter, Item, Memberships, Situation, coverage, deliveries, ending_edit};
 use crate::batch::{Batch, Batches, Content, discard_verdict};
-use crate::outages::{Outage, OutagePart, Outages, Tracker, WatchState};
+use crate::outages::{Outage, Outages, Tracker, WatchState};
 use crate::recipient::{Recipient, UNREACHED_AFTER};
-use crate::route_key::RouteKey;
 use crate::sender::Sender;
 
 pub(super) struct Outbox {
@@ -332,32 +331,6 @@ async fn follow_outages(
         }
     }
     changes
-}
-
-/// Computes each [`Membership`] in one watch once, because an outage may have many alarms.
-struct Memberships<'a> {
-    alarms: &'a [Unsettled],
-    silent_now: Arc<BTreeSet<SubjectName>>,
-    named: HashMap<(i64, RouteKey), usize>,
-}
-
-impl<'a> Memberships<'a> {
-    fn new(alarms: &'a [Unsettled]) -> Self {
-        let mut silent_now = BTreeSet::new();
-        for alarm in alarms.iter().map(|one| &one.stored.alarm) {
-            if alarm.closing.is_none() && alarm.incident.topic.cause == AlarmCause::NoData {
-                silent_now.insert(alarm.incident.topic.subject.clone());
-            }
-        }
-        Self { alarms, silent_now: Arc::new(silent_now), named: HashMap::new() }
-    }
-
-    fn of(&mut self, part: &Arc<OutagePart>, to: &Recipient) -> Membership {
-        let find =
-            || deliveries::named(self.alarms.iter(), &to.key, part.id).map_or(0, |named| named.sensors);
-        let named = *self.named.entry((part.id, to.key.clone())).or_insert_with(find);
-        Membership { part: part.clone(), named, silent_now: self.silent_now.clone() }
-    }
 }
 
 fn settled(one: &Unsettled) -> LineageChange {

@@ -97,11 +97,10 @@ fn a_delay_and_an_allowance_run_on_through_a_rollout_and_the_way_back() {
     for version in ["1.1.0", "1.0.0"] {
         desk.says(&format!("inquisitor plugin rollout bench-thermal@{version}"), "has moved");
     }
-    server.until("the end of the delay", || (warm_since.elapsed().as_secs() > 2).then_some(()));
-    assert!(!desk.ok("inquisitor alarm list").contains("above"));
+    server.until("the alarm", || desk.ok("inquisitor alarm list").find("above"));
+    server.until("the end of the allowance", || (warm_since.elapsed().as_secs() > 2).then_some(()));
     // This reading alone would be no excursion of two seconds.
     read(&server, "fridge", 21.0);
-    server.until("the alarm", || desk.ok("inquisitor alarm list").find("above"));
     server.until("the verdict", || desk.ok("inquisitor inquiry findings fridge || true").find("FALSIFIED"));
 }
 

@@ -147,6 +147,7 @@ impl<'r, 't, 'a> SetJudge<'r, 't, 'a> {
             lead: None,
             is_joined: false,
             holds: false,
+            last_stands: false,
             watched: None,
         }
     }

@@ -1,6 +1,7 @@
 //! The readings of one quantity from one instrument or channel, in the form that the decision rule uses.
 
 use inquisitor_manifest::spec::{Axiom, Requirement, Substrate};
+use inquisitor_model::contact::ContactWords;
 use inquisitor_model::reserved::Reserved;
 use inquisitor_model::units::Converter;
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -170,7 +171,10 @@ impl<'t, 'a> Record<'t, 'a> {
             };
             let interval = probe_interval(id).or(trace.sampling_interval).or(shortest);
             let by_default = interval.map_or(LONGEST_GAP, |interval| interval * INTERVALS_SEEN);
-            let holds = reserved.is_some_and(Reserved::holds);
+            let unit =
+                trace.points().first().map(|point| table.units[table.unit[point.row as usize] as usize]);
+            let is_contact = unit.and_then(ContactWords::of_unit).is_some();
+            let holds = is_contact || reserved.is_some_and(Reserved::holds);
             // For a finished record that reports only changes, the longest silence in the record is the
             // default `max_gap`.
             let silences = || trace.points().pairs().map(|pair| pair[0].time.abs_diff(pair[1].time));

@@ -60,9 +60,11 @@ impl Sample {
     }
 
     /// Returns the names of the cells that a sensor can watch: numbers, and the states of contacts. An entry of a list has
-    /// only its own values.
+    /// only its own values. Numbers that are named like ids come last.
     pub fn values(&self) -> impl Iterator<Item = &str> {
-        self.cells.iter().filter(|cell| self.holds_value(cell)).map(|(name, _)| name.as_str())
+        let all = self.cells.iter().filter(|cell| self.holds_value(cell)).map(|(name, _)| name.as_str());
+        let (ids, others): (Vec<&str>, Vec<&str>) = all.partition(|name| names::role(name).is_some());
+        others.into_iter().chain(ids)
     }
 
     /// Whether the cell with this name is one of the [values](Self::values).
@@ -72,7 +74,7 @@ impl Sample {
 
     pub(super) fn holds_value(&self, (name, text): &Cell) -> bool {
         let is_own = self.position.is_empty() || names::is_in_entry(name, &self.position);
-        is_own && (is_number(text) || (is_state(text) && self.entry.is_none()))
+        is_own && (is_number(text) || (is_state(name, text) && self.entry.is_none()))
     }
 
     /// Returns the name that people have given to the device, if the message has one beside its id.

@@ -2,7 +2,7 @@
 
 use inquisitor_model::contact::ContactWords;
 
-use super::names::leaf;
+use super::names::{Role, leaf, role};
 use crate::saved::Sample;
 
 /// The word for all is well, and the word for an alarm.
@@ -20,9 +20,11 @@ fn pair_of(text: &str) -> Option<[&'static str; 2]> {
     PAIRS.into_iter().find(|pair| pair.iter().any(|word| word.eq_ignore_ascii_case(text)))
 }
 
-/// Whether a text names a state, and is no number.
-pub(super) fn is_state(text: &str) -> bool {
-    text.starts_with(char::is_alphabetic) && pair_of(text).is_some()
+/// Whether the text of a field names a state, and is no number.
+pub(super) fn is_state(field: &str, text: &str) -> bool {
+    // A device may be called `Leak`.
+    let is_name = || matches!(role(field), Some((Role::Device | Role::Anything, _)));
+    text.starts_with(char::is_alphabetic) && pair_of(text).is_some() && !is_name()
 }
 
 impl Sample {

@@ -88,7 +88,9 @@ impl Sample {
             .map(|(name, _)| parent(name))
             .collect();
         let mut found = Vec::new();
-        for cell @ (name, text) in self.cells.iter().filter(|(name, text)| name != value && !is_state(text)) {
+        for cell @ (name, text) in
+            self.cells.iter().filter(|(name, text)| name != value && !is_state(name, text))
+        {
             let Some((role, mut rank)) = names::role(name) else { continue };
             let is_direct = is_inside(value, names::described(name));
             let fits = match role {
@@ -135,7 +137,9 @@ impl Sample {
     pub fn all_ids(&self) -> BTreeSet<ProbeIds> {
         let mut values = self.main_values();
         if values.is_empty() {
-            values.extend(self.values().last());
+            values.extend(
+                self.cells.iter().rfind(|cell| self.holds_value(cell)).map(|(name, _)| name.as_str()),
+            );
         }
         values.into_iter().map(|value| self.ids(value)).collect()
     }
@@ -212,7 +216,7 @@ fn further_id(rows: &[Row]) -> Option<String> {
             (row.message, Vec::from_iter(row.sample.cells.iter().filter(|cell| may_be_time(cell))))
         }));
     for cell @ (name, text) in &first.sample.cells {
-        let is_word = text.starts_with(char::is_alphabetic) && !is_state(text);
+        let is_word = text.starts_with(char::is_alphabetic) && !is_state(name, text);
         let is_position = is_number(text)
             && ["id", "index", "idx", "input", "address", "position"].contains(&leaf(name).as_str());
         if !(is_word || is_position) || names::is_changing(name) || may_be_time(cell) {

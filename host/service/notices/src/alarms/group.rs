@@ -6,7 +6,8 @@ use inquisitor_model::format::elapsed;
 use inquisitor_report::printable;
 use inquisitor_values::Timestamp;
 
-use super::item::{Item, Membership};
+use super::item::Item;
+use super::membership::Membership;
 use crate::outages::{Outage, OutageCause, SensorState};
 
 /// A subject line takes further names until they have this many bytes. The text has all names.

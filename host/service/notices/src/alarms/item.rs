@@ -1,6 +1,5 @@
 //! One alarm in a batch of notices, and the words for it. This module does no I/O.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use inquisitor_conductor::Unsettled;
@@ -12,21 +11,12 @@ use inquisitor_model::contact::ContactWords;
 use inquisitor_model::format::{elapsed, plain, with_unit};
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_report::{printable, wording};
-use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::deliveries::{self, Told};
 use super::edit::Edit;
-use crate::outages::{OutageCause, OutagePart};
-
-/// The part of an outage that an alarm belongs to, as one recipient sees it.
-#[derive(Clone)]
-pub(crate) struct Membership {
-    pub(crate) part: Arc<OutagePart>,
-    /// The number of the part's sensors that earlier messages have named.
-    pub(crate) named: usize,
-    /// The subjects of the watch's open silences. A sensor that was back may have fallen silent again.
-    pub(crate) silent_now: Arc<BTreeSet<SubjectName>>,
-}
+use super::membership::Membership;
+use crate::outages::OutageCause;
 
 /// An alarm, with the notices that still have to be sent to one recipient.
 #[derive(Clone)]

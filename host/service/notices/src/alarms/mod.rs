@@ -12,11 +12,13 @@ mod due;
 mod edit;
 mod group;
 mod item;
+mod membership;
 mod silence;
 
 pub(super) use self::chatter::Chatter;
 pub(super) use self::due::Situation;
 pub use self::edit::{Edit, ending_edit};
 pub(super) use self::group::Group;
-pub(super) use self::item::{Item, Membership};
+pub(super) use self::item::Item;
+pub(super) use self::membership::Memberships;
 pub(super) use self::silence::with_causes;

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inquisitor_decision::freshness::probe_interval;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Requirement, Subject};
 use inquisitor_model::alarm::Alarm;
@@ -12,7 +13,7 @@ use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::part::{SensorState, SilentSensor};
-use super::readings::{ReadingTimes, intervals, max_age, median_interval, probe_interval};
+use super::readings::{ReadingTimes, intervals, max_age, median_interval};
 
 /// A watched sensor.
 pub(super) struct Sensor<'a> {

@@ -5,8 +5,8 @@ use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_conductor::Conductor;
-use inquisitor_decision::INTERVALS_SEEN;
 use inquisitor_decision::numbers::Numbers;
+use inquisitor_decision::{INTERVALS_SEEN, freshness};
 use inquisitor_engine::{Revisions, SeriesReader};
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_manifest::plan::Plan;
@@ -80,14 +80,9 @@ pub(super) fn median_interval(times: &[Timestamp]) -> Option<TimeSpan> {
     all.get(all.len() / 2).copied()
 }
 
-pub(super) fn probe_interval(plan: &Plan, subject: &str) -> TimeSpan {
-    let own = plan.instruments.get(plan.instrument_of(subject)).and_then(|one| one.probe_interval);
-    own.unwrap_or_else(|| plan.longest_interval())
-}
-
 /// Returns for how long a reading of a subject is fresh. `times` are those of the subject's readings.
 pub(super) fn max_age(plan: &Plan, asked: &Requirement, subject: &str, times: &[Timestamp]) -> TimeSpan {
     let max_gap =
         asked.max_gap.unwrap_or_else(|| median_interval(times).unwrap_or_default() * INTERVALS_SEEN);
-    max_gap.max(probe_interval(plan, subject) * INTERVALS_SEEN)
+    freshness::max_age(max_gap, freshness::probe_interval(plan, subject))
 }

@@ -1,5 +1,6 @@
 //! Says in one sentence what raises a sensor's alarm, and when.
 
+use inquisitor_decision::freshness::max_age;
 use inquisitor_model::format::{elapsed_in_full, with_unit};
 use inquisitor_server::problem::Result;
 use serde_json::Value;
@@ -43,9 +44,8 @@ pub(super) fn of(sensor: &Sensor) -> Option<String> {
         (Some(words), Some(delay)) => format!("when the contact has said “{}” for {delay}", words.one),
         (None, delay) => excursions(asked, &delay.unwrap_or_default())?,
     };
-    // The judge waits for at least three rounds.
-    let rounds = inquisitor_manifest::duration(&text(&sensor.instrument["probeInterval"]))? * 3;
-    let silence = inquisitor_manifest::duration(&text(&asked["max_gap"]))?.max(rounds);
+    let interval = inquisitor_manifest::duration(&text(&sensor.instrument["probeInterval"]))?;
+    let silence = max_age(inquisitor_manifest::duration(&text(&asked["max_gap"]))?, interval);
     Some(format!(
         "An alarm is raised {excursions}, and after {} without a reading.",
         elapsed_in_full(silence)

@@ -23,7 +23,7 @@ use crate::units;
 
 /// The delimiters to try. If several fit equally well, the last of them wins. The comma comes first, and so
 /// has the lowest priority, because it may be a decimal mark.
-const DELIMITERS: [u8; 4] = [b',', b'|', b';', b'\t'];
+pub(super) const DELIMITERS: [u8; 4] = [b',', b'|', b';', b'\t'];
 /// The search for the table ends once it has found this many similar lines, because no preamble has that
 /// many.
 const ENOUGH_ROWS: usize = 200;
@@ -132,40 +132,6 @@ pub(super) fn detect(
     best.into_layout(head, skipped, splits_numbers, assumptions)
 }
 
-/// Finds a table by the first line that has the most of these headings. The table needs no numbers, and none of its rows
-/// is taken for a remark.
-pub(super) fn with_headings(head: &Head, headings: &[&str]) -> Option<Layout> {
-    let mut best = None;
-    let mut most = 0;
-    for line in head.chunks(1) {
-        for delimiter in DELIMITERS.map(Delimiter::Byte) {
-            let (header, _) = split(line, delimiter);
-            let has = |heading: &str| {
-                (0..header.len()).any(|field| header.text(field).trim().eq_ignore_ascii_case(heading))
-            };
-            let known = headings.iter().filter(|heading| has(heading)).count();
-            if known > most && header.len() <= MAX_COLUMNS {
-                most = known;
-                best = Some((header, delimiter));
-            }
-        }
-    }
-    let (header, delimiter) = best?;
-    Some(Layout {
-        delimiter,
-        comment: None,
-        splits_numbers: false,
-        skip_rows: header.line - 1,
-        preamble: Vec::new(),
-        width: header.len(),
-        header: Some(header),
-        has_row_names: false,
-        unit_rows: Vec::new(),
-        full: 0,
-        shape: Shape::default(),
-    })
-}
-
 fn best_reading<'a>(lines: &Head, options: &'a Options) -> Reading<'a> {
     let read = |delimiter| Reading::new(lines, options, delimiter, false);
     let usual = options.usual_delimiter.unwrap_or(Delimiter::COMMA);
@@ -216,7 +182,7 @@ fn stated_delimiter(line: &[u8]) -> Option<Delimiter> {
 
 /// Parses the record that begins at the first of these lines. Returns the record and the number of lines that
 /// it spans.
-fn split(lines: &Head, delimiter: Delimiter) -> (Record, usize) {
+pub(super) fn split(lines: &Head, delimiter: Delimiter) -> (Record, usize) {
     let mut record = Record::default();
     record.line = lines[0].0;
     if record.split(&lines[0].1, delimiter) {

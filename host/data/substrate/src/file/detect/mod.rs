@@ -11,6 +11,7 @@ mod clock;
 mod columns;
 mod encoding;
 pub(super) mod format;
+mod headings;
 mod kinds;
 mod layout;
 mod logger;
@@ -115,7 +116,7 @@ pub(super) fn list(content: &mut Content, headings: &[&str]) -> Result<Layout, R
     let options =
         options::read("the list", &Parameters::new(), Origin::Finished).map_err(Refusal::Parameters)?;
     content.encoding = encoding(content, &options, &mut Description::default())?;
-    layout::with_headings(&head(content, 0)?, headings).ok_or_else(|| {
+    headings::find(&head(content, 0)?, headings).ok_or_else(|| {
         Refusal::malformed(format!("no line names the columns, which may be {}", headings.join(", ")))
     })
 }

@@ -31,6 +31,7 @@ fn each_probe_of_a_common_sender_is_offered_once() {
          r#"{"data":{"gw_mac":"E4","tags":{"D2":{"id":"D2","temperature":4},"F0":{"id":"F0","temperature":5}}}}"#),
         ("Telegraf", "t", "L 1, L 2", "cold,host=pi,device=L,port=1 t=4\ncold,host=pi,device=L,port=2 t=5\n"),
         ("a table", "t", "007 1.1, 007 1.10", "device,probe,t\n007,1.1,4\n007,1.10,5\n"),
+        ("a device that is named like a state", "water", "Leak", r#"{"device":"Leak","water":"dry"}"#),
         ("a value in each row", "value", "L humidity, L temperature",
          r#"[{"device":"L","type":"temperature","value":4},{"device":"L","type":"humidity","value":40}]"#),
     ];
