@@ -10,6 +10,15 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use super::timeline::Timeline;
 use super::window::Window;
 
+/// Why the judge is called.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// The caller commits the transitions.
+    Update,
+    /// The caller needs only the summary, for the inquiry that follows an edit.
+    Handover,
+}
+
 pub(super) struct Context<'a> {
     pub(super) plan: &'a Plan,
     pub(super) asked: &'a Requirement,
@@ -19,6 +28,7 @@ pub(super) struct Context<'a> {
     /// The time before which the earlier calls have judged all readings for good.
     pub(super) settled: Option<Timestamp>,
     pub(super) timeline: &'a Timeline,
+    pub(super) purpose: Purpose,
 }
 
 impl Context<'_> {

@@ -68,7 +68,7 @@ impl Excursions {
         for excursion in &mut self.0 {
             excursion.has_open_alarm &= alarms.is_open();
             excursion.follow_to_next_value(news, limit, alarms);
-            if news.is_watched && !alarms.is_open() {
+            if news.follows_clock && !alarms.is_open() {
                 has_running_delay |= excursion.follow_clock(news, limit, alarms);
             }
         }

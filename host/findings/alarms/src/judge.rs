@@ -13,7 +13,7 @@ use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::context::Context;
+use super::context::{Context, Purpose};
 use super::disagreement::Disagreement;
 use super::known_rows::KnownRows;
 use super::pauses::BegunPauses;
@@ -117,10 +117,10 @@ impl Summary {
     ) -> Option<Outcome> {
         // Only axioms and combined values can take long.
         if is_each_reading_final(plan) {
-            return Some(self.judge(plan, rounds, conditions, TimeSpan::ZERO, &AtomicBool::new(false)));
+            return Some(self.judge(plan, rounds, conditions, Purpose::Update, &AtomicBool::new(false)));
         }
         let mut next = self.clone();
-        let outcome = next.judge(plan, rounds, conditions, TimeSpan::ZERO, stop);
+        let outcome = next.judge(plan, rounds, conditions, Purpose::Update, stop);
         if stop.load(Ordering::Relaxed) {
             return None;
         }
@@ -137,9 +137,8 @@ impl Summary {
         rounds: &RoundsByStep<'_>,
         conditions: Conditions<'_>,
     ) -> Self {
-        // The successor cannot read these rounds, so the courses must summarize all of them.
         let mut next = self.clone();
-        next.judge(before, rounds, conditions, before.settling(), &AtomicBool::new(false));
+        next.judge(before, rounds, conditions, Purpose::Handover, &AtomicBool::new(false));
         next.timeline = next.timeline.handed_over(at);
         next.courses = next.courses.handed_over(before, after);
         next.subjects.retain(|id, subjects| {
@@ -162,13 +161,12 @@ impl Summary {
         next
     }
 
-    /// `ahead` moves the end of the courses beyond the present.
     fn judge(
         &mut self,
         plan: &Plan,
         rounds: &RoundsByStep<'_>,
         conditions: Conditions<'_>,
-        ahead: TimeSpan,
+        purpose: Purpose,
         stop: &AtomicBool,
     ) -> Outcome {
         let interval = plan.longest_interval();
@@ -182,6 +180,8 @@ impl Summary {
 
         let plan = &*in_own_time(plan, skew);
         self.courses.take_unread(conditions.unread, |time| skew.to_own(time));
+        // A successor cannot read these rounds, so the courses must summarize all of them.
+        let ahead = if purpose == Purpose::Handover { plan.settling() } else { TimeSpan::ZERO };
         let clock = Clock { since, now: now + ahead, has_ended: false };
         let settling = if is_each_reading_final(plan) { TimeSpan::ZERO } else { plan.settling() };
         let Followed { courses, mut silent } =
@@ -202,8 +202,16 @@ impl Summary {
         let watch = &*self.pauses.follow(conditions.watch.unwrap_or(&no_alarms), &self.timeline);
         let mut requirements = Vec::new();
         for (asked, courses) in plan.requirements.iter().zip(&courses) {
-            let context =
-                Context { plan, asked, courses, watch, window: &window, settled, timeline: &self.timeline };
+            let context = Context {
+                plan,
+                asked,
+                courses,
+                watch,
+                window: &window,
+                settled,
+                timeline: &self.timeline,
+                purpose,
+            };
             judge_subjects(self.subjects.entry(asked.id.clone()).or_default(), &context, &mut outcome);
             for (instrument, comparisons) in &courses.comparisons {
                 let known = self.disagreements.entry(asked.id.clone()).or_default();

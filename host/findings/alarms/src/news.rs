@@ -22,8 +22,8 @@ pub(super) struct News<'a> {
     /// When a silence begins if there has been no value. A channel is expected only once it has been heard of.
     pub(super) expected_since: Timestamp,
     pub(super) now: Timestamp,
-    /// False once the requirement's period has ended.
-    pub(super) is_watched: bool,
+    /// Whether a delay may run out without a further value. A handover tells nobody, so it leaves that to the successor.
+    pub(super) follows_clock: bool,
     /// How old a fresh value may be. This is `max_gap`, or three probe intervals if they are longer.
     pub(super) max_age: TimeSpan,
 }

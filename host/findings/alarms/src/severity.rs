@@ -99,6 +99,7 @@ impl Severity {
             }
         }
         if severity.has_running_delay()
+            && news.follows_clock
             && !alarms.is_paused(news.now)
             && let Some(latest) = news.latest()
         {

@@ -27,7 +27,7 @@ pub(super) fn judge(news: &News<'_>, delay: TimeSpan, alarms: &mut TopicAlarms<'
         let since =
             previous.map_or(news.from.max(news.expected_since), |previous| previous.time.max(news.from));
         let due = alarms.due(since, delay);
-        let has_lasted = next.map_or(news.is_watched && due < news.now, |next| due < next.time);
+        let has_lasted = next.map_or(news.follows_clock && due < news.now, |next| due < next.time);
         if has_lasted && !alarms.was_judged(due) {
             alarms.open(since, due, None, previous.map(|previous| previous.value));
             if let Some(next) = next {

@@ -10,7 +10,7 @@ use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::context::Context;
+use super::context::{Context, Purpose};
 use super::excursions::Excursions;
 use super::limit::Limit;
 use super::news::News;
@@ -162,7 +162,7 @@ impl Subject {
             from: context.courses.from,
             expected_since: Timestamp::MIN,
             now: context.timeline.now,
-            is_watched: context.is_watched(),
+            follows_clock: context.is_watched() && context.purpose == Purpose::Update,
             max_age: freshness::max_age(values.max_gap, interval),
         };
         if self.latest.is_some() {

@@ -196,3 +196,9 @@ fn a_first_reading_from_before_an_edit_shows_the_present_while_it_is_fresh() {
     fridge.round(80, &[]);
     assert_eq!(fridge.state().0, State::NoData);
 }
+
+#[test]
+fn a_delay_that_runs_out_just_before_an_edit_is_told() {
+    let door = after(Fridge { holds: true, ..pushed(with_door()) }, &[(1, 5.0), (5, 11.0)]);
+    assert_eq!(door.edited(16, with_door(), &[5.0]).alarms, [(Above, 15, Some(16))]);
+}
