@@ -11,7 +11,10 @@
 mod channels;
 #[path = "../../../decision/tests/decision/common/mod.rs"]
 mod common;
+mod repeats;
 mod rules;
 mod seeded;
 mod standing;
+mod status;
+mod takeover;
 mod watch;

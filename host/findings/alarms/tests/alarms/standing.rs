@@ -1,32 +1,12 @@
 //! The last reading stands until the next.
 
-use inquisitor_manifest::spec::{Allowance, Requirement, Substrate};
+use inquisitor_manifest::spec::Requirement;
 use inquisitor_model::alarm::AlarmCause::{Above, Below};
 use inquisitor_model::alarm::RenewalCause;
 use inquisitor_model::finding::{State, Verdict};
 
 use crate::common::{MINUTE, START, fridge};
-use crate::watch::{Fridge, delayed};
-
-/// A fridge that may be at up to 15 °C for ten minutes, and silent for an hour.
-fn with_door() -> Requirement {
-    let door = Allowance { up_to: Some(15.0), per_excursion: Some(10 * MINUTE), ..Allowance::default() };
-    Requirement { allow: vec![door], max_gap: Some(60 * MINUTE), ..fridge() }
-}
-
-fn pushed(asked: Requirement) -> Fridge {
-    let mut fridge = Fridge::new(asked);
-    fridge.plan.substrate = Some(Substrate::Push { parameters: Default::default() });
-    fridge
-}
-
-/// Delivers each reading at its own minute.
-fn after(mut fridge: Fridge, readings: &[(u64, f64)]) -> Fridge {
-    for reading in readings {
-        fridge.round(reading.0, &[*reading]);
-    }
-    fridge
-}
+use crate::watch::{Fridge, after, delayed, pushed, with_door};
 
 fn minutes_beyond(fridge: &Fridge) -> Vec<[u64; 2]> {
     let ends = fridge.times_beyond.iter().map(|beyond| [beyond.from, beyond.until]);

@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 use inquisitor_alarms::{Conditions, Round, RoundsByStep, Status, Summary};
 use inquisitor_decision::{Carryover, Clock, Draft, conclude_running};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::{AlarmRule, Requirement};
+use inquisitor_manifest::spec::{AlarmRule, Allowance, Requirement, Substrate};
 use inquisitor_model::alarm::{
     AlarmCause, Incident, Pause, RenewalCause, Signature, Standing, TimeBeyond, Transition, Watch,
 };
@@ -217,4 +217,24 @@ pub(crate) fn pause(from: u64, until: u64, subjects: &[&str]) -> Pause {
     let signature = Signature { key: "k".into(), name: "Ada".into(), reason: "cleaning".into(), at: START };
     let subjects = subjects.iter().map(|subject| (*subject).into()).collect();
     Pause { id: 1, from: START + from * MINUTE, until: START + until * MINUTE, subjects, signature }
+}
+
+/// A fridge that may be at up to 15 °C for ten minutes, and silent for an hour.
+pub(crate) fn with_door() -> Requirement {
+    let door = Allowance { up_to: Some(15.0), per_excursion: Some(10 * MINUTE), ..Allowance::default() };
+    Requirement { allow: vec![door], max_gap: Some(60 * MINUTE), ..fridge() }
+}
+
+pub(crate) fn pushed(asked: Requirement) -> Fridge {
+    let mut fridge = Fridge::new(asked);
+    fridge.plan.substrate = Some(Substrate::Push { parameters: Default::default() });
+    fridge
+}
+
+/// Delivers each reading at its own minute.
+pub(crate) fn after(mut fridge: Fridge, readings: &[(u64, f64)]) -> Fridge {
+    for reading in readings {
+        fridge.round(reading.0, &[*reading]);
+    }
+    fridge
 }

@@ -1,0 +1,44 @@
+//! The judge goes on from an older summary, as after a crash or an upgrade.
+
+use inquisitor_alarms::Summary;
+use inquisitor_model::alarm::AlarmCause::{Above, NoData};
+
+use crate::common::{MINUTE, START, fridge, record};
+use crate::watch::{Fridge, after, delayed};
+
+#[test]
+fn a_delay_runs_on_from_the_summary_of_a_release_that_had_no_judge() {
+    let mut fridge = Fridge::new(delayed(40)).reads(&record(35, &[(2, 33, 11.0)]));
+    fridge.judge = Summary::new(START, &fridge.memory);
+    fridge.last_minute = None;
+    let warm = Vec::from_iter((35..45).map(|minute| (minute, 11.0)));
+    assert_eq!(after(fridge, &warm).alarms, [(Above, 42, None)]);
+}
+
+#[test]
+fn a_lost_summary_repeats_no_alarm_and_shortens_no_excursion() {
+    let values = record(19, &[(2, 2, 11.0), (5, 6, f64::NAN), (13, 4, 11.0)]);
+    let with_crash = |crash: Option<u64>| {
+        let mut fridge = Fridge::new(fridge());
+        fridge.plan.requirements[0].max_gap = Some(3 * MINUTE);
+        fridge.round(0, &[(0, 5.0)]);
+        let stored = fridge.judge.clone();
+        for (minute, value) in (0..).zip(&values).skip(1) {
+            if crash == Some(minute) {
+                fridge.judge = stored.clone();
+                fridge.last_minute = None;
+                assert!(!fridge.judge.is_later_than(&stored));
+            }
+            let reading = [(minute, *value)];
+            fridge.round(minute, if value.is_nan() { &[] } else { &reading });
+        }
+        assert!(fridge.judge.is_later_than(&stored));
+        assert_eq!(fridge.judge.time(), START + 18 * MINUTE);
+        (fridge.alarms, fridge.times_beyond)
+    };
+    let expected = with_crash(None);
+    assert_eq!(expected.0, [(Above, 2, Some(4)), (NoData, 7, Some(11)), (Above, 13, Some(17))]);
+    for minute in [3, 4, 6, 9, 11, 12, 15, 17, 18] {
+        assert_eq!(with_crash(Some(minute)), expected, "{minute}");
+    }
+}
