@@ -368,7 +368,7 @@ pub(super) fn suggest_silence(is_contact: bool, document: &Document, form: &mut 
     // Suggest the last sensor's `max_gap`, because the sensors of a watch tend to be of the same make. Do
     // not suggest that sensor's limits, because limits differ between sensors and a person must choose
     // them.
-    let last = document.sensors().filter(|one| one.contact().is_some() == is_contact).last();
+    let last = document.sensors().filter(|one| one.sends_only_changes() == is_contact).last();
     let usual = if is_contact { "25 h" } else { "30 min" };
     form.suggest("silence", last.map_or_else(|| usual.to_owned(), |last| text(&last.requirement["max_gap"])));
 }

@@ -203,6 +203,11 @@ impl Sensor {
         }
     }
 
+    /// Whether the sensor may be silent for as long as its value stays the same.
+    pub(crate) fn sends_only_changes(&self) -> bool {
+        self.contact().is_some() || self.instrument["parameters"]["on_change"] == true
+    }
+
     /// The topic that the sensor reads, if its messages come from a broker.
     pub(crate) fn topic(&self) -> Option<&str> {
         self.instrument["source"]["parameters"]["topics"][0].as_str()
