@@ -205,7 +205,10 @@ impl Excursions {
         if !alarms.is_open() || !news.is_fresh() || goes_on {
             return;
         }
-        let since_last_beyond = news.in_order().iter().rev().take_while(|sample| !limit.is_beyond(sample));
+        let end = self.0.iter().rfind(|one| one.is_told).and_then(|one| one.end);
+        let inherited = news.inherited.iter().filter(|sample| end.is_some() && alarms.is_later(sample.time));
+        let since_last_beyond =
+            inherited.chain(news.in_order()).rev().take_while(|sample| !limit.is_beyond(sample));
         let returned =
             since_last_beyond.filter(|one| limit.is_back(one) && !alarms.was_judged(one.time)).last();
         let Some(returned) = returned else { return };
@@ -214,7 +217,6 @@ impl Excursions {
             one.has_open_alarm || news.previous.is_some_and(|last| one.includes(last) && !alarms.has_opened())
         };
         measure(Vec::from_iter(self.0.iter().filter(is_covered)), news, limit, alarms);
-        let end = self.0.iter().rfind(|one| one.is_told).and_then(|one| one.end);
         alarms.close(end.filter(|end| alarms.is_later(end.time)).unwrap_or(*returned));
     }
 }

@@ -148,7 +148,9 @@ impl Summary {
             else {
                 return false;
             };
-            if (&old.unit, old.min, old.max) != (&new.unit, new.min, new.max) {
+            if (&old.unit, old.min, old.max) == (&new.unit, new.min, new.max) {
+                subjects.values_mut().for_each(Subject::note_same_limits);
+            } else {
                 subjects.values_mut().for_each(Subject::note_new_limits);
             }
             (&old.quantity, old.from) == (&new.quantity, new.from) && before.derived == after.derived

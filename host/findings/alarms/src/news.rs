@@ -13,6 +13,9 @@ pub(super) struct News<'a> {
     pub(super) samples: Vec<Sample>,
     /// The latest value before this call of the judge.
     pub(super) previous: Option<Sample>,
+    /// The same value, in the first call after an edit. The journal lets no replaced inquiry close an alarm, so this value may
+    /// still have to.
+    pub(super) inherited: Option<Sample>,
     /// The last value that arrived before this call, if no fresh value came with it.
     pub(super) stale: Option<Sample>,
     /// When the watch began, before any edit.

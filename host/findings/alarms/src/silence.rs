@@ -10,15 +10,16 @@ use super::topic::TopicAlarms;
 pub(super) fn judge(news: &News<'_>, delay: TimeSpan, alarms: &mut TopicAlarms<'_>) {
     let in_order = news.in_order();
     if alarms.is_open() {
-        let mut unjudged = in_order.iter().filter(|sample| !alarms.was_judged(sample.time));
+        let inherited = news.inherited.iter().filter(|sample| alarms.is_later(sample.time));
+        let mut unjudged = inherited.chain(in_order).filter(|sample| !alarms.was_judged(sample.time));
         // The silence ended with the first value after its alarm was raised.
         let first = unjudged.clone().find(|sample| alarms.is_later(sample.time));
         if let Some(end) = first.or(unjudged.next_back())
-            && let Some(latest) = in_order.last()
+            && let Some(latest) = news.latest()
             && news.is_fresh()
         {
             // People take the closing value for the present one, and a buffer may have brought later ones.
-            alarms.close(Sample { time: end.time, ..*latest });
+            alarms.close(Sample { time: end.time, ..latest });
         }
         return;
     }

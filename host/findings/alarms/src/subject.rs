@@ -41,6 +41,9 @@ pub(super) struct Subject {
     /// Whether an edit has changed the limits since the judge's last call.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     has_new_limits: bool,
+    /// Whether `latest` was judged only before an edit that has kept the limits.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_inherited_value: bool,
     /// How bad the excursion of each open alarm is.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     severities: BTreeMap<AlarmCause, Severity>,
@@ -97,6 +100,10 @@ impl Subject {
         self.has_new_limits = true;
     }
 
+    pub(super) fn note_same_limits(&mut self) {
+        self.has_inherited_value = true;
+    }
+
     fn excursions(&mut self, side: &SideLimits) -> &mut Excursions {
         if side.is_upper { &mut self.above } else { &mut self.below }
     }
@@ -130,6 +137,7 @@ impl Subject {
         }
 
         self.has_new_limits &= context.limits().is_none();
+        self.has_inherited_value = false;
         self.latest = news.latest();
         if news.is_fresh() && !news.in_order().is_empty() {
             self.stale = None;
@@ -157,6 +165,7 @@ impl Subject {
             window: context.window,
             samples: Vec::new(),
             previous: self.latest,
+            inherited: self.latest.filter(|_| self.has_inherited_value),
             stale: self.stale.map(|stale| stale.sample),
             began: context.timeline.began,
             from: context.courses.from,

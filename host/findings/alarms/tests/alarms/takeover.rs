@@ -1,10 +1,10 @@
-//! The judge goes on from an older summary, as after a crash or an upgrade.
+//! The judge goes on from an older summary, as after a crash, an edit or an upgrade.
 
 use inquisitor_alarms::Summary;
 use inquisitor_model::alarm::AlarmCause::{Above, NoData};
 
 use crate::common::{MINUTE, START, fridge, record};
-use crate::watch::{Fridge, after, delayed};
+use crate::watch::{Fridge, after, delayed, pushed, with_door};
 
 #[test]
 fn a_delay_runs_on_from_the_summary_of_a_release_that_had_no_judge() {
@@ -41,4 +41,16 @@ fn a_lost_summary_repeats_no_alarm_and_shortens_no_excursion() {
     for minute in [3, 4, 6, 9, 11, 12, 15, 17, 18] {
         assert_eq!(with_crash(Some(minute)), expected, "{minute}");
     }
+}
+
+#[test]
+fn a_reading_that_arrives_with_an_edit_closes_its_alarms() {
+    let mut door = after(Fridge { holds: true, ..pushed(with_door()) }, &[(1, 5.0), (5, 11.0)]);
+    door.round(70, &[]);
+    let mut door = door.edited(71, with_door(), &[f64::NAN]);
+    assert!(door.is_open(NoData) && door.is_open(Above));
+    door.receive(72, &[(72, 5.0)]);
+    let door = door.edited(73, with_door(), &[f64::NAN]);
+    assert_eq!(door.alarms, [(NoData, 65, Some(72)), (Above, 15, Some(72))]);
+    assert_eq!(door.times_beyond.len(), 1);
 }

@@ -40,6 +40,7 @@ pub(crate) struct Fridge {
     /// For each alarm: its cause, the minute at which it was raised, and the minute at which it closed.
     pub(crate) alarms: Vec<(AlarmCause, i64, Option<i64>)>,
     pub(crate) incidents: Vec<Incident>,
+    pub(crate) closing_values: Vec<Option<f64>>,
     pub(crate) renewals: Vec<RenewalCause>,
     pub(crate) times_beyond: Vec<TimeBeyond>,
     pub(crate) since: Timestamp,
@@ -66,6 +67,7 @@ impl Fridge {
             watch: Watch::default(),
             alarms: Vec::new(),
             incidents: Vec::new(),
+            closing_values: Vec::new(),
             renewals: Vec::new(),
             times_beyond: Vec::new(),
             since: START,
@@ -73,9 +75,8 @@ impl Fridge {
         }
     }
 
-    /// Runs a round at `minute` that delivers `readings`. Each reading is a pair of its own minute and its
-    /// value.
-    pub(crate) fn round(&mut self, minute: u64, readings: &[(u64, f64)]) {
+    /// Records a round without judging it.
+    pub(crate) fn receive(&mut self, minute: u64, readings: &[(u64, f64)]) {
         let now = self.calendar(minute);
         let (times, values): (_, Vec<f64>) =
             readings.iter().map(|(minute, value)| (self.calendar(*minute), *value)).unzip();
@@ -87,6 +88,13 @@ impl Fridge {
             let observed = of_series("a", series);
             self.kept.push((now, Observed { time: self.file_date.unwrap_or(now), ..observed }));
         }
+    }
+
+    /// Runs a round at `minute` that delivers `readings`. Each reading is a pair of its own minute and its
+    /// value.
+    pub(crate) fn round(&mut self, minute: u64, readings: &[(u64, f64)]) {
+        let now = self.calendar(minute);
+        self.receive(minute, readings);
         let old = self.kept.iter().take_while(|(called, _)| *called <= now - HISTORY as u64 * MINUTE).count();
         self.kept.drain(..old);
         let elapsed =
@@ -134,8 +142,11 @@ impl Fridge {
     }
 
     pub(crate) fn apply(&mut self, transition: &Transition) {
+        // The journal would drop a transition that is out of order.
+        let before = self.watch.standings.get(transition.topic()).map(|standing| standing.at);
         match transition {
             Transition::Open(incident) => {
+                assert!(before < Some(incident.raised));
                 self.watch
                     .standings
                     .insert(incident.topic.clone(), Standing { is_open: true, at: incident.raised });
@@ -153,6 +164,8 @@ impl Fridge {
             Transition::Measure(_, beyond) => self.times_beyond.push(*beyond),
             Transition::Renew(_, cause) => self.renewals.push(cause.clone()),
             Transition::Close(topic, closing) => {
+                assert!(closing.value.is_none() || before < Some(closing.until));
+                self.closing_values.push(closing.value);
                 self.watch.standings.insert(topic.clone(), Standing { is_open: false, at: closing.until });
                 let open =
                     self.alarms.iter_mut().find(|(cause, _, until)| *cause == topic.cause && until.is_none());
