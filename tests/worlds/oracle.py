@@ -114,6 +114,13 @@ class _Oracle:
             if alarm.until is not None and alarm.until < last and all(goes_on):
                 yield f"the alarm at {clock(alarm.opened)} has ended too early"
 
+    def may_be_in_outage(self, sensor, time):
+        """An outage names the sensors behind a dead gateway, and those that have been overdue, even without an alarm."""
+        if self.world.outage:
+            return time > self.world.outage.start + 15 * MINUTE
+        times = [sensor.added, *(one.date for one in rules.known(sensor, time)), time]
+        return any(later - earlier > sensor.probe.silence / 2 for earlier, later in pairwise(times))
+
     def mails_about(self, sensor, since, until):
         return [mail for mail in self.story.mails if since <= mail.time <= until and sensor.probe.name in mail.text]
 
@@ -139,7 +146,7 @@ class _Oracle:
                 yield f"a person off duty was told at {clock(mail.time)}"
             if mail.person == "on-call" and self.world.acknowledges_after == 3 * MINUTE:
                 yield f"an acknowledged alarm escalated at {clock(mail.time)}"
-            if not sensor.alarms and not self.world.outage:
+            if not sensor.alarms and not self.may_be_in_outage(sensor, mail.time):
                 yield f"the mail at {clock(mail.time)} names a sensor that is fine"
 
     def states(self, sensor, time):
@@ -176,7 +183,7 @@ class _Oracle:
             if shown not in expected:
                 yield f"Now shows {shown} at {clock(look.time)}, and not {' or '.join(expected)}"
             problems = [problem for problem in look.problems if name in problem]
-            is_in_outage = self.world.outage and look.time > self.world.outage.start + 15 * MINUTE
+            is_in_outage = self.may_be_in_outage(sensor, look.time)
             had_alarm = any(alarm.opened <= look.time + JUDGING for alarm in sensor.alarms)
             is_quiet = look.time - rules.silent_since(sensor, look.time - JUDGING) > sensor.probe.silence
             if problems and not (had_alarm or is_in_outage or is_quiet):
@@ -198,11 +205,14 @@ class _Oracle:
         # A message may join the excursions on both sides of a gap, and any others if it says "on and off".
         joined = [(start, end) for start, _ in sensor.excursions for _, end in sensor.excursions if start <= end]
         has_gap = any(b.date - a.date > sensor.probe.silence for a, b in pairwise(rules.known(sensor, END)))
+        # An alarm may cover readings from before the sensor was added, and its report does not.
+        backlog = [one.value for one in sensor.readings if one.date < sensor.added]
+        has_bad_backlog = any(side.depth(value) > 0 for side in rules.sides(sensor.probe) for value in backlog)
         pattern = rf"{sensor.probe.name}.*?(?:above|below|open|true)([^;\n]*?) for (?:at least )?((?:\d+ (?:h|min|s) )+)from"
         for mail in self.story.mails:
             # The report also has the readings that came after the message.
             is_outdated = any(one.date < mail.time - TELLING < one.arrived for one in sensor.readings)
-            if is_outdated or mail.time >= sensor.retired or any(alarm.since < sensor.added for alarm in sensor.alarms):
+            if is_outdated or mail.time >= sensor.retired or has_bad_backlog:
                 continue
             for words, written in re.findall(pattern, mail.text):
                 lengths = [end - start for start, end in (joined if has_gap or "on and off" in words else sensor.excursions)]

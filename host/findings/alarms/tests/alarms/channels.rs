@@ -136,6 +136,7 @@ fn a_channel_that_never_gives_a_reading_is_a_silence_of_its_instrument() {
     );
     poll(&mut watch, 10..12, &[named("x", 2, 5.0), named("y", 2, 5.0)]);
     assert_eq!(watch.alarms, [(NoData, 3, Some(10))], "the new channel gets no alarm for the same time");
+    assert_eq!(watch.closing_values, [Some(5.0)]);
 }
 
 #[test]
@@ -157,6 +158,22 @@ fn an_edit_does_not_forget_a_silent_channel() {
     let mut watch = watch.edited(30, Requirement { max: Some(9.0), ..fridge() }, &[]);
     poll(&mut watch, 30..32, &[named("x", 0, 5.0)]);
     assert_eq!(open_alarms(&watch), [("a@[y]", NoData)]);
+}
+
+#[test]
+fn a_step_of_the_clock_changes_no_delay_of_single_readings() {
+    for is_dated in [false, true] {
+        let mut watch = Fridge::new(delayed(5));
+        for minute in 0..=5 {
+            assert!(!watch.is_open(Above));
+            watch.clock_error = if minute < 2 { 0 } else { -600 };
+            let time = watch.calendar(minute);
+            let reading = Reading { time: Some(time).filter(|_| is_dated), ..unnamed(11.0) };
+            watch.kept.push((time, Observed { time, ..of_readings("a", vec![reading]) }));
+            watch.round(minute, &[]);
+        }
+        assert_eq!(open_alarms(&watch), [("a", Above)]);
+    }
 }
 
 #[test]

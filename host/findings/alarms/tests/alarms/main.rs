@@ -11,6 +11,7 @@
 mod channels;
 #[path = "../../../decision/tests/decision/common/mod.rs"]
 mod common;
+mod late;
 mod repeats;
 mod rules;
 mod seeded;

@@ -53,8 +53,27 @@ fn an_excursion_without_an_allowance_gets_worse_each_time_that_its_distance_doub
     let renewals = |asked, values: &[f64]| Fridge::new(asked).reads(values).renewals.clone();
     assert_eq!(renewals(fridge(), &[9.0, 10.9, 11.1, 13.9, 24.0]), [Worsened(0), Worsened(2)]);
     assert_eq!(renewals(fridge(), &[1.5, -0.9, -10.5]), [Worsened(2)]);
+    assert_eq!(renewals(fridge(), &[9.0, 11.1, 10.9, 11.1, 11.2]), [Worsened(0)], "it hovers at a step");
+    assert_eq!(renewals(fridge(), &[9.0, 11.1, 10.0, 11.1]), [Worsened(0), Worsened(0)]);
     let freezer = Requirement { min: None, max: Some(-15.0), ..fridge() };
     assert_eq!(renewals(freezer, &[-14.0, -13.5, -12.9, -12.0]), [Worsened(0)]);
+}
+
+#[test]
+fn no_value_in_a_pause_renews_an_alarm() {
+    let mut fridge = Fridge::new(fridge());
+    fridge.watch.pauses.push(pause(1, 3, &["a"]));
+    assert_eq!(fridge.reads(&[9.0, 20.0, 20.0, 9.0]).renewals, []);
+}
+
+#[test]
+fn an_alarm_has_the_unit_of_its_limits() {
+    let asked = Requirement { unit: Some("[degF]".into()), min: Some(36.0), max: Some(46.0), ..fridge() };
+    let mut fridge = Fridge::new(fridge());
+    fridge.plan.requirements.push(Requirement { id: "label".into(), ..asked });
+    let incidents = fridge.reads(&[10.0]).incidents;
+    let shown = Vec::from_iter(incidents.iter().map(|one| (one.unit.as_str(), one.value, one.limit)));
+    assert_eq!(shown, [("Cel", Some(10.0), Some(8.0)), ("[degF]", Some(50.0), Some(46.0))]);
 }
 
 #[test]

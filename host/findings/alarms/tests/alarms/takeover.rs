@@ -3,7 +3,7 @@
 use inquisitor_alarms::Summary;
 use inquisitor_model::alarm::AlarmCause::{Above, NoData};
 
-use crate::common::{MINUTE, START, fridge, record};
+use crate::common::{MINUTE, START, fridge, over_a_file, record};
 use crate::watch::{Fridge, after, delayed, pushed, with_door};
 
 #[test]
@@ -53,4 +53,22 @@ fn a_reading_that_arrives_with_an_edit_closes_its_alarms() {
     let door = door.edited(73, with_door(), &[f64::NAN]);
     assert_eq!(door.alarms, [(NoData, 65, Some(72)), (Above, 15, Some(72))]);
     assert_eq!(door.times_beyond.len(), 1);
+}
+
+#[test]
+fn another_device_inherits_no_delay() {
+    let fridge = Fridge::new(delayed(10)).reads(&[11.0; 8]);
+    let mut plan = fridge.plan.clone();
+    plan.instruments.get_mut("a").unwrap().parameters.insert("address".into(), 2.into());
+    assert_eq!(fridge.with_plan(8, plan, &[11.0; 12]).alarms, [(Above, 18, None)]);
+}
+
+#[test]
+fn a_stored_summary_keeps_the_fingerprints_of_earlier_releases() {
+    let mut fridge = Fridge::new(fridge());
+    fridge.plan.substrate = over_a_file(&["a"]).substrate;
+    fridge.round(0, &[(0, 5.0)]);
+    let stored = serde_json::to_value(&fridge.judge).unwrap();
+    let step = fridge.kept[0].1.step.as_str();
+    assert_eq!(stored["known_rows"]["last"][step]["latest"][0], 1_356_523_952_u32);
 }

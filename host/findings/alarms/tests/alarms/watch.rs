@@ -187,8 +187,13 @@ impl Fridge {
     }
 
     /// Replaces the requirement just before `minute`, and then continues with one of `values` each minute.
-    pub(crate) fn edited(mut self, minute: u64, asked: Requirement, values: &[f64]) -> Self {
+    pub(crate) fn edited(self, minute: u64, asked: Requirement, values: &[f64]) -> Self {
         let after = Plan { requirements: vec![asked], ..self.plan.clone() };
+        self.with_plan(minute, after, values)
+    }
+
+    /// Like [`Self::edited`], for any change of the plan.
+    pub(crate) fn with_plan(mut self, minute: u64, after: Plan, values: &[f64]) -> Self {
         let at = self.calendar(minute) - TimeSpan::NANOSECOND;
         self.last_minute = None;
         let clock = Clock { since: self.since, now: at + self.plan.settling(), has_ended: false };
