@@ -77,7 +77,8 @@ class _Laboratory:
         for device in self.world.devices:
             for message in gateway.messages(self.world, device, self.host.now, lambda probe: probe.usual):
                 self.push([message])
-        self.host.run_until(self.host.now + 10)
+        # The host pauses after each message of a broker, which takes a whole step of the simulation.
+        self.host.run_until(self.host.now + 30)
         self.forms = {}
         for device in self.world.devices:
             for probe in device.probes:

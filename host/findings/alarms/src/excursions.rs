@@ -132,7 +132,9 @@ impl Excursions {
             if known.is_none() && !limit.is_beyond(&sample) {
                 continue;
             }
-            let fine_before = before.filter(|before| limit.is_back(before)).map(|before| before.time);
+            // The value before the first one of a buffer has arrived earlier.
+            let neighbour = before.or_else(|| news.just_before(&sample));
+            let fine_before = neighbour.filter(|before| limit.is_back(before)).map(|before| before.time);
             let is_first =
                 known.as_ref().is_none_or(|known| !is_in_order && sample.time < known.episode.since);
             let near = if is_first { news.start_of_line_to(&sample) } else { None };

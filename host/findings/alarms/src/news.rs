@@ -40,6 +40,11 @@ impl News<'_> {
 
     /// Returns the value from which a straight line leads to `sample`, if there is one.
     pub(super) fn start_of_line_to(&self, sample: &Sample) -> Option<Sample> {
+        if self.values.holds { None } else { self.just_before(sample) }
+    }
+
+    /// Returns the last value before `sample`, unless a gap lies between them.
+    pub(super) fn just_before(&self, sample: &Sample) -> Option<Sample> {
         let all = &self.values.samples;
         let in_window = all[..all.partition_point(|one| one.time < sample.time)].last().copied();
         // The window may have the rows of a first backlog, and lacks those from before an edit.
@@ -48,7 +53,7 @@ impl News<'_> {
         } else {
             in_window?
         };
-        if self.values.holds || self.is_gap(&before, sample) { None } else { Some(before) }
+        if self.is_gap(&before, sample) { None } else { Some(before) }
     }
 
     /// Returns the first value after `sample`.

@@ -42,6 +42,13 @@ fn late_excursions_are_told_in_the_order_of_their_arrival() {
 }
 
 #[test]
+fn an_excursion_at_the_start_of_a_buffer_is_told_as_one_that_has_ended() {
+    let mut fridge = after(pushed(with_door()), &[(1, 5.0), (15, 5.0)]);
+    fridge.round(16, &[(3, 20.0), (6, 5.0)]);
+    assert_eq!(fridge.alarms, [(Above, 3, Some(6))]);
+}
+
+#[test]
 fn a_gap_within_a_buffer_is_a_silence_if_it_exceeds_the_limit() {
     let alarms = |next: u64| {
         let mut fridge = after(pushed(with_door()), &[(0, 5.0)]);
