@@ -164,15 +164,16 @@ fn an_edit_does_not_forget_a_silent_channel() {
 fn a_step_of_the_clock_changes_no_delay_of_single_readings() {
     for is_dated in [false, true] {
         let mut watch = Fridge::new(delayed(5));
-        for minute in 0..=5 {
-            assert!(!watch.is_open(Above));
+        for minute in 0..=6 {
             watch.clock_error = if minute < 2 { 0 } else { -600 };
             let time = watch.calendar(minute);
-            let reading = Reading { time: Some(time).filter(|_| is_dated), ..unnamed(11.0) };
+            let value = if minute < 6 { 11.0 } else { 5.0 };
+            let reading = Reading { time: Some(time).filter(|_| is_dated), ..unnamed(value) };
             watch.kept.push((time, Observed { time, ..of_readings("a", vec![reading]) }));
             watch.round(minute, &[]);
+            assert_eq!(watch.is_open(Above), minute == 5, "{minute}");
+            assert_eq!(watch.latest_time(), Some(time));
         }
-        assert_eq!(open_alarms(&watch), [("a", Above)]);
     }
 }
 

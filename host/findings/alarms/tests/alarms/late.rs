@@ -2,7 +2,6 @@
 
 use inquisitor_manifest::spec::Requirement;
 use inquisitor_model::alarm::AlarmCause::{Above, NoData};
-use inquisitor_model::finding::State;
 
 use crate::common::{MINUTE, START, fridge, of_readings};
 use crate::watch::{Fridge, after, delayed, pushed, with_door};
@@ -86,7 +85,14 @@ fn a_backlog_that_begins_after_some_empty_rounds_raises_no_alarm() {
 #[test]
 fn a_new_row_is_not_averaged_with_an_older_one_of_its_date() {
     let mut fridge = Fridge::new(fridge()).reads(&[5.0, 5.0, 5.0]);
-    assert_eq!(fridge.state().0, State::Ok);
     fridge.round(3, &[(2, 8.1)]);
     assert!(fridge.is_open(Above));
+}
+
+#[test]
+fn a_late_row_does_not_stand_while_fresh_ones_are_fine() {
+    let asked = Requirement { max_gap: Some(30 * MINUTE), ..delayed(10) };
+    let mut fridge = after(pushed(asked), &[(0, 5.0), (100, 5.0)]);
+    fridge.round(101, &[(50, 11.0)]);
+    assert!(!fridge.has_running_delay);
 }

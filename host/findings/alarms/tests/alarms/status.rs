@@ -49,3 +49,19 @@ fn readings_that_arrive_too_old_show_their_age_and_only_their_bad_news() {
         [State::NoData, State::Warning, State::Alarm]
     );
 }
+
+#[test]
+fn bad_news_with_an_old_date_is_shown_with_the_time_of_its_arrival() {
+    let mut fridge = after(pushed(delayed(3)), &[(0, 5.0)]);
+    fridge.round(100, &[(1, 11.0)]);
+    assert_eq!(fridge.latest_time(), Some(START + 100 * MINUTE));
+}
+
+#[test]
+fn after_a_step_of_the_clock_an_excursion_has_the_times_of_the_calendar() {
+    let mut door = after(Fridge { holds: true, ..pushed(fridge()) }, &[(0, 5.0)]);
+    door.clock_error = 600;
+    let door = after(door, &[(1, 5.0), (2, 11.0), (3, 5.0)]);
+    assert_eq!(door.clock_steps, 1);
+    assert_eq!([door.times_beyond[0].from, door.times_beyond[0].until], [door.calendar(2), door.calendar(3)]);
+}

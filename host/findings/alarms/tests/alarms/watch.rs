@@ -31,6 +31,8 @@ pub(crate) struct Fridge {
     pub(crate) holds: bool,
     /// The minutes by which the clocks of the host and the logger are wrong.
     pub(crate) clock_error: i64,
+    /// How many steps of the clock the judge has reported.
+    pub(crate) clock_steps: usize,
     /// The minute of the last round, unless the host has restarted since.
     pub(crate) last_minute: Option<u64>,
     pub(crate) has_running_delay: bool,
@@ -60,6 +62,7 @@ impl Fridge {
             file_date: None,
             holds: false,
             clock_error: 0,
+            clock_steps: 0,
             last_minute: None,
             has_running_delay: false,
             has_late_values: false,
@@ -113,6 +116,7 @@ impl Fridge {
         judged.status.show_in(&mut finding);
         self.finding = Some(finding);
         self.status = judged.status;
+        self.clock_steps += usize::from(judged.clock_set.is_some());
         self.has_running_delay = judged.has_running_delay;
         self.has_late_values = judged.has_late_values;
         self.judge = serde_json::from_str(&serde_json::to_string(&self.judge).unwrap()).unwrap();
@@ -184,6 +188,10 @@ impl Fridge {
     pub(crate) fn state(&self) -> (State, Option<f64>) {
         let subject = self.finding.as_ref().unwrap().states().next().unwrap();
         (subject.present.state, subject.value)
+    }
+
+    pub(crate) fn latest_time(&self) -> Option<Timestamp> {
+        self.finding.as_ref().unwrap().requirements[0].subjects[0].latest_time
     }
 
     /// Replaces the requirement just before `minute`, and then continues with one of `values` each minute.
