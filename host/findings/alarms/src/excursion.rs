@@ -92,6 +92,17 @@ impl Excursion {
         }
     }
 
+    /// Moves the start back to the crossing of the limit, if a late value has filled the gap before the first one.
+    pub(super) fn begin_after(&mut self, fine: Sample, news: &News<'_>, limit: &Limit<'_>) {
+        if let Some(first) = news.after(&fine)
+            && first.time == self.episode.since
+            && limit.is_beyond(&first)
+            && news.start_of_line_to(&first) == Some(fine)
+        {
+            self.episode.since = limit.side.crossing(fine, first);
+        }
+    }
+
     pub(super) fn merge(mut self, other: &Self, side: &SideLimits) -> Self {
         if other.episode.since < self.episode.since {
             self.episode.since = other.episode.since;

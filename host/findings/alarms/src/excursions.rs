@@ -92,7 +92,10 @@ impl Excursions {
         let reach = news.max_age;
         // Late values that are fine come first, so that no earlier value joins an excursion across them.
         for sample in news.samples.iter().filter(|one| !news.is_in_order(one) && limit.is_back(one)) {
-            self.0.iter_mut().for_each(|one| one.bound_by(*sample, reach, None));
+            for excursion in &mut self.0 {
+                excursion.bound_by(*sample, reach, None);
+                excursion.begin_after(*sample, news, limit);
+            }
         }
         // After a clock was set back, values go on from the last stale one, through a time that had other values before.
         // Those earlier values do not end the new excursion.

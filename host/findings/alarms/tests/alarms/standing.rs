@@ -65,6 +65,14 @@ fn an_excursion_in_a_buffer_lasts_as_long_as_in_the_report() {
 }
 
 #[test]
+fn a_buffer_shows_when_an_excursion_after_a_gap_began() {
+    let mut fridge = after(pushed(with_door()), &[(1, 5.0), (100, 20.0)]);
+    fridge.round(101, &[(90, 5.0)]);
+    fridge.round(105, &[(105, 5.0)]);
+    assert_eq!(minutes_beyond(&fridge), [[92, 104]]);
+}
+
+#[test]
 fn a_reading_before_a_gap_in_a_buffer_stands_throughout_that_gap() {
     let mut fridge = after(pushed(with_door()), &[(1, 5.0)]);
     fridge.round(90, &[(3, 11.0), (90, 5.0)]);
