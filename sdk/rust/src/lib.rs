@@ -15,7 +15,9 @@ mod about;
 mod accuracy;
 mod change;
 mod channel;
+mod code;
 mod context;
+mod device_value;
 mod duration;
 mod error;
 #[cfg(target_arch = "wasm32")]
@@ -31,6 +33,7 @@ mod meaning;
 mod observation;
 mod parameters;
 mod poll;
+mod profile;
 mod random;
 mod reading;
 mod rows;
@@ -45,7 +48,9 @@ pub use about::{About, Capability};
 pub use accuracy::{Accuracy, Specification};
 pub use change::Change;
 pub use channel::Channel;
+pub use code::Held;
 pub use context::Context;
+pub use device_value::DeviceValue;
 pub use error::Error;
 pub use host::Facts;
 pub use instrument::{Calibration, Instrument, MAX_CHECKPOINT_BYTES};
@@ -55,6 +60,7 @@ pub use meaning::{DeviceUnit, Meaning, Raw};
 pub use observation::{Loss, Observation};
 pub use parameters::NoParameters;
 pub use poll::Poll;
+pub use profile::{Conditions, Profile, ProfileStep, ProfileValue};
 pub use random::Random;
 pub use reading::{
     ANY_QUANTITY, InvalidReading, MAX_ATTRIBUTE_NAME, MAX_ATTRIBUTES, Quantity, Reading, Series, Value,

@@ -7,10 +7,13 @@ use crate::context::Context;
 use crate::error::Error;
 use crate::meaning::{DeviceUnit, OVERLOAD, Raw};
 use crate::observation::Observation;
-use crate::reading::Reading;
+use crate::reading::{Reading, Value};
 
 /// The most values in one list.
 const MAX_OFFERS: usize = 250;
+
+/// The attribute with the UCUM code of an offer.
+const UNIT: &str = "inquisitor:offer-unit";
 
 /// The quantity that a list suggests for a value in one of these units.
 const QUANTITIES: [(&str, &[&str]); 7] = [
@@ -79,7 +82,7 @@ impl Offer {
         match self.unit {
             DeviceUnit::Unstated => {}
             DeviceUnit::Ucum(code) => {
-                reading = reading.attribute("inquisitor:offer-unit", code);
+                reading = reading.attribute(UNIT, code);
                 if let Some((known, _)) = QUANTITIES.iter().find(|(_, codes)| codes.contains(&code)) {
                     quantity = known;
                 }
@@ -117,7 +120,11 @@ impl Offer {
 #[derive(Debug)]
 pub struct Listing<'a> {
     context: &'a Context,
-    offers: Vec<Offer>,
+    offers: Vec<Reading>,
+    /// The text that each offer must have, in lower case.
+    search: String,
+    /// The instrument's parameters without which no offer can be read.
+    parameters: serde_json::Map<String, serde_json::Value>,
     /// When half of the call's remaining time is over. A short list is of more use than a timeout.
     until: Option<i64>,
     is_cut: bool,
@@ -127,7 +134,25 @@ impl<'a> Listing<'a> {
     /// An empty list.
     pub fn new(context: &'a Context) -> Self {
         let until = context.facts().deadline.map(|deadline| deadline.midpoint(context.now()));
-        Self { context, offers: Vec::new(), until, is_cut: false }
+        let parameters = serde_json::Map::new();
+        Self { context, offers: Vec::new(), search: String::new(), parameters, until, is_cut: false }
+    }
+
+    /// Keeps only the offers that have this text in their name, their entry or their value. Case does not matter.
+    #[must_use]
+    pub fn search(mut self, text: &str) -> Self {
+        self.search = text.trim().to_lowercase();
+        self
+    }
+
+    /// Says that the instrument needs a further parameter to read the offers, such as the version that the device speaks.
+    pub fn needs_parameter(&mut self, name: &str, value: impl Into<serde_json::Value>) {
+        self.parameters.insert(name.to_owned(), value.into());
+    }
+
+    /// Says that the list is incomplete, for a reason other than its length or its time.
+    pub fn cut(&mut self) {
+        self.is_cut = true;
     }
 
     /// Whether the list has no room or no time for more. Ask before each request for further values.
@@ -139,6 +164,37 @@ impl<'a> Listing<'a> {
 
     /// Adds an offer, if the list has room for it.
     pub fn add(&mut self, offer: Offer) {
+        self.push(offer.into_reading());
+    }
+
+    /// Offers an entry that says what its value means, such as one of a profile, with the reading that it gives now.
+    pub fn add_reading(
+        &mut self,
+        name: String,
+        entry: serde_json::Map<String, serde_json::Value>,
+        reading: Result<Reading, String>,
+    ) {
+        let unit = reading.as_ref().ok().map(|reading| reading.unit.clone());
+        let value = reading.map(|reading| match reading.value {
+            Value::Boolean(is_on) => Raw::Boolean(is_on),
+            other => Raw::Double(other.as_f64().unwrap_or(f64::NAN)),
+        });
+        let mut offer = Offer { name, entry, value, unit: DeviceUnit::Unstated }.into_reading();
+        if let Some(unit) = unit {
+            offer = offer.attribute(UNIT, unit);
+        }
+        self.push(offer);
+    }
+
+    fn push(&mut self, offer: Reading) {
+        let mut parts = offer.attributes.iter().map(|(_, value)| value).chain([&offer.value]);
+        let is_found = parts.any(|part| match part {
+            Value::Text(text) => text.to_lowercase().contains(&self.search),
+            other => other.as_f64().is_some_and(|number| number.to_string().contains(&self.search)),
+        });
+        if !is_found {
+            return;
+        }
         if self.offers.len() < MAX_OFFERS {
             self.offers.push(offer);
         } else {
@@ -146,7 +202,7 @@ impl<'a> Listing<'a> {
         }
     }
 
-    /// The result of the step. If the list is incomplete, a warning in the log says so.
+    /// The result of the step. If the list is incomplete, the offers and a warning in the log say so.
     ///
     /// # Errors
     /// If the list is empty.
@@ -155,11 +211,23 @@ impl<'a> Listing<'a> {
             log::warn!("the list ends after {} values; narrow it to see others", self.offers.len());
         }
         if self.offers.is_empty() {
-            return Err(Error::failed("the device answers, but no value to list was found"));
+            let wanted = match self.search.as_str() {
+                "" => "to list".to_owned(),
+                text => format!("with `{text}`"),
+            };
+            let end = if self.is_cut { " before the list was cut" } else { "" };
+            return Err(Error::failed(format!("the device answers, but no value {wanted} was found{end}")));
         }
         let mut observation = self.context.observation();
-        for offer in self.offers {
-            observation.push(offer.into_reading())?;
+        for mut offer in self.offers {
+            if self.is_cut {
+                offer = offer.attribute("inquisitor:offer-cut", true);
+            }
+            if !self.parameters.is_empty() {
+                offer =
+                    offer.attribute("inquisitor:offer-parameters", serde_json::to_string(&self.parameters)?);
+            }
+            observation.push(offer)?;
         }
         Ok(observation)
     }

@@ -5,6 +5,7 @@ use serde::Deserialize;
 
 use crate::accuracy::Accuracy;
 use crate::change::Change;
+use crate::code::Held;
 use crate::error::Error;
 use crate::reading::Reading;
 
@@ -51,11 +52,34 @@ impl Raw {
         }
     }
 
+    fn times_power_of_ten(self, exponent: i32) -> Self {
+        // Moving the decimal point adds no rounding error. Infinity and NaN stay as they are.
+        let moved = |number: f64| format!("{number}e{exponent}").parse().unwrap_or(number);
+        match self {
+            _ if exponent == 0 => self,
+            Self::Stepped { value, step } => Self::Stepped { value: moved(value), step: moved(step) },
+            _ => Self::Double(moved(self.number())),
+        }
+    }
+
     fn equals(self, number: f64) -> bool {
         match self {
             // 32 bits cannot hold a number as exactly as a manifest may write it.
             Self::Single(value) => value == number as f32,
             _ => self.number() == number,
+        }
+    }
+}
+
+impl From<Raw> for Held {
+    fn from(raw: Raw) -> Self {
+        let number = raw.number();
+        match raw {
+            Raw::Boolean(is_on) => is_on.into(),
+            _ if number == (number as i64) as f64 => (number as i64).into(),
+            // JSON would turn these into `Null`, which stands for an empty place.
+            _ if !number.is_finite() => number.to_string().into(),
+            _ => number.into(),
         }
     }
 }
@@ -85,7 +109,7 @@ pub struct Meaning {
     /// What the value is of, as `quantity: temperature`.
     #[schemars(regex(pattern = r"^[a-z][a-z0-9_]{0,63}$"))]
     pub quantity: String,
-    /// UCUM code of the unit after scaling, as `unit: Cel`. The default is the unit that the device names.
+    /// UCUM code of the unit after scaling, as `unit: Cel`. Leave it out only if the device names its unit.
     #[schemars(length(min = 1))]
     #[schemars(extend("format" = "ucum"))]
     pub unit: Option<String>,
@@ -107,20 +131,27 @@ fn one() -> f64 {
     1.0
 }
 
+pub(crate) fn other_unit(own: &str, stated: &str) -> String {
+    format!("is in {own}, but its `unit` is {stated}; leave `unit` out, and the host converts the readings")
+}
+
 impl Meaning {
     /// Checks what the schema cannot express. `pointer` is the place of these parameters, such as `/values/0`.
     ///
     /// # Errors
     /// If the accuracy is invalid, or a scaled value has no unit.
     pub fn check(&self, pointer: &str) -> Result<(), Error> {
-        if let Some(accuracy) = self.accuracy {
-            accuracy.check().map_err(|problem| Error::invalid(format!("{pointer}/accuracy"), problem))?;
-        }
+        self.check_accuracy(pointer)?;
         if self.scale != 1.0 && self.unit.is_none() {
             let problem = "changes the unit; add the unit after scaling, as `unit: Cel`";
             return Err(Error::invalid(format!("{pointer}/scale"), problem));
         }
         Ok(())
+    }
+
+    pub(crate) fn check_accuracy(&self, pointer: &str) -> Result<(), Error> {
+        let Some(accuracy) = self.accuracy else { return Ok(()) };
+        accuracy.check().map_err(|problem| Error::invalid(format!("{pointer}/accuracy"), problem))
     }
 
     /// The reading of a value. Infinity becomes an overload, which the host never counts as within limits.
@@ -129,12 +160,18 @@ impl Meaning {
     /// If the value is NaN or one of the `invalid` numbers, or its unit is in doubt. The message continues a sentence
     /// that begins with the value's name.
     pub fn reading(&self, raw: Raw, device_unit: &DeviceUnit) -> Result<Reading, String> {
-        let unit = self.unit_of(device_unit)?;
+        self.reading_in(self.unit_of(device_unit)?, raw, 0)
+    }
+
+    /// The reading of `raw` × 10^`exponent`, in a unit that is settled.
+    pub(crate) fn reading_in(&self, unit: &str, raw: Raw, exponent: i32) -> Result<Reading, String> {
         if let Raw::Boolean(is_on) = raw {
             return Ok(Reading::of(self.quantity.as_str(), is_on).unit(unit));
         }
+        let is_marked = self.invalid.iter().any(|mark| raw.equals(*mark));
+        let raw = raw.times_power_of_ten(exponent);
         let scaled = self.scaled(raw.number());
-        if scaled.is_nan() || self.invalid.iter().any(|mark| raw.equals(*mark)) {
+        if scaled.is_nan() || is_marked {
             return Err("holds no value".to_owned());
         }
         let value = if scaled.is_infinite() { OVERLOAD.copysign(scaled) } else { scaled };
@@ -146,12 +183,12 @@ impl Meaning {
         Ok(reading)
     }
 
-    fn unit_of<'a>(&'a self, device_unit: &'a DeviceUnit) -> Result<&'a str, String> {
+    pub(crate) fn unit_of<'a>(&'a self, device_unit: &'a DeviceUnit) -> Result<&'a str, String> {
         match (self.unit.as_deref(), device_unit) {
             // Only a scale can turn the device's unit into another one.
-            (Some(unit), DeviceUnit::Ucum(own)) if unit != *own && self.scale == 1.0 => Err(format!(
-                "is in {own}, but its `unit` is {unit}; leave `unit` out, and the host converts the readings"
-            )),
+            (Some(unit), DeviceUnit::Ucum(own)) if unit != *own && self.scale == 1.0 => {
+                Err(other_unit(own, unit))
+            }
             (Some(unit), _) => Ok(unit),
             (None, DeviceUnit::Ucum(own)) => Ok(own),
             (None, DeviceUnit::Unstated) => Ok("1"),
@@ -164,6 +201,9 @@ impl Meaning {
     /// Applies `scale` and `offset`. The result is rounded to the decimal places of the exact result, because 82 × 0.1 is
     /// 8.200000000000001 in binary arithmetic, which would break a limit of 8.2.
     fn scaled(&self, held: f64) -> f64 {
+        if self.scale == 1.0 && self.offset == 0.0 {
+            return held;
+        }
         let places = |number: f64| number.to_string().split_once('.').map_or(0, |(_, digits)| digits.len());
         let places = (places(held) + places(self.scale)).max(places(self.offset));
         let value = held * self.scale + self.offset;

@@ -27,6 +27,7 @@
 
 mod clock;
 mod columns;
+mod damage;
 mod fake;
 mod logger;
 mod network;
@@ -36,6 +37,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 pub use columns::Columns;
+pub use damage::damaged;
 pub use network::Answer;
 pub use serde_json::{Value as Json, json};
 
