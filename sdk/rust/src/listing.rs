@@ -187,8 +187,8 @@ impl<'a> Listing<'a> {
     }
 
     fn push(&mut self, offer: Reading) {
-        let mut parts = offer.attributes.iter().map(|(_, value)| value).chain([&offer.value]);
-        let is_found = parts.any(|part| match part {
+        let attributes = offer.attributes.iter().map(|(_, value)| value);
+        let is_found = attributes.chain([&offer.value]).any(|part| match part {
             Value::Text(text) => text.to_lowercase().contains(&self.search),
             other => other.as_f64().is_some_and(|number| number.to_string().contains(&self.search)),
         });
