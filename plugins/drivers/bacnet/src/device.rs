@@ -1,33 +1,32 @@
 //! Reads properties of a device's objects.
 
-use bacnet_encoding::primitives::decode_application_value;
-use bacnet_services::read_property::{ReadPropertyACK, ReadPropertyRequest};
-use bacnet_services::rpm::{ReadPropertyMultipleACK, ReadPropertyMultipleRequest};
+use bacnet_services::read_property::ReadPropertyRequest;
+use bacnet_services::rpm::ReadPropertyMultipleRequest;
 use bacnet_types::constructed::{PropertyReference, ReadAccessSpecification};
-use bacnet_types::enums::{ConfirmedServiceChoice, ErrorCode, ObjectType, PropertyIdentifier};
+use bacnet_types::enums::{ConfirmedServiceChoice, ObjectType, PropertyIdentifier};
 use bacnet_types::primitives::{ObjectIdentifier, PropertyValue};
 use bytes::BytesMut;
 use inquisitor_sdk::{Context, Error};
 
-use crate::link::{Link, Refusal};
+use crate::link::{ATTEMPTS, Link, Refusal};
+use crate::properties::{self, ABSENT, Address, Answer, Properties, Property};
 
 /// The instance by which most devices understand themselves.
 const THIS_DEVICE: u32 = 4_194_303;
-
-/// The value of a property, or why the device gave none.
-pub(crate) type Property = Result<PropertyValue, Refusal>;
 
 pub(crate) struct Device {
     link: Link,
     /// The device's own object, if the manifest names it.
     expected: Option<ObjectIdentifier>,
-    /// Small devices read only one property for each request.
-    reads_several: bool,
+    /// Small devices read only one property for each request. `None` until the device has shown its kind.
+    reads_several: Option<bool>,
+    /// The properties that objects do not have. Some devices refuse a whole request because of one of them.
+    absent: Vec<Address>,
 }
 
 impl Device {
     pub(crate) fn new(link: Link, expected: Option<ObjectIdentifier>) -> Self {
-        Self { link, expected, reads_several: true }
+        Self { link, expected, reads_several: None, absent: Vec::new() }
     }
 
     /// Checks that the expected device answers, and not another one that has got its address.
@@ -73,74 +72,104 @@ impl Device {
         .encode(&mut request);
         let answer =
             self.link.ask(ConfirmedServiceChoice::READ_PROPERTY, request.freeze(), context, |result| {
-                let ack = ReadPropertyACK::decode(result).ok()?;
+                let answer = properties::single(result)?;
                 // A device that is asked by the wildcard answers with its own instance.
-                let is_object = ack.object_identifier == object || object.instance_number() == THIS_DEVICE;
-                let is_as_asked =
-                    is_object && ack.property_identifier == property && ack.property_array_index == index;
-                if is_as_asked { Some(value_in(&ack.property_value)) } else { None }
+                let is_object = answer.address.object == object || object.instance_number() == THIS_DEVICE;
+                let is_element = answer.index.is_none() || answer.index == index.map(u64::from);
+                if is_object && is_element && answer.address.property == property {
+                    Some(answer.value)
+                } else {
+                    None
+                }
             })?;
         Ok(answer.flatten())
     }
 
-    /// Reads properties of one object in one request, so that they belong to the same moment. Returns `None` if the
-    /// device cannot do that.
-    pub(crate) fn read_together<const N: usize>(
+    pub(crate) fn reads_several(&self) -> bool {
+        self.reads_several != Some(false)
+    }
+
+    /// Reads properties in one request, so that they belong to the same moment. If the device cannot do that, they are
+    /// read in their order, and an address that occurs twice is read twice.
+    pub(crate) fn read_all(&mut self, addresses: &[Address], context: &Context) -> Result<Properties, Error> {
+        let mut answers = Vec::new();
+        let mut remaining = addresses.to_vec();
+        if self.reads_several() {
+            let mut wanted = remaining.clone();
+            wanted.retain(|address| !self.absent.contains(address));
+            if let Some(together) = self.read_together(&wanted, context)? {
+                answers = together;
+                // A property may appear later, such as the reliability of a probe that has failed.
+                remaining.retain(|address| !wanted.contains(address));
+            }
+        }
+        self.absent.retain(|address| !remaining.contains(address));
+        for address in remaining {
+            if self.absent.contains(&address) {
+                continue;
+            }
+            let value = self.read(address.object, address.property, None, context)?;
+            if value == Err(ABSENT) {
+                self.absent.push(address);
+            }
+            answers.push(Answer { address, index: None, value });
+        }
+        Ok(Properties(answers))
+    }
+
+    /// Returns `None` unless one answer has a result for each address.
+    fn read_together(
         &mut self,
-        object: ObjectIdentifier,
-        properties: [PropertyIdentifier; N],
+        addresses: &[Address],
         context: &Context,
-    ) -> Result<Option<[Property; N]>, Error> {
-        if !self.reads_several {
-            return Ok(None);
-        }
-        let references = properties
-            .map(|property| PropertyReference { property_identifier: property, property_array_index: None });
-        let specification = ReadAccessSpecification {
-            object_identifier: object,
-            list_of_property_references: references.to_vec(),
-        };
+    ) -> Result<Option<Vec<Answer>>, Error> {
+        let Some(first) = addresses.first() else { return Ok(None) };
         let mut request = BytesMut::new();
-        ReadPropertyMultipleRequest { list_of_read_access_specs: vec![specification] }
-            .encode(&mut request)
-            .map_err(Error::failed)?;
+        request_for(addresses).encode(&mut request).map_err(Error::failed)?;
         let service = ConfirmedServiceChoice::READ_PROPERTY_MULTIPLE;
-        let answer = self
-            .link
-            .ask(service, request.freeze(), context, |result| properties_in(result, object, properties))?;
-        if let Err(Refusal::Reject(_)) = answer {
-            self.reads_several = false;
+        match self.link.ask(service, request.freeze(), context, |result| Some(properties::multiple(result))) {
+            Ok(Ok(answers)) => {
+                self.reads_several = Some(true);
+                if addresses.iter().all(|address| answers.iter().any(|answer| answer.address == *address)) {
+                    return Ok(Some(answers));
+                }
+            }
+            Ok(Err(Refusal::Reject(_))) => self.reads_several = Some(false),
+            // The device lacks one of the properties, or the answer is too long for it.
+            Ok(Err(_)) => {}
+            // Some devices ignore a service that they do not know.
+            Err(_) if self.reads_several.is_none() && self.answers(*first, context) => {
+                self.reads_several = Some(false)
+            }
+            Err(error) => return Err(error),
         }
-        // Some devices refuse the whole request if they lack one of its properties.
-        Ok(answer.ok())
+        Ok(None)
+    }
+
+    /// Whether the device answers a request for one property. It is sent only once, because the device is probably off.
+    fn answers(&mut self, address: Address, context: &Context) -> bool {
+        self.link.attempts = 1;
+        let answer = self.read(address.object, address.property, None, context);
+        self.link.attempts = ATTEMPTS;
+        answer.is_ok()
     }
 }
 
-fn properties_in<const N: usize>(
-    result: &[u8],
-    object: ObjectIdentifier,
-    properties: [PropertyIdentifier; N],
-) -> Option<[Property; N]> {
-    let [result] =
-        ReadPropertyMultipleACK::decode(result).ok()?.list_of_read_access_results.try_into().ok()?;
-    let answered = result.list_of_results.iter().map(|element| element.property_identifier);
-    if result.object_identifier != object || !answered.eq(properties) {
-        return None;
+fn request_for(addresses: &[Address]) -> ReadPropertyMultipleRequest {
+    let mut objects: Vec<ReadAccessSpecification> = Vec::new();
+    for (place, address) in addresses.iter().enumerate() {
+        if addresses[..place].contains(address) {
+            continue;
+        }
+        let reference =
+            PropertyReference { property_identifier: address.property, property_array_index: None };
+        match objects.iter_mut().find(|known| known.object_identifier == address.object) {
+            Some(known) => known.list_of_property_references.push(reference),
+            None => objects.push(ReadAccessSpecification {
+                object_identifier: address.object,
+                list_of_property_references: vec![reference],
+            }),
+        }
     }
-    let mut values = Vec::new();
-    for element in result.list_of_results {
-        values.push(match element.error {
-            Some((_, code)) => Err(Refusal::Error(code)),
-            None => value_in(&element.property_value?),
-        });
-    }
-    values.try_into().ok()
-}
-
-/// Decodes a property that holds exactly one plain value.
-fn value_in(bytes: &[u8]) -> Property {
-    match decode_application_value(bytes, 0) {
-        Ok((value, end)) if end == bytes.len() => Ok(value),
-        _ => Err(Refusal::Error(ErrorCode::INVALID_DATA_TYPE)),
-    }
+    ReadPropertyMultipleRequest { list_of_read_access_specs: objects }
 }

@@ -1,7 +1,7 @@
 //! `bacnet`: reads the present values of objects of a BACnet/IP device, or of a device behind a BACnet router.
 //!
-//! `link` sends requests, `device` reads properties, `objects` decides what an object's properties mean, `units` has the
-//! engineering units, and `list` finds what a device offers.
+//! `link` sends requests, `tags` and `properties` parse the answers, and `device` reads properties. `objects` and `units`
+//! decide what an object's properties mean, `point` makes a reading of them, and `list` finds what a device offers.
 
 #![deny(unsafe_code)]
 
@@ -10,19 +10,22 @@ mod link;
 mod list;
 mod objects;
 mod parameters;
+mod point;
+mod properties;
+mod tags;
+#[cfg(test)]
+mod tests;
 mod units;
 
-use bacnet_types::primitives::ObjectIdentifier;
-use inquisitor_sdk::{
-    ANY_QUANTITY, About, Channel, Context, Error, Instrument, ListStep, Meaning, Observation, Poll,
-};
+use inquisitor_sdk::{ANY_QUANTITY, About, Channel, Context, Error, Instrument, ListStep, Observation, Poll};
 
 use device::Device;
 use link::Link;
 use parameters::Parameters;
+use point::Point;
 
 struct Bacnet {
-    values: Vec<(ObjectIdentifier, Meaning)>,
+    points: Vec<Point>,
     /// The channel of each value.
     channels: Vec<Channel>,
     device: Device,
@@ -38,15 +41,14 @@ impl Instrument for Bacnet {
 
     fn open(parameters: Parameters, context: &Context) -> Result<Self, Error> {
         let link = Link::new(parameters.address.clone(), parameters.route()?, parameters.timeout()?, context);
-        let values = parameters.values()?;
-        let channels = Channel::all(
-            values.iter().map(|(object, meaning)| (meaning.quantity.as_str(), objects::name(*object))),
-        );
-        Ok(Self { values, channels, device: Device::new(link, parameters.device()?) })
+        let points = parameters.points()?;
+        let channels =
+            Channel::all(points.iter().map(|point| (point.value.meaning().quantity.as_str(), point.name())));
+        Ok(Self { points, channels, device: Device::new(link, parameters.device()?) })
     }
 
     fn observe(&mut self, step: ListStep, context: &Context) -> Result<Observation, Error> {
-        if step.list.is_none() && self.values.is_empty() {
+        if step.list.is_none() && self.points.is_empty() {
             return Err(ListStep::no_values());
         }
         self.device.check_identity(context)?;
@@ -54,13 +56,12 @@ impl Instrument for Bacnet {
             return list::offers(&mut self.device, &part, context);
         }
         let mut poll = Poll::new(context);
-        for ((object, meaning), channel) in self.values.iter().zip(&self.channels) {
-            let state = objects::read(&mut self.device, *object, context)?;
-            let reading = state
-                .value
-                .and_then(|raw| meaning.reading(raw, &state.unit))
+        for (point, channel) in self.points.iter().zip(&self.channels) {
+            let properties = self.device.read_all(&point.addresses(), context)?;
+            let reading = point
+                .reading(&properties)
                 .map(|reading| reading.at(context.now()))
-                .map_err(|problem| Error::failed(format!("{} {problem}", objects::name(*object))));
+                .map_err(|problem| Error::failed(format!("{} {problem}", point.name())));
             poll.add(channel, reading)?;
         }
         poll.finish()

@@ -17,19 +17,24 @@ use inquisitor_sdk::{Context, Error, udp};
 const UNICAST: [u8; 2] = [0x81, 0x0a];
 /// The longest answer that BACnet/IP carries without segments.
 const MAX_ANSWER: u16 = 1476;
+/// How often a request is sent.
+pub(crate) const ATTEMPTS: u32 = 3;
 
 /// Why a device gave no result.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Refusal {
     Error(ErrorCode),
     Reject(RejectReason),
     Abort(AbortReason),
+    /// The result is malformed, or no plain value.
+    Unreadable,
 }
 
 pub(crate) struct Link {
     address: String,
     route: Option<NpduAddress>,
     timeout: Duration,
+    pub(crate) attempts: u32,
     /// A request's id has only 256 values. A socket is replaced before it would use one again, so that an answer
     /// that comes very late finds no request with its id.
     socket: Option<udp::Socket>,
@@ -46,7 +51,7 @@ impl Link {
         context: &Context,
     ) -> Self {
         let first_id = udp::first_number(context) as u8;
-        Self { address, route, timeout, socket: None, next_id: first_id, first_id }
+        Self { address, route, timeout, attempts: ATTEMPTS, socket: None, next_id: first_id, first_id }
     }
 
     /// Sends a request, and returns its result. `decode` returns `None` for a result that does not fit the request.
@@ -101,6 +106,7 @@ impl Link {
             Some(socket) => socket,
             None => udp::open(context, &self.address, self.timeout)?,
         };
+        socket.set_attempts(self.attempts);
         if self.route.is_some() {
             socket.set_timeout_hint("a router also stays silent if `network` or `mac` is wrong");
         }
@@ -138,11 +144,15 @@ impl Link {
     }
 }
 
+/// Like bacnet-stack, this ignores the stated length. A truncated result lacks its closing tag, so it gives no value.
 fn packet_in(datagram: &[u8]) -> Option<Npdu> {
-    let (length, packet) = datagram.strip_prefix(&UNICAST)?.split_first_chunk()?;
-    if usize::from(u16::from_be_bytes(*length)) != datagram.len() {
-        return None;
-    }
+    let packet = match datagram {
+        // Some devices mark an answer as a broadcast.
+        [0x81, 0x0a | 0x0b, _, _, packet @ ..] => packet,
+        // A device behind NAT marks it as forwarded, and adds its public address.
+        [0x81, 0x04, _, _, rest @ ..] => rest.get(6..)?,
+        _ => return None,
+    };
     decode_npdu(Bytes::copy_from_slice(packet)).ok()
 }
 

@@ -2,12 +2,12 @@
 
 use std::fmt::Display;
 
-use bacnet_types::enums::{EngineeringUnits, ErrorCode, ObjectType, PropertyIdentifier};
+use bacnet_types::enums::{EngineeringUnits, ErrorCode, ObjectType, PropertyIdentifier as Id, Reliability};
 use bacnet_types::primitives::{ObjectIdentifier, PropertyValue};
-use inquisitor_sdk::{Context, DeviceUnit, Error, Raw};
+use inquisitor_sdk::{DeviceUnit, Raw};
 
-use crate::device::{Device, Property};
 use crate::link::Refusal;
+use crate::properties::{ABSENT, Address, Properties, Property};
 use crate::units;
 
 const BINARY: [ObjectType; 3] =
@@ -45,9 +45,7 @@ pub(crate) fn has_value(object: ObjectIdentifier) -> bool {
 /// Parses a name such as `analog-input:1`.
 pub(crate) fn parse(name: &str) -> Option<ObjectIdentifier> {
     let (kind, instance) = name.split_once([':', ','])?;
-    let object =
-        ObjectIdentifier::new_addressable(kind.trim().parse().ok()?, instance.trim().parse().ok()?).ok()?;
-    if has_value(object) { Some(object) } else { None }
+    ObjectIdentifier::new_addressable(kind.trim().parse().ok()?, instance.trim().parse().ok()?).ok()
 }
 
 pub(crate) fn name(object: ObjectIdentifier) -> String {
@@ -59,24 +57,20 @@ fn standard_name(constant: impl Display) -> String {
     format!("{constant}").to_lowercase().replace('_', "-")
 }
 
-pub(crate) fn read(device: &mut Device, object: ObjectIdentifier, context: &Context) -> Result<State, Error> {
-    use PropertyIdentifier as Id;
-    let together = device.read_together(object, [Id::PRESENT_VALUE, Id::STATUS_FLAGS, Id::UNITS], context)?;
-    if let Some([value, flags, unit]) = together {
-        return Ok(state(object, &value, &[flags], &unit));
+/// The properties that [`state`] needs. A fault may come or go between separate requests, so its signs occur twice.
+pub(crate) fn addresses(object: ObjectIdentifier) -> Vec<Address> {
+    let faults = [Id::STATUS_FLAGS, Id::RELIABILITY];
+    let mut properties = [&faults[..], &[Id::PRESENT_VALUE], &faults, &[Id::OUT_OF_SERVICE]].concat();
+    if MEASURING.contains(&object.object_type()) {
+        properties.push(Id::UNITS);
     }
-    // The flags are read before and after the value, because they may change between the requests.
-    let flags_before = device.read(object, Id::STATUS_FLAGS, None, context)?;
-    let value = device.read(object, Id::PRESENT_VALUE, None, context)?;
-    let flags_after = device.read(object, Id::STATUS_FLAGS, None, context)?;
-    let unit = device.read(object, Id::UNITS, None, context)?;
-    Ok(state(object, &value, &[flags_before, flags_after], &unit))
+    properties.into_iter().map(|property| Address { object, property }).collect()
 }
 
-fn state(object: ObjectIdentifier, value: &Property, flags: &[Property], unit: &Property) -> State {
-    let unit = engineering_unit(object, unit);
-    let value = number(object, value).and_then(|raw| {
-        flags.iter().try_for_each(check_flags)?;
+pub(crate) fn state(object: ObjectIdentifier, properties: &Properties) -> State {
+    let unit = engineering_unit(object, properties.first(object, Id::UNITS));
+    let value = number(object, properties.first(object, Id::PRESENT_VALUE)).and_then(|raw| {
+        check_status(object, properties)?;
         unit.clone()?;
         Ok(raw)
     });
@@ -97,41 +91,85 @@ fn number(object: ObjectIdentifier, value: &Property) -> Result<Raw, String> {
     let is_binary = BINARY.contains(&object.object_type());
     match *value {
         Ok(PropertyValue::Enumerated(state @ (0 | 1))) if is_binary => Ok(Raw::whole(state.into())),
+        Ok(PropertyValue::Boolean(is_on)) if is_binary => Ok(Raw::whole(is_on.into())),
+        Ok(PropertyValue::Enumerated(state)) if MULTI_STATE.contains(&object.object_type()) => {
+            Ok(Raw::whole(state.into()))
+        }
         Ok(PropertyValue::Real(value)) => Ok(Raw::Single(value)),
         Ok(PropertyValue::Double(value)) => Ok(Raw::Double(value)),
         Ok(PropertyValue::Unsigned(value)) => Ok(Raw::whole(value as f64)),
         Ok(PropertyValue::Signed(value)) => Ok(Raw::whole(value.into())),
         Ok(_) => Err("has a present value that is not a number".to_owned()),
-        Err(Refusal::Error(ErrorCode::UNKNOWN_OBJECT)) => Err("does not exist in the device".to_owned()),
-        Err(refusal) => Err(format!("could not be read: {}", reason(refusal))),
+        Err(refusal) => Err(unread(refusal)),
     }
 }
 
-fn check_flags(flags: &Property) -> Result<(), String> {
-    let bits = match flags {
-        Ok(PropertyValue::BitString { data, .. }) => data.first(),
+/// The flags should mirror the reliability and `out-of-service`, but some devices set only one of them, or lack some.
+pub(crate) fn check_status(object: ObjectIdentifier, properties: &Properties) -> Result<(), String> {
+    for property in [Id::STATUS_FLAGS, Id::RELIABILITY, Id::OUT_OF_SERVICE] {
+        for answer in properties.all(object, property) {
+            match answer {
+                Ok(value) => check_sign(property, value)?,
+                Err(ABSENT) => {}
+                // Devices refuse an optional property in many ways. The flags then speak for it.
+                Err(_)
+                    if property != Id::STATUS_FLAGS && properties.first(object, Id::STATUS_FLAGS).is_ok() => {
+                }
+                Err(refusal) => return Err(format!("has a status that {}", unread(*refusal))),
+            }
+        }
+    }
+    Ok(())
+}
+
+fn check_sign(property: Id, value: &PropertyValue) -> Result<(), String> {
+    match (property, value, constant(value)) {
+        (Id::STATUS_FLAGS, PropertyValue::BitString { data, .. }, _) if !data.is_empty() => {
+            match BAD_FLAGS.iter().find(|(flag, _)| data[0] & flag != 0) {
+                Some((_, meaning)) => Err((*meaning).to_owned()),
+                None => Ok(()),
+            }
+        }
+        (Id::RELIABILITY | Id::OUT_OF_SERVICE, _, Some(0))
+        | (Id::RELIABILITY | Id::OUT_OF_SERVICE, PropertyValue::Null | PropertyValue::Boolean(false), _) => {
+            Ok(())
+        }
+        (Id::RELIABILITY, _, Some(fault)) => {
+            Err(format!("reports the fault {}", standard_name(Reliability::from_raw(fault))))
+        }
+        (Id::OUT_OF_SERVICE, PropertyValue::Boolean(true), _) | (Id::OUT_OF_SERVICE, _, Some(_)) => {
+            Err("is out of service".to_owned())
+        }
+        _ => Err(format!("has a malformed `{}`, so its value may be a bad one", standard_name(property))),
+    }
+}
+
+/// The number of an enumerated value. Some devices send it as a plain number.
+fn constant(value: &PropertyValue) -> Option<u32> {
+    match *value {
+        PropertyValue::Enumerated(number) => Some(number),
+        PropertyValue::Unsigned(number) => number.try_into().ok(),
         _ => None,
-    };
-    let bits = bits.ok_or("has no status flags, so its value may be a bad one")?;
-    match BAD_FLAGS.iter().find(|(flag, _)| bits & flag != 0) {
-        Some((_, meaning)) => Err((*meaning).to_owned()),
-        None => Ok(()),
     }
 }
 
 fn engineering_unit(object: ObjectIdentifier, unit: &Property) -> Result<EngineeringUnits, String> {
-    match *unit {
+    match unit.as_ref().map(constant) {
         _ if !MEASURING.contains(&object.object_type()) => Ok(EngineeringUnits::NO_UNITS),
-        Ok(PropertyValue::Enumerated(unit)) => Ok(EngineeringUnits::from_raw(unit)),
-        Err(Refusal::Error(ErrorCode::UNKNOWN_PROPERTY)) => Ok(EngineeringUnits::NO_UNITS),
+        Ok(Some(unit)) => Ok(EngineeringUnits::from_raw(unit)),
+        Err(&ABSENT) => Ok(EngineeringUnits::NO_UNITS),
         _ => Err("has a unit that could not be read".to_owned()),
     }
 }
 
-pub(crate) fn reason(refusal: Refusal) -> String {
-    match refusal {
+/// Continues a sentence about the object or the property that the device has refused.
+pub(crate) fn unread(refusal: Refusal) -> String {
+    let reason = match refusal {
+        Refusal::Error(ErrorCode::UNKNOWN_OBJECT) => return "does not exist in the device".to_owned(),
+        Refusal::Unreadable => "the device's answer holds no plain value".to_owned(),
         Refusal::Error(code) => format!("the device answered with the error {}", standard_name(code)),
         Refusal::Reject(reason) => format!("the device rejected the request as {}", standard_name(reason)),
         Refusal::Abort(reason) => format!("the device aborted the request with {}", standard_name(reason)),
-    }
+    };
+    format!("could not be read: {reason}")
 }

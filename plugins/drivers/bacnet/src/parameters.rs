@@ -1,16 +1,18 @@
 //! The parameters: the way to the device, and the objects to read.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bacnet_encoding::npdu::NpduAddress;
 use bacnet_types::MacAddr;
 use bacnet_types::enums::ObjectType;
 use bacnet_types::primitives::ObjectIdentifier;
-use inquisitor_sdk::{Error, Meaning};
+use inquisitor_sdk::{DeviceValue, Error};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::objects;
+use crate::point::{self, Point};
 
 /// Parameters of the instrument.
 #[derive(Deserialize, JsonSchema)]
@@ -48,7 +50,7 @@ struct Value {
     /// The object's type and instance, as `object: "analog-input:1"`.
     object: String,
     #[serde(flatten)]
-    meaning: Meaning,
+    value: DeviceValue,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -72,18 +74,30 @@ impl Mac {
 }
 
 impl Parameters {
-    pub(crate) fn values(&self) -> Result<Vec<(ObjectIdentifier, Meaning)>, Error> {
-        let mut values = Vec::new();
-        for (index, value) in self.values.iter().enumerate() {
+    pub(crate) fn points(&self) -> Result<Vec<Point>, Error> {
+        let mut points = Vec::new();
+        for (index, entry) in self.values.iter().enumerate() {
             let pointer = format!("/values/{index}");
-            value.meaning.check(&pointer)?;
-            let object = objects::parse(&value.object).ok_or_else(|| {
+            entry.value.check(&pointer)?;
+            let object = objects::parse(&entry.object).filter(|object| objects::has_value(*object));
+            let object = object.ok_or_else(|| {
                 let problem = "must be the type and instance of an object with a present value, such as `analog-input:1`";
                 Error::invalid(format!("{pointer}/object"), problem)
             })?;
-            values.push((object, value.meaning.clone()));
+            let mut neighbours = BTreeMap::new();
+            for text in entry.value.neighbours() {
+                let Some(address) = point::parse_neighbour(text, object) else {
+                    let problem = format!(
+                        "`{text}` must be a property such as `object-name`, an object such as `binary-input:2`, or both \
+                         as `device:7/serial-number`"
+                    );
+                    return Err(Error::invalid(pointer, problem));
+                };
+                neighbours.insert(text.to_owned(), address);
+            }
+            points.push(Point { object, value: entry.value.clone(), neighbours });
         }
-        Ok(values)
+        Ok(points)
     }
 
     pub(crate) fn device(&self) -> Result<Option<ObjectIdentifier>, Error> {
