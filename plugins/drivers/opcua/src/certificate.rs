@@ -18,6 +18,7 @@ use x509_cert::ext::pkix::name::GeneralName;
 /// The lengths of RSA keys in bytes that the security policies allow: 2048 to 4096 bits.
 const KEY_BYTES: std::ops::RangeInclusive<usize> = 256..=512;
 
+#[derive(Clone)]
 pub(crate) struct Certificate {
     pub(crate) der: Vec<u8>,
     pub(crate) key: PublicKey,
@@ -94,7 +95,8 @@ impl Identity {
             .and_then(|der| Certificate::parse(&der))
             .map_err(|problem| Error::invalid("/certificate", problem))?;
         if certificate.uri.is_none() {
-            let problem = "has no URI among its alternative names, which OPC UA demands";
+            let problem = "has no URI among its alternative names, which OPC UA demands; \
+                           `inquisitor plugin certificate --out FOLDER` makes a certificate that fits";
             return Err(Error::invalid("/certificate", problem));
         }
         let der = from_pem(private_key).unwrap_or_default();
@@ -107,18 +109,24 @@ impl Identity {
         Ok(Self { certificate, key, secret: Sha256::digest(&der).into() })
     }
 
-    /// Random numbers for nonces and padding.
-    ///
-    /// The sandbox's own random numbers can be computed from the manifest, so that a third party can replay a step. The
-    /// private key makes these numbers secret, and the clock makes them differ between connections.
     pub(crate) fn random(&self, context: &Context) -> ChaCha20Rng {
-        let seed = Sha256::new()
-            .chain_update(self.secret)
-            .chain_update(context.now().to_le_bytes())
-            .chain_update(context.monotonic().as_nanos().to_le_bytes())
-            .chain_update(context.random().u64().to_le_bytes());
-        ChaCha20Rng::from_seed(seed.finalize().into())
+        secret_random(&self.secret, context)
     }
+}
+
+/// Random numbers for nonces and padding.
+///
+/// In a recorded call, the sandbox's own random numbers follow from a seed. The secret and the clock keep these numbers
+/// unknown to others even then, and different between connections.
+pub(crate) fn secret_random(secret: &[u8], context: &Context) -> ChaCha20Rng {
+    let mut entropy = [0; 32];
+    context.random().fill(&mut entropy);
+    let seed = Sha256::new()
+        .chain_update(secret)
+        .chain_update(context.now().to_le_bytes())
+        .chain_update(context.monotonic().as_nanos().to_le_bytes())
+        .chain_update(entropy);
+    ChaCha20Rng::from_seed(seed.finalize().into())
 }
 
 /// Decodes the first block of PEM. Its line breaks may be missing, as after pasting it into a field of one line.

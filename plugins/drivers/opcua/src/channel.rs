@@ -9,7 +9,7 @@ use inquisitor_sdk::{Context, Error};
 use opcua_types::{
     BinaryDecodable, BinaryEncodable, ByteString, CloseSecureChannelRequest, DateTime, MessageInfo,
     MessageSecurityMode, NodeId, OpenSecureChannelRequest, OpenSecureChannelResponse, RequestHeader,
-    ResponseHeader, SecurityTokenRequestType, UAString,
+    ResponseHeader, SecurityTokenRequestType, StatusCode, UAString,
 };
 use rand_chacha::ChaCha20Rng;
 use rand_chacha::rand_core::Rng as _;
@@ -31,6 +31,11 @@ const CHUNK_OVERHEAD: usize = CLEAR_BYTES + 8 + BLOCK_BYTES + SIGNATURE_BYTES;
 const SHORT_KEY_BYTES: usize = 256;
 /// A sequence number may begin again this close to the largest number, and must then be below this.
 const SEQUENCE_MARGIN: u32 = 1024;
+/// How long the plugin waits for the server to hang up. A small server takes the next connection only after that.
+const HANG_UP_TIMEOUT: Duration = Duration::from_millis(100);
+
+/// A response, or the status with which the server refused the request.
+pub(crate) type Answer<Response> = Result<Response, StatusCode>;
 
 /// Both ends of a secure channel.
 pub(crate) struct Parties<'a> {
@@ -50,13 +55,13 @@ impl Parties<'_> {
     fn seal(&mut self, mut plain: Vec<u8>) -> Result<Vec<u8>, Error> {
         let Self { policy, own, server, random } = self;
         let security = opening_header(&policy.uri(), Some(&own.certificate.der), Some(&server.thumbprint()));
-        let block_bytes = policy.plain_block_bytes(&server.key);
+        let block_bytes = policy.padding().plain_block_bytes(&server.key);
         pad(&mut plain, own.key.size(), block_bytes, server.key.size() > SHORT_KEY_BYTES);
         let encrypted_bytes = (plain.len() + own.key.size()) / block_bytes * server.key.size();
         let clear = [header(b"OPN", b'F', security.len() + encrypted_bytes), security].concat();
         let signature = policy.sign(&own.key, &[&clear[..], &plain].concat(), random)?;
         plain.extend(signature);
-        Ok([clear, policy.encrypt(&server.key, &plain, random)?].concat())
+        Ok([clear, policy.padding().encrypt(&server.key, &plain, random)?].concat())
     }
 
     fn unseal(&mut self, clear: &[u8], encrypted: &[u8]) -> Result<Vec<u8>, Error> {
@@ -81,8 +86,7 @@ pub(crate) struct Channel {
     usable_until: Duration,
     /// The time that requests state.
     time: DateTime,
-    /// Whether a request is unanswered. Such a channel is not used again.
-    is_waiting: bool,
+    is_open: bool,
 }
 
 impl Channel {
@@ -101,7 +105,7 @@ impl Channel {
             last_request: 1,
             usable_until: Duration::ZERO,
             time: date_time(context.now()),
-            is_waiting: true,
+            is_open: false,
         };
         let nonce = parties.as_mut().map(|parties| parties.nonce());
         let request = OpenSecureChannelRequest {
@@ -128,7 +132,7 @@ impl Channel {
         channel.token = token.token_id;
         channel.usable_until =
             context.monotonic() + Duration::from_millis(token.revised_lifetime.into()) * 3 / 4;
-        channel.is_waiting = false;
+        channel.is_open = true;
         Ok(channel)
     }
 
@@ -158,7 +162,7 @@ impl Channel {
             Some(parties) => parties.unseal(&chunk[..chunk.len() - rest.len()], rest)?,
             None => rest.to_vec(),
         };
-        response(self.check_sequence(&plain)?)
+        response(self.check_sequence(&plain)?)?.map_err(refusal)
     }
 
     /// Prepares the channel for the requests of another poll. Returns false if a new channel must take its place.
@@ -179,14 +183,16 @@ impl Channel {
         &mut self,
         request: &(impl BinaryEncodable + MessageInfo),
     ) -> Result<Response, Error> {
-        if self.is_waiting {
-            return Err(Error::unavailable("the server has not answered an earlier request"));
-        }
-        self.is_waiting = true;
+        self.ask(request)?.map_err(refusal)
+    }
+
+    /// Like [`Self::call`], for a caller that can do something about a refusal.
+    pub(crate) fn ask<Response: BinaryDecodable + MessageInfo + Default>(
+        &mut self,
+        request: &(impl BinaryEncodable + MessageInfo),
+    ) -> Result<Answer<Response>, Error> {
         self.send(b"MSG", &message(request))?;
-        let answer = self.receive()?;
-        self.is_waiting = false;
-        response(&answer)
+        response(&self.receive()?)
     }
 
     fn send(&mut self, kind: &[u8; 3], message: &[u8]) -> Result<(), Error> {
@@ -217,7 +223,7 @@ impl Channel {
         while message.len() <= MAX_MESSAGE {
             let chunk = self.transport.receive(b"MSG")?;
             let place = chunk[3];
-            let plain = self.unseal(chunk)?;
+            let plain = unseal(chunk, self.keys.as_ref().map(|(_, receiving)| receiving))?;
             let mut part = self.check_sequence(&plain)?;
             match place {
                 b'C' => message.extend(part),
@@ -226,19 +232,6 @@ impl Channel {
             }
         }
         Err(Error::failed(format!("an answer of the server has more than {} MiB", MAX_MESSAGE >> 20)))
-    }
-
-    /// The sequence header and the part of the message in a symmetric chunk.
-    fn unseal(&self, mut chunk: Vec<u8>) -> Result<Vec<u8>, Error> {
-        let too_short = || damaged("it is too short");
-        if let Some((_, keys)) = &self.keys {
-            keys.decrypt(chunk.get_mut(CLEAR_BYTES..).ok_or_else(too_short)?)?;
-            let signature = chunk.split_off(chunk.len().saturating_sub(SIGNATURE_BYTES));
-            keys.verify(&chunk, &signature)?;
-            let padding = usize::from(*chunk.last().ok_or_else(too_short)?) + 1;
-            chunk.truncate(chunk.len().saturating_sub(padding));
-        }
-        Ok(chunk.get(CLEAR_BYTES..).ok_or_else(too_short)?.to_vec())
     }
 
     fn sequence_header(&mut self) -> Vec<u8> {
@@ -263,12 +256,27 @@ impl Channel {
 
 impl Drop for Channel {
     fn drop(&mut self) {
-        if !self.is_waiting {
+        if self.is_open {
+            self.set_timeout(HANG_UP_TIMEOUT);
             let request = CloseSecureChannelRequest { request_header: self.request_header() };
             // The server closes the channel anyway when the connection ends.
             let _ = self.send(b"CLO", &message(&request));
+            let _ = self.transport.connection.drain(HANG_UP_TIMEOUT);
         }
     }
+}
+
+/// The sequence header and the part of the message in a symmetric chunk.
+fn unseal(mut chunk: Vec<u8>, keys: Option<&Keys>) -> Result<Vec<u8>, Error> {
+    let too_short = || damaged("it is too short");
+    if let Some(keys) = keys {
+        keys.decrypt(chunk.get_mut(CLEAR_BYTES..).ok_or_else(too_short)?)?;
+        let signature = chunk.split_off(chunk.len().saturating_sub(SIGNATURE_BYTES));
+        keys.verify(&chunk, &signature)?;
+        let padding = usize::from(*chunk.last().ok_or_else(too_short)?) + 1;
+        chunk.truncate(chunk.len().saturating_sub(padding));
+    }
+    Ok(chunk.get(CLEAR_BYTES..).ok_or_else(too_short)?.to_vec())
 }
 
 /// The channel's id, which is not known yet, and the security header of the message that opens a channel.
@@ -296,15 +304,37 @@ fn message(request: &(impl BinaryEncodable + MessageInfo)) -> Vec<u8> {
 
 fn response<Response: BinaryDecodable + MessageInfo + Default>(
     mut message: &[u8],
-) -> Result<Response, Error> {
+) -> Result<Answer<Response>, Error> {
     let kind: NodeId = decode(&mut message)?;
     // Every response begins with this header, and a fault has nothing else.
     let header: ResponseHeader = decode(&mut &message[..])?;
     if header.service_result.is_bad() {
-        return Err(refusal(header.service_result));
+        return Ok(Err(header.service_result));
     }
     if kind != Response::default().type_id() {
         return Err(damaged("it answers another kind of request"));
     }
-    decode(&mut message)
+    decode(&mut message).map(Ok)
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_sdk::testing::damaged;
+
+    use super::*;
+
+    #[test]
+    fn only_an_undamaged_chunk_is_unsealed() {
+        let keys = Keys::derive(Policy::Basic256, b"sender", b"receiver").unwrap();
+        for seed in 0..1000 {
+            let plain = vec![7; seed as usize % 40];
+            let mut chunk = [&[0; CLEAR_BYTES][..], &plain].concat();
+            pad(&mut chunk, SIGNATURE_BYTES, BLOCK_BYTES, false);
+            chunk.extend(keys.sign(&chunk));
+            keys.encrypt(&mut chunk[CLEAR_BYTES..]).unwrap();
+            let received = damaged(&chunk, seed);
+            assert!(received == chunk || unseal(received, Some(&keys)).is_err(), "{seed}");
+            assert_eq!(unseal(chunk, Some(&keys)).unwrap(), plain);
+        }
+    }
 }

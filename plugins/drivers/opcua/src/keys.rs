@@ -80,3 +80,70 @@ impl Keys {
         decrypted.map(drop).map_err(|_| damaged("it has no whole number of blocks"))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn bytes(text: &str) -> Vec<u8> {
+        hex::decode(text).unwrap()
+    }
+
+    fn keys(signing_key: &[u8], aes_key: &str) -> Keys {
+        Keys {
+            signer: Hmac::new_from_slice(signing_key).unwrap(),
+            aes_key: bytes(aes_key),
+            vector: (0..16).collect(),
+        }
+    }
+
+    /// RFC 5246 has no vector for its function. This one was posted to the IETF's TLS list.
+    #[test]
+    fn keys_are_consecutive_parts_of_p_sha256() {
+        let secret = bytes("9bbe436ba940f017b17652849a71db35");
+        let seed = [&b"test label"[..], &bytes("a0ba9f936cda311827a6f796ffd5198c")].concat();
+        let output = bytes(
+            "e3f229ba727be17b8d122620557cd453c2aab21d07c3d495329b52d4e61edb5a6b301791e90d35c9\
+             c9a46b4e14baf9af0fa022f7077def17abfd3797c0564bab4fbc91666e9def9b97fce34f796789ba",
+        );
+        for (policy, end_of_key) in
+            [(Policy::Aes128Oaep, 48), (Policy::Basic256, 64), (Policy::Aes256Pss, 64)]
+        {
+            let derived = Keys::derive(policy, &seed, &secret).unwrap();
+            assert_eq!(derived.sign(b"chunk"), keys(&output[..32], "").sign(b"chunk"));
+            assert_eq!(derived.aes_key, output[32..end_of_key]);
+            assert_eq!(derived.vector, output[end_of_key..][..16]);
+        }
+    }
+
+    #[test]
+    fn a_signature_is_that_of_rfc_4231() {
+        let keys = keys(b"Jefe", "");
+        let message = b"what do ya want for nothing?";
+        let signature = bytes("5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843");
+        assert_eq!(keys.sign(message), signature);
+        assert!(keys.verify(message, &signature).is_ok());
+        assert!(keys.verify(message, &signature[..16]).is_err());
+    }
+
+    #[test]
+    fn encryption_is_that_of_nist_sp_800_38a() {
+        let plain = bytes("6bc1bee22e409f96e93d7e117393172aae2d8a571e03ac9c9eb76fac45af8e51");
+        for (key, encrypted) in [
+            (
+                "2b7e151628aed2a6abf7158809cf4f3c",
+                "7649abac8119b246cee98e9b12e9197d5086cb9b507219ee95db113a917678b2",
+            ),
+            (
+                "603deb1015ca71be2b73aef0857d77811f352c073b6108d72d9810a30914dff4",
+                "f58c4c04d6e5f1ba779eabfb5f7bfbd69cfc4e967edb808d679f777bc6702c7d",
+            ),
+        ] {
+            let mut blocks = plain.clone();
+            keys(b"", key).encrypt(&mut blocks).unwrap();
+            assert_eq!(blocks, bytes(encrypted));
+            keys(b"", key).decrypt(&mut blocks).unwrap();
+            assert_eq!(blocks, plain);
+        }
+    }
+}

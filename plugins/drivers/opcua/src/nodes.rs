@@ -5,8 +5,8 @@ use std::fmt;
 use inquisitor_sdk::Error;
 use opcua_types::{Identifier, NodeId, VariableId, Variant};
 
+use crate::batches;
 use crate::session::Session;
-use crate::values;
 
 #[derive(Clone)]
 pub(crate) struct Node {
@@ -27,7 +27,7 @@ impl Node {
         Self::parsed(text).ok_or_else(|| Error::invalid(pointer, problem))
     }
 
-    fn parsed(text: &str) -> Option<Self> {
+    pub(crate) fn parsed(text: &str) -> Option<Self> {
         let (namespace, identifier) = if let Some(rest) = text.strip_prefix("nsu=") {
             let (uri, identifier) = rest.split_once(';')?;
             (Namespace::Uri(uri.replace("%3B", ";")), identifier)
@@ -49,6 +49,10 @@ impl Node {
             _ => Namespace::Index(id.namespace),
         };
         Self { namespace, identifier: id.identifier.clone() }
+    }
+
+    pub(crate) fn has_uri(&self) -> bool {
+        matches!(self.namespace, Namespace::Uri(_))
     }
 
     /// Returns `None` if the server lacks the node's namespace.
@@ -74,7 +78,7 @@ impl fmt::Display for Node {
 
 /// The URIs of the server's namespaces, in the order of their indices.
 pub(crate) fn namespaces(session: &mut Session) -> Result<Vec<String>, Error> {
-    let mut answer = values::read(session, vec![VariableId::Server_NamespaceArray.into()])?;
+    let mut answer = batches::read(session, &[VariableId::Server_NamespaceArray.into()])?;
     let Some(Variant::Array(array)) = answer.pop().and_then(|data| data.value) else { return Ok(Vec::new()) };
     let uri = |value: &Variant| match value {
         Variant::String(uri) => uri.as_ref().to_owned(),

@@ -1,21 +1,25 @@
 //! The parameters: the server, the security of the connection, and the variables to read.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use inquisitor_sdk::{Error, Meaning};
+use inquisitor_sdk::{DeviceValue, Error};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::certificate::{Fingerprint, Identity};
+use crate::login::Login;
 use crate::nodes::Node;
-use crate::session::{Login, Security, Server};
+use crate::session::Server;
 use crate::values::Clock;
+use crate::variable::Variable;
 
 const DEFAULT_PORT: u16 = 4840;
 
 /// Parameters of the instrument.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-turns" = true))]
 pub(crate) struct Parameters {
     /// The server's endpoint, as `url: "opc.tcp://10.0.0.5:4840"`.
     #[schemars(regex(pattern = r"^opc\.tcp://[^/@]+(/.*)?$"))]
@@ -29,23 +33,26 @@ pub(crate) struct Parameters {
     security: Mode,
     /// The SHA-256 fingerprint of the server's certificate. If it is missing, the error shows what the server presents.
     server_fingerprint: Option<String>,
-    /// The plugin's own certificate in PEM, which the server must trust.
+    /// The plugin's own certificate in PEM, which the server must trust. `inquisitor plugin certificate` makes one.
     certificate: Option<String>,
     /// The RSA key of `certificate` in PEM.
     #[schemars(extend("writeOnly" = true))]
     private_key: Option<String>,
     /// The user. Without one, the plugin logs in anonymously.
     user: Option<String>,
-    /// The user's password.
+    /// The user's password. It is always encrypted, so it needs `server_fingerprint` even with `security: none`.
     #[schemars(extend("writeOnly" = true))]
     password: Option<String>,
-    /// Which clock dates the readings: the `source` of the value, the `server`, or the `host`.
-    #[serde(default)]
-    pub(crate) time: Clock,
+    /// Which clock dates the readings: the `source` of the value (the default), the `server`, or the `host`.
+    pub(crate) time: Option<Clock>,
     /// Seconds that the server may take to connect, and for each answer.
     #[serde(default = "five")]
     #[schemars(range(min = 0.01, max = 3600.0))]
     timeout: f64,
+    /// The host sets this if other instruments use the server too, because the schema has `x-inquisitor-turns`.
+    #[serde(default, rename = "inquisitor:shared")]
+    #[schemars(skip)]
+    pub(crate) is_shared: bool,
 }
 
 fn five() -> f64 {
@@ -58,8 +65,12 @@ fn five() -> f64 {
 struct Value {
     /// The node's id, as `node: "ns=2;i=7"` or `node: "nsu=urn:oven;s=Temperature"`.
     node: String,
+    /// The element, if the node holds an array. The first one is 0.
+    index: Option<usize>,
+    /// Which clock dates this value, in place of the instrument's `time`.
+    time: Option<Clock>,
     #[serde(flatten)]
-    meaning: Meaning,
+    value: DeviceValue,
 }
 
 #[derive(Clone, Copy, Default, Deserialize, JsonSchema)]
@@ -71,13 +82,30 @@ enum Mode {
 }
 
 impl Parameters {
-    pub(crate) fn values(&self) -> Result<(Vec<Node>, Vec<Meaning>), Error> {
-        let mut nodes = Vec::new();
-        for (index, value) in self.values.iter().enumerate() {
-            value.meaning.check(&format!("/values/{index}"))?;
-            nodes.push(Node::parse(&value.node, &format!("/values/{index}/node"))?);
+    pub(crate) fn variables(&self) -> Result<Vec<Variable>, Error> {
+        let mut variables = Vec::new();
+        for (place, entry) in self.values.iter().enumerate() {
+            let pointer = format!("/values/{place}");
+            entry.value.check(&pointer)?;
+            let mut neighbours = BTreeMap::new();
+            for address in entry.value.neighbours() {
+                let node = Node::parsed(address).ok_or_else(|| {
+                    Error::invalid(
+                        &pointer,
+                        format!("`{address}` must be the id of a node, such as `ns=2;i=7`"),
+                    )
+                })?;
+                neighbours.insert(address.to_owned(), node);
+            }
+            variables.push(Variable {
+                node: Node::parse(&entry.node, &format!("{pointer}/node"))?,
+                index: entry.index,
+                clock: entry.time.or(self.time).unwrap_or(Clock::Source),
+                value: entry.value.clone(),
+                neighbours,
+            });
         }
-        Ok((nodes, self.values.iter().map(|value| value.meaning.clone()).collect()))
+        Ok(variables)
     }
 
     pub(crate) fn server(&self) -> Result<Server, Error> {
@@ -88,44 +116,46 @@ impl Parameters {
             address: if has_port { authority.to_owned() } else { format!("{authority}:{DEFAULT_PORT}") },
             timeout: Duration::try_from_secs_f64(self.timeout)
                 .map_err(|error| Error::invalid("/timeout", error))?,
-            security: match self.security {
-                Mode::Encrypted => Some(self.encryption()?),
-                Mode::None => self.check_no_secrets().map(|()| None)?,
+            login: self.login()?,
+            identity: match self.security {
+                Mode::Encrypted => Some(self.identity()?),
+                Mode::None => self.check_nothing_is_unused().map(|()| None)?,
             },
+            pin: self.server_fingerprint.as_deref().map(Fingerprint::parse).transpose()?,
         })
     }
 
-    fn encryption(&self) -> Result<Security, Error> {
+    fn identity(&self) -> Result<Identity, Error> {
         let (Some(certificate), Some(private_key)) = (&self.certificate, &self.private_key) else {
-            let problem = "an encrypted connection needs the plugin's own `certificate` and `private_key`; \
+            let problem = "an encrypted connection needs the plugin's own `certificate` and `private_key`, \
+                           which `inquisitor plugin certificate --out FOLDER` makes; \
                            for a server without security, write `security: none`";
             return Err(Error::invalid(
                 if self.certificate.is_none() { "/certificate" } else { "/private_key" },
                 problem,
             ));
         };
-        let login = match (&self.user, &self.password) {
-            (Some(user), Some(password)) => Some(Login { user: user.clone(), password: password.clone() }),
-            (None, None) => None,
-            (Some(_), None) => return Err(Error::invalid("/user", "needs `password` too")),
-            (None, Some(_)) => return Err(Error::invalid("/password", "needs `user` too")),
-        };
-        Ok(Security {
-            identity: Identity::parse(certificate, private_key)?,
-            pin: self.server_fingerprint.as_deref().map(Fingerprint::parse).transpose()?,
-            login,
-        })
+        Identity::parse(certificate, private_key)
     }
 
-    fn check_no_secrets(&self) -> Result<(), Error> {
-        for (name, value) in [
-            ("user", &self.user),
-            ("password", &self.password),
-            ("certificate", &self.certificate),
-            ("private_key", &self.private_key),
-            ("server_fingerprint", &self.server_fingerprint),
+    fn login(&self) -> Result<Option<Login>, Error> {
+        match (&self.user, &self.password) {
+            (Some(user), Some(password)) => {
+                Ok(Some(Login { user: user.clone(), password: password.clone() }))
+            }
+            (None, None) => Ok(None),
+            (Some(_), None) => Err(Error::invalid("/user", "needs `password` too")),
+            (None, Some(_)) => Err(Error::invalid("/password", "needs `user` too")),
+        }
+    }
+
+    fn check_nothing_is_unused(&self) -> Result<(), Error> {
+        for (name, is_unused) in [
+            ("certificate", self.certificate.is_some()),
+            ("private_key", self.private_key.is_some()),
+            ("server_fingerprint", self.server_fingerprint.is_some() && self.password.is_none()),
         ] {
-            if value.is_some() {
+            if is_unused {
                 return Err(Error::invalid(
                     format!("/{name}"),
                     "needs an encrypted connection; remove `security: none`",

@@ -46,11 +46,8 @@ impl Policy {
         }
     }
 
-    pub(crate) fn encryption_uri(self) -> &'static str {
-        match self {
-            Self::Aes256Pss => "http://opcfoundation.org/UA/security/rsa-oaep-sha2-256",
-            _ => "http://www.w3.org/2001/04/xmlenc#rsa-oaep",
-        }
+    pub(crate) fn padding(self) -> Padding {
+        if self == Self::Aes256Pss { Padding::OaepSha256 } else { Padding::OaepSha1 }
     }
 
     pub(crate) fn sign(
@@ -74,29 +71,6 @@ impl Policy {
         verified.map_err(|_| damaged("it is not signed with the key of the server's certificate"))
     }
 
-    /// The number of plain bytes that one encrypted block holds. The padding takes two digests and two bytes.
-    pub(crate) fn plain_block_bytes(self, key: &PublicKey) -> usize {
-        let digest_bytes = if self == Self::Aes256Pss { 32 } else { 20 };
-        key.size() - 2 * digest_bytes - 2
-    }
-
-    pub(crate) fn encrypt(
-        self,
-        key: &PublicKey,
-        plain: &[u8],
-        random: &mut ChaCha20Rng,
-    ) -> Result<Vec<u8>, Error> {
-        let mut encrypted = Vec::new();
-        for block in plain.chunks(self.plain_block_bytes(key)) {
-            let block = match self {
-                Self::Aes256Pss => key.oaep_encrypt_with_rng::<Sha256, _>(random, block),
-                _ => key.oaep_encrypt_with_rng::<Sha1, _>(random, block),
-            };
-            encrypted.extend(block.map_err(Error::failed)?);
-        }
-        Ok(encrypted)
-    }
-
     pub(crate) fn decrypt(
         self,
         key: &PrivateKey,
@@ -112,5 +86,61 @@ impl Policy {
             plain.extend(block.map_err(|_| damaged("it cannot be decrypted"))?);
         }
         Ok(plain)
+    }
+}
+
+/// The ways to encrypt with RSA, in rising order of preference.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Padding {
+    Pkcs1,
+    OaepSha1,
+    OaepSha256,
+}
+
+impl Padding {
+    /// Many servers name a deprecated policy for the password. Those are weak in their signatures, which a password
+    /// does not use, and in how the server decrypts, which no choice of the client can mend.
+    pub(crate) fn for_password(policy_uri: &str) -> Option<Self> {
+        match policy_uri.strip_prefix(URI)? {
+            "Basic128Rsa15" => Some(Self::Pkcs1),
+            "Basic256" => Some(Self::OaepSha1),
+            _ => Policy::with_uri(policy_uri).map(Policy::padding),
+        }
+    }
+
+    pub(crate) fn uri(self) -> &'static str {
+        match self {
+            Self::Pkcs1 => "http://www.w3.org/2001/04/xmlenc#rsa-1_5",
+            Self::OaepSha1 => "http://www.w3.org/2001/04/xmlenc#rsa-oaep",
+            Self::OaepSha256 => "http://opcfoundation.org/UA/security/rsa-oaep-sha2-256",
+        }
+    }
+
+    /// The number of plain bytes that one encrypted block holds. OAEP takes two digests and two bytes.
+    pub(crate) fn plain_block_bytes(self, key: &PublicKey) -> usize {
+        let padding_bytes = match self {
+            Self::Pkcs1 => 11,
+            Self::OaepSha1 => 2 * 20 + 2,
+            Self::OaepSha256 => 2 * 32 + 2,
+        };
+        key.size() - padding_bytes
+    }
+
+    pub(crate) fn encrypt(
+        self,
+        key: &PublicKey,
+        plain: &[u8],
+        random: &mut ChaCha20Rng,
+    ) -> Result<Vec<u8>, Error> {
+        let mut encrypted = Vec::new();
+        for block in plain.chunks(self.plain_block_bytes(key)) {
+            let block = match self {
+                Self::Pkcs1 => key.pkcs1v15_encrypt_with_rng(random, block),
+                Self::OaepSha256 => key.oaep_encrypt_with_rng::<Sha256, _>(random, block),
+                Self::OaepSha1 => key.oaep_encrypt_with_rng::<Sha1, _>(random, block),
+            };
+            encrypted.extend(block.map_err(Error::failed)?);
+        }
+        Ok(encrypted)
     }
 }

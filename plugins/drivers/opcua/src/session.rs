@@ -4,22 +4,24 @@ use std::time::Duration;
 
 use inquisitor_sdk::{Context, Error};
 use opcua_types::{
-    ActivateSessionRequest, ActivateSessionResponse, AnonymousIdentityToken, ApplicationDescription,
-    ApplicationType, ByteString, CloseSessionRequest, CloseSessionResponse, CreateSessionRequest,
-    CreateSessionResponse, EndpointDescription, ExtensionObject, GetEndpointsRequest, GetEndpointsResponse,
-    MessageSecurityMode, NodeId, RequestHeader, SignatureData, UserNameIdentityToken, UserTokenPolicy,
-    UserTokenType,
+    ActivateSessionRequest, ActivateSessionResponse, ApplicationDescription, ApplicationType, ByteString,
+    CloseSessionRequest, CloseSessionResponse, CreateSessionRequest, CreateSessionResponse,
+    EndpointDescription, GetEndpointsRequest, GetEndpointsResponse, MessageSecurityMode, NodeId,
+    RequestHeader, SignatureData,
 };
 
 use crate::certificate::{Certificate, Fingerprint, Identity};
 use crate::channel::{Channel, Parties};
 use crate::encoding::MAX_MESSAGE;
-use crate::policy::{self, NO_POLICY, Policy};
+use crate::login::{Login, Method};
+use crate::policy::{self, Policy};
 use crate::transport::Transport;
 
 /// How long the server keeps a session without requests. Controllers have few sessions, so one whose connection was
 /// lost should end soon. A poll after a longer pause opens a new session.
-const SESSION_TIMEOUT_MILLISECONDS: f64 = 120_000.0;
+const SESSION_TIMEOUT: Duration = Duration::from_secs(20);
+/// The most nodes in one request, until the server asks for fewer.
+const MAX_NODES: usize = 50;
 /// How long the plugin waits for the server to end a session.
 const CLOSING_TIMEOUT: Duration = Duration::from_secs(1);
 const NAME: &str = "Inquisitor";
@@ -29,18 +31,9 @@ pub(crate) struct Server {
     pub(crate) address: String,
     pub(crate) timeout: Duration,
     /// `None` for a connection without security.
-    pub(crate) security: Option<Security>,
-}
-
-pub(crate) struct Security {
-    pub(crate) identity: Identity,
+    pub(crate) identity: Option<Identity>,
     pub(crate) pin: Option<Fingerprint>,
     pub(crate) login: Option<Login>,
-}
-
-pub(crate) struct Login {
-    pub(crate) user: String,
-    pub(crate) password: String,
 }
 
 impl Server {
@@ -49,44 +42,57 @@ impl Server {
     }
 
     /// Asks for the server's endpoints, and returns the best one that fits. This request has no security.
-    fn endpoint(&self, context: &Context) -> Result<EndpointDescription, Error> {
-        let mut channel = self.channel(None, context)?;
+    fn endpoint(&self, channel: &mut Channel) -> Result<EndpointDescription, Error> {
         let request = GetEndpointsRequest {
             request_header: channel.request_header(),
             endpoint_url: self.url.as_str().into(),
             ..GetEndpointsRequest::default()
         };
         let endpoints = channel.call::<GetEndpointsResponse>(&request)?.endpoints.unwrap_or_default();
-        let fits = |endpoint: &&EndpointDescription| match self.security {
+        let fits = |endpoint: &&EndpointDescription| match self.identity {
             Some(_) => {
-                endpoint.security_mode == MessageSecurityMode::SignAndEncrypt && policy_of(endpoint).is_some()
+                endpoint.security_mode == MessageSecurityMode::SignAndEncrypt
+                    && self.policy(endpoint).is_some()
             }
             None => endpoint.security_mode == MessageSecurityMode::None,
         };
-        if let Some(endpoint) = endpoints.iter().filter(fits).max_by_key(|endpoint| policy_of(endpoint)) {
-            return Ok(endpoint.clone());
+        let rank = |endpoint: &&EndpointDescription| {
+            let policy = self.policy(endpoint);
+            (Method::choose(endpoint, self.login.as_ref(), policy).is_ok(), policy)
+        };
+        if let Some(mut endpoint) = endpoints.iter().filter(fits).max_by_key(rank).cloned() {
+            // An endpoint without security may leave out the certificate, although a password needs it.
+            if endpoint.server_certificate.is_null_or_empty()
+                && let Some(other) =
+                    endpoints.iter().find(|other| !other.server_certificate.is_null_or_empty())
+            {
+                endpoint.server_certificate = other.server_certificate.clone();
+            }
+            return Ok(endpoint);
         }
         let offered: Vec<String> = endpoints.iter().map(describe).collect();
-        let wanted = match self.security {
+        let wanted = match self.identity {
             Some(_) => "that signs and encrypts with Basic256Sha256 or a newer policy",
             None => "without security",
         };
         Err(Error::failed(format!("the server has no endpoint {wanted}; it offers: {}", offered.join(", "))))
     }
-}
 
-fn policy_of(endpoint: &EndpointDescription) -> Option<Policy> {
-    Policy::with_uri(endpoint.security_policy_uri.as_ref())
-}
+    /// The policy of the channel to an endpoint. `None` without security.
+    fn policy(&self, endpoint: &EndpointDescription) -> Option<Policy> {
+        match self.identity {
+            Some(_) => Policy::with_uri(endpoint.security_policy_uri.as_ref()),
+            None => None,
+        }
+    }
 
-fn describe(endpoint: &EndpointDescription) -> String {
-    let policy = endpoint.security_policy_uri.as_ref().trim_start_matches(policy::URI);
-    format!("{policy} ({:?})", endpoint.security_mode)
-}
-
-impl Security {
     /// Checks the server's certificate against the pin, before anything secret is sent.
-    fn parties(&self, endpoint: &EndpointDescription, context: &Context) -> Result<Parties<'_>, Error> {
+    fn pinned(&self, endpoint: &EndpointDescription) -> Result<Certificate, Error> {
+        if endpoint.server_certificate.is_null_or_empty() {
+            return Err(Error::failed(
+                "the server has no certificate, so nothing can be encrypted for it; give it one",
+            ));
+        }
         let server = Certificate::parse(endpoint.server_certificate.as_ref())
             .map_err(|problem| Error::failed(format!("the server's certificate {problem}")))?;
         if self.pin != Some(server.fingerprint()) {
@@ -98,33 +104,64 @@ impl Security {
                 hex::encode(server.thumbprint())
             )));
         }
-        let policy = policy_of(endpoint).ok_or_else(|| Error::failed("the endpoint has no known policy"))?;
-        Ok(Parties { policy, own: &self.identity, server, random: self.identity.random(context) })
+        Ok(server)
     }
 }
 
+fn describe(endpoint: &EndpointDescription) -> String {
+    let policy = endpoint.security_policy_uri.as_ref().trim_start_matches(policy::URI);
+    format!("{policy} ({:?})", endpoint.security_mode)
+}
+
+/// Dropping a session closes it, and then its channel.
 pub(crate) struct Session {
     pub(crate) channel: Channel,
+    /// The most nodes that the server takes in one request, as far as is known.
+    pub(crate) max_nodes: usize,
     token: NodeId,
+    /// How long the server keeps the session without requests.
+    timeout: Duration,
+    /// The start of the latest poll, by the monotonic clock.
+    last_used: Duration,
 }
 
 impl Session {
     pub(crate) fn open(server: &Server, context: &Context) -> Result<Self, Error> {
-        let endpoint = server.endpoint(context)?;
-        let mut parties =
-            server.security.as_ref().map(|security| security.parties(&endpoint, context)).transpose()?;
-        let mut channel = server.channel(parties.as_mut(), context)?;
-        let created = create(&mut channel, server, parties.as_mut())?;
-        let mut session = Self { channel, token: created.authentication_token };
+        let mut channel = server.channel(None, context)?;
+        let endpoint = server.endpoint(&mut channel)?;
+        let policy = server.policy(&endpoint);
+        let method = Method::choose(&endpoint, server.login.as_ref(), policy)?;
+        let has_secrets = server.identity.is_some() || server.login.is_some();
+        let pinned = if has_secrets { Some(server.pinned(&endpoint)?) } else { None };
+        let mut parties = None;
+        if let (Some(own), Some(policy), Some(pinned)) = (&server.identity, policy, &pinned) {
+            parties = Some(Parties { policy, own, server: pinned.clone(), random: own.random(context) });
+            // The server may take only one connection.
+            drop(channel);
+            channel = server.channel(parties.as_mut(), context)?;
+        }
+
+        // Some servers demand a nonce even without security, where it protects nothing.
+        let own_nonce = parties.as_mut().map_or_else(|| vec![0; 32], Parties::nonce);
+        let created = create(&mut channel, server, &own_nonce)?;
+        let mut session = Self {
+            channel,
+            max_nodes: MAX_NODES,
+            token: created.authentication_token,
+            timeout: Duration::from_millis(created.revised_session_timeout as u64).max(SESSION_TIMEOUT),
+            last_used: context.monotonic(),
+        };
+        if let Some(Parties { policy, own, server, .. }) = &parties {
+            let signed = [&own.certificate.der[..], &own_nonce].concat();
+            policy.verify(&server.key, &signed, created.server_signature.signature.as_ref())?;
+        }
 
         let nonce = created.server_nonce.as_ref();
-        let tokens = endpoint.user_identity_tokens.unwrap_or_default();
-        let login = server.security.as_ref().and_then(|security| security.login.as_ref());
         let mut request = ActivateSessionRequest {
             request_header: session.request_header(),
-            user_identity_token: match (login, &mut parties) {
-                (Some(login), Some(parties)) => user_token(login, &tokens, nonce, parties)?,
-                _ => anonymous_token(&tokens)?,
+            user_identity_token: match (&server.login, &pinned) {
+                (Some(login), Some(pinned)) => method.user_token(login, &pinned.key, nonce, context)?,
+                _ => method.anonymous_token(),
             },
             ..ActivateSessionRequest::default()
         };
@@ -137,6 +174,12 @@ impl Session {
         Ok(session)
     }
 
+    /// Prepares the session for another poll. Returns false if a new session must take its place.
+    pub(crate) fn resume(&mut self, context: &Context) -> bool {
+        let previous = std::mem::replace(&mut self.last_used, context.monotonic());
+        self.channel.resume(context) && self.last_used.saturating_sub(previous) < self.timeout
+    }
+
     pub(crate) fn request_header(&self) -> RequestHeader {
         RequestHeader { authentication_token: self.token.clone(), ..self.channel.request_header() }
     }
@@ -147,20 +190,14 @@ impl Drop for Session {
         self.channel.set_timeout(CLOSING_TIMEOUT);
         let request =
             CloseSessionRequest { request_header: self.request_header(), delete_subscriptions: true };
-        // If this fails, the session ends by its timeout.
+        // The server can follow this request even if its last answer was late or damaged. Otherwise the session times out.
         let _ = self.channel.call::<CloseSessionResponse>(&request);
     }
 }
 
-fn create(
-    channel: &mut Channel,
-    server: &Server,
-    mut parties: Option<&mut Parties<'_>>,
-) -> Result<CreateSessionResponse, Error> {
-    let certificate = parties.as_ref().map(|parties| &parties.own.certificate);
+fn create(channel: &mut Channel, server: &Server, nonce: &[u8]) -> Result<CreateSessionResponse, Error> {
+    let certificate = server.identity.as_ref().map(|own| &own.certificate);
     let uri = certificate.and_then(|certificate| certificate.uri.as_deref()).unwrap_or("urn:inquisitor");
-    // Some servers demand a nonce even without security, where it protects nothing.
-    let nonce = parties.as_mut().map_or_else(|| vec![0; 32], |parties| parties.nonce());
     let request = CreateSessionRequest {
         request_header: channel.request_header(),
         client_description: ApplicationDescription {
@@ -171,52 +208,11 @@ fn create(
         },
         endpoint_url: server.url.as_str().into(),
         session_name: NAME.into(),
-        client_nonce: nonce.clone().into(),
+        client_nonce: nonce.to_vec().into(),
         client_certificate: certificate.map(|own| ByteString::from(own.der.clone())).unwrap_or_default(),
-        requested_session_timeout: SESSION_TIMEOUT_MILLISECONDS,
+        requested_session_timeout: SESSION_TIMEOUT.as_millis() as f64,
         max_response_message_size: MAX_MESSAGE as u32,
         ..CreateSessionRequest::default()
     };
-    let created: CreateSessionResponse = channel.call(&request)?;
-    if let Some(Parties { policy, own, server, .. }) = parties {
-        let signed = [&own.certificate.der[..], &nonce].concat();
-        policy.verify(&server.key, &signed, created.server_signature.signature.as_ref())?;
-    }
-    Ok(created)
-}
-
-fn anonymous_token(tokens: &[UserTokenPolicy]) -> Result<ExtensionObject, Error> {
-    let token = tokens.iter().find(|token| token.token_type == UserTokenType::Anonymous);
-    let token = token
-        .ok_or_else(|| Error::failed("the server allows no anonymous login; add `user` and `password`"))?;
-    Ok(ExtensionObject::new(AnonymousIdentityToken { policy_id: token.policy_id.clone() }))
-}
-
-/// The server says how a password is encrypted once more, inside the encrypted channel.
-fn user_token(
-    login: &Login,
-    tokens: &[UserTokenPolicy],
-    nonce: &[u8],
-    parties: &mut Parties<'_>,
-) -> Result<ExtensionObject, Error> {
-    for token in tokens.iter().filter(|token| token.token_type == UserTokenType::UserName) {
-        let mut identity = UserNameIdentityToken {
-            policy_id: token.policy_id.clone(),
-            user_name: login.user.as_str().into(),
-            password: login.password.as_bytes().to_vec().into(),
-            ..UserNameIdentityToken::default()
-        };
-        let policy = match token.security_policy_uri.as_ref() {
-            NO_POLICY => return Ok(ExtensionObject::new(identity)),
-            "" => Some(parties.policy),
-            uri => Policy::with_uri(uri),
-        };
-        let Some(policy) = policy else { continue };
-        let length = u32::try_from(login.password.len() + nonce.len())?;
-        let plain = [&length.to_le_bytes(), login.password.as_bytes(), nonce].concat();
-        identity.password = policy.encrypt(&parties.server.key, &plain, &mut parties.random)?.into();
-        identity.encryption_algorithm = policy.encryption_uri().into();
-        return Ok(ExtensionObject::new(identity));
-    }
-    Err(Error::failed("the server offers no login by password with Basic256Sha256 or a newer policy"))
+    channel.call(&request)
 }

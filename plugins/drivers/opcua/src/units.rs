@@ -1,29 +1,34 @@
 //! The UCUM codes of the usual engineering units, which OPC UA names by the codes of UNECE Recommendation 20.
 
 use inquisitor_sdk::DeviceUnit;
+use inquisitor_units::{Place, code_of};
 use opcua_types::EUInformation;
 
 const UNECE: &str = "http://www.opcfoundation.org/UA/units/un/cefact";
 
-pub(crate) fn of(unit: &EUInformation) -> DeviceUnit {
+pub(crate) fn of(unit: &EUInformation, is_stated: bool) -> DeviceUnit {
     // The id holds the letters of the code, one in each byte. Many servers leave the namespace empty.
     let bytes = unit.unit_id.to_be_bytes();
     let code = str::from_utf8(&bytes).unwrap_or_default().trim_start_matches('\0');
     match ucum(code) {
         Some(ucum) if [UNECE, ""].contains(&unit.namespace_uri.as_ref()) => DeviceUnit::Ucum(ucum),
-        _ => named(unit.display_name.text.as_ref()),
+        _ => named(unit.display_name.text.as_ref(), is_stated),
     }
 }
 
-/// A unit that has only a name for display. Other names than these could mean several units.
-pub(crate) fn named(name: &str) -> DeviceUnit {
-    match name.trim() {
-        "" => DeviceUnit::Unstated,
-        "°C" => DeviceUnit::Ucum("Cel"),
-        "°F" => DeviceUnit::Ucum("[degF]"),
-        "%" => DeviceUnit::Ucum("%"),
-        other => DeviceUnit::Unknown(format!("the unit {other:.40}")),
+/// A unit that has only a name for display. `is_stated` says whether the manifest names a unit too.
+pub(crate) fn named(name: &str, is_stated: bool) -> DeviceUnit {
+    let name = name.trim();
+    let mut code = match name {
+        "" => return DeviceUnit::Unstated,
+        "%" => Some("%"),
+        _ => code_of(&name.to_lowercase(), Place::Heading),
+    };
+    // Other names yield to the manifest, which may have an equal unit with another code, such as `hPa` for "mbar".
+    if code.is_none() && !is_stated {
+        code = code_of(name, Place::File);
     }
+    code.map_or_else(|| DeviceUnit::Unknown(format!("the unit {name:.40}")), DeviceUnit::Ucum)
 }
 
 fn ucum(code: &str) -> Option<&'static str> {
