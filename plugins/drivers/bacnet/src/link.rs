@@ -147,9 +147,9 @@ impl Link {
 /// Like bacnet-stack, this ignores the stated length. A truncated result lacks its closing tag, so it gives no value.
 fn packet_in(datagram: &[u8]) -> Option<Npdu> {
     let packet = match datagram {
-        // Some devices mark an answer as a broadcast.
+        // A unicast or a broadcast.
         [0x81, 0x0a | 0x0b, _, _, packet @ ..] => packet,
-        // A device behind NAT marks it as forwarded, and adds its public address.
+        // A forwarded message, as from behind NAT, begins with its sender's address.
         [0x81, 0x04, _, _, rest @ ..] => rest.get(6..)?,
         _ => return None,
     };

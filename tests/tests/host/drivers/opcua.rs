@@ -2,11 +2,13 @@
 
 use inquisitor_tests::devices::{instrument, opcua_server, until, with};
 use inquisitor_tests::run_manifest;
+use inquisitor_tests::server::{LONG_WALL, Server};
 use serde_json::{Value, json};
 
 use super::support::{Watch, assert_fails, call, list, plugin_call};
 use crate::proof::members::Members;
 use crate::proof::support::{assert_gap, bundle_of, text};
+use crate::series;
 
 fn reading(names: &[&str]) -> Value {
     let value =
@@ -67,6 +69,9 @@ fn only_a_good_value_is_a_reading_and_it_has_the_sources_time() {
         assert_fails("opcua", &with(&temperature, &more), &words);
     }
 
+    let in_plain_channel = json!({ "user": "ada", "password": "open sesame", "server_fingerprint": pin });
+    assert_eq!(call("opcua", &with(&with(&plain, &in_plain_channel), &reading(&names))), lines);
+
     let folder = server.folder.path();
     std::fs::write(folder.join("PASSWORD"), "open sesame").unwrap();
     std::fs::copy(folder.join("client.key"), folder.join("KEY")).unwrap();
@@ -114,4 +119,26 @@ fn an_expired_session_is_replaced_and_a_repeated_measurement_counts_once() {
     until("the end of the session", || !expire.exists());
     watch.until_more("oven", "counter", 5);
     assert_eq!(watch.values("oven", "temperature"), [180.5]);
+}
+
+#[test]
+fn a_steady_value_from_before_the_watch_raises_its_alarm_after_the_delay() {
+    let Some((_server, encrypted)) = opcua_server(&["NoSecurity"], 2048) else { return };
+    let plain = json!({ "url": encrypted["url"], "security": "none", "timeout": encrypted["timeout"] });
+    let mut oven = instrument("oven", "opcua", &with(&plain, &reading(&["Temperature"])));
+    oven["probeInterval"] = "200ms".into();
+    let manifest = json!({
+        "id": "plant",
+        "instruments": [oven],
+        "limits": { "wall": LONG_WALL },
+        "requirements": [{
+            "quantity": "temperature", "unit": "Cel", "max": 100, "max_gap": "30min",
+            "alarm": { "delay": "1s" }, "decision": { "rule": "simple_acceptance" },
+        }],
+    });
+    let host = Server::with(&["--plugin-dir", "@shipped"]);
+    host.run(["tenant", "set", "default", "--allow-tcp", "127.0.0.1:*"]);
+    let submitted = host.run(["submit", text(&host.file("plant.yaml", &manifest.to_string()))]);
+    assert_eq!(submitted.code, 0, "{}", submitted.stderr);
+    until("the alarm", || series::text(&host, "/v1/alarms").contains(r#""above""#));
 }

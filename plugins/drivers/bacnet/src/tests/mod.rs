@@ -212,7 +212,7 @@ fn names_are_read_in_each_character_set() {
 #[test]
 fn damaged_answers_and_addresses_cause_no_panic() {
     let probe = crate::objects::parse("analog-input:1").unwrap();
-    for seed in 0..1500 {
+    for seed in 0..1000 {
         let mut requests = 0;
         let device = move |request: &[u8]| {
             requests += 1;

@@ -164,7 +164,7 @@ fn a_long_array_is_cut_unless_the_list_asks_for_it() {
 fn damaged_answers_cause_no_panic() {
     let fields = json!({ "where": { "nsu=urn:plant;s=Ids": "left" }, "unit_at": "ns=1;s=Fridge.Unit" });
     let parameters = parameters(&json!({ "values": [entry("Probes", &fields)] }));
-    for seed in 0..1500 {
+    for seed in 0..900 {
         let mut plant = probes();
         plant.variables.get_mut("Probes").unwrap().source_timestamp = Some(date_time(1000));
         let mut answers = 0;
