@@ -1,5 +1,8 @@
 //! Lists the values that a device offers, so that a person can pick one instead of typing its address.
 
+#[cfg(test)]
+mod tests;
+
 use schemars::JsonSchema;
 use serde::Deserialize;
 

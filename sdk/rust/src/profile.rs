@@ -1,5 +1,8 @@
 //! Profiles say how to recognise a model of device, and what its values mean. They serve only to list values.
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
@@ -51,9 +54,29 @@ pub struct Profile {
     pub values: Vec<ProfileValue>,
 }
 
-/// For each address, the codes of which the device must hold one. An empty list accepts any answer.
+/// What the device must hold at each address.
 #[derive(Debug, Clone, PartialEq, Default, Deserialize, JsonSchema)]
-pub struct Conditions(BTreeMap<String, Vec<Code>>);
+pub struct Conditions(BTreeMap<String, Condition>);
+
+#[derive(Debug, Clone, PartialEq, Deserialize, JsonSchema)]
+#[serde(untagged, deny_unknown_fields, expecting = "expected a list of codes, or both `min` and `max`")]
+enum Condition {
+    /// One of these codes. An empty list accepts any answer.
+    OneOf(Vec<Code>),
+    /// A number from `min` to `max`.
+    Between { min: f64, max: f64 },
+}
+
+impl Condition {
+    fn accepts(&self, held: &Held) -> bool {
+        match self {
+            Self::OneOf(codes) => codes.is_empty() || codes.iter().any(|code| code.matches(held)),
+            Self::Between { min, max } => {
+                code::text(held).parse().is_ok_and(|number: f64| (*min..=*max).contains(&number))
+            }
+        }
+    }
+}
 
 impl Conditions {
     /// The addresses to read.
@@ -66,9 +89,9 @@ impl Conditions {
     /// # Errors
     /// A sentence about the first address that does not fit.
     pub fn check(&self, at: impl Fn(&str) -> Result<Held, String>) -> Result<(), String> {
-        for (address, codes) in &self.0 {
+        for (address, condition) in &self.0 {
             let held = at(address).map_err(|why| format!("`{address}` {why}"))?;
-            if !codes.is_empty() && !codes.iter().any(|code| code.matches(&held)) {
+            if !condition.accepts(&held) {
                 return Err(format!("`{address}` holds `{:.60}`", code::text(&held)));
             }
         }
@@ -88,7 +111,7 @@ pub struct ProfileValue {
     /// The addresses of the probe's ids. Their present values become the entry's `where`.
     #[serde(default)]
     id_at: Vec<String>,
-    /// Offer the value only under these conditions, such as a type of probe. They become a part of the entry's `status`.
+    /// Offer the value only under these conditions, such as a type of probe. Lists of codes join the entry's `status`.
     #[serde(default)]
     pub when: Conditions,
     /// The entry that reads the value, as in a manifest.
@@ -128,8 +151,12 @@ impl ProfileValue {
             }
         }
         // If somebody plugs another type of probe into the socket, its value means something else.
-        for (address, codes) in self.when.0.iter().filter(|(_, codes)| !codes.is_empty()) {
-            add(&mut entry, "status", address, codes.iter().map(Code::to_string).collect());
+        for (address, condition) in &self.when.0 {
+            if let Condition::OneOf(codes) = condition
+                && !codes.is_empty()
+            {
+                add(&mut entry, "status", address, codes.iter().map(Code::to_string).collect());
+            }
         }
         entry
     }
