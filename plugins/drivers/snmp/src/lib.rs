@@ -1,30 +1,40 @@
-//! `snmp`: reads values of an SNMP agent, by version 2c or 3.
+//! `snmp`: reads values of an SNMP agent, by version 1, 2c or 3.
 //!
-//! `agent` sends requests, `usm` is the security model of version 3, and `keys` has its cryptography. `objects` converts
-//! identifiers and values, `sensors` reads the standard table of sensors, and `list` finds what an agent offers.
+//! `ber` and `pdu` encode messages, and `agent` sends them through a `link`. `usm` is the security model of version 3, and
+//! `keys` has its cryptography. `oid`, `objects` and `number` convert identifiers and values, and `sensors` knows the
+//! standard table of sensors. `read` polls an `entry` of the `parameters`, and `list` finds what an agent offers.
 
 #![deny(unsafe_code)]
 
 mod agent;
+mod ber;
+mod entry;
 mod keys;
+mod link;
 mod list;
+mod number;
 mod objects;
+mod oid;
 mod parameters;
+mod pdu;
+mod read;
 mod sensors;
+#[cfg(test)]
+mod tests;
 mod usm;
 
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Channel, Context, DeviceUnit, Error, Instrument, ListStep, Meaning, Observation,
-    Poll, Raw,
+    ANY_QUANTITY, About, Channel, Context, Error, Instrument, ListStep, Observation, Poll, ProfileStep,
 };
 
 use agent::Agent;
-use parameters::{Parameters, Selector};
+use parameters::Parameters;
+use read::Probe;
 use sensors::SensorTable;
 
 struct Snmp {
     parameters: Parameters,
-    values: Vec<(Selector, Meaning)>,
+    probes: Vec<Probe>,
     /// The channel of each value.
     channels: Vec<Channel>,
     sensors: SensorTable,
@@ -34,7 +44,7 @@ struct Snmp {
 
 impl Instrument for Snmp {
     type Parameters = Parameters;
-    type Step = ListStep;
+    type Step = ProfileStep;
 
     fn about() -> About {
         About::new("snmp").quantity(ANY_QUANTITY, "1", "What the agent's values hold")
@@ -42,15 +52,19 @@ impl Instrument for Snmp {
 
     fn open(parameters: Parameters, _context: &Context) -> Result<Self, Error> {
         parameters.check_login()?;
-        let values = parameters.values()?;
-        let channels = Channel::all(
-            values.iter().map(|(selector, meaning)| (meaning.quantity.as_str(), selector.to_string())),
-        );
-        Ok(Self { parameters, values, channels, sensors: SensorTable::default(), agent: None })
+        let entries = parameters.entries()?;
+        let channels =
+            Channel::all(entries.iter().map(|entry| (entry.value.meaning().quantity.as_str(), entry.name())));
+        let probes = entries.into_iter().map(Probe::new).collect();
+        Ok(Self { parameters, probes, channels, sensors: SensorTable::default(), agent: None })
     }
 
-    fn observe(&mut self, step: ListStep, context: &Context) -> Result<Observation, Error> {
-        if step.list.is_none() && self.values.is_empty() {
+    fn observe(&mut self, step: ProfileStep, context: &Context) -> Result<Observation, Error> {
+        step.check()?;
+        if let Some(text) = &step.list {
+            return list::offers(&self.parameters, text, step.profile.as_ref(), context);
+        }
+        if self.probes.is_empty() {
             return Err(ListStep::no_values());
         }
         // Take the agent out. If something fails, its socket is dropped, and late answers with it.
@@ -58,40 +72,17 @@ impl Instrument for Snmp {
             Some(agent) => agent,
             None => Agent::open(&self.parameters, context)?,
         };
-        if let Some(subtree) = step.list {
-            return list::offers(&mut agent, &subtree, context);
-        }
         let mut poll = Poll::new(context);
-        for ((selector, meaning), channel) in self.values.iter().zip(&self.channels) {
-            let reading = read(&mut agent, &mut self.sensors, selector, context)?
-                .and_then(|(raw, unit)| meaning.reading(raw, &unit))
+        for (probe, channel) in self.probes.iter_mut().zip(&self.channels) {
+            let reading = probe
+                .read(&mut agent, &mut self.sensors, context)?
                 .map(|reading| reading.at(context.now()))
-                .map_err(|problem| Error::failed(format!("{selector} {problem}")));
+                .map_err(|problem| Error::failed(format!("{} {problem}", probe.entry.selector)));
             poll.add(channel, reading)?;
         }
         self.agent = Some(agent);
         poll.finish()
     }
-}
-
-/// Reads one value. The inner error says why the agent has none.
-fn read(
-    agent: &mut Agent,
-    sensors: &mut SensorTable,
-    selector: &Selector,
-    context: &Context,
-) -> Result<Result<(Raw, DeviceUnit), String>, Error> {
-    let sensor = match selector {
-        Selector::Object(oid) => {
-            let answer = agent.get(std::array::from_ref(oid), context)?;
-            return Ok(answer
-                .and_then(|[value]| objects::number(&value))
-                .map(|raw| (raw, DeviceUnit::Unstated)));
-        }
-        Selector::SensorAt(index) => sensors::read(agent, *index, context)?,
-        Selector::SensorNamed(name) => sensors.read_named(agent, name, context)?,
-    };
-    Ok(sensor.and_then(|sensor| Ok((sensor.value?, sensor.unit))))
 }
 
 inquisitor_sdk::export!(Snmp);

@@ -1,88 +1,119 @@
-//! Converts the identifiers and the values of an agent's objects.
+//! Converts the values of an agent's objects. Each error continues a sentence that begins with the value's name.
 
-use inquisitor_sdk::{Error, Raw};
-use rasn::types::ObjectIdentifier;
-use rasn_smi::v2::{ApplicationSyntax, ObjectSyntax, SimpleSyntax};
-use rasn_snmp::v2::VarBindValue;
+use std::collections::BTreeMap;
 
-/// The most numbers in an identifier (RFC 2578, 3.5).
-const MAX_ARCS: usize = 128;
+use inquisitor_sdk::{Held, Raw};
 
-/// Parses an identifier such as `1.3.6.1.2.1.1.3.0`. `pointer` is its place in the parameters.
-pub(crate) fn identifier(text: &str, pointer: &str) -> Result<ObjectIdentifier, Error> {
-    let arcs: Result<Vec<u32>, _> = text.trim().trim_start_matches('.').split('.').map(str::parse).collect();
-    match arcs {
-        Ok(arcs) if matches!(arcs[..], [0..=2, 0..=39, ..]) && arcs.len() <= MAX_ARCS => {
-            Ok(below(&arcs, &[]))
+use crate::ber::{self, Item};
+use crate::number::Number;
+use crate::oid::{Oid, Pattern, dotted};
+
+/// The tags of SNMP's own types (RFC 3416, 3).
+const IP_ADDRESS: u8 = 0x40;
+const COUNTER: u8 = 0x41;
+const GAUGE: u8 = 0x42;
+const TIME_TICKS: u8 = 0x43;
+const OPAQUE: u8 = 0x44;
+const BIG_COUNTER: u8 = 0x46;
+/// Obsolete, but still sent (RFC 1442).
+const UNSIGNED: u8 = 0x47;
+const NO_SUCH_OBJECT: u8 = 0x80;
+const NO_SUCH_INSTANCE: u8 = 0x81;
+const END_OF_VIEW: u8 = 0x82;
+
+/// Agents pad their texts with these.
+pub(crate) const PADDING: [char; 5] = ['\0', ' ', '\r', '\n', '\t'];
+
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Value {
+    Whole(i128),
+    Float(Raw),
+    Octets(Vec<u8>),
+    /// An identifier or an IP address.
+    Dotted(Oid),
+    /// An empty or malformed value, or one of an unknown type. It does not spoil the other values of its message.
+    Unreadable,
+    NoObject,
+    NoInstance,
+    EndOfView,
+    /// The agent answered with an error in place of the value.
+    Refused(String),
+}
+
+impl Value {
+    pub(crate) fn decode(item: &Item<'_>) -> Self {
+        let value = match item.tag {
+            ber::INTEGER => ber::decode_signed(item.body).map(Self::Whole),
+            COUNTER | GAUGE | TIME_TICKS | BIG_COUNTER | UNSIGNED => {
+                ber::decode_unsigned(item.body).map(Self::Whole)
+            }
+            ber::OCTETS => Some(Self::Octets(item.body.to_vec())),
+            ber::IDENTIFIER => ber::decode_identifier(item.body).map(Self::Dotted),
+            IP_ADDRESS => Some(Self::Dotted(item.body.iter().copied().map(u32::from).collect())),
+            OPAQUE => float(item.body).map(Self::Float),
+            NO_SUCH_OBJECT => Some(Self::NoObject),
+            NO_SUCH_INSTANCE => Some(Self::NoInstance),
+            END_OF_VIEW => Some(Self::EndOfView),
+            _ => None,
+        };
+        value.unwrap_or(Self::Unreadable)
+    }
+
+    /// Whether the agent says that it has no such object.
+    pub(crate) fn is_absent(&self) -> bool {
+        matches!(self, Self::NoObject | Self::NoInstance | Self::EndOfView)
+    }
+
+    pub(crate) fn integer(&self) -> Option<i64> {
+        match self {
+            Self::Whole(number) => (*number).try_into().ok(),
+            _ => None,
         }
-        _ => Err(Error::invalid(
-            pointer,
-            "must be an identifier in numbers, such as 1.3.6.1.2.1.1.3.0; `snmptranslate -On NAME` gives them",
-        )),
     }
-}
 
-pub(crate) fn below(parent: &[u32], arcs: &[u32]) -> ObjectIdentifier {
-    ObjectIdentifier::new_unchecked([parent, arcs].concat().into())
-}
-
-pub(crate) fn dotted(arcs: &[u32]) -> String {
-    arcs.iter().map(u32::to_string).collect::<Vec<_>>().join(".")
-}
-
-pub(crate) fn integer(value: &VarBindValue) -> Option<i64> {
-    match value {
-        VarBindValue::Value(ObjectSyntax::Simple(SimpleSyntax::Integer(integer))) => integer.try_into().ok(),
-        _ => None,
+    /// The text in UTF-8 or else in Latin-1. Binary data have none.
+    pub(crate) fn text(&self) -> Option<String> {
+        let Self::Octets(bytes) = self else { return None };
+        let text = match str::from_utf8(bytes) {
+            Ok(text) => text.to_owned(),
+            Err(_) => bytes.iter().copied().map(char::from).collect(),
+        };
+        let text = text.trim_matches(PADDING).replace(['\r', '\n', '\t'], " ");
+        if text.contains(char::is_control) { None } else { Some(text) }
     }
-}
 
-pub(crate) fn text(value: &VarBindValue) -> Option<String> {
-    match value {
-        VarBindValue::Value(ObjectSyntax::Simple(SimpleSyntax::String(bytes))) => {
-            Some(String::from_utf8_lossy(bytes).trim_matches(['\0', ' ', '\r', '\n', '\t']).to_owned())
+    /// The value as an id, a status or a name. Binary data become hexadecimal digits.
+    pub(crate) fn held(&self) -> Result<Held, String> {
+        let hexadecimal = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+        match self {
+            Self::Whole(number) => Ok(self.integer().map_or_else(|| number.to_string().into(), Held::from)),
+            Self::Float(raw) => Ok((*raw).into()),
+            Self::Octets(bytes) => Ok(self.text().unwrap_or_else(|| hexadecimal(bytes)).into()),
+            Self::Dotted(arcs) => Ok(dotted(arcs).into()),
+            Self::Unreadable => Err("is empty, malformed or of an unknown type".to_owned()),
+            Self::NoInstance => {
+                Err("is no instance at the agent; a single value ends in .0, and a table's row in its index"
+                    .to_owned())
+            }
+            Self::NoObject | Self::EndOfView => {
+                Err("does not exist at the agent, or this login may not see it".to_owned())
+            }
+            Self::Refused(why) => Err(why.clone()),
         }
-        _ => None,
     }
-}
 
-/// The number that a value holds. The error continues a sentence that begins with the value's name.
-pub(crate) fn number(value: &VarBindValue) -> Result<Raw, String> {
-    if let Some(integer) = integer(value) {
-        return Ok(Raw::whole(integer as f64));
-    }
-    if let Some(text) = text(value) {
-        return decimal(&text).ok_or_else(|| format!("is the text {text:.40?}, which is not a number"));
-    }
-    let no_number = || "is not a number".to_owned();
-    match value {
-        VarBindValue::Value(ObjectSyntax::ApplicationWide(value)) => match value {
-            ApplicationSyntax::Counter(counter) => Ok(Raw::whole(counter.0.into())),
-            ApplicationSyntax::BigCounter(counter) => Ok(Raw::whole(counter.0 as f64)),
-            ApplicationSyntax::Unsigned(gauge) => Ok(Raw::whole(gauge.0.into())),
-            ApplicationSyntax::Ticks(ticks) => Ok(Raw::whole(ticks.0.into())),
-            ApplicationSyntax::Arbitrary(opaque) => float(opaque.as_ref()).ok_or_else(no_number),
-            ApplicationSyntax::Address(_) => Err(no_number()),
-        },
-        VarBindValue::NoSuchInstance => {
-            Err("is no instance at the agent; a single value ends in .0, and a table's row in its index"
-                .to_owned())
+    pub(crate) fn number(&self) -> Result<Number, String> {
+        if let Some(text) = self.text() {
+            let shown = format!("{text:.80}");
+            return Number::parse(&text)
+                .ok_or_else(|| format!("is the text {shown:?}, which is not a number"));
         }
-        VarBindValue::NoSuchObject | VarBindValue::EndOfMibView => {
-            Err("does not exist at the agent, or this login may not see it".to_owned())
+        match self {
+            Self::Whole(number) => Ok(Number::bare(Raw::whole(*number as f64))),
+            Self::Float(raw) => Ok(Number::bare(*raw)),
+            _ => self.held().and(Err("is not a number".to_owned())),
         }
-        VarBindValue::Value(ObjectSyntax::Simple(_)) | VarBindValue::Unspecified => Err(no_number()),
     }
-}
-
-/// SNMP has no type for fractions, so many probes send a text such as `4.5`.
-fn decimal(text: &str) -> Option<Raw> {
-    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-    if !fraction.bytes().all(|byte| byte.is_ascii_digit()) {
-        return None;
-    }
-    let digits = format!("{whole}{fraction}").parse().ok()?;
-    Some(Raw::decimal(digits, -i32::try_from(fraction.len()).ok()?))
 }
 
 /// The floating-point numbers that Net-SNMP wraps in an opaque value.
@@ -91,5 +122,29 @@ fn float(opaque: &[u8]) -> Option<Raw> {
         [0x9f, 0x78, 4, bytes @ ..] => Some(Raw::Single(f32::from_be_bytes(bytes.try_into().ok()?))),
         [0x9f, 0x79, 8, bytes @ ..] => Some(Raw::Double(f64::from_be_bytes(bytes.try_into().ok()?))),
         _ => None,
+    }
+}
+
+/// What the agent has answered, by identifier.
+#[derive(Default)]
+pub(crate) struct Objects(pub(crate) BTreeMap<Oid, Value>);
+
+impl Objects {
+    pub(crate) fn at(&self, oid: &[u32]) -> &Value {
+        self.0.get(oid).unwrap_or(&Value::NoObject)
+    }
+
+    pub(crate) fn extend(&mut self, other: Self) {
+        self.0.extend(other.0);
+    }
+
+    /// The objects that exist in a subtree.
+    pub(crate) fn below(&self, subtree: &[u32]) -> impl Iterator<Item = (&Oid, &Value)> {
+        let inside = self.0.range(subtree.to_vec()..).take_while(move |(oid, _)| oid.starts_with(subtree));
+        inside.filter(|(_, value)| !value.is_absent())
+    }
+
+    pub(crate) fn rows(&self, pattern: &Pattern) -> Vec<Oid> {
+        self.below(&pattern.prefix).filter_map(|(oid, _)| pattern.row_of(oid)).map(Oid::from).collect()
     }
 }

@@ -1,14 +1,11 @@
 //! The parameters: the agent, its login, and the values to read.
 
-use std::fmt;
-
-use inquisitor_sdk::{Error, Meaning};
-use rasn::types::ObjectIdentifier;
+use inquisitor_sdk::Error;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::entry::{Entry, EntryFields};
 use crate::keys::{Cipher, Hash};
-use crate::objects;
 
 /// Parameters of the instrument.
 #[derive(Deserialize, JsonSchema)]
@@ -20,8 +17,11 @@ pub(crate) struct Parameters {
     /// What to read, as `values: [{ sensor: Inlet, quantity: temperature }]`.
     /// `inquisitor plugin call` with `--list` shows what the device offers.
     #[schemars(length(max = 250))]
-    values: Vec<Value>,
-    /// The community of version 2c. The default is `public`.
+    values: Vec<EntryFields>,
+    /// The version of SNMP: `1`, `2c` or `3`. The default is `3` with a `user`, and `2c` without.
+    #[schemars(extend("enum" = [1, "1", 2, "2", "2c", 3, "3", null]))]
+    version: Option<VersionName>,
+    /// The community of versions 1 and 2c. The default is `public`.
     #[schemars(extend("writeOnly" = true))]
     pub(crate) community: Option<String>,
     /// The user. With a user, the plugin speaks version 3.
@@ -49,61 +49,44 @@ fn two() -> f64 {
     2.0
 }
 
-/// A value of the agent. It has either `oid` or `sensor`.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Value {
-    /// The identifier of an instance, in numbers, as `oid: 1.3.6.1.4.1.2021.10.1.5.1`.
-    oid: Option<String>,
-    /// A row of the standard table of sensors (RFC 3433): its name, or its index.
-    sensor: Option<Sensor>,
-    #[serde(flatten)]
-    meaning: Meaning,
-}
-
 #[derive(Deserialize, JsonSchema)]
 #[serde(untagged)]
-enum Sensor {
-    Index(u32),
-    Name(String),
+enum VersionName {
+    Number(u8),
+    Text(String),
 }
 
-/// Which value of the agent is meant.
-pub(crate) enum Selector {
-    Object(ObjectIdentifier),
-    SensorAt(u32),
-    SensorNamed(String),
-}
-
-impl fmt::Display for Selector {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Object(oid) => write!(formatter, "{}", objects::dotted(oid)),
-            Self::SensorAt(index) => write!(formatter, "sensor {index}"),
-            Self::SensorNamed(name) => write!(formatter, "sensor `{name}`"),
-        }
-    }
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Version {
+    V1,
+    V2c,
+    V3,
 }
 
 impl Parameters {
-    pub(crate) fn values(&self) -> Result<Vec<(Selector, Meaning)>, Error> {
-        let mut values = Vec::new();
-        for (index, value) in self.values.iter().enumerate() {
-            let pointer = format!("/values/{index}");
-            value.meaning.check(&pointer)?;
-            let selector = match (&value.oid, &value.sensor) {
-                (Some(oid), None) => Selector::Object(objects::identifier(oid, &format!("{pointer}/oid"))?),
-                (None, Some(Sensor::Index(index))) => Selector::SensorAt(*index),
-                (None, Some(Sensor::Name(name))) => Selector::SensorNamed(name.clone()),
-                _ => return Err(Error::invalid(pointer, "needs either `oid` or `sensor`")),
-            };
-            values.push((selector, value.meaning.clone()));
+    pub(crate) fn entries(&self) -> Result<Vec<Entry>, Error> {
+        let values = self.values.iter().enumerate();
+        values.map(|(index, fields)| Entry::new(fields, &format!("/values/{index}"))).collect()
+    }
+
+    /// The version, if `version` or `user` settles it.
+    pub(crate) fn version(&self) -> Result<Option<Version>, Error> {
+        let name = self.version.as_ref().map(|name| match name {
+            VersionName::Number(number) => number.to_string(),
+            VersionName::Text(text) => text.clone(),
+        });
+        match (name.as_deref(), &self.user) {
+            (None, None) => Ok(None),
+            (Some("1"), None) => Ok(Some(Version::V1)),
+            (Some("2" | "2c"), None) => Ok(Some(Version::V2c)),
+            (None | Some("3"), Some(_)) => Ok(Some(Version::V3)),
+            _ => Err(Error::invalid("/version", "must be `3` with a `user`, and `1` or `2c` without")),
         }
-        Ok(values)
     }
 
     /// Checks that the parameters of the login belong to one version and fit together.
     pub(crate) fn check_login(&self) -> Result<(), Error> {
+        self.version()?;
         let has_user = self.user.is_some();
         let has_auth = self.auth_password.is_some();
         let has_privacy = self.privacy_password.is_some();
@@ -122,7 +105,7 @@ impl Parameters {
         if has_user && self.community.is_some() {
             return Err(Error::invalid(
                 "/community",
-                "belongs to version 2c, and `user` to version 3; keep one",
+                "belongs to versions 1 and 2c, and `user` to version 3; keep one",
             ));
         }
         for (name, password) in [("auth", &self.auth_password), ("privacy", &self.privacy_password)] {

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use inquisitor_sdk::{Context, DeviceUnit, Error, Raw};
-use rasn::types::ObjectIdentifier;
-use rasn_snmp::v2::VarBindValue;
 
 use crate::agent::Agent;
-use crate::objects::{below, integer, text};
+use crate::number::Number;
+use crate::objects::{Objects, PADDING, Value};
+use crate::oid::{Oid, Pattern, below, dotted};
 
 /// `entPhySensorEntry`, and its columns.
 const SENSOR: [u32; 10] = [1, 3, 6, 1, 2, 1, 99, 1, 1, 1];
@@ -16,17 +16,18 @@ const SCALE: u32 = 2;
 const PRECISION: u32 = 3;
 const VALUE: u32 = 4;
 const STATUS: u32 = 5;
+/// Cisco's older table, which has the same columns.
+const CISCO_SENSOR: [u32; 13] = [1, 3, 6, 1, 4, 1, 9, 9, 91, 1, 1, 1, 1];
 /// `entPhysicalName`. A sensor has the same index in both tables.
 const NAME: [u32; 12] = [1, 3, 6, 1, 2, 1, 47, 1, 1, 1, 1, 7];
 
 /// Types of sensors that need more than a unit.
+const CELSIUS: i64 = 8;
 const RELATIVE_HUMIDITY: i64 = 9;
 const TRUTH_VALUE: i64 = 12;
 
 /// The value by which a sensor reports an overflow. Its negative is an underflow.
 const OVERFLOW: u64 = 1_000_000_000;
-/// The most rows that are read of either table.
-const MAX_ROWS: usize = 10_000;
 
 pub(crate) struct Sensor {
     /// The present value, or why the sensor has none.
@@ -35,35 +36,95 @@ pub(crate) struct Sensor {
     pub(crate) is_humidity: bool,
 }
 
-/// Reads the sensor with this index. The inner error says why the agent has no such sensor.
-pub(crate) fn read(
-    agent: &mut Agent,
-    index: u32,
-    context: &Context,
-) -> Result<Result<Sensor, String>, Error> {
-    let answer =
-        agent.get(&[TYPE, SCALE, PRECISION, VALUE, STATUS].map(|column| cell(column, index)), context)?;
-    Ok(answer.and_then(|row| sensor(&row)))
+fn cell(column: u32, row: &[u32]) -> Oid {
+    [&SENSOR[..], &[column], row].concat()
 }
 
-fn cell(column: u32, index: u32) -> ObjectIdentifier {
-    below(&SENSOR, &[column, index])
+pub(crate) fn type_cell(row: &[u32]) -> Oid {
+    cell(TYPE, row)
 }
 
-fn sensor(row: &[VarBindValue; 5]) -> Result<Sensor, String> {
-    let [Some(kind), Some(scale), Some(precision), Some(value), Some(status)] = row.each_ref().map(integer)
-    else {
-        return Err("is no complete row of the agent's table of sensors".to_owned());
+pub(crate) fn value_cell(row: &[u32]) -> Oid {
+    cell(VALUE, row)
+}
+
+pub(crate) fn name_cell(row: &[u32]) -> Oid {
+    below(&NAME, row)
+}
+
+/// The objects that [`sensor`] needs.
+pub(crate) fn cells(row: &[u32]) -> Vec<Oid> {
+    [TYPE, SCALE, PRECISION, VALUE, STATUS].map(|column| cell(column, row)).into()
+}
+
+/// The sensor's name, or an empty text. Manifests hold it, so bytes that are not UTF-8 must always give the same text.
+pub(crate) fn name(objects: &Objects, row: &[u32]) -> String {
+    match objects.at(&name_cell(row)) {
+        Value::Octets(bytes) => String::from_utf8_lossy(bytes).trim_matches(PADDING).to_owned(),
+        _ => String::new(),
+    }
+}
+
+pub(crate) fn is_climate(objects: &Objects, row: &[u32]) -> bool {
+    matches!(objects.at(&type_cell(row)).integer(), Some(CELSIUS | RELATIVE_HUMIDITY))
+}
+
+/// The error says why the agent has no such sensor.
+pub(crate) fn sensor(objects: &Objects, row: &[u32]) -> Result<Sensor, String> {
+    let integer = |column| match objects.at(&cell(column, row)) {
+        Value::Refused(why) => Err(why.clone()),
+        value => {
+            value.integer().ok_or_else(|| "is no complete row of the agent's table of sensors".to_owned())
+        }
     };
-    let value = match status {
-        1 => scaled(kind, scale, precision, value),
-        2 => Err("is unavailable, as the agent says".to_owned()),
-        _ => Err("is broken, as the agent says".to_owned()),
-    };
+    let kind = integer(TYPE)?;
+    let value = scaled(kind, integer(SCALE)?, integer(PRECISION)?, integer(VALUE)?, row);
+    let value = check_status(integer(STATUS)?).and(value);
     Ok(Sensor { value, unit: unit(kind), is_humidity: kind == RELATIVE_HUMIDITY })
 }
 
-fn scaled(kind: i64, scale: i64, precision: i64, value: i64) -> Result<Raw, String> {
+pub(crate) fn number(objects: &Objects, row: &[u32]) -> Result<Number, String> {
+    let sensor = sensor(objects, row)?;
+    Ok(Number { raw: sensor.value?, unit: sensor.unit })
+}
+
+/// The status that belongs to an object, if the object is the value of a sensor.
+fn status_of(oid: &[u32]) -> Option<Oid> {
+    match oid {
+        [table @ .., VALUE, index] if table == SENSOR || table == CISCO_SENSOR => {
+            Some(below(table, &[STATUS, *index]))
+        }
+        _ => None,
+    }
+}
+
+/// The objects that [`unscaled`] needs.
+pub(crate) fn with_status(oid: &[u32]) -> Vec<Oid> {
+    let mut names = vec![oid.to_vec()];
+    names.extend(status_of(oid));
+    names
+}
+
+/// The number of any object. If it is the value of a sensor that has a status, that status must be good.
+pub(crate) fn unscaled(objects: &Objects, oid: &[u32]) -> Result<Number, String> {
+    let number = objects.at(oid).number()?;
+    if let Some(status) = status_of(oid).map(|status| objects.at(&status))
+        && !status.is_absent()
+    {
+        check_status(status.integer().ok_or("has a status that cannot be read")?)?;
+    }
+    Ok(number)
+}
+
+fn check_status(status: i64) -> Result<(), String> {
+    match status {
+        1 => Ok(()),
+        2 => Err("is unavailable, as the agent says".to_owned()),
+        _ => Err("is broken, as the agent says".to_owned()),
+    }
+}
+
+fn scaled(kind: i64, scale: i64, precision: i64, value: i64, row: &[u32]) -> Result<Raw, String> {
     if kind == TRUTH_VALUE {
         return match value {
             1 | 2 => Ok(Raw::whole(f64::from(value == 1))),
@@ -73,14 +134,29 @@ fn scaled(kind: i64, scale: i64, precision: i64, value: i64) -> Result<Raw, Stri
     if value.unsigned_abs() >= OVERFLOW {
         return Ok(Raw::Double(f64::INFINITY.copysign(value as f64)));
     }
-    // The scales go from yocto (1) through units (9) to tera (13). The RFC has the next two in the wrong order.
-    if !(1..=13).contains(&scale) || !(-8..=9).contains(&precision) {
-        return Err(format!(
-            "has the scale {scale} and the precision {precision}, which the plugin cannot apply"
-        ));
+    match exponent(kind, scale, precision) {
+        Some(exponent) => Ok(Raw::decimal(value, exponent)),
+        None => Err(format!(
+            "has the scale {scale} and the precision {precision}, which cannot be right; its bare number is \
+             {value}, which `oid: {}` reads with a `unit` of your choice",
+            dotted(&value_cell(row))
+        )),
+    }
+}
+
+/// The power of ten of a sensor's value, unless it is absurd. Some firewalls state whole degrees with the scale yocto.
+fn exponent(kind: i64, scale: i64, precision: i64) -> Option<i32> {
+    // These scales go from pico (5) through units (9) to tera (13). The RFC has the next two in the wrong order.
+    if !(5..=13).contains(&scale) || !(-8..=9).contains(&precision) {
+        return None;
     }
     // A negative precision counts accurate digits, and does not move the decimal point.
-    Ok(Raw::decimal(value, (3 * (scale - 9) - precision.max(0)) as i32))
+    let exponent = 3 * (scale - 9) - precision.max(0);
+    // With smaller steps, the nine digits of a value end at 10 °C or 10 %.
+    if matches!(kind, CELSIUS | RELATIVE_HUMIDITY) && !(-7..=0).contains(&exponent) {
+        return None;
+    }
+    Some(exponent as i32)
 }
 
 fn unit(kind: i64) -> DeviceUnit {
@@ -89,7 +165,7 @@ fn unit(kind: i64) -> DeviceUnit {
         5 => "A",
         6 => "W",
         7 => "Hz",
-        8 => "Cel",
+        CELSIUS => "Cel",
         RELATIVE_HUMIDITY => "%",
         10 => "1/min",
         11 => "m3/min",
@@ -101,70 +177,29 @@ fn unit(kind: i64) -> DeviceUnit {
 /// The indices of the agent's sensors, each with its name. A sensor without a name has an empty one.
 #[derive(Default)]
 pub(crate) struct SensorTable {
-    pub(crate) names: BTreeMap<u32, String>,
+    names: BTreeMap<Oid, String>,
 }
 
 impl SensorTable {
     pub(crate) fn load(agent: &mut Agent, context: &Context) -> Result<Self, Error> {
-        let mut names = BTreeMap::new();
-        agent.walk(&below(&SENSOR, &[TYPE]), context, |oid, _| {
-            names.extend(oid.last().map(|index| (*index, String::new())));
-            names.len() < MAX_ROWS
-        })?;
-        let mut rows = 0;
-        agent.walk(&below(&NAME, &[]), context, |oid, value| {
-            if let Some(name) = oid.last().and_then(|index| names.get_mut(index)) {
-                *name = text(value).unwrap_or_default();
-            }
-            rows += 1;
-            rows < MAX_ROWS
-        })?;
-        Ok(Self { names })
+        let mut objects = agent.column(&type_cell(&[]), context)?;
+        objects.extend(agent.column(&NAME, context)?);
+        Ok(Self::of(&objects))
     }
 
-    pub(crate) fn index_of(&self, name: &str) -> Result<u32, String> {
-        let mut named = self.names.iter().filter(|(_, own)| *own == name).map(|(index, _)| *index);
+    pub(crate) fn of(objects: &Objects) -> Self {
+        let rows = objects.rows(&Pattern::column(&type_cell(&[])));
+        Self { names: rows.iter().map(|row| (row.clone(), name(objects, row))).collect() }
+    }
+
+    pub(crate) fn row_of(&self, name: &str) -> Result<Oid, String> {
+        let mut named = self.names.iter().filter(|(_, own)| *own == name).map(|(row, _)| row);
         match (named.next(), named.next()) {
-            (Some(index), None) => Ok(index),
+            (Some(row), None) => Ok(row.clone()),
             (Some(one), Some(other)) => {
-                Err(format!("names both sensor {one} and sensor {other}; write an index"))
+                Err(format!("names both sensor {} and sensor {}; write an index", dotted(one), dotted(other)))
             }
             (None, _) => Err("is not in the agent's table of sensors".to_owned()),
         }
     }
-
-    /// Reads the sensor with this name. An agent may renumber its sensors when it restarts, so each request also asks
-    /// for the name at the index.
-    pub(crate) fn read_named(
-        &mut self,
-        agent: &mut Agent,
-        name: &str,
-        context: &Context,
-    ) -> Result<Result<Sensor, String>, Error> {
-        if let Ok(index) = self.index_of(name)
-            && let Ok(sensor) = read_if_named(agent, index, name, context)?
-        {
-            return Ok(Ok(sensor));
-        }
-        *self = Self::load(agent, context)?;
-        match self.index_of(name) {
-            Ok(index) => read_if_named(agent, index, name, context),
-            Err(problem) => Ok(Err(problem)),
-        }
-    }
-}
-
-fn read_if_named(
-    agent: &mut Agent,
-    index: u32,
-    name: &str,
-    context: &Context,
-) -> Result<Result<Sensor, String>, Error> {
-    let [kind, scale, precision, value, status] =
-        [TYPE, SCALE, PRECISION, VALUE, STATUS].map(|column| cell(column, index));
-    let answer = agent.get(&[below(&NAME, &[index]), kind, scale, precision, value, status], context)?;
-    Ok(answer.and_then(|[own_name, row @ ..]| match text(&own_name) {
-        Some(own_name) if own_name == name => sensor(&row),
-        _ => Err("has just moved to another index".to_owned()),
-    }))
 }

@@ -2,16 +2,19 @@
 
 use std::time::Duration;
 
-use inquisitor_sdk::{Context, Error, udp};
-use rasn::ber;
-use rasn::types::OctetString;
-use rasn_snmp::v2::{GetRequest, Pdu, Pdus, Report, Response};
-use rasn_snmp::v3::{HeaderData, Message, ScopedPdu, ScopedPduData, USMSecurityParameters};
+use inquisitor_sdk::{Context, Error};
 use subtle::ConstantTimeEq as _;
 
+use crate::ber::{self, Reader};
 use crate::keys::{Cipher, Hash};
-use crate::objects;
+use crate::link::Link;
+use crate::oid;
 use crate::parameters::Parameters;
+use crate::pdu::{self, Pdu};
+
+/// The numbers by which a message names its version and this security model.
+const VERSION: u32 = 3;
+const SECURITY_MODEL: u32 = 3;
 
 /// The flags of a message.
 const SIGNED: u8 = 1;
@@ -34,8 +37,8 @@ const DECRYPTION_ERROR: u32 = 6;
 const MAX_MESSAGES: usize = 3;
 
 pub(crate) struct Usm {
-    user: OctetString,
-    context_name: OctetString,
+    user: Vec<u8>,
+    context_name: Vec<u8>,
     hash: Hash,
     cipher: Cipher,
     master_keys: Keys,
@@ -51,7 +54,7 @@ struct Keys {
 
 /// What the plugin knows about the agent.
 struct Engine {
-    id: OctetString,
+    id: Vec<u8>,
     keys: Keys,
     boots: u32,
     /// The seconds since the agent's start, at the moment `seen` of the monotonic clock.
@@ -61,10 +64,10 @@ struct Engine {
 
 /// A message that answers the current one.
 struct Answer {
-    security: USMSecurityParameters,
+    security: Security,
     /// The flags `SIGNED` and `ENCRYPTED`. A signature has been verified.
     level: u8,
-    pdu: Pdus,
+    pdu: Pdu,
 }
 
 impl Usm {
@@ -87,30 +90,21 @@ impl Usm {
         })
     }
 
-    pub(crate) fn ask(
-        &mut self,
-        socket: &mut udp::Socket,
-        request: &Pdus,
-        context: &Context,
-    ) -> Result<Pdu, Error> {
+    pub(crate) fn ask(&mut self, link: &mut Link, request: &[u8], context: &Context) -> Result<Pdu, Error> {
         let mut engine = match self.engine.take() {
             Some(engine) => engine,
-            None => self.discover(socket, context)?,
+            None => self.discover(link, context)?,
         };
         for _ in 0..MAX_MESSAGES {
             self.counter = self.counter.wrapping_add(1);
             let message = self.protect(request, &engine, context)?;
-            let answer = socket.ask(message, |datagram| self.accept(datagram, Some(&engine.keys)))?;
-            let report = match answer.pdu {
-                Pdus::Response(Response(pdu)) => {
-                    engine.set_clock(&answer.security, context);
-                    self.engine = Some(engine);
-                    return Ok(pdu);
-                }
-                Pdus::Report(Report(report)) => report,
-                _ => break,
-            };
-            let cause = report.variable_bindings.first().map(|binding| &binding.name[..]).unwrap_or_default();
+            let answer = link.ask(&message, |datagram| self.accept(datagram, Some(&engine.keys)))?;
+            if answer.pdu.kind == pdu::RESPONSE {
+                engine.set_clock(&answer.security, context);
+                self.engine = Some(engine);
+                return Ok(answer.pdu);
+            }
+            let cause = answer.pdu.bindings.first().map(|binding| &binding.name[..]).unwrap_or_default();
             match cause.strip_prefix(&USM_STATS) {
                 Some([UNKNOWN_ENGINE, 0]) => engine = self.engine_of(&answer.security, context),
                 // An unsigned report may set the clock too. A wrong time only makes the agent refuse the next message.
@@ -122,26 +116,17 @@ impl Usm {
     }
 
     /// Sends an empty request without a user. The agent refuses it with a report that describes its engine.
-    fn discover(&mut self, socket: &mut udp::Socket, context: &Context) -> Result<Engine, Error> {
+    fn discover(&mut self, link: &mut Link, context: &Context) -> Result<Engine, Error> {
         self.counter = self.counter.wrapping_add(1);
-        let request = Pdu {
-            request_id: self.message_id(),
-            error_status: 0,
-            error_index: 0,
-            variable_bindings: Vec::new(),
-        };
-        let scoped = ScopedPdu {
-            engine_id: OctetString::default(),
-            name: OctetString::default(),
-            data: Pdus::GetRequest(GetRequest(request)),
-        };
-        let message = self.encode(0, &no_security(), ScopedPduData::CleartextPdu(scoped))?;
-        let answer = socket.ask(message, |datagram| self.accept(datagram, None))?;
+        let request = pdu::request(pdu::GET, self.message_id(), &[]);
+        let scoped = ber::sequence(&[ber::octets(&[]), ber::octets(&[]), request]);
+        let message = self.encode(0, &Security::default(), scoped);
+        let answer = link.ask(&message, |datagram| self.accept(datagram, None))?;
         Ok(self.engine_of(&answer.security, context))
     }
 
-    fn engine_of(&self, security: &USMSecurityParameters, context: &Context) -> Engine {
-        let id = security.authoritative_engine_id.clone();
+    fn engine_of(&self, security: &Security, context: &Context) -> Engine {
+        let id = security.engine_id.clone();
         let keys = Keys {
             auth: self.hash.local_key(&self.master_keys.auth, &id),
             privacy: self.master_keys.privacy.as_ref().map(|key| self.hash.local_key(key, &id)),
@@ -151,8 +136,8 @@ impl Usm {
         engine
     }
 
-    fn message_id(&self) -> i32 {
-        self.counter as i32 & i32::MAX
+    fn message_id(&self) -> u32 {
+        self.counter as u32 & pdu::MAX_ID
     }
 
     fn level(&self) -> u8 {
@@ -160,89 +145,77 @@ impl Usm {
     }
 
     /// The signed and perhaps encrypted message of a request.
-    fn protect(&self, request: &Pdus, engine: &Engine, context: &Context) -> Result<Vec<u8>, Error> {
+    fn protect(&self, request: &[u8], engine: &Engine, context: &Context) -> Result<Vec<u8>, Error> {
         let elapsed = context.monotonic().saturating_sub(engine.seen).as_secs();
-        let mut security = USMSecurityParameters {
-            authoritative_engine_id: engine.id.clone(),
-            authoritative_engine_boots: engine.boots.into(),
-            authoritative_engine_time: (u64::from(engine.time) + elapsed).into(),
-            user_name: self.user.clone(),
-            // The signature covers the message with zeros in its own place.
-            authentication_parameters: vec![0; self.hash.signature_bytes()].into(),
-            privacy_parameters: OctetString::default(),
-        };
-        let scoped = ScopedPdu {
+        let mut security = Security {
             engine_id: engine.id.clone(),
-            name: self.context_name.clone(),
-            data: request.clone(),
+            boots: engine.boots,
+            time: u32::try_from(u64::from(engine.time) + elapsed)
+                .map_err(|_| Error::unavailable("the agent's clock is out of range"))?,
+            user: self.user.clone(),
+            // The signature covers the message with zeros in its own place.
+            signature: vec![0; self.hash.signature_bytes()],
+            salt: Vec::new(),
         };
-        let data = match &engine.keys.privacy {
-            None => ScopedPduData::CleartextPdu(scoped),
-            Some(key) => {
-                security.privacy_parameters = self.counter.to_be_bytes().to_vec().into();
-                let plain = ber::encode(&scoped).map_err(Error::failed)?;
-                let encrypted = vector(&security).and_then(|vector| self.cipher.encrypt(key, &vector, plain));
-                let encrypted =
-                    encrypted.ok_or_else(|| Error::unavailable("the agent's clock is out of range"))?;
-                ScopedPduData::EncryptedPdu(encrypted.into())
-            }
-        };
-        let unsigned = self.encode(self.level(), &security, data.clone())?;
-        security.authentication_parameters = self.hash.signature(&engine.keys.auth, &unsigned)?.into();
-        self.encode(self.level(), &security, data)
+        let mut scoped =
+            ber::sequence(&[ber::octets(&engine.id), ber::octets(&self.context_name), request.to_vec()]);
+        if let Some(key) = &engine.keys.privacy {
+            security.salt = self.counter.to_be_bytes().to_vec();
+            let encrypted = self.cipher.encrypt(key, &security.vector(), scoped);
+            scoped =
+                ber::octets(&encrypted.ok_or_else(|| Error::failed("the key is too short for the cipher"))?);
+        }
+        let unsigned = self.encode(self.level(), &security, scoped.clone());
+        security.signature = self.hash.signature(&engine.keys.auth, &unsigned)?;
+        Ok(self.encode(self.level(), &security, scoped))
     }
 
-    fn encode(
-        &self,
-        level: u8,
-        security: &USMSecurityParameters,
-        data: ScopedPduData,
-    ) -> Result<Vec<u8>, Error> {
-        let message = Message {
-            version: 3.into(),
-            global_data: HeaderData {
-                message_id: self.message_id().into(),
-                max_size: MAX_MESSAGE.into(),
-                flags: vec![level | REPORTABLE].into(),
-                security_model: 3.into(),
-            },
-            security_parameters: ber::encode(security).map_err(Error::failed)?.into(),
-            scoped_data: data,
-        };
-        ber::encode(&message).map_err(Error::failed)
+    fn encode(&self, level: u8, security: &Security, scoped: Vec<u8>) -> Vec<u8> {
+        let header = ber::sequence(&[
+            ber::integer(self.message_id()),
+            ber::integer(MAX_MESSAGE),
+            ber::octets(&[level | REPORTABLE]),
+            ber::integer(SECURITY_MODEL),
+        ]);
+        ber::sequence(&[ber::integer(VERSION), header, ber::octets(&security.encode()), scoped])
     }
 
     /// Returns the answer in a datagram, if the datagram is sound and belongs to the current message. Only a report
     /// may have less protection than the request, because a report gives no value.
     fn accept(&self, datagram: &[u8], keys: Option<&Keys>) -> Option<Answer> {
         let answer = self.decode(datagram, keys)?;
-        match answer.pdu {
-            Pdus::Report(_) => Some(answer),
-            Pdus::Response(_) if answer.level == self.level() => Some(answer),
+        match answer.pdu.kind {
+            pdu::REPORT => Some(answer),
+            pdu::RESPONSE if answer.level == self.level() => Some(answer),
             _ => None,
         }
     }
 
     fn decode(&self, datagram: &[u8], keys: Option<&Keys>) -> Option<Answer> {
-        let message: Message = ber::decode(datagram).ok()?;
-        if message.global_data.message_id != self.message_id().into() {
+        let mut padding = Reader(datagram);
+        let mut message = padding.sequence()?;
+        let signed = &datagram[..datagram.len() - padding.0.len()];
+        let version = message.unsigned()?;
+        let mut header = message.sequence()?;
+        if version != VERSION || header.unsigned()? != self.message_id() {
             return None;
         }
-        let security: USMSecurityParameters = ber::decode(&message.security_parameters).ok()?;
-        let level = message.global_data.flags.first()? & (SIGNED | ENCRYPTED);
-        if level != 0 && !self.is_signed(datagram, &security.authentication_parameters, &keys?.auth) {
+        let _max_size = header.item()?;
+        let level = header.body(ber::OCTETS)?.first()? & (SIGNED | ENCRYPTED);
+        let security = Security::decode(message.body(ber::OCTETS)?)?;
+        if level != 0 && !self.is_signed(signed, &security.signature, &keys?.auth) {
             return None;
         }
-        let scoped = match message.scoped_data {
-            ScopedPduData::CleartextPdu(scoped) if level & ENCRYPTED == 0 => scoped,
-            ScopedPduData::EncryptedPdu(bytes) if level & ENCRYPTED != 0 => {
-                let plain =
-                    self.cipher.decrypt(keys?.privacy.as_ref()?, &vector(&security)?, bytes.to_vec())?;
-                ber::decode(&plain).ok()?
-            }
-            _ => return None,
+        let plain = if level & ENCRYPTED == 0 {
+            message.0.to_vec()
+        } else {
+            let encrypted = message.body(ber::OCTETS)?.to_vec();
+            self.cipher.decrypt(keys?.privacy.as_ref()?, &security.vector(), encrypted)?
         };
-        Some(Answer { security, level, pdu: scoped.data })
+        let mut scoped = Reader(&plain).sequence()?;
+        let _engine_id = scoped.item()?;
+        let _context_name = scoped.item()?;
+        Some(Answer { security, level, pdu: Pdu::decode(&mut scoped)? })
     }
 
     fn is_signed(&self, datagram: &[u8], signature: &[u8], key: &[u8]) -> bool {
@@ -256,29 +229,52 @@ impl Usm {
 }
 
 impl Engine {
-    fn set_clock(&mut self, security: &USMSecurityParameters, context: &Context) {
-        self.boots = u32::try_from(&security.authoritative_engine_boots).unwrap_or_default();
-        self.time = u32::try_from(&security.authoritative_engine_time).unwrap_or_default();
+    fn set_clock(&mut self, security: &Security, context: &Context) {
+        self.boots = security.boots;
+        self.time = security.time;
         self.seen = context.monotonic();
     }
 }
 
-fn no_security() -> USMSecurityParameters {
-    USMSecurityParameters {
-        authoritative_engine_id: OctetString::default(),
-        authoritative_engine_boots: 0.into(),
-        authoritative_engine_time: 0.into(),
-        user_name: OctetString::default(),
-        authentication_parameters: OctetString::default(),
-        privacy_parameters: OctetString::default(),
-    }
+/// The security parameters of a message (RFC 3414, 2.4).
+#[derive(Default)]
+struct Security {
+    engine_id: Vec<u8>,
+    boots: u32,
+    time: u32,
+    user: Vec<u8>,
+    signature: Vec<u8>,
+    salt: Vec<u8>,
 }
 
-/// The initialization vector of a message's cipher (RFC 3826, 3.1.2.1).
-fn vector(security: &USMSecurityParameters) -> Option<Vec<u8>> {
-    let boots = u32::try_from(&security.authoritative_engine_boots).ok()?;
-    let time = u32::try_from(&security.authoritative_engine_time).ok()?;
-    Some([&boots.to_be_bytes()[..], &time.to_be_bytes(), &security.privacy_parameters].concat())
+impl Security {
+    fn encode(&self) -> Vec<u8> {
+        ber::sequence(&[
+            ber::octets(&self.engine_id),
+            ber::integer(self.boots),
+            ber::integer(self.time),
+            ber::octets(&self.user),
+            ber::octets(&self.signature),
+            ber::octets(&self.salt),
+        ])
+    }
+
+    fn decode(bytes: &[u8]) -> Option<Self> {
+        let mut fields = Reader(bytes).sequence()?;
+        Some(Self {
+            engine_id: fields.body(ber::OCTETS)?.to_vec(),
+            boots: fields.unsigned()?,
+            time: fields.unsigned()?,
+            user: fields.body(ber::OCTETS)?.to_vec(),
+            signature: fields.body(ber::OCTETS)?.to_vec(),
+            salt: fields.body(ber::OCTETS)?.to_vec(),
+        })
+    }
+
+    /// The initialization vector of the message's cipher (RFC 3826, 3.1.2.1).
+    fn vector(&self) -> Vec<u8> {
+        [&self.boots.to_be_bytes()[..], &self.time.to_be_bytes(), &self.salt].concat()
+    }
 }
 
 fn refusal(cause: &[u32]) -> Error {
@@ -295,6 +291,6 @@ fn refusal(cause: &[u32]) -> Error {
             "this user has another level of security at the agent; add or remove `privacy_password`"
                 .to_owned()
         }
-        _ => format!("the agent refused the request with the report {}", objects::dotted(cause)),
+        _ => format!("the agent refused the request with the report {}", oid::dotted(cause)),
     })
 }

@@ -1,0 +1,15 @@
+# LM-SENSORS-MIB. The rows change with the order in which the kernel finds its chips.
+name: Linux with lm-sensors
+values:
+  - name: Temperature *
+    name_at: 1.3.6.1.4.1.2021.13.16.2.1.2.*
+    id_at: [1.3.6.1.4.1.2021.13.16.2.1.2.*]
+    entry: { oid: 1.3.6.1.4.1.2021.13.16.2.1.3.*, quantity: temperature, unit: Cel, scale: 0.001 }
+  - name: Fan *
+    name_at: 1.3.6.1.4.1.2021.13.16.3.1.2.*
+    id_at: [1.3.6.1.4.1.2021.13.16.3.1.2.*]
+    entry: { oid: 1.3.6.1.4.1.2021.13.16.3.1.3.*, quantity: speed, unit: "1/min" }
+  - name: Voltage *
+    name_at: 1.3.6.1.4.1.2021.13.16.4.1.2.*
+    id_at: [1.3.6.1.4.1.2021.13.16.4.1.2.*]
+    entry: { oid: 1.3.6.1.4.1.2021.13.16.4.1.3.*, quantity: voltage, unit: V, scale: 0.001 }
