@@ -19,7 +19,6 @@ pub(crate) struct Parameters {
     #[schemars(length(max = 250))]
     values: Vec<EntryFields>,
     /// The version of SNMP: `1`, `2c` or `3`. The default is `3` with a `user`, and `2c` without.
-    #[schemars(extend("enum" = [1, "1", 2, "2", "2c", 3, "3", null]))]
     version: Option<VersionName>,
     /// The community of versions 1 and 2c. The default is `public`.
     #[schemars(extend("writeOnly" = true))]

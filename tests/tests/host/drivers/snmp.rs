@@ -35,7 +35,11 @@ fn values_are_scaled_and_bad_ones_give_no_reading() {
     ]);
     let lines = call("snmp", &with(&agent.parameters(), &json!({ "values": values })));
     insta::assert_snapshot!(lines.join("\n"));
-    insta::assert_snapshot!("list", list("snmp", &agent.parameters(), "--list"));
+    // Ten long texts would fill the snapshot.
+    let listed = list("snmp", &agent.parameters(), "--list=sensor");
+    insta::assert_snapshot!("list", listed);
+    assert!(list("snmp", &agent.parameters(), "--list").contains("is the text \"n/a\""));
+    assert_eq!(list("snmp", &with(&agent.parameters(), &json!({ "version": 1 })), "--list=sensor"), listed);
     let without_values = plugin_call("snmp", &agent.parameters(), &[]).stderr;
     assert!(without_values.contains("`--list` shows what the device offers"), "{without_values}");
 }

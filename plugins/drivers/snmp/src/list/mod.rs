@@ -16,7 +16,7 @@ use survey::Survey;
 #[cfg(test)]
 pub(crate) use profiles::SHIPPED;
 
-/// `entPhysicalDescr`. Some switches describe their sensors, but do not name them.
+/// `entPhysicalDescr`. Some switches describe their sensors, but give them no name or all the same one.
 const DESCRIPTION: [u32; 12] = [1, 3, 6, 1, 2, 1, 47, 1, 1, 1, 1, 2];
 
 /// `text` is a subtree or a text to search for.
@@ -82,8 +82,8 @@ fn add_sensors(survey: &mut Survey<'_>) -> Result<(), Error> {
         let Ok(sensor) = sensors::sensor(&survey.objects, &row) else { continue };
         let name = sensors::name(&survey.objects, &row);
         let mut label = match survey.objects.at(&description).text() {
-            _ if !name.is_empty() => format!("{name} ({index})"),
             Some(description) if !description.is_empty() => format!("Sensor {index}, {description}"),
+            _ if !name.is_empty() => format!("{name} ({index})"),
             _ => format!("Sensor {index}"),
         };
         let mut selector = serde_json::Value::from(index);

@@ -68,7 +68,8 @@ enum Rank {
 struct Candidate {
     oid: Oid,
     rank: Rank,
-    offer: Offer,
+    name: Option<String>,
+    number: Result<Number, String>,
 }
 
 pub(super) fn add(survey: &mut Survey<'_>) {
@@ -93,11 +94,11 @@ pub(super) fn add(survey: &mut Survey<'_>) {
             Ok(_) => Rank::Number,
             Err(_) => Rank::Text,
         };
-        candidates.push(Candidate { oid: oid.clone(), rank, offer: offer(oid, name, number) });
+        candidates.push(Candidate { oid: oid.clone(), rank, name, number });
     }
     candidates.sort_by_key(|candidate| candidate.rank);
     for candidate in candidates {
-        survey.listing.add(candidate.offer);
+        survey.listing.add(offer(&candidate.oid, candidate.name, candidate.number));
         survey.cover(candidate.oid, Vec::new());
     }
 }

@@ -41,10 +41,10 @@ values:
   - name: Sensor * (if it is a thermometer)
     when: { 1.3.6.1.4.1.20916.1.6.1.1.1.2.0: { min: 200, max: 9000 } }
     entry: { oid: 1.3.6.1.4.1.20916.1.6.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
-  - name: Sensor * humidity
+  - name: Sensor * humidity (if it is a hygrometer)
     when:
       1.3.6.1.4.1.20916.1.6.1.1.1.2.0: { min: 200, max: 9000 }
-      1.3.6.1.4.1.20916.1.6.1.2.*.5.0: { min: 1, max: 20000 }
+      1.3.6.1.4.1.20916.1.6.1.2.*.3.0: { min: 1, max: 10000 }
     entry: { oid: 1.3.6.1.4.1.20916.1.6.1.2.*.3.0, quantity: humidity, unit: "%", scale: 0.01, invalid: [0] }
   # 12S
   - name: Internal sensor
@@ -145,8 +145,8 @@ values:
   - name: Sensor * (if it is a thermometer)
     when: { 1.3.6.1.4.1.20916.1.7.1.1.1.1.0: { min: 200, max: 9000 } }
     entry: { oid: 1.3.6.1.4.1.20916.1.7.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
-  - name: Sensor * humidity
+  - name: Sensor * humidity (if it is a hygrometer)
     when:
       1.3.6.1.4.1.20916.1.7.1.1.1.1.0: { min: 200, max: 9000 }
-      1.3.6.1.4.1.20916.1.7.1.2.*.5.0: { min: 1, max: 20000 }
+      1.3.6.1.4.1.20916.1.7.1.2.*.3.0: { min: 1, max: 10000 }
     entry: { oid: 1.3.6.1.4.1.20916.1.7.1.2.*.3.0, quantity: humidity, unit: "%", scale: 0.01, invalid: [0] }
