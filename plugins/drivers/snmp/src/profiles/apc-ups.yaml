@@ -1,4 +1,4 @@
-# PowerNet-MIB: upsAdv, upsHighPrec, mUpsEnviron and uioSensorStatusTable.
+# PowerNet-MIB: upsAdv, upsHighPrec, upsDiagnosticTemperature, mUpsEnviron and uioSensorStatusTable.
 name: APC UPS
 values:
   - name: Battery temperature
@@ -42,3 +42,5 @@ values:
     entry: { oid: 1.3.6.1.4.1.318.1.1.1.4.2.3.0, quantity: load, unit: "%" }
   - name: Remaining run time
     entry: { oid: 1.3.6.1.4.1.318.1.1.1.2.2.3.0, quantity: runtime, unit: s, scale: 0.01 }
+  - name: Ambient temperature
+    entry: { oid: 1.3.6.1.4.1.318.1.1.1.13.11.1.0, quantity: temperature, unit: Cel, scale: 0.1, invalid: [-1999] }

@@ -64,3 +64,13 @@ values:
       1.3.6.1.4.1.9.9.91.1.1.1.1.2.*: [9]
       1.3.6.1.4.1.9.9.91.1.1.1.1.3.*: [0]
     entry: { oid: 1.3.6.1.4.1.9.9.91.1.1.1.1.4.*, quantity: humidity, unit: "%" }
+  # An ASA states the scale 10⁻²⁴ for whole degrees. The last condition is an object that only the firewalls have.
+  - name: Temperature *
+    name_at: 1.3.6.1.2.1.47.1.1.1.1.7.*
+    id_at: [1.3.6.1.2.1.47.1.1.1.1.7.*]
+    when:
+      1.3.6.1.2.1.99.1.1.1.1.*: [8]
+      1.3.6.1.2.1.99.1.1.1.2.*: [1]
+      1.3.6.1.2.1.99.1.1.1.3.*: [0]
+      1.3.6.1.4.1.9.9.147.1.2.1.1.1.3.6: { min: 1, max: 255 }
+    entry: { oid: 1.3.6.1.2.1.99.1.1.1.4.*, quantity: temperature, unit: Cel }
