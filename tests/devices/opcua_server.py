@@ -63,6 +63,7 @@ async def main():
     await variable("Clamped", 4.0, celsius, 0x0600)
     await variable("Live", 0.0, celsius, answer=lambda: now(ua.Variant(8.1, ua.VariantType.Float)))
     await variable("Counter", 0, answer=lambda: now(ua.Variant(next(numbers))))
+    await variable("Sessions", 0, answer=lambda: now(ua.Variant(len(server.iserver._external_sessions))))
 
     async with server:
         (folder / "ready").touch()

@@ -37,7 +37,8 @@ class Response:
 class SimulatedHost:
     """`inquisitor serve`, with its data and its log in `folder`. `now` counts the seconds since `start`."""
 
-    def __init__(self, folder, start):
+    def __init__(self, folder, start, step=STEP):
+        self.step = step
         self.folder = folder
         self.start = start
         self.now = 0.0
@@ -48,6 +49,8 @@ class SimulatedHost:
         self.servers = []
         # Other processes that must sleep before the clocks move on.
         self.peers = []
+        # Functions that are called whenever the clocks have moved on.
+        self.on_step = []
         self._write_time()
 
     def boot(self):
@@ -88,7 +91,7 @@ class SimulatedHost:
     def run_until(self, moment):
         while self.now < moment:
             self._settle()
-            self._advance(min(STEP, moment - self.now))
+            self._advance(min(self.step, moment - self.now))
 
     def request(self, method, path, body=None, headers=None):
         connection = http.client.HTTPConnection(self.address, timeout=TIMEOUT)
@@ -119,6 +122,8 @@ class SimulatedHost:
     def _advance(self, seconds):
         self.now += seconds
         self._write_time()
+        for function in self.on_step:
+            function()
         if self.waker:
             # The host looks at its timers whenever a request wakes it.
             self.waker.request("GET", "/health")

@@ -3,11 +3,10 @@
 `INQUISITOR_SEEDS=7,100..200` chooses other seeds. A failure prints the story of its world.
 """
 
-import os
-
 import oracle
 import pytest
 from play import play
+from seeds import seeds
 from world import World
 
 # Together they have probes in turn and in a list, ids that are equal as numbers, a door that stays open, a hot incubator,
@@ -15,13 +14,7 @@ from world import World
 USUAL_SEEDS = "14,16"
 
 
-def seeds():
-    for part in os.environ.get("INQUISITOR_SEEDS", USUAL_SEEDS).split(","):
-        first, _, end = part.partition("..")
-        yield from range(int(first), int(end or int(first) + 1))
-
-
-@pytest.mark.parametrize("seed", list(seeds()))
+@pytest.mark.parametrize("seed", seeds(USUAL_SEEDS))
 def test_a_laboratory_gets_the_alarms_and_verdicts_that_its_people_expect(seed, tmp_path):
     world = World(seed)
     story = play(world, tmp_path)

@@ -54,6 +54,7 @@ pub fn thermometer(digest: &str) -> PlannedInstrument {
         digest: digest.into(),
         parameters: Default::default(),
         only_reads_pushed_rows: false,
+        named_device: None,
         signer: None,
         script_line: None,
         probe_interval: None,

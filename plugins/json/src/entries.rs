@@ -1,32 +1,23 @@
 //! Finds an entry of a list by its id, wherever it stands in the list.
 
-use std::collections::BTreeMap;
-
+use inquisitor_sdk::{DeviceValue, Held};
 use serde_json::Value as Json;
 
-/// Returns the position for each `*` of `pointer` at which all conditions hold.
+/// Returns the position for each `*` of `pointer` at which the entry has the value's ids.
 ///
 /// # Errors
 /// Unless exactly one entry fits.
-pub(crate) fn find(
-    document: &Json,
-    pointer: &str,
-    conditions: &BTreeMap<String, String>,
-) -> Result<Vec<String>, String> {
-    if conditions.is_empty() {
+pub(crate) fn find(document: &Json, pointer: &str, value: &DeviceValue) -> Result<Vec<String>, String> {
+    if value.id_addresses().next().is_none() {
         return Ok(Vec::new());
     }
-    let mut found = all_positions(document, pointer);
-    found.retain(|positions| {
-        conditions.iter().all(|(place, id)| has_id(document.pointer(&filled(place, positions)), id))
-    });
-    let wanted =
-        Vec::from_iter(conditions.iter().map(|(place, id)| format!("`{id}` at `{place}`"))).join(" and ");
-    match found.len() {
-        1 => Ok(found.remove(0)),
-        0 => Err(format!("no entry has {wanted}")),
-        count => Err(format!("{count} entries have {wanted}; add a field that tells them apart to `where`")),
-    }
+    value
+        .select(all_positions(document, pointer), |positions, address| Ok(held(document, address, positions)))
+}
+
+/// Returns a field of the entry at these positions. Devices leave out empty fields, so a missing one counts as empty.
+pub(crate) fn held(document: &Json, pointer: &str, positions: &[String]) -> Held {
+    document.pointer(&filled(pointer, positions)).cloned().unwrap_or_default()
 }
 
 /// Replaces each `*` of a pointer with its position.
@@ -34,14 +25,6 @@ pub(crate) fn filled(pointer: &str, positions: &[String]) -> String {
     positions
         .iter()
         .fold(pointer.to_owned(), |pointer, position| pointer.replacen("/*/", &format!("/{position}/"), 1))
-}
-
-fn has_id(value: Option<&Json>, id: &str) -> bool {
-    match value {
-        Some(Json::String(text)) => text.trim() == id.trim(),
-        None | Some(Json::Null) => id.is_empty(),
-        Some(other) => id.parse::<Json>().is_ok_and(|id| id == *other),
-    }
 }
 
 fn all_positions(document: &Json, pointer: &str) -> Vec<Vec<String>> {

@@ -10,13 +10,12 @@ mod entries;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use inquisitor_payload::{LastMeasured, Place, http_time};
+use inquisitor_payload::{LastMeasured, Place, http_time, raw, unit_code};
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Accuracy, Capability, Channel, Context, Error, Instrument, NoParameters,
-    Observation, Poll, Reading, http, log,
+    ANY_QUANTITY, About, Capability, Channel, Context, DeviceUnit, DeviceValue, Error, Instrument,
+    NoParameters, Observation, Poll, Reading, Value, http, log,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -42,26 +41,13 @@ struct Parameters {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Field {
-    /// Where the value is, as `value: /tank/level`.
-    value: String,
-    /// Picks an entry of a list by its id, as `value: /tanks/*/level` with `where: { /tanks/*/id: "7" }`.
-    #[serde(default, rename = "where")]
-    conditions: BTreeMap<String, String>,
-    /// What it is a value of, as `quantity: level`.
-    #[schemars(regex(pattern = r"^[a-z][a-z0-9_]{0,63}$"))]
-    quantity: String,
-    /// UCUM code of the unit, as `unit: m`; `unit: "1"` where it has none.
-    #[schemars(length(min = 1))]
-    #[schemars(extend("format" = "ucum"))]
-    unit: Option<String>,
-    /// Where the unit is, as `unit_at: /tank/unit`, where the document says it.
-    unit_at: Option<String>,
+    /// Where the value is, as `value: /tank/level`. In a list, write `value: /tanks/*/level` with `where: { /tanks/*/id: "7" }`.
+    #[serde(rename = "value")]
+    pointer: String,
     /// Where the time of the measurement is, as `time: /tank/at`. Without it the document is as old as its `Last-Modified` says.
     time: Option<String>,
-    /// The accuracy in the data sheet: `accuracy: 0.01`, or
-    /// `accuracy: { percent_of_reading: 0.5, percent_of_range: 0.1, range: 100 }`. Without it nobody knows how uncertain the
-    /// readings are.
-    accuracy: Option<Accuracy>,
+    #[serde(flatten)]
+    value: DeviceValue,
 }
 
 fn ten() -> f64 {
@@ -103,16 +89,9 @@ impl Instrument for Document {
 
     fn open(parameters: Parameters, _context: &Context) -> Result<Self, Error> {
         for (index, field) in parameters.values.iter().enumerate() {
-            if field.unit.is_some() == field.unit_at.is_some() {
-                let message = "needs one of `unit: m` and `unit_at: /place/of/the/unit`";
-                return Err(Error::invalid(format!("/values/{index}"), message));
-            }
-            if let Some(Err(message)) = field.accuracy.map(|accuracy| accuracy.check()) {
-                return Err(Error::invalid(format!("/values/{index}/accuracy"), message));
-            }
+            field.check(&format!("/values/{index}"))?;
         }
-        let channels =
-            Channel::all(parameters.values.iter().map(|field| (field.quantity.as_str(), field.name())));
+        let channels = Channel::all(parameters.values.iter().map(|field| (field.quantity(), field.name())));
         Ok(Self { parameters, channels })
     }
 
@@ -165,7 +144,7 @@ impl Document {
             if let Ok(reading) = &mut reading {
                 reading.time = reading.time.or(age);
                 if !last.seen.is_new(&field.name(), reading) {
-                    log::info!("{} was not measured again since it was read last", field.quantity);
+                    log::info!("{} was not measured again since it was read last", field.quantity());
                     continue;
                 }
             }
@@ -174,7 +153,7 @@ impl Document {
         poll.finish().map_err(|why| {
             // A device often has no value while it measures.
             let is_absent =
-                values.iter().any(|field| last.document.pointer(&field.value).is_some_and(Json::is_null));
+                values.iter().any(|field| last.document.pointer(&field.pointer).is_some_and(Json::is_null));
             let message = format!("{url}: {}", why.message());
             if is_absent { Error::unavailable(message) } else { Error::failed(message) }
         })
@@ -241,33 +220,55 @@ fn measured(last: &Last, response: &http::Response, now: i64) -> Option<i64> {
 }
 
 impl Field {
+    fn check(&self, pointer: &str) -> Result<(), Error> {
+        if self.value.meaning().unit.is_some() == self.value.unit_at().is_some() {
+            return Err(Error::invalid(pointer, "needs one of `unit: m` and `unit_at: /place/of/the/unit`"));
+        }
+        if let Some(address) = self.value.neighbours().find(|address| !address.starts_with('/')) {
+            return Err(Error::invalid(
+                pointer,
+                format!("`{address}` is no JSON Pointer; write `/{address}`"),
+            ));
+        }
+        self.value.check(pointer)
+    }
+
+    fn quantity(&self) -> &str {
+        &self.value.meaning().quantity
+    }
+
     /// Tells this value from the others of the instrument.
     fn name(&self) -> String {
-        self.conditions.values().fold(self.value.clone(), |name, id| format!("{name} {id}"))
+        self.value.name(&self.pointer)
     }
 
     fn read(&self, document: &Json) -> Result<Reading, String> {
-        let positions = entries::find(document, &self.value, &self.conditions)?;
-        let in_entry = |pointer: &str| entries::filled(pointer, &positions);
-        let value = in_entry(&self.value);
-        let unit_at = self.unit_at.as_deref().map(in_entry);
-        let time = self.time.as_deref().map(in_entry);
+        let of_value = |problem| format!("`{}` {problem}", self.pointer);
+        let positions = entries::find(document, &self.pointer, &self.value).map_err(of_value)?;
+        let at = |address: &str| Ok(entries::held(document, address, &positions));
+        self.value.check_status(at).map_err(of_value)?;
+        let unit = self.value.unit(&DeviceUnit::Unstated, at).map_err(of_value)?;
+        let unit = unit_code(&unit);
+        let pointer = entries::filled(&self.pointer, &positions);
+        let time = self.time.as_deref().map(|time| entries::filled(time, &positions));
         let place = Place {
-            value: &value,
-            quantity: &self.quantity,
-            unit: self.unit.as_deref(),
-            unit_at: unit_at.as_deref(),
+            value: &pointer,
+            quantity: self.quantity(),
+            unit: Some(unit),
+            unit_at: None,
             time: time.as_deref(),
-            accuracy: self.accuracy,
+            accuracy: self.value.meaning().accuracy,
         };
-        if let Some(unit) = place.unit
-            && let Some(words) = contact::words(unit)
-            && let Some(sent) = document.pointer(&value)
+        if let Some(words) = contact::words(unit)
+            && let Some(sent) = document.pointer(&pointer)
         {
             let reading = Place { unit: None, ..place }.read(document)?;
             return contact::with_state(reading.unit(unit), sent, words);
         }
-        place.read(document)
+        let sent = place.read(document)?;
+        let Value::Number(number) = sent.value else { return Ok(sent) };
+        let reading = self.value.reading(raw(number), &DeviceUnit::Unstated, at).map_err(of_value)?;
+        Ok(Reading { time: sent.time, ..reading.unit(unit) })
     }
 }
 

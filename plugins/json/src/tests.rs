@@ -153,3 +153,21 @@ fn a_contact_has_only_the_two_words_of_its_unit() {
         [Some(1.0), Some(0.0), None, None]
     );
 }
+
+#[test]
+fn an_entry_is_read_with_its_own_status_unit_and_scale() {
+    const PROBES: &str = r#"[{"id":1,"t":-1,"unit":"C","error":"open"},{"id":2,"t":401,"unit":"F"},{"id":3,"t":"HI","unit":"C"}]"#;
+    let read = |id: u8| {
+        let field = json!({
+            "value": "/*/t", "where": { "/*/id": id }, "status": { "/*/error": [""] }, "scale": 0.1,
+            "unit": null, "unit_at": "/*/unit", "units": { "C": "Cel", "F": "[degF]" },
+        });
+        let observation =
+            bench(|_| Some(http::Response::new(200, PROBES))).parameters(level(field)).observe(json!({}))?;
+        let reading = &observation.readings()[0];
+        Ok::<_, Error>((reading.value.as_f64().unwrap(), reading.unit.clone()))
+    };
+    assert!(read(1).unwrap_err().message().contains("has the status `open`"));
+    assert_eq!(read(2).unwrap(), (40.1, "[degF]".to_owned()));
+    assert_eq!(read(3).unwrap().0, inquisitor_payload::OVERLOAD);
+}

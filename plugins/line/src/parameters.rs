@@ -15,6 +15,7 @@ use serde::Deserialize;
 pub(crate) struct Parameters {
     /// The name of a serial port, as `address: balance`, or a network address, as `address: "10.0.0.9:4305"`.
     #[schemars(regex(pattern = tcp::ADDRESS_PATTERN))]
+    #[schemars(extend("x-inquisitor-turns" = "device"))]
     pub(crate) address: String,
     /// What to read in each step, as `queries: [{ ask: S, pattern: '^S S +(?<value>\S+) +(?<unit>\S+)', quantity: mass, unit: g }]`.
     /// Leave it out for a device that only takes commands.
@@ -23,6 +24,7 @@ pub(crate) struct Parameters {
     pub(crate) queries: Vec<Query>,
     /// Commands that are sent each time after connecting, as `setup: [{ send: M21 0 0, expect: ^M21 A }]`.
     #[serde(default)]
+    #[schemars(extend("x-inquisitor-turns" = "setup"))]
     pub(crate) setup: Vec<Setup>,
     /// What ends each text that is sent: `crlf`, `cr`, `lf` or `none`. Answers may end with CR, LF or both.
     #[serde(default)]

@@ -1,17 +1,23 @@
 //! Groups adjacent registers into blocks, so that one request reads each block. Gaps are never read: registers in
 //! them may not exist, and the device would refuse the whole request.
 
-use crate::parameters::{Register, Table};
+use crate::parameters::Table;
+use crate::place::Place;
 
 /// Adjacent registers of one table.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Block {
     pub(crate) table: Table,
     pub(crate) first: u16,
     /// Number of registers, or of bits.
     pub(crate) count: u16,
-    /// Positions of its registers in the manifest's list.
-    pub(crate) registers: Vec<usize>,
+}
+
+impl Block {
+    pub(crate) fn has(&self, place: Place) -> bool {
+        let Some(start) = place.at.checked_sub(self.first) else { return false };
+        place.table == self.table && start.saturating_add(place.words()) <= self.count
+    }
 }
 
 /// Most registers or bits in one request (Modbus Application Protocol 1.1b3, 6.1 to 6.4).
@@ -21,12 +27,10 @@ fn most(table: Table, limit: Option<u16>) -> u32 {
 }
 
 /// The smallest possible number of blocks, ascending. `limit` is the device's own limit for one request.
-pub(crate) fn of(registers: &[Register], limit: Option<u16>) -> Vec<Block> {
-    let mut order: Vec<usize> = (0..registers.len()).collect();
-    order.sort_by_key(|&index| (registers[index].table, registers[index].at));
+pub(crate) fn of(mut registers: Vec<Place>, limit: Option<u16>) -> Vec<Block> {
+    registers.sort_by_key(|register| (register.table, register.at));
     let mut blocks: Vec<Block> = Vec::new();
-    for index in order {
-        let register = &registers[index];
+    for register in registers {
         let end = u32::from(register.at) + u32::from(register.words());
         if let Some(block) = blocks.last_mut()
             && block.table == register.table
@@ -35,14 +39,8 @@ pub(crate) fn of(registers: &[Register], limit: Option<u16>) -> Vec<Block> {
         {
             // The register may lie within the block already.
             block.count = block.count.max((end - u32::from(block.first)) as u16);
-            block.registers.push(index);
         } else {
-            blocks.push(Block {
-                table: register.table,
-                first: register.at,
-                count: register.words(),
-                registers: vec![index],
-            });
+            blocks.push(Block { table: register.table, first: register.at, count: register.words() });
         }
     }
     blocks

@@ -1,40 +1,47 @@
 //! `modbus`: reads registers of a device that speaks Modbus TCP or Modbus RTU.
 //!
-//! `parameters` defines the options of the manifest, `blocks` decides which registers are read together, `protocol`
-//! talks to the device, and `rtu` has the framing of serial lines.
+//! `parameters` defines the options of the manifest, and `rows` turns them into the places of `place`. `blocks` decides
+//! which registers are read together, `snapshot` reads them, and `list` offers those of a profile. `protocol` talks to
+//! the device, with the framing of `mbap` or `rtu`.
 
 #![deny(missing_docs, unsafe_code)]
 
 mod blocks;
+mod list;
+mod mbap;
 mod parameters;
+mod place;
 mod protocol;
+mod response_time;
+mod rows;
 mod rtu;
+mod snapshot;
 #[cfg(test)]
 mod tests;
 
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Capability, Channel, Context, DeviceUnit, Error, Instrument, Meaning, NoParameters,
-    Observation, Poll, Raw, Reading,
+    ANY_QUANTITY, About, Capability, Channel, Context, Error, Instrument, Observation, Poll, ProfileStep,
 };
 
-use blocks::Block;
-use parameters::{Parameters, Register};
+use parameters::Parameters;
 use protocol::Device;
+use rows::Row;
+use snapshot::Requests;
 
 struct Modbus {
     parameters: Parameters,
-    /// The meaning of each register.
-    meanings: Vec<Meaning>,
+    /// The rows of each register.
+    rows: Vec<Vec<Row>>,
     /// The channel of each register.
     channels: Vec<Channel>,
-    blocks: Vec<Block>,
+    requests: Requests,
     /// Kept connected between calls.
     device: Option<Device>,
 }
 
 impl Instrument for Modbus {
     type Parameters = Parameters;
-    type Step = NoParameters;
+    type Step = ProfileStep;
 
     fn about() -> About {
         About::new("modbus")
@@ -44,54 +51,49 @@ impl Instrument for Modbus {
 
     fn open(parameters: Parameters, _context: &Context) -> Result<Self, Error> {
         parameters.check()?;
-        let blocks = blocks::of(&parameters.registers, parameters.max_registers);
-        let meanings = parameters.registers.iter().map(Register::meaning).collect();
-        let channels =
-            Channel::all(parameters.registers.iter().map(|one| (one.quantity.as_str(), one.name())));
-        Ok(Self { parameters, meanings, channels, blocks, device: None })
+        let mut rows = Vec::new();
+        let mut names = Vec::new();
+        for (index, register) in parameters.registers.iter().enumerate() {
+            let own = rows::find(register, &[], parameters.max_registers, &format!("/registers/{index}"))?;
+            names.push((register.value.meaning().quantity.as_str(), register.value.name(own[0].value)));
+            rows.push(own);
+        }
+        let channels = Channel::all(names);
+        let requests = Requests::new(rows.iter().flatten(), parameters.max_registers);
+        Ok(Self { parameters, rows, channels, requests, device: None })
     }
 
-    fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
+    fn observe(&mut self, step: ProfileStep, context: &Context) -> Result<Observation, Error> {
+        step.check()?;
+        if let Some(search) = &step.list {
+            let problem =
+                "is needed, because a Modbus device does not describe its registers; add `--profile FILE`";
+            let profile = step.profile.ok_or_else(|| Error::invalid("/profile", problem))?;
+            return list::offers(&self.parameters, &profile, search, context);
+        }
+        if self.rows.is_empty() {
+            let problem = "names nothing to read; write `registers: [{ at: 0, quantity: level, unit: m }]`";
+            return Err(Error::invalid("/registers", problem));
+        }
         // Take the connection out. If something fails, it is dropped, and late answers with it.
         let kept = self.device.take().and_then(|mut device| device.is_idle().then_some(device));
         let mut device = match kept {
             Some(device) => device,
             None => Device::connect(&self.parameters, context)?,
         };
-        let mut poll = Poll::new(context);
-        for block in &self.blocks {
-            let answer = device.read(block, context)?;
-            let time = context.now();
-            for &index in &block.registers {
-                let register = &self.parameters.registers[index];
-                let reading = match &answer {
-                    Ok(data) => reading(register, &self.meanings[index], block, data),
-                    Err(exception) => Err(exception.clone()),
-                };
-                poll.add(&self.channels[index], reading.map(|reading| reading.at(time)))?;
-            }
-        }
+        let snapshot = self.requests.send(&mut device, context)?;
         self.device = Some(device);
+
+        // The readings come in the order of their requests, and so of their times.
+        let registers = &self.parameters.registers;
+        let mut order = Vec::from_iter(0..registers.len());
+        order.sort_by_key(|&index| (registers[index].table, registers[index].at));
+        let mut poll = Poll::new(context);
+        for index in order {
+            poll.add(&self.channels[index], snapshot.reading(&registers[index].value, &self.rows[index]))?;
+        }
         poll.finish()
     }
-}
-
-fn reading(register: &Register, meaning: &Meaning, block: &Block, data: &[u8]) -> Result<Reading, Error> {
-    let reading = match raw(register, block, data) {
-        Some(raw) => meaning.reading(raw, &DeviceUnit::Unstated),
-        None => Err("holds no value".to_owned()),
-    };
-    reading.map_err(|problem| Error::failed(format!("register {} {problem}", register.at)))
-}
-
-/// The value of a register in the answer for its block.
-fn raw(register: &Register, block: &Block, data: &[u8]) -> Option<Raw> {
-    let at = usize::from(register.at - block.first);
-    if register.table.is_of_bits() {
-        return Some(Raw::Boolean(data.get(at / 8)? >> (at % 8) & 1 == 1));
-    }
-    let bytes = data.get(2 * at..2 * (at + usize::from(register.kind.words())))?;
-    Some(register.kind.number(bytes, register.word_order))
 }
 
 inquisitor_sdk::export!(Modbus);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inquisitor_sdk::{Accuracy, Error, Meaning, Raw, tcp};
+use inquisitor_sdk::{DeviceValue, Error, tcp};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -12,12 +12,14 @@ use serde::Deserialize;
 pub(crate) struct Parameters {
     /// Where the device is, as `address: "10.0.0.5:502"`. 502 is the usual port. Or the name of a serial port, as `address: bus`.
     #[schemars(regex(pattern = tcp::ADDRESS_PATTERN))]
+    #[schemars(extend("x-inquisitor-turns" = "device"))]
     pub(crate) address: String,
     /// The device behind the address (its unit identifier): 1 unless it is a gateway or a serial bus with several.
     #[serde(default = "first")]
+    #[schemars(extend("x-inquisitor-turns" = "unit"))]
     pub(crate) device: u8,
     /// What to read, as `registers: [{ at: 0, type: float32, quantity: temperature, unit: Cel }]`.
-    #[schemars(length(min = 1, max = 1000))]
+    #[schemars(length(max = 1000))]
     pub(crate) registers: Vec<Register>,
     /// Seconds that the device may take to connect, and for each answer.
     #[serde(default = "five")]
@@ -49,6 +51,7 @@ pub(crate) enum Framing {
 /// A value in one register or in several that follow one another.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("if" = { "required": ["unit_at"] }, "else" = { "required": ["unit"] }))]
 pub(crate) struct Register {
     /// Address of the first register, from 0: what a manual calls 40001 or 30001 is `at: 0`.
     pub(crate) at: u16,
@@ -61,27 +64,22 @@ pub(crate) struct Register {
     /// Of numbers in several registers: `big` where the first register has the highest digits, else `little`.
     #[serde(default)]
     pub(crate) word_order: WordOrder,
-    /// Numbers, as they stand in the registers, by which the device says that it has no value, as `invalid: [-32768]`.
-    #[serde(default)]
-    #[schemars(length(max = 16))]
-    pub(crate) invalid: Vec<f64>,
-    /// The number is multiplied by this, as `scale: 0.1`.
-    #[serde(default = "one")]
-    pub(crate) scale: f64,
-    /// Added after `scale`.
-    #[serde(default)]
-    pub(crate) offset: f64,
-    /// What the value is of, as `quantity: temperature`.
-    #[schemars(regex(pattern = r"^[a-z][a-z0-9_]{0,63}$"))]
-    pub(crate) quantity: String,
-    /// UCUM code of the unit after scaling, as `unit: Cel`; `unit: "1"` where it has none.
-    #[schemars(length(min = 1))]
-    #[schemars(extend("format" = "ucum"))]
-    pub(crate) unit: String,
-    /// The accuracy in the data sheet, after scaling: `accuracy: 0.3`, or
-    /// `accuracy: { percent_of_reading: 0.5, percent_of_range: 0.1, range: 100 }`. Without it nobody knows how uncertain the
-    /// readings are.
-    pub(crate) accuracy: Option<Accuracy>,
+    /// Reads only this bit of the number, as 0 or 1. The lowest bit is `bit: 0`.
+    pub(crate) bit: Option<u8>,
+    /// For a table of probes, as `rows: { count: 8, step: 4 }`. `at` is in the first row, and `where` selects the row.
+    pub(crate) rows: Option<Rows>,
+    #[serde(flatten)]
+    pub(crate) value: DeviceValue,
+}
+
+/// A table whose rows follow one another.
+#[derive(Debug, Clone, Copy, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Rows {
+    /// The number of rows.
+    pub(crate) count: u8,
+    /// The number of registers from one row to the next.
+    pub(crate) step: u16,
 }
 
 /// The four tables of the Modbus data model.
@@ -132,34 +130,10 @@ impl Kind {
             Self::Uint64 | Self::Int64 | Self::Float64 => 4,
         }
     }
-
-    /// The number in the bytes of its registers.
-    pub(crate) fn number(self, registers: &[u8], order: WordOrder) -> Raw {
-        // Within a register, the highest byte always comes first. Only the order of the registers varies.
-        let add = |bits: u64, register: &[u8]| {
-            register.iter().fold(bits, |bits, &byte| bits << 8 | u64::from(byte))
-        };
-        let bits = match order {
-            WordOrder::Big => registers.chunks(2).fold(0, add),
-            WordOrder::Little => registers.chunks(2).rev().fold(0, add),
-        };
-        match self {
-            Self::Uint16 | Self::Uint32 | Self::Uint64 => Raw::whole(bits as f64),
-            Self::Int16 => Raw::whole(f64::from(bits as i16)),
-            Self::Int32 => Raw::whole(f64::from(bits as i32)),
-            Self::Int64 => Raw::whole((bits as i64) as f64),
-            Self::Float32 => Raw::Single(f32::from_bits(bits as u32)),
-            Self::Float64 => Raw::Double(f64::from_bits(bits)),
-        }
-    }
 }
 
 fn first() -> u8 {
     1
-}
-
-fn one() -> f64 {
-    1.0
 }
 
 fn five() -> f64 {
@@ -174,22 +148,9 @@ impl Parameters {
             return Err(Error::invalid("/device", message));
         }
         for (index, register) in self.registers.iter().enumerate() {
-            let invalid = |field: &str, message: &str| {
-                Err(Error::invalid(format!("/registers/{index}/{field}"), message))
-            };
-            if register.at.checked_add(register.words() - 1).is_none() {
-                return invalid("at", "leaves no room for the value: 65535 is the last register");
-            }
-            if self.max_registers.is_some_and(|most| register.words() > most) {
-                return invalid("type", "takes more registers than `max_registers` allows in one request");
-            }
-            if register.table.is_of_bits()
-                && (register.kind != Kind::default() || register.accuracy.is_some())
-            {
-                return invalid("table", "holds single bits, which have neither `type` nor `accuracy`");
-            }
-            if let Some(Err(message)) = register.accuracy.map(|accuracy| accuracy.check()) {
-                return invalid("accuracy", message);
+            if register.rows.is_some() && register.value.id_addresses().next().is_none() {
+                let message = "needs an id that selects the row, as `where: { \"+1\": 4711 }`";
+                return Err(Error::invalid(format!("/registers/{index}/rows"), message));
             }
         }
         Ok(())
@@ -201,35 +162,5 @@ impl Parameters {
 
     pub(crate) fn timeout(&self) -> Duration {
         Duration::try_from_secs_f64(self.timeout).unwrap_or(Duration::from_secs(5))
-    }
-}
-
-impl Register {
-    /// How many registers or bits it takes.
-    pub(crate) fn words(&self) -> u16 {
-        if self.table.is_of_bits() { 1 } else { self.kind.words() }
-    }
-
-    /// Names the register, as in `holding 7`.
-    pub(crate) fn name(&self) -> String {
-        let table = match self.table {
-            Table::Holding => "holding",
-            Table::Input => "input",
-            Table::Coil => "coil",
-            Table::Discrete => "discrete",
-        };
-        format!("{table} {}", self.at)
-    }
-
-    /// A register declares these fields itself, because its `unit` is required: Modbus has no units.
-    pub(crate) fn meaning(&self) -> Meaning {
-        Meaning {
-            quantity: self.quantity.clone(),
-            unit: Some(self.unit.clone()),
-            scale: self.scale,
-            offset: self.offset,
-            invalid: self.invalid.clone(),
-            accuracy: self.accuracy,
-        }
     }
 }

@@ -2,20 +2,19 @@
 
 use std::time::Duration;
 
-use inquisitor_sdk::{Context, Error, tcp};
+use inquisitor_sdk::{Context, Error, tcp, udp};
 
 use crate::blocks::Block;
 use crate::parameters::{Framing, Parameters, Table};
-use crate::rtu;
-
-/// Allowed values of the length field: it counts the device's number, and a function with its data.
-const LENGTHS: std::ops::RangeInclusive<u16> = 3..=254;
+use crate::{mbap, response_time, rtu};
 
 pub(crate) struct Device {
     connection: tcp::Connection,
     address: String,
     unit: u8,
     transaction: u16,
+    /// Whether no request has been answered on this connection yet.
+    is_new: bool,
     framing: Framing,
     timeout: Duration,
     /// The pause between an answer and the next request.
@@ -38,7 +37,9 @@ impl Device {
             connection,
             address: parameters.address.clone(),
             unit: parameters.device,
-            transaction: 0,
+            // Instruments begin at different numbers, so that none takes a late answer to another for its own.
+            transaction: udp::first_number(context) as u16,
+            is_new: true,
             framing: parameters.framing(),
             timeout: parameters.timeout(),
             pause,
@@ -64,9 +65,13 @@ impl Device {
         let request = [self.unit, function, first_high, first_low, count_high, count_low];
         context.sleep(self.ready_at.saturating_sub(context.monotonic()));
         let answer = match self.framing {
-            Framing::Tcp => self.exchange(request)?,
-            Framing::Rtu => rtu::exchange(&mut self.connection, &self.address, self.timeout, request)?,
+            Framing::Tcp => {
+                self.transaction = self.transaction.wrapping_add(1);
+                mbap::exchange(&mut self.connection, &self.address, self.transaction, request)?
+            }
+            Framing::Rtu => self.exchange_by_rtu(request, context)?,
         };
+        self.is_new = false;
         self.ready_at = context.monotonic() + self.pause;
         if answer[0] == function | 0x80 {
             let what = format!("{} at {} of {}", count(block), block.first, self.address);
@@ -79,28 +84,20 @@ impl Device {
         Ok(Ok(answer[2..].to_vec()))
     }
 
-    /// Send a request as Modbus TCP (MODBUS Messaging on TCP/IP 1.0b). Returns the function and the data of the answer.
-    fn exchange(&mut self, request: [u8; 6]) -> Result<Vec<u8>, Error> {
-        self.transaction = self.transaction.wrapping_add(1);
-        self.connection.send([&self.transaction.to_be_bytes()[..], &[0, 0, 0, 6], &request].concat())?;
-        let header = self.connection.bytes(7).map_err(|error| match error.kind() {
-            std::io::ErrorKind::TimedOut if self.transaction == 1 => Error::unavailable(format!(
-                "{error}; check `device` and `framing`, or set `pause_after_connect` if the device ignores early requests"
-            )),
-            _ => error.into(),
-        })?;
-        let word = |at: usize| u16::from_be_bytes([header[at], header[at + 1]]);
-        let (transaction, protocol, length) = (word(0), word(2), word(4));
-        if protocol != 0 || !LENGTHS.contains(&length) {
-            return Err(self.lie("does not speak Modbus TCP"));
-        }
-        let answer = self.connection.bytes(usize::from(length) - 1)?;
-        if transaction != self.transaction {
-            let sent = self.transaction;
-            return Err(self.lie(&format!("answered transaction {transaction} and was asked {sent}")));
-        }
-        if header[6] != self.unit {
-            return Err(self.lie(&format!("answered for device {} and not for {}", header[6], self.unit)));
+    fn exchange_by_rtu(&mut self, request: [u8; 6], context: &Context) -> Result<Vec<u8>, Error> {
+        let sent = context.monotonic();
+        let mut took = Duration::ZERO;
+        let silence_after = || {
+            if !self.is_new {
+                return rtu::SILENCE;
+            }
+            took = context.monotonic() - sent;
+            response_time::time_for_second_answer(took, context).min(self.timeout).max(rtu::SILENCE)
+        };
+        let answer =
+            rtu::exchange(&mut self.connection, &self.address, self.timeout, request, silence_after)?;
+        if self.is_new {
+            response_time::note(took, context);
         }
         Ok(answer)
     }

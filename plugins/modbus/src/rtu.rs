@@ -15,11 +15,13 @@ pub(crate) const SILENCE: Duration = Duration::from_millis(35);
 const SHORTEST: usize = 5;
 
 /// Send a request, and wait for the silence after its answer. Returns the function and the data of the answer.
+/// `silence_after` is called when the answer has come, and says how long that silence must be.
 pub(crate) fn exchange(
     connection: &mut tcp::Connection,
     address: &str,
     timeout: Duration,
     request: [u8; 6],
+    silence_after: impl FnOnce() -> Duration,
 ) -> Result<Vec<u8>, Error> {
     let wrong = |what: &str| Error::unavailable(format!("{address} {what}"));
     let request = with_crc(&request);
@@ -51,7 +53,7 @@ pub(crate) fn exchange(
         }
         Err(error) => return Err(error.into()),
     };
-    let after = connection.drain(SILENCE)?;
+    let after = connection.drain(silence_after())?;
     match find(&received, &request) {
         Found::Answer(frame) if received.len() - frame.end + after.len() >= SHORTEST => {
             Err(wrong("sent more than one answer, so the first may belong to an earlier request"))

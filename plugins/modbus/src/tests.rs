@@ -1,10 +1,12 @@
+mod gateways;
+mod neighbours;
+
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
 use inquisitor_sdk::Value;
 use inquisitor_sdk::testing::{Answer, Bench, Json, json};
-use serde::Deserialize;
 
 use super::*;
 
@@ -70,10 +72,8 @@ fn neighbours_are_read_in_one_request() {
 
 #[test]
 fn a_request_asks_for_125_registers_at_most() {
-    let registers: Vec<Register> = (0..130)
-        .map(|at| Register::deserialize(json!({ "at": at, "quantity": "level", "unit": "m" })).unwrap())
-        .collect();
-    let counts: Vec<u16> = blocks::of(&registers, None).iter().map(|block| block.count).collect();
+    let registers = (0..130).map(|at| place::Place { at, ..place::Place::default() }).collect();
+    let counts: Vec<u16> = blocks::of(registers, None).iter().map(|block| block.count).collect();
     assert_eq!(counts, [125, 5]);
 }
 
@@ -104,7 +104,7 @@ fn an_exception_has_its_name_and_leaves_the_others() {
 fn an_answer_that_does_not_belong_to_the_request_is_none() {
     type Forge = fn(&mut Vec<u8>);
     let forgeries: [(Forge, &str); 7] = [
-        (|answer| answer[1] = 9, "answered transaction 9 and was asked 1"),
+        (|answer| answer[..2].copy_from_slice(&[0, 9]), "answered transaction 9 and was asked"),
         (|answer| answer[2] = 9, "does not speak Modbus TCP"),
         (|answer| answer[4] = 255, "does not speak Modbus TCP"),
         (|answer| answer[6] = 2, "answered for device 2 and not for 1"),

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_payload::{OVERLOAD, overload, units};
-use inquisitor_sdk::{Error, Reading};
+use inquisitor_payload::{OVERLOAD, overload, raw, units};
+use inquisitor_sdk::{DeviceUnit, Error, Held, Reading};
 
 use crate::parameters::Query;
 
@@ -11,6 +11,9 @@ use crate::parameters::Query;
 const MAX_SAMPLES: usize = 100_000;
 /// A comma separates the values of one query, and a semicolon the answers to the parts of a compound query.
 const SEPARATORS: [char; 2] = [',', ';'];
+
+/// What the device holds at the addresses of a value's neighbours.
+pub(crate) type Neighbours<'a> = BTreeMap<&'a str, Held>;
 
 /// The readings in an answer, or for each value the reason why it is none.
 ///
@@ -21,12 +24,11 @@ pub(crate) fn readings<'a>(
     query: &'a Query,
     units: &'a BTreeMap<String, String>,
     answer: &'a str,
+    neighbours: &'a Neighbours<'a>,
     time: i64,
 ) -> Result<impl Iterator<Item = Result<Reading, String>> + 'a, Error> {
-    let (ask, quantity) = (&query.ask, &query.quantity);
-    let answer = without_block_header(answer.trim());
-    let answer = answer.strip_suffix(';').unwrap_or(answer);
-    let values = answer.split(SEPARATORS).count();
+    let (ask, quantity) = (&query.ask, query.quantity());
+    let values = fields(answer).count();
     let wanted = match query.field {
         Some(field) if (1..=values).contains(&field) => field..=field,
         None if query.all && values > MAX_SAMPLES => {
@@ -39,18 +41,25 @@ pub(crate) fn readings<'a>(
             return Err(Error::failed(format!(
                 "`{ask}` was answered with {values} values, `{}`; say which one is the {quantity}, as `field: 1`, or `all: true` where \
                  each is",
-                start_of(answer)
+                start_of(answer.trim())
             )));
         }
     };
-    let chosen = answer.split(SEPARATORS).skip(wanted.start() - 1).take(wanted.count());
+    let chosen = fields(answer).skip(wanted.start() - 1).take(wanted.count());
+    let at =
+        |address: &str| neighbours.get(address).cloned().ok_or_else(|| "is not in the answer".to_owned());
     Ok(chosen.map(move |text| {
-        let value = value(text.trim(), &query.unit, units)
+        let of_query = |problem| format!("`{ask}` {problem}");
+        let unit = query.value.unit(&DeviceUnit::Unstated, at).map_err(of_query)?;
+        let value = value(text.trim(), &unit, units)
             .map_err(|why| format!("`{ask}` was answered with `{}`, {why}", start_of(text.trim())))?;
-        let mut reading = Reading::of(quantity.as_str(), value).unit(query.unit.as_str()).at(time);
-        reading.uncertainty = query.accuracy.and_then(|accuracy| accuracy.uncertainty(value));
-        Ok(reading)
+        Ok(query.value.reading(raw(value), &DeviceUnit::Unstated, at).map_err(of_query)?.at(time))
     }))
+}
+
+pub(crate) fn fields(answer: &str) -> impl Iterator<Item = &str> {
+    let answer = without_block_header(answer.trim());
+    answer.strip_suffix(';').unwrap_or(answer).split(SEPARATORS)
 }
 
 /// The data of a definite-length block, as `R?` gives them: `#`, the number of digits, and the length (IEEE 488.2, 8.7.9).

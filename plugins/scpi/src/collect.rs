@@ -3,9 +3,9 @@
 use inquisitor_payload::OVERLOAD;
 use inquisitor_sdk::{Channel, Context, Error, Observation, Poll, Reading, log};
 
-use crate::answer;
 use crate::meter::Meter;
 use crate::parameters::{Parameters, Query};
+use crate::{answer, neighbours};
 
 pub(crate) struct Collector<'a> {
     parameters: &'a Parameters,
@@ -31,7 +31,9 @@ impl<'a> Collector<'a> {
             return self.poll.add_series(channel, series);
         }
         let answer = meter.measure(&query.ask, context)?;
-        for reading in answer::readings(query, &self.parameters.units, &answer, context.now())? {
+        let time = context.now();
+        let neighbours = neighbours::read(query, &answer, meter, context)?;
+        for reading in answer::readings(query, &self.parameters.units, &answer, &neighbours, time)? {
             let reading =
                 reading.map(|reading| reading.attribute("identification", meter.identification.as_str()));
             self.poll.add(channel, reading.map_err(Error::failed))?;

@@ -14,6 +14,7 @@ mod cleanup;
 mod collect;
 mod error_queue;
 mod meter;
+mod neighbours;
 mod parameters;
 #[cfg(test)]
 mod tests;
@@ -94,7 +95,7 @@ impl Scpi {
         context: &Context,
     ) -> Result<(Observation, Option<Meter>), Error> {
         let mut collector = Collector::new(&self.parameters, context);
-        let channels = Channel::all(queries.iter().map(|query| (query.quantity.as_str(), query.name())));
+        let channels = Channel::all(queries.iter().map(|query| (query.quantity(), query.name())));
         let asked = queries
             .iter()
             .zip(&channels)

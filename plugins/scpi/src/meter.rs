@@ -25,6 +25,8 @@ pub(crate) struct Meter {
     connection: tcp::Connection,
     /// The device's identification: maker, model, serial number and firmware.
     pub(crate) identification: String,
+    /// What a Telnet port writes before each line, such as `SCPI> `. Empty for a raw socket.
+    prompt: String,
     error_query: String,
     line_ending: LineEnding,
     /// The time on the monotonic clock after which the meter sends nothing, if it is in a hurry.
@@ -66,6 +68,7 @@ impl Meter {
         Ok(Self {
             connection,
             identification: String::new(),
+            prompt: String::new(),
             error_query: parameters.error_query.clone(),
             line_ending: parameters.line_ending,
             hurry_until: None,
@@ -102,6 +105,12 @@ impl Meter {
         self.identification = self.identify(context)?;
         if is_serial && !self.connection.drain(SILENCE)?.is_empty() {
             self.identification = self.identify(context)?;
+        }
+        if let Some((word, rest)) = self.identification.split_once("> ")
+            && !word.contains([',', ' '])
+        {
+            self.prompt = format!("{word}> ");
+            self.identification = rest.to_owned();
         }
         Ok(())
     }
@@ -190,7 +199,11 @@ impl Meter {
     fn line(&mut self) -> io::Result<String> {
         let line = self.connection.line();
         self.is_answer_late = line.as_ref().is_err_and(|error| error.kind() == ErrorKind::TimedOut);
-        line
+        let mut line = line?;
+        // Each command without an answer adds a prompt.
+        let prompts = line.len() - line.trim_start_matches(&self.prompt).len();
+        line.drain(..prompts);
+        Ok(line)
     }
 
     /// The answer to a query of the manifest, which may hold many samples.

@@ -3,9 +3,10 @@
 pub(crate) mod waveform;
 
 use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
 use std::time::Duration;
 
-use inquisitor_sdk::{Accuracy, Error, tcp};
+use inquisitor_sdk::{DeviceValue, Error, tcp};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -18,12 +19,14 @@ use self::waveform::Waveform;
 pub(crate) struct Parameters {
     /// Where the device is, as `address: "10.0.0.7:5025"`. 5025 is the usual port. Or the name of a serial port, as `address: meter`.
     #[schemars(regex(pattern = tcp::ADDRESS_PATTERN))]
+    #[schemars(extend("x-inquisitor-turns" = "device"))]
     pub(crate) address: String,
     /// What to ask in each step, as `queries: [{ ask: "MEAS:VOLT:DC?", quantity: voltage, unit: V }]`.
     #[serde(default)]
     pub(crate) queries: Vec<Query>,
     /// Commands that are sent once after connecting, as `setup: ["CONF:VOLT:DC 10"]`.
     #[serde(default)]
+    #[schemars(extend("x-inquisitor-turns" = "setup"))]
     pub(crate) setup: Vec<String>,
     /// A part of the device's answer to `*IDN?`, such as its serial number: another device at this address gives no readings.
     pub(crate) identification: Option<String>,
@@ -81,6 +84,7 @@ pub(crate) struct Step {
 /// A question, and what its answer is.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("if" = { "required": ["unit_at"] }, "else" = { "required": ["unit"] }))]
 pub(crate) struct Query {
     /// The query, as `ask: "MEAS:VOLT:DC?"`.
     pub(crate) ask: String,
@@ -92,24 +96,41 @@ pub(crate) struct Query {
     pub(crate) all: bool,
     /// How to read an answer that is a binary block of samples, as `waveform: { format: i16, sample_interval: ":WAV:XINC?" }`.
     pub(crate) waveform: Option<Waveform>,
-    /// What the answer is a value of, as `quantity: voltage`.
-    #[schemars(regex(pattern = r"^[a-z][a-z0-9_]{0,63}$"))]
-    pub(crate) quantity: String,
-    /// UCUM code of the answer's unit, as `unit: V`; `unit: "1"` where it has none.
-    #[schemars(length(min = 1))]
-    #[schemars(extend("format" = "ucum"))]
-    pub(crate) unit: String,
-    /// The accuracy in the data sheet: `accuracy: { percent_of_reading: 0.0035, percent_of_range: 0.0005, range: 10 }`, or
-    /// `accuracy: 0.3` in the unit. Without it nobody knows how uncertain the readings are.
-    pub(crate) accuracy: Option<Accuracy>,
+    #[serde(flatten)]
+    pub(crate) value: DeviceValue,
 }
 
 impl Query {
+    pub(crate) fn quantity(&self) -> &str {
+        &self.value.meaning().quantity
+    }
+
     /// Names the value that the query reads, as in `READ? #2`.
     pub(crate) fn name(&self) -> String {
         match self.field {
-            Some(field) => format!("{} #{field}", self.ask),
-            None => self.ask.clone(),
+            Some(field) => self.value.name(format!("{} #{field}", self.ask)),
+            None => self.value.name(&self.ask),
+        }
+    }
+}
+
+/// The address of a neighbour, such as `UNIT:TEMP?`, `STAT? #2` or `#2`.
+pub(crate) struct Address<'a> {
+    /// Empty for the answer that has the value.
+    pub(crate) ask: &'a str,
+    pub(crate) field: Option<NonZeroUsize>,
+}
+
+impl<'a> Address<'a> {
+    pub(crate) fn parse(text: &'a str) -> Option<Self> {
+        let (ask, field) = match text.rsplit_once('#') {
+            Some((ask, field)) => (ask.trim(), Some(field.parse().ok()?)),
+            None => (text, None),
+        };
+        if ask.contains('?') || (ask.is_empty() && field.is_some()) {
+            Some(Self { ask, field })
+        } else {
+            None
         }
     }
 }
@@ -140,13 +161,24 @@ pub(crate) fn check_queries(queries: &[Query]) -> Result<(), Error> {
             let message = format!("is no query, which has a question mark: write `ask: \"{}?\"`", query.ask);
             return Err(Error::invalid(format!("/queries/{index}/ask"), message));
         }
-        if let Some(Err(message)) = query.accuracy.map(|accuracy| accuracy.check()) {
-            return Err(Error::invalid(format!("/queries/{index}/accuracy"), message));
+        let pointer = format!("/queries/{index}");
+        query.value.check_with_unit(&pointer)?;
+        if let Some(address) = query.value.neighbours().find(|address| Address::parse(address).is_none()) {
+            let message = format!(
+                "`{address}` is no address; write a query, or `#2` for a field of the value's own answer"
+            );
+            return Err(Error::invalid(pointer, message));
         }
         if let Some(waveform) = &query.waveform {
             let pointer = format!("/queries/{index}/waveform");
             if query.all || query.field.is_some() {
                 return Err(Error::invalid(pointer, "reads all samples; leave out `all` and `field`"));
+            }
+            let meaning = query.value.meaning();
+            let is_changed = meaning.scale != 1.0 || meaning.offset != 0.0 || !meaning.invalid.is_empty();
+            if is_changed || query.value.neighbours().next().is_some() {
+                let message = "has its own `scale` and `offset`, so its query takes only `quantity`, `unit` and `accuracy`";
+                return Err(Error::invalid(pointer, message));
             }
             waveform.check(&pointer)?;
         }

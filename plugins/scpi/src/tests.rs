@@ -1,4 +1,5 @@
 mod bench;
+mod quirks;
 
 use std::cell::RefCell;
 use std::rc::Rc;

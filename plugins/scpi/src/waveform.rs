@@ -71,11 +71,11 @@ impl Waveform {
         }
 
         let duration = ((values.len() - 1) as f64 * (interval * 1e9)).round() as i64;
-        let series =
-            Series::waveform(query.quantity.as_str(), values, end.saturating_sub(duration), interval)?;
-        let series = series.unit(query.unit.as_str());
+        let series = Series::waveform(query.quantity(), values, end.saturating_sub(duration), interval)?;
+        let meaning = query.value.meaning();
+        let series = series.unit(meaning.unit.as_deref().unwrap_or("1"));
         // All samples get the uncertainty of the largest. One number for each would double the size of the series.
-        Ok(match query.accuracy.and_then(|accuracy| accuracy.uncertainty(largest)) {
+        Ok(match meaning.accuracy.and_then(|accuracy| accuracy.uncertainty(largest)) {
             Some(uncertainty) => series.uncertainty(uncertainty),
             None => series,
         })

@@ -10,7 +10,7 @@ pub mod units;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
-use inquisitor_sdk::{Accuracy, Reading, Value};
+use inquisitor_sdk::{Accuracy, Raw, Reading, Value};
 pub use inquisitor_units::OVERLOAD;
 use jiff::Timestamp;
 use jiff::fmt::rfc2822;
@@ -70,8 +70,7 @@ impl Place<'_> {
             reading = reading.unit(unit);
         } else if let Some(pointer) = self.unit_at {
             let unit = at(document, pointer)?.as_str().ok_or_else(|| format!("`{pointer}` is no text"))?;
-            reading =
-                reading.unit(inquisitor_units::code_of(unit, inquisitor_units::Place::Json).unwrap_or(unit));
+            reading = reading.unit(unit_code(unit));
         }
         if let Some(pointer) = self.time {
             reading = reading.at(time(at(document, pointer)?).ok_or_else(|| {
@@ -96,6 +95,16 @@ pub fn overload(text: &str) -> Option<f64> {
         "UNDERRANGE" | "UNDERFLOW" | "UNDER" | "LO" => Some(-OVERLOAD),
         _ => None,
     }
+}
+
+/// A number as a value to scale. An overload stays one, whatever the scale.
+pub fn raw(number: f64) -> Raw {
+    Raw::Double(if number.abs() == OVERLOAD { f64::INFINITY.copysign(number) } else { number })
+}
+
+/// The UCUM code for the unit field of a document.
+pub fn unit_code(written: &str) -> &str {
+    inquisitor_units::code_of(written, inquisitor_units::Place::Json).unwrap_or(written)
 }
 
 /// Many devices send numbers as text, so texts are parsed.

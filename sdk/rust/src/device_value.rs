@@ -95,6 +95,11 @@ impl DeviceValue {
         self.0.unit_at.as_deref()
     }
 
+    /// The address of the power of ten.
+    pub fn exponent_at(&self) -> Option<&str> {
+        self.0.exponent_at.as_deref()
+    }
+
     /// The addresses of the ids.
     pub fn id_addresses(&self) -> impl Iterator<Item = &str> {
         self.0.ids.keys().map(String::as_str)
@@ -211,7 +216,9 @@ impl DeviceValue {
             Some((_, unit)) => unit.clone(),
             None if units.is_empty() && held.is_string() => name,
             None => {
-                return Err(format!("has the unit `{name:.60}` at `{address}`; add its UCUM code to `units`"));
+                return Err(format!(
+                    "has the unit `{name:.60}` at `{address}`; add its UCUM code to `units`"
+                ));
             }
         };
         match &meaning.unit {

@@ -163,10 +163,7 @@ fn tiers(repository: &Path, left_out: &LeftOut, all: bool) -> anyhow::Result<()>
             if left_out.can_run("chart and manifests", deployment::no_helm(repository))? {
                 part("chart and manifests", || deployment::rendered(repository))?;
             }
-            if no_clippy(repository)?.is_none() {
-                part("lints of drivers", || rust::lint_drivers(repository))?;
-            }
-            Ok(())
+            part("drivers", || rust::test_drivers(repository, all))
         },
         || part("compiled plugins", || compile_ahead(repository)),
     )?;

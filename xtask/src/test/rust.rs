@@ -20,14 +20,16 @@ pub(crate) fn build(repository: &Path) -> anyhow::Result<()> {
     run(linted(repository, &["build"])?.args(SELECTION))
 }
 
-/// Check the format and the lints of the drivers. They are a workspace of their own, and are tested only as components.
-pub(super) fn lint_drivers(repository: &Path) -> anyhow::Result<()> {
+/// Check the format of the drivers, lint them and run their native tests. They are a workspace of their own.
+/// `with_peers` adds the tests against other implementations, which take minutes to build.
+pub(super) fn test_drivers(repository: &Path, with_peers: bool) -> anyhow::Result<()> {
     let workspace = ["--manifest-path", DRIVERS.workspace];
     run(cargo(repository).args(["fmt", "--all", "--check"]).args(workspace))?;
-    let mut clippy = cargo(repository);
-    clippy.args(["clippy", "--quiet", "--locked"]).args(workspace);
-    clippy.arg("--target-dir").arg(plugins::target_dir(repository).join("drivers-lint"));
-    run(clippy.args(["--", "-D", "warnings"]))
+    let mut tests = linted(repository, &["test", "--quiet", "--locked"])?;
+    if with_peers {
+        tests.arg("--all-features");
+    }
+    run(tests.args(workspace).arg("--target-dir").arg(plugins::target_dir(repository).join("drivers-native")))
 }
 
 /// Run the tests of all crates. With `is_complete`, a test fails where it would skip itself for lack of a program.

@@ -101,6 +101,7 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
     for id in plan.instruments.keys() {
         outline["instruments"][id.as_str()]["script_line"] = Value::Null;
         outline["instruments"][id.as_str()]["only_reads_pushed_rows"] = Value::Null;
+        outline["instruments"][id.as_str()]["named_device"] = Value::Null;
         outline["instruments"][id.as_str()]["name"] = plan.name_of(id).into();
         // All instruments share the columns of a push, so another sensor's column is no change of this one.
         if let Some(Substrate::Push { parameters }) = other.source_of_id(id)

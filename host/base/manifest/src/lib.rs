@@ -23,6 +23,7 @@ mod diagnostic;
 mod document;
 pub mod earlier;
 mod input;
+mod named_device;
 mod parameters_schema;
 mod parsed;
 mod path;
@@ -44,6 +45,7 @@ pub mod spec;
 mod text_rule;
 mod tree;
 mod units;
+mod visa;
 mod yaml;
 
 pub use catalogue::{
@@ -56,6 +58,7 @@ pub use compile::compiler::MAX_EDGES;
 pub use compile::{Validated, compile, validate, validate_parsed};
 pub use diagnostic::{Code, Diagnostic, Diagnostics, MAX_DIAGNOSTICS, Related, Severity};
 pub use document::{API_VERSION, RESOURCE_KIND, Spelling};
+pub use named_device::NamedDevice;
 pub use parameters_schema::ParametersSchema;
 pub use parsed::{Location, Parsed, SecretReference, digest, parse, parse_bytes};
 pub use problem::ParameterProblem;
@@ -68,4 +71,5 @@ pub use spec::{
     CertificateOrigin, MAX_INSTRUMENTS, MAX_STEPS, MIN_PROBE_INTERVAL, ReferenceStandard, header_fault,
 };
 pub use units::{duration, show_duration, show_size, size};
+pub use visa::visa_advice;
 pub use yaml::{MAX_DEPTH, MAX_MANIFEST_BYTES, MAX_NODES};

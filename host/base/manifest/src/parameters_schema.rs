@@ -10,6 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
 use crate::column_parameters::ColumnParameters;
+use crate::named_device;
 use crate::schema_guard::{Guarded, guard};
 
 /// `docs/reference/contract.md` describes this keyword.
@@ -62,12 +63,12 @@ impl ParametersSchema {
         self.validator_within(MAX_KEPT)
     }
 
-    /// Describes the first mistake in the keywords that say how the plugin reads rows.
+    /// Describes the first mistake in the keywords that say how the plugin reads rows and takes turns.
     pub fn mistake_in_keywords(&self) -> Option<String> {
         if self.0.schema.get(ONLY_READS_ROWS).is_some_and(|value| !value.is_boolean()) {
             return Some(format!("`{ONLY_READS_ROWS}` must be true or false"));
         }
-        self.0.columns.as_ref().err().cloned()
+        self.0.columns.as_ref().err().cloned().or_else(|| named_device::mistake_in(&self.0.schema))
     }
 
     /// Returns the parameters that name columns, if the plugin declares them. [`Self::validator`] reports a mistake

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::earlier::EarlierVersions;
+use crate::named_device::NamedDevice;
 use crate::released_plugins;
 use crate::spec::{
     Analysis, Arbitration, ArtifactFormat, Axiom, Belief, Calendar, Calibration, Capabilities, Derived,
@@ -168,6 +169,22 @@ impl Plan {
             .is_some_and(|one| one.only_reads_pushed_rows || released_plugins::only_reads_rows(&one.plugin))
             && self.probe_interval(step).is_some()
             && matches!(self.source_of_step(step), Some(Substrate::Push { .. }))
+    }
+
+    /// Returns the device at which a step takes turns because its plugin asks for that.
+    pub fn named_device(&self, step: &PlannedStep) -> Option<NamedDevice> {
+        let instrument = self.instruments.get(step.action.instrument()?)?;
+        if instrument.named_device.is_some() {
+            return instrument.named_device.clone();
+        }
+        let schema = released_plugins::turns(&instrument.plugin)?;
+        NamedDevice::find(schema, &instrument.parameters, &self.capabilities_of_step(step))
+    }
+
+    /// Returns whether a step waits for turns at any device. Only the host that runs the step gives those out.
+    pub fn takes_turns(&self, step: &PlannedStep) -> bool {
+        let granted = self.capabilities_of_step(step);
+        !granted.serial.is_empty() || !granted.exclusive.is_empty() || self.named_device(step).is_some()
     }
 
     /// Returns the SHA-256 digests of the blobs that are needed to run the plan, in ascending order. These
@@ -407,6 +424,10 @@ pub struct PlannedInstrument {
     /// does not know this field runs needless rounds, with the same readings. So it needs no data format.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub only_reads_pushed_rows: bool,
+    /// Read it through [`Plan::named_device`]. A member that does not know this field takes no turns, as its release never
+    /// did. So it needs no data format.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub named_device: Option<NamedDevice>,
 }
 
 impl PlannedInstrument {

@@ -6,6 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use serde_json::{Value, json};
+
 use crate::column_parameters::ColumnParameters;
 
 static COLUMNS: LazyLock<BTreeMap<&str, ColumnParameters>> = LazyLock::new(|| {
@@ -20,4 +22,15 @@ pub(crate) fn column_parameters(plugin: &str, has_types: bool) -> Option<&'stati
 /// Stands in for the keyword `x-inquisitor-only-reads-rows`.
 pub(crate) fn only_reads_rows(plugin: &str) -> bool {
     plugin == "table"
+}
+
+/// Stands in for a schema with the keyword `x-inquisitor-turns`. Without turns, `modbus` gets other instruments' values.
+pub(crate) fn turns(plugin: &str) -> Option<&'static Value> {
+    static MODBUS: LazyLock<Value> = LazyLock::new(|| {
+        json!({ "properties": {
+            "address": { "x-inquisitor-turns": "device" },
+            "device": { "x-inquisitor-turns": "unit", "default": 1 },
+        } })
+    });
+    if plugin == "modbus" { Some(&MODBUS) } else { None }
 }

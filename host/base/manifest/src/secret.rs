@@ -41,6 +41,18 @@ pub fn escape(text: &str) -> String {
     text.replace("${", "$${")
 }
 
+/// Like [`escape`], for each text in a value.
+pub fn escape_all(value: &Value) -> Value {
+    match value {
+        Value::String(text) => escape(text).into(),
+        Value::Array(items) => items.iter().map(escape_all).collect(),
+        Value::Object(fields) => {
+            fields.iter().map(|(name, field)| (name.clone(), escape_all(field))).collect()
+        }
+        other => other.clone(),
+    }
+}
+
 /// Split a text into pieces. `$${` stands for a literal `${`; any other `$` is a literal `$`.
 pub(crate) fn parse(text: &str) -> Result<Vec<Piece<'_>>, SecretError> {
     let mut pieces = Vec::new();

@@ -9,6 +9,7 @@ use crate::spec::{
     AMAZON, BROKERS, CharacterFormat, DATABASES, FORMAT_RULE, HTTP, Schemes, authority, server,
     time_zone_named,
 };
+use crate::visa::visa_advice;
 use crate::{secret, units};
 
 /// The maximum length of a path, a unit or an expression, in bytes. The limit protects the manifest compiler
@@ -205,6 +206,9 @@ fn check_absolute(text: &str) -> Result<(), Fault> {
 
 fn check_authority(text: &str) -> Result<(), Fault> {
     const HELP: &str = "write host and port, as `api.example.com:443` or `[::1]:502`";
+    if let Some(advice) = visa_advice(text) {
+        return fault("is a VISA address", advice);
+    }
     if text.contains("://") {
         return fault("is a URL", HELP);
     }

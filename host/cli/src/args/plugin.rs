@@ -17,6 +17,7 @@ pub(crate) enum Plugin {
     Compile(PluginCompile),
     Inspect(PluginInspect),
     Call(Box<PluginCall>),
+    Certificate(PluginCertificate),
     Dev(Box<PluginDev>),
     Test(PluginTest),
     Publish(PluginPublish),
@@ -221,13 +222,25 @@ pub(crate) struct PluginCall {
     /// Record the traffic with devices and the readings in this file, for `plugin test`.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["allow_read", "allow_write"])]
     pub(crate) record: Option<PathBuf>,
-    /// List the values that the device offers. A text narrows the list: an OID for `snmp`, a part of a name for
-    /// `bacnet`, and a node for `opcua`.
+    /// List the values that the device offers. A text narrows the list: a part of a name, an OID for `snmp`, or a
+    /// node for `opcua`.
     #[arg(long, value_name = "TEXT", num_args = 0..=1, require_equals = true, default_missing_value = "")]
     pub(crate) list: Option<String>,
+    /// A file that says what the device's values mean, for the list of `snmp` or `modbus`.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, requires = "list")]
+    pub(crate) profile: Option<PathBuf>,
 
     #[command(flatten)]
     pub(crate) options: CallOptions,
+}
+
+/// Make the certificate and the key with which the plugin `opcua` identifies itself to servers.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:\n  inquisitor plugin certificate --out opcua-client")]
+pub(crate) struct PluginCertificate {
+    /// The folder for the files.
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub(crate) out: PathBuf,
 }
 
 /// Call a project's plugin each time a file is saved, and show its readings and logs.

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_decision::ERROR_CODES;
+use inquisitor_decision::error_codes::{ERROR_CODES, MAX_DISTANCE, wrap_above};
 use inquisitor_model::format;
 use inquisitor_model::reading::is_overload;
 use inquisitor_substrate::batch::{Source, SourceError};
@@ -15,10 +15,6 @@ use crate::question::{Choice, Question};
 
 /// No temperature changes by more kelvins than this between two rows.
 const MAX_JUMP: f64 = 50.0;
-/// No temperature lies more kelvins than this from its limit.
-const MAX_DISTANCE: f64 = 500.0;
-/// The values to which a number of 16 bits wraps around, with up to two decimals.
-const WRAPS: [f64; 3] = [65_536.0, 6_553.6, 655.36];
 /// The largest number of values that an answer lists.
 const MAX_LISTED: usize = 16;
 
@@ -88,8 +84,7 @@ impl Readings<'_> {
             let outer = turned.max(before);
             let step = (turned - before).abs();
             let has_jumped = self.is_temperature && step.min(outer - limit) > MAX_JUMP * kelvin;
-            let has_wrapped =
-                WRAPS.iter().any(|wrap| (0.95 * wrap..=*wrap).contains(&(sign * outer)) && step > 0.9 * wrap);
+            let has_wrapped = wrap_above(sign * outer).is_some_and(|wrap| step > 0.9 * wrap);
             if has_jumped || has_wrapped {
                 nearest_far = nearest_far.min(outer);
             }

@@ -42,7 +42,7 @@ impl Disagreement {
         let mut late_since = None;
         for &Comparison { sample, disagrees } in comparisons {
             let is_late = Some(sample.time) <= self.judged_until;
-            let is_known = is_late && window.novelty(&instruments, sample.time) != Some(Novelty::New);
+            let is_known = is_late && window.novelty(&instruments, sample.time) < Some(Novelty::New);
             if is_known || !period.contains(&sample.time) {
                 continue;
             }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_model::reading::{CLOCK_TOLERANCE, Observed};
+use inquisitor_model::reading::{CLOCK_TOLERANCE, Observed, RECORD_UNTIL, Reading, Value};
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +20,15 @@ pub struct Round {
 impl Round {
     pub(super) fn has_rows(&self) -> bool {
         !self.observed.observation.is_empty()
+    }
+
+    /// Returns whether a reading's record reaches into this call, so that it is a device's latest value.
+    pub(super) fn has_standing_value(&self) -> bool {
+        let stands = |reading: &Reading| match reading.attributes.get(RECORD_UNTIL) {
+            Some(Value::Integer(until)) => Timestamp::from_nanos(*until) + CLOCK_TOLERANCE >= self.started,
+            _ => false,
+        };
+        self.observed.observation.readings.iter().any(stands)
     }
 
     /// Returns whether a row with this date comes from a clock that is ahead of the host's.

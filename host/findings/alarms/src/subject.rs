@@ -194,7 +194,7 @@ impl Subject {
         let stopped = context.timeline.stopped.filter(|_| context.asked.from.is_none());
         let answers_from = stopped.map_or(news.from, |stopped| stopped.min(news.from));
         let is_new = |sample: &&Sample| match context.window.novelty(&values.instruments, sample.time) {
-            Some(Novelty::New) => true,
+            Some(Novelty::New | Novelty::Standing) => true,
             Some(Novelty::FirstDelivery) if news.previous.is_none() => sample.time >= answers_from,
             Some(Novelty::FirstDelivery) => news.is_in_order(sample),
             // Until a reading has settled, an axiom may still accept it.
@@ -207,7 +207,10 @@ impl Subject {
             self.has_caught_up = has_current && backlog == 0 && self.latest.is_some();
             // A first backlog raises no alarm, unless such dates keep arriving as the newest.
             let has_just_begun = self.stale.is_none() && news.now < news.from + interval * INTERVALS_SEEN;
-            if has_current || has_just_begun || news.now < news.from {
+            let stands = news.samples.iter().any(|sample| {
+                context.window.novelty(&values.instruments, sample.time) == Some(Novelty::Standing)
+            });
+            if has_current || (has_just_begun && !stands) || news.now < news.from {
                 news.samples.drain(..backlog);
             } else if backlog > 0 {
                 self.has_caught_up = true;

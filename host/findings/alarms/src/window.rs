@@ -49,6 +49,8 @@ pub(super) enum Novelty {
     FirstDelivery,
     /// The row has just arrived, so it counts whatever its date.
     New,
+    /// The row is what a polled device holds now. It is no backlog, however long ago the value last changed.
+    Standing,
 }
 
 /// How and when a row has arrived.
@@ -228,7 +230,9 @@ fn deliveries<'r>(
             rows = Cow::Owned(first_time(&round.observed, &delivered));
             delivered.extend(dated_rows(&round.observed));
         }
-        let novelty = if index >= first_with_news {
+        let novelty = if index >= unjudged && source.is_none() && round.has_standing_value() {
+            Some(Novelty::Standing)
+        } else if index >= first_with_news {
             Some(Novelty::New)
         } else if index >= unjudged {
             Some(Novelty::FirstDelivery)

@@ -57,6 +57,10 @@ pub struct Offered<'a> {
     pub unit: Option<&'a str>,
     /// Why there is no value, or else what is known about a unit without a code.
     pub note: Option<&'a str>,
+    /// The instrument's further parameters without which the entry cannot be read.
+    pub parameters: serde_json::Map<String, serde_json::Value>,
+    /// Whether the device has more values than its list shows.
+    pub is_list_cut: bool,
 }
 
 impl<'a> Reserved<'a> {
@@ -118,6 +122,9 @@ impl<'a> Reserved<'a> {
             value: self.number(VALUE),
             unit: self.text("inquisitor:offer-unit"),
             note: self.text(VALUE).or(self.text("inquisitor:offer-note")),
+            parameters: serde_json::from_str(self.text("inquisitor:offer-parameters").unwrap_or("{}"))
+                .ok()?,
+            is_list_cut: self.is_true("inquisitor:offer-cut"),
         })
     }
 

@@ -9,7 +9,7 @@ use futures::future::LocalBoxFuture;
 use inquisitor_captures::{Played, Recording, Schemas, play};
 use inquisitor_component_build::Python;
 use inquisitor_executor::catalogue::Catalogue;
-use inquisitor_executor::offers::LIST;
+use inquisitor_executor::offers::{LIST, ListRequest, PROFILE};
 use inquisitor_folder::confine::open_grant;
 use inquisitor_manifest::Severity;
 use inquisitor_manifest::plan::Plan;
@@ -85,14 +85,6 @@ pub struct CallParameters {
     pub instrument: Parameters,
     /// The parameters of the step.
     pub step: Parameters,
-}
-
-impl CallParameters {
-    /// Makes the call ask for the list of the device's values, narrowed by this text. See [`Callable::can_list`].
-    pub fn ask_for_list(&mut self, narrowed: &str) {
-        self.instrument.entry("values").or_insert(json!([]));
-        self.step.insert(LIST.to_owned(), narrowed.into());
-    }
 }
 
 /// A plugin that is ready to be called.
@@ -180,9 +172,27 @@ impl Callable {
         })
     }
 
-    /// Returns whether the plugin can list the values of a device.
-    pub fn can_list(&self) -> bool {
-        self.schemas.step["properties"].get(LIST).is_some()
+    /// Makes a call ask for the list of the device's values.
+    ///
+    /// # Errors
+    /// If the plugin cannot give that list.
+    pub fn ask_for_list(&self, given: &mut CallParameters, request: ListRequest) -> anyhow::Result<()> {
+        let step = &self.schemas.step["properties"];
+        if step.get(LIST).is_none() {
+            bail!("{} cannot list the values of a device", self.name);
+        }
+        if request.profile.is_some() && step.get(PROFILE).is_none() {
+            bail!("{} takes no profile", self.name);
+        }
+        // The user has no entries yet for the parameter that says what to read.
+        let schema = &self.schemas.instrument;
+        for name in schema["required"].as_array().into_iter().flatten().filter_map(|name| name.as_str()) {
+            if name == "values" || schema["properties"][name]["type"] == "array" {
+                given.instrument.entry(name).or_insert(json!([]));
+            }
+        }
+        given.step.extend(request.into_step());
+        Ok(())
     }
 
     /// Calls the plugin once. A failure of the plugin is part of the report.

@@ -332,7 +332,9 @@ impl LocalExecutor {
                 Some(instrument) => {
                     let call = Call { host: self.host(), attempt, id, instrument, parameters, started };
                     let report = self.call(&call, state, &mut progress).await.unwrap_or_else(Report::failed);
-                    progress.running.turn = None;
+                    if let Some(turn) = progress.running.turn.take() {
+                        turn.end(report.result.as_ref().err());
+                    }
                     attempt
                         .observer
                         .event(&attempt.inquiry.id, called(&call, &report, progress.running.since));
@@ -400,13 +402,10 @@ impl LocalExecutor {
                     .map_err(|error| progress.failed(error, &secrets()))?,
             );
         }
-        progress.running.turn = self.sandbox.turn(attempt, timeout).await?;
+        progress.running.turn = self.sandbox.turn(call, timeout).await?;
         // Count the call against its tenant's share here, unless the leader has already done so. The leader
-        // never counts attempts that need a serial port or an exclusive device.
-        let is_counted = attempt.is_counted && {
-            let granted = inquiry.plan.capabilities_of_step(attempt.step);
-            granted.serial.is_empty() && granted.exclusive.is_empty()
-        };
+        // never counts attempts that take turns.
+        let is_counted = attempt.is_counted && !inquiry.plan.takes_turns(attempt.step);
         let _slot = self.call_slots.wait((!is_counted).then_some(tenant), 1).await;
         let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
         let prepared =

@@ -30,6 +30,7 @@ mod secrets;
 mod testing;
 #[cfg(test)]
 mod tests;
+mod turns;
 mod worker;
 
 pub use self::attempt::{Attempt, AttemptError};

@@ -1,11 +1,40 @@
 //! Reads the list of values that a device offers, which a plugin gives for a step with the parameter `list`.
 
+use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_model::reserved::{Offered, Reserved};
 use serde::Serialize;
 
 /// The step parameter that asks a plugin for its list.
 pub const LIST: &str = "list";
+
+/// The step parameter with a profile of the user's own.
+pub const PROFILE: &str = "profile";
+
+/// What a user asks of a list.
+pub struct ListRequest {
+    /// The text that narrows the list, unless it is empty.
+    pub narrowed: String,
+    /// A profile, which only the plugin understands.
+    pub profile: Option<Parameters>,
+}
+
+impl ListRequest {
+    /// A request without a profile.
+    pub fn new(narrowed: &str) -> Self {
+        Self { narrowed: narrowed.to_owned(), profile: None }
+    }
+
+    /// Returns the parameters of the step that gives the list.
+    pub fn into_step(self) -> Parameters {
+        let mut step = Parameters::new();
+        step.insert(LIST.to_owned(), self.narrowed.into());
+        if let Some(profile) = self.profile {
+            step.insert(PROFILE.to_owned(), profile.into());
+        }
+        step
+    }
+}
 
 /// One value that a device offers.
 #[derive(Debug, PartialEq, Serialize)]
@@ -20,6 +49,12 @@ pub struct Offer {
     pub unit: Option<String>,
     /// Why there is no value, or else what is known about a unit without a code.
     pub note: Option<String>,
+    /// The instrument's further parameters without which the entry cannot be read.
+    #[serde(skip_serializing_if = "Parameters::is_empty")]
+    pub parameters: Parameters,
+    /// Whether the device has more values than its list shows.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_list_cut: bool,
 }
 
 /// Returns the offers among the readings.
@@ -29,12 +64,15 @@ pub fn among(observation: &Observation) -> Vec<Offer> {
 
 fn offer(reading: &Reading) -> Option<Offer> {
     let Value::Text(name) = &reading.value else { return None };
-    let Offered { entry, value, unit, note } = Reserved(&reading.attributes).offer()?;
+    let Offered { entry, value, unit, note, parameters, is_list_cut } =
+        Reserved(&reading.attributes).offer()?;
     Some(Offer {
         name: name.clone(),
         entry,
         value,
         unit: unit.map(str::to_owned),
         note: note.map(str::to_owned),
+        parameters,
+        is_list_cut,
     })
 }

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use inquisitor_codec::packed::unpack_series;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::call::{LogLevel, LogLine, Transcript, Usage};
@@ -10,6 +11,7 @@ use inquisitor_model::loss::Loss;
 use inquisitor_model::reading::{Observation, Value};
 use inquisitor_values::{Failure, TimeSpan};
 use tokio::sync::OwnedSemaphorePermit;
+use tokio_util::sync::CancellationToken;
 use wasmtime::Store;
 use wasmtime::component::ResourceAny;
 
@@ -21,6 +23,7 @@ use crate::kept::Kept;
 use crate::loaded::Loaded;
 use crate::logs::attribute;
 use crate::request::{Limits, SessionRequest};
+use crate::tape::Tape;
 use crate::world_v1;
 
 /// The logs, resource usage and state that a session returns in addition to its results.
@@ -267,6 +270,13 @@ impl Session {
     /// from when the session was opened.
     pub(crate) fn resume(&mut self, request: SessionRequest) {
         self.store.data_mut().resume(request);
+    }
+
+    /// Closes an instrument that waits between two steps. That belongs to no step, so nothing of it is recorded.
+    pub fn close(mut self) -> BoxFuture<'static, ()> {
+        self.store.data_mut().tape = Tape::default();
+        self.store.data_mut().cancel = CancellationToken::new();
+        Box::pin(async move { drop(self.finish().await) })
     }
 
     /// Closes the instrument, and returns the session's logs, usage and state. If the guest fails while

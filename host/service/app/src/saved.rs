@@ -36,6 +36,9 @@ pub struct SensorDraft {
     /// Identifies the stream of messages that the draft listens to. The names of the draft's samples begin
     /// with this text, so drafts that listen to the same messages share their samples.
     pub channel: String,
+    /// Whether the device has more values than its samples show.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_list_cut: bool,
 }
 
 /// One row of a sensor's message.

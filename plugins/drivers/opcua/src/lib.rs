@@ -46,9 +46,7 @@ struct Opcua {
     variables: Vec<Variable>,
     /// The channel of each variable.
     channels: Vec<Channel>,
-    /// Whether other instruments need the server between the calls of this one.
-    is_shared: bool,
-    /// Kept open between calls, unless the server is shared.
+    /// Kept open between calls. Dropping it logs out.
     connection: Option<Connection>,
 }
 
@@ -78,7 +76,6 @@ impl Instrument for Opcua {
             offered_clock: parameters.time.unwrap_or(Clock::Server),
             variables,
             channels,
-            is_shared: parameters.is_shared,
             connection: None,
         })
     }
@@ -92,7 +89,7 @@ impl Instrument for Opcua {
             return Err(ListStep::no_values());
         }
         let observation = self.poll(context);
-        if self.is_shared || observation.is_err() {
+        if observation.is_err() {
             self.connection = None;
         }
         observation

@@ -19,10 +19,10 @@ const DEFAULT_PORT: u16 = 4840;
 /// Parameters of the instrument.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(extend("x-inquisitor-turns" = true))]
 pub(crate) struct Parameters {
     /// The server's endpoint, as `url: "opc.tcp://10.0.0.5:4840"`.
     #[schemars(regex(pattern = r"^opc\.tcp://[^/@]+(/.*)?$"))]
+    #[schemars(extend("x-inquisitor-turns" = "device"))]
     url: String,
     /// What to read, as `values: [{ node: "ns=2;s=Oven.Temperature", quantity: temperature }]`.
     /// `inquisitor plugin call` with `--list` shows what the device offers.
@@ -49,10 +49,6 @@ pub(crate) struct Parameters {
     #[serde(default = "five")]
     #[schemars(range(min = 0.01, max = 3600.0))]
     timeout: f64,
-    /// The host sets this if other instruments use the server too, because the schema has `x-inquisitor-turns`.
-    #[serde(default, rename = "inquisitor:shared")]
-    #[schemars(skip)]
-    pub(crate) is_shared: bool,
 }
 
 fn five() -> f64 {

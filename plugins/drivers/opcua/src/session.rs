@@ -18,8 +18,8 @@ use crate::policy::{self, Policy};
 use crate::transport::Transport;
 
 /// How long the server keeps a session without requests. Controllers have few sessions, so one whose connection was
-/// lost should end soon. A poll after a longer pause opens a new session.
-const SESSION_TIMEOUT: Duration = Duration::from_secs(20);
+/// lost should end soon. A host keeps an instrument open only if it polls at least once a minute.
+const SESSION_TIMEOUT: Duration = Duration::from_secs(70);
 /// The most nodes in one request, until the server asks for fewer.
 const MAX_NODES: usize = 50;
 /// How long the plugin waits for the server to end a session.

@@ -7,3 +7,4 @@ mod loading;
 mod opcua;
 mod snmp;
 mod support;
+mod turns;

@@ -11,6 +11,7 @@ use super::broker;
 use super::compiler::Compiler;
 use crate::catalogue::{PluginInfo, PluginReference, ResolveError, WantedCapability};
 use crate::diagnostic::{Code, Diagnostic, list, list_all, nearest, quote};
+use crate::named_device::NamedDevice;
 use crate::plan::{ANY_QUANTITY, Plan, PlannedInstrument};
 use crate::shape::TextRule;
 use crate::spec::{
@@ -89,6 +90,7 @@ impl<'a> Compiler<'a> {
                     quantities: plugin.quantities.iter().map(|quantity| quantity.name.clone()).collect(),
                     capabilities: capabilities.clone(),
                     only_reads_pushed_rows: is_pushed && plugin.parameters_schema.only_reads_rows(),
+                    named_device: NamedDevice::find(&plugin.parameters_schema, parameters, &granted),
                 };
                 planned.insert(InstrumentId::new(&member.id), one);
             }

@@ -16,6 +16,7 @@ use crate::path::Key;
 use crate::schema_guard::Guarded;
 use crate::spec::{Instrument, Manifest, Parameters, Phase, Protocol, Step};
 use crate::tree::At;
+use crate::visa::visa_advice;
 use crate::{placeholder, secret};
 
 /// The work budget for checking all parameters of a manifest. The work is roughly the number of parameter
@@ -218,6 +219,11 @@ impl<'a> Compiler<'a> {
         let own_schema = schema.pointer(keyword_parent);
         let described = own_schema.and_then(|schema| schema.get("description")).and_then(Value::as_str);
         let of_plugin = format!("the plugin {}", quote(&plugin.name));
+        if let Some(advice) = error.instance().as_str().and_then(visa_advice) {
+            let message = format!("{of_plugin} takes no VISA address here");
+            self.complain(at, &path, Code::InvalidParameter, message, Some(advice));
+            return;
+        }
         match error.kind() {
             ValidationErrorKind::AdditionalProperties { unexpected }
             | ValidationErrorKind::UnevaluatedProperties { unexpected } => {

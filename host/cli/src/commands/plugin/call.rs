@@ -7,6 +7,8 @@ use std::process::ExitCode;
 use inquisitor_authoring::callable::Callable;
 use inquisitor_authoring::recording::{self, RecordedCall};
 use inquisitor_authoring::replay;
+use inquisitor_executor::offers::ListRequest;
+use inquisitor_manifest::spec::Parameters;
 use inquisitor_runtime::request::Report;
 use inquisitor_values::Failure;
 
@@ -15,7 +17,7 @@ use super::outcome;
 use crate::args::Global;
 use crate::args::plugin::PluginCall;
 use crate::settings::Settings;
-use crate::{exit, host, print};
+use crate::{exit, host, input, print};
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall) -> anyhow::Result<ExitCode> {
     let options = calling::options(&args.options);
@@ -26,14 +28,19 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall)
     let components = Components(host::runtime(args.options.cache_dir.as_deref(), settings)?);
     let callable = Callable::load(&components, &args.file).await?;
     if let Some(narrowed) = &args.list {
-        anyhow::ensure!(callable.can_list(), "{} cannot list the values of a device", args.file.display());
-        given.ask_for_list(narrowed);
+        let profile = args.profile.as_deref().map(read_profile).transpose()?;
+        callable.ask_for_list(&mut given, ListRequest { profile, ..ListRequest::new(narrowed) })?;
     }
     let Some(file) = &args.record else { return show(global, &callable.call(&options, given).await?) };
     let call = RecordedCall::make(&callable, &options, given).await?;
     let code = show(global, &call.report)?;
     save(&callable, call, file).await?;
     Ok(code)
+}
+
+fn read_profile(file: &Path) -> anyhow::Result<Parameters> {
+    serde_saphyr::from_str(&input::text(file)?.text)
+        .map_err(|error| anyhow::anyhow!("{} is no profile in YAML or JSON: {error}", file.display()))
 }
 
 /// Prints the outcome of a call, and returns its exit code.

@@ -4,6 +4,7 @@ mod build;
 mod call;
 mod calling;
 mod capture;
+mod certificate;
 mod check;
 mod compile;
 mod dev;
@@ -34,6 +35,7 @@ pub(crate) fn run(
     match command {
         Plugin::New(args) => new::run(global, args),
         Plugin::Build(args) => build::run(global, args),
+        Plugin::Certificate(args) => certificate::run(global, args),
         Plugin::Install(args) => block_on(install::run(global, settings, args))?,
         Plugin::Check(args) => block_on(check::run(global, settings, args))?,
         Plugin::Compile(args) => block_on(compile::run(args))?,

@@ -135,7 +135,7 @@ fn text(report: &Report, offers: &[Offer]) -> anyhow::Result<String> {
 }
 
 fn offers_table(offers: &[Offer]) -> String {
-    let mut table = Table::new(&["name", "now", "entry for `values`"]);
+    let mut table = Table::new(&["name", "now", "entry for the manifest"]);
     for offer in offers {
         let mut now = Vec::new();
         now.extend(offer.value.map(|value| with_unit(&plain(value), offer.unit.as_deref().unwrap_or("1"))));
@@ -143,7 +143,12 @@ fn offers_table(offers: &[Offer]) -> String {
         let entry = serde_json::Value::Object(offer.entry.clone()).to_string();
         table.row([offer.name.as_str(), &now.join(" "), &entry]);
     }
-    table.text("")
+    let mut text = table.text("");
+    if let Some(offer) = offers.iter().find(|offer| !offer.parameters.is_empty()) {
+        let parameters = serde_json::Value::Object(offer.parameters.clone());
+        text = format!("{}\n\nThe instrument also needs these parameters: {parameters}", text.trim_end());
+    }
+    text
 }
 
 fn reading_line(reading: &Reading) -> String {

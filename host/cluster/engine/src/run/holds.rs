@@ -150,7 +150,12 @@ impl Holds {
         let holder = |claims: &Vec<Claim>| {
             let mut others = claims.iter().filter(|claim| claim.is_granted && claim.inquiry != inquiry.id);
             others.find_map(|claim| {
-                let device = claim.devices.conflict_with(devices)?;
+                // Another tenant's manifest cannot make a watch wait.
+                let device = if claim.tenant != inquiry.bounds.tenant && inquiry.plan.is_continuous() {
+                    devices.exclusive_among(&claim.devices)?
+                } else {
+                    claim.devices.conflict_with(devices)?
+                };
                 Some(claim.holder(device, &inquiry.bounds.tenant))
             })
         };

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use inquisitor_executor::Device;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -20,6 +21,8 @@ pub(crate) struct Leases {
     terms: Mutex<BTreeMap<usize, u64>>,
     /// Counts the [`Exemption`]s, each of which holds a clone of this `Arc`.
     exemptions: Arc<()>,
+    /// Counts the rounds that use or wait for each device, in the same way.
+    at_devices: Mutex<BTreeMap<Device, Arc<()>>>,
     freed: Notify,
 }
 
@@ -56,9 +59,19 @@ impl Leases {
         Exemption { _counted: self.exemptions.clone() }
     }
 
-    /// Returns the number of rounds that hold an [`Exemption`].
+    /// Lets all rounds at one device share a worker, because all but one of them only wait for their turns.
+    pub(super) fn share_worker(&self, device: Device) -> Exemption {
+        self.freed.notify_one();
+        Exemption { _counted: self.at_devices.lock().entry(device).or_default().clone() }
+    }
+
+    /// Returns the number of rounds that need no worker.
     pub(crate) fn exempt_rounds(&self) -> usize {
-        Arc::strong_count(&self.exemptions) - 1
+        let rounds = |counter: &Arc<()>| Arc::strong_count(counter) - 1;
+        let mut at_devices = self.at_devices.lock();
+        at_devices.retain(|_, counter| rounds(counter) > 0);
+        let waiting: usize = at_devices.values().map(|counter| rounds(counter).saturating_sub(1)).sum();
+        rounds(&self.exemptions) + waiting
     }
 
     /// Waits until another round gets an [`Exemption`].

@@ -86,7 +86,7 @@ impl Run<'_> {
     ) -> Result<Vec<usize>, EngineError> {
         let steps = &self.inquiry.plan.steps;
         let mut skipped = Vec::new();
-        while running.len() < self.workers()
+        while running.len() < self.workers() + self.leases.exempt_rounds()
             && let Some(position) = ready_steps.take_ready()
         {
             let step = &steps[position];

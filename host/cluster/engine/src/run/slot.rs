@@ -61,7 +61,10 @@ impl Run<'_> {
             return self.pool.refuse(Failure::Unavailable { message, retry_after: None });
         }
         // The steps of a procedure stay on one host, so that its cleanup can tell when their calls have ended.
-        if !granted.exclusive.is_empty() || step.is_cleanup || (self.holds_devices && granted.may_connect()) {
+        if self.inquiry.plan.takes_turns(step)
+            || step.is_cleanup
+            || (self.holds_devices && granted.may_connect())
+        {
             return self.pool.in_turn(self.own_slots()).await;
         }
         if lost >= MAX_LOST && takes_steps {

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_executor::Attempt;
+use inquisitor_executor::{Attempt, Device};
 use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::{Assignment, Executors as _, Lost, OnMessage, Scope};
 use inquisitor_journal::{
@@ -267,6 +267,10 @@ impl Run<'_> {
             round,
             attempt: number,
         });
+        let _exemption = match self.inquiry.plan.named_device(step) {
+            Some(named) if self.continuous => Some(self.leases.share_worker(Device::at(&named.address))),
+            _ => None,
+        };
         let crashes = self.suspects.get(position).crashes;
         let outcome = match (&slot.refusal, &slot.elsewhere) {
             (Some(failure), _) => {

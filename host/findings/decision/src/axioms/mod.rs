@@ -5,7 +5,7 @@
 //! 1. intake: numbers are finite, uncertainties and confidences are in range, units convert to the quantity's
 //!    unit, and the value is physically possible (module `nature`);
 //! 2. the manifest's minimum confidence;
-//! 3. [`bounds`]; 4. [`expression`]; 5. [`frozen`]; 6. [`rate`]; 7. [`agreement`]; within each kind in the manifest's order.
+//! 3. [`bounds`]; 4. [`expression`], and then the module `error_codes`; 5. [`frozen`]; 6. [`rate`]; 7. [`agreement`]; within each kind in the manifest's order.
 //!
 //! Bounds without a unit are in the reading's own unit. Rates and distances without a unit are in the unit in which the
 //! quantity is estimated (module `quantity_units`).
@@ -18,6 +18,7 @@
 pub mod agreement;
 pub mod bounds;
 mod comparable;
+mod error_codes;
 pub mod expression;
 pub mod frozen;
 mod intake;
@@ -64,6 +65,7 @@ pub(crate) fn judge<'a>(
         })
         .collect();
     expression::judge(table, units, &expressions, &mut judged, stop);
+    error_codes::judge(plan, table, units, &mut judged);
     for (at, axiom) in axioms() {
         if let Axiom::Frozen { quantity, longest } = axiom {
             let rule = judged.rule(Some(at), Rule::from(axiom));

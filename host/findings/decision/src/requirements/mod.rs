@@ -75,7 +75,6 @@ pub use self::limits::{Limits, SideLimits, SpellLimit, lead_in};
 use self::paired::Paired;
 use self::reasons::SubjectReasons;
 use self::record::{Kind, Record};
-pub use self::remarks::ERROR_CODES;
 use self::remarks::RecordNotes;
 pub use self::sample::Sample;
 use self::subject::{Judge, Judged};

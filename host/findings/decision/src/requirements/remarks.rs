@@ -10,12 +10,11 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use super::record::{Kind, Record};
 use super::tally::Period;
 use crate::duplicates::hash_of;
+use crate::error_codes::ERROR_CODES;
 use crate::points::Point;
 
 /// The minimum number of equal readings that counts as suspicious. Shorter runs often occur by chance.
 const MIN_EQUAL: usize = 20;
-/// Numbers that many loggers write for a broken or missing probe. -196.6 °F is -127 °C.
-pub const ERROR_CODES: [f64; 6] = [-99.9, -127.0, -196.6, -999.0, -999.9, -9999.0];
 
 /// What the remarks need to know about one record, after its readings have been dropped.
 pub(super) struct RecordNotes {

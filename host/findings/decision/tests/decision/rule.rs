@@ -324,3 +324,23 @@ fn suspicions_are_remarks_and_change_no_verdict() {
         Remark::MayBeDifference { quantity: "temperature".into(), unit: "K".into() }
     );
 }
+
+#[test]
+fn an_error_code_is_a_missing_reading_where_it_would_pass_a_one_sided_limit() {
+    for (value, min, max, verdict) in [
+        (-127.0, None, Some(8.0), Inconclusive),
+        (3276.7, Some(2.0), None, Inconclusive),
+        (6553.3, Some(2.0), None, Inconclusive),
+        (-127.0, Some(-150.0), Some(8.0), Verified),
+        (-127.0, Some(2.0), None, Falsified),
+        (-126.9, None, Some(8.0), Verified),
+        (-196.6, None, Some(8.0), Verified),
+        (900.0, Some(2.0), None, Verified),
+    ] {
+        let finding = checked(&[logger("a", 5, &record(50, &[(20, 10, value)]))], |plan| {
+            plan.requirements[0].min = min;
+            plan.requirements[0].max = max;
+        });
+        assert_eq!(finding.verdict, verdict, "{value}: {}", why(&finding));
+    }
+}

@@ -122,11 +122,11 @@ pub fn lacks_remarks(remarks: &[Remark]) -> bool {
 /// The version of this program's evaluation rules. Increase it whenever a change makes the same manifest and
 /// files give a different result: a different plan, different rows, or a different number, typed detail or
 /// decision in the finding. A change in the wording of a sentence does not count.
-pub const RULES: u32 = 7;
+pub const RULES: u32 = 8;
 
 /// The oldest version of the rules that gives the same plans, rows, numbers and decisions as [`RULES`].
-/// Version 7 judges pushed readings of one time separately, and lets a watch's last change hold to the end of a period.
-pub const SAME_FIGURES_SINCE: u32 = 7;
+/// Version 8 excludes error codes that would pass a one-sided limit.
+pub const SAME_FIGURES_SINCE: u32 = 8;
 
 impl_json!(Finding);
 

@@ -4,7 +4,7 @@
 //! An idle session holds memory, connections and an instance of the sandbox, but no slot for a call.
 //! If there is no room, or the next round is very late or runs on another
 //! host, the session is closed and the instrument is opened again. A session is also closed when another step
-//! needs a device that accepts only one client. For an instrument that listens to its device, that is a loss.
+//! takes its turn at the same device. For an instrument that listens to its device, that is a loss.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::devices::Devices;
+use crate::turns::User;
 
 /// The memory that the host needs for an idle session in addition to the guest's memory, in KiB.
 pub(super) const HELD: usize = 256;
@@ -32,7 +32,8 @@ pub(super) type Owner = (InquiryId, String);
 /// A session that waits for its next round.
 pub(super) struct Idle {
     pub(super) session: Session,
-    pub(super) devices: Devices,
+    pub(super) user: User,
+    pub(super) is_listening: bool,
     /// The memory limit with which the session was opened, in bytes.
     pub(super) memory: u64,
     pub(super) _shares: [Share; 2],
@@ -89,13 +90,12 @@ impl IdleSessions {
         self.sessions().get(owner).map(|kept| kept.idle.memory)
     }
 
-    /// Closes the sessions of other steps that would block this step's access to its devices. Returns whether
-    /// any session was closed.
-    pub(super) fn make_way(&self, owner: &Owner, devices: &Devices) -> bool {
-        let mut sessions = self.sessions();
-        let before = sessions.len();
-        sessions.retain(|other, kept| other == owner || devices.conflict_with(&kept.idle.devices).is_none());
-        sessions.len() < before
+    /// Removes and returns the sessions of other steps that would block this step's access to its devices.
+    pub(super) fn make_way(&self, owner: &Owner, user: &User) -> Vec<Idle> {
+        let is_in_the_way = |other: &Owner, kept: &mut Kept| {
+            other != owner && user.displaces(&kept.idle.user, kept.idle.is_listening)
+        };
+        self.sessions().extract_if(is_in_the_way).map(|(_, kept)| kept.idle).collect()
     }
 
     pub(super) fn close(&self, inquiry: &InquiryId) {

@@ -23,11 +23,11 @@ use self::idle::{Idle, IdleSessions, Owner};
 use self::small_first::{PluginUse, SmallFirst};
 use crate::attempt::Attempt;
 use crate::crash_guard::CrashGuard;
-use crate::devices::{Devices, Turn, Turns};
 use crate::limits::{attempt_timeout, timed_out};
 use crate::recording::{Taped, new_tape};
 use crate::request::{Call, Prepared};
 use crate::secrets::redact_report;
+use crate::turns::{Turn, Turns, User};
 
 /// The longest interval between two rounds for which an instrument stays connected. Many devices serve one
 /// client at a time, so a device that is rarely polled should be free for other clients between rounds.
@@ -37,6 +37,9 @@ pub const LONGEST_IDLE: TimeSpan = TimeSpan::MINUTE;
 /// is longer, that interval is used instead. Closing sooner would make a busy host reconnect in every round.
 /// Waiting longer would block the device if the step has moved to another host.
 const MAX_LATENESS: Duration = Duration::from_secs(10);
+
+/// How long an idle instrument may take to log out, when another one needs its device.
+const LONGEST_CLOSING: Duration = Duration::from_secs(2);
 
 /// The WebAssembly runtime, and the state that the host keeps between calls.
 pub(crate) struct Sandbox {
@@ -56,7 +59,7 @@ pub(crate) struct Running {
     /// The memory reservation of the call. It is held until the readings are stored, because they occupy
     /// memory too.
     memory: Option<Share>,
-    /// The call's turn at its exclusive devices.
+    /// The call's turn at its devices.
     pub(crate) turn: Option<Turn>,
     /// When the plugin was called. Time spent waiting before the call does not count as the plugin's time.
     pub(crate) since: Option<Instant>,
@@ -84,27 +87,34 @@ impl Sandbox {
         }
     }
 
-    /// Waits until the attempt has its exclusive devices, and closes other steps' idle sessions that use
+    /// Waits until the call has its devices, and closes other steps' idle sessions that use
     /// them. The caller must hold the returned turn during the call.
-    pub(crate) async fn turn(
-        &self,
-        attempt: &Attempt<'_>,
-        patience: Duration,
-    ) -> Result<Option<Turn>, Failure> {
+    pub(crate) async fn turn(&self, call: &Call<'_>, patience: Duration) -> Result<Option<Turn>, Failure> {
+        let Call { host, attempt, .. } = *call;
         let owner = owner(attempt);
-        let devices = devices(attempt);
+        let user = User::new(attempt);
         self.idle.close_if_stale(&owner, attempt.number);
-        if devices.is_empty() {
+        if user.granted().is_empty() {
             return Ok(None);
         }
-        let inquiry = attempt.inquiry;
         let turn = tokio::select! {
             biased;
-            turn = self.turns.wait(&devices, &inquiry.bounds.tenant, &inquiry.id, patience) => turn?,
+            turn = self.turns.wait(user, patience) => turn?,
             () = attempt.cancel.cancelled() => return Err(Failure::Cancelled),
         };
-        let has_closed = self.idle.make_way(&owner, &devices);
-        if has_closed || (devices.has_exclusive_address() && self.idle.memory(&owner).is_none()) {
+        let user = turn.user();
+        let mut needs_handover = self.idle.memory(&owner).is_none()
+            && (user.granted().has_exclusive_address() || turn.needs_handover());
+        for idle in self.idle.make_way(&owner, user) {
+            needs_handover = true;
+            // A server may keep a login after its connection has ended, so the instrument gets to log out. If that
+            // fails, the session is dropped like any other.
+            if user.shares_device_with(&idle.user) {
+                let closing = host.threads.run(idle.session.close());
+                let _ = tokio::time::timeout(LONGEST_CLOSING, closing).await;
+            }
+        }
+        if needs_handover {
             tokio::time::sleep(HANDOVER).await;
         }
         Ok(Some(turn))
@@ -266,8 +276,9 @@ impl Sandbox {
             self.idle.keep(
                 owner(attempt),
                 Idle {
+                    is_listening: open.is_listening(),
                     session: open,
-                    devices: devices(attempt),
+                    user: User::new(attempt),
                     memory: limit,
                     _shares: [memory, files],
                     until,
@@ -279,10 +290,6 @@ impl Sandbox {
 
 fn owner(attempt: &Attempt<'_>) -> Owner {
     (attempt.inquiry.id.clone(), attempt.step.name.clone())
-}
-
-fn devices(attempt: &Attempt<'_>) -> Devices {
-    Devices::of(&attempt.inquiry.plan.capabilities_of_step(attempt.step))
 }
 
 /// Returns the MiB to reserve for a call: its memory limit, its result size limit, and the host's own

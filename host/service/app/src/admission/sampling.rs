@@ -9,6 +9,7 @@ use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::policy::Address;
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_engine::observed_in;
+pub use inquisitor_executor::offers::ListRequest;
 use inquisitor_executor::offers::{self, Offer};
 use inquisitor_journal::saved::{SavedSecret, SecretHolder};
 use inquisitor_journal::{Command, Journal as _};
@@ -72,10 +73,9 @@ pub struct Contact<'a> {
 }
 
 /// How the host gets the samples of a device that it polls.
-#[derive(Clone, Copy)]
-pub enum Sampling<'a> {
-    /// The instrument lists the device's values, narrowed by this text.
-    List(&'a str),
+pub enum Sampling {
+    /// The instrument lists the device's values. Its parameter for those has one empty entry.
+    List(ListRequest),
     /// The host fetches the document at the instrument's `url`.
     Fetch,
     /// The instrument observes once.
@@ -93,7 +93,7 @@ impl Contact<'_> {
         &'a self,
         mut draft: SensorDraft,
         secrets: NewSecrets,
-        sampling: Sampling<'a>,
+        sampling: Sampling,
     ) -> BoxFuture<'a, Result<String>> {
         Box::pin(async move {
             let name = uuid::Uuid::new_v4().simple().to_string();
@@ -112,8 +112,8 @@ impl Contact<'_> {
                     self.commit(&draft, Command::save(self.tenant, &draft.channel, &draft)).await?;
                 }
                 (Some(_), _) => self.listen(draft.clone()).await?,
-                (None, Sampling::List(narrowed)) => {
-                    found = Box::pin(self.list(draft.instrument.clone(), narrowed)).await?;
+                (None, Sampling::List(request)) => {
+                    found = Box::pin(self.list(&mut draft, request)).await?;
                 }
                 (None, Sampling::Fetch) => {
                     found = samples::of_row(self.fetch(&draft.instrument).await?.cells);
@@ -257,10 +257,17 @@ impl Contact<'_> {
         if sample.cells.is_empty() { Err(no_number()) } else { Ok(sample) }
     }
 
-    /// Asks the device for the list of its values, and returns a sample for each.
-    async fn list(&self, mut instrument: Value, narrowed: &str) -> Result<Vec<Sample>> {
-        instrument["parameters"]["values"] = json!([]);
-        let step = json!({ "name": "list", "type": "measurement", "parameters": { offers::LIST: secret::escape(narrowed) } });
+    /// Asks the device for the list of its values, and returns a sample for each. The draft gets what the list says about
+    /// the device as a whole.
+    async fn list(&self, draft: &mut SensorDraft, request: ListRequest) -> Result<Vec<Sample>> {
+        let mut instrument = draft.instrument.clone();
+        for (_, parameter) in instrument["parameters"].as_object_mut().into_iter().flatten() {
+            if *parameter == json!([{}]) {
+                *parameter = json!([]);
+            }
+        }
+        let parameters = secret::escape_all(&request.into_step().into());
+        let step = json!({ "name": "list", "type": "measurement", "parameters": parameters });
         let manifest = json!({
             "protocol": { "type": "sequential", "phases": [{ "name": "execution", "steps": [step] }] },
             // A plugin ends its list after half of this time. A failure is shown at once, and not after retries.
@@ -268,8 +275,13 @@ impl Contact<'_> {
             "execution": { "retry_policy": { "max_attempts": 1 } },
         });
         let seen = self.run_once(instrument, manifest).await?;
-        let samples = Vec::from_iter(seen.iter().flat_map(offers::among).map(sample_of));
-        if samples.is_empty() { Err(no_number()) } else { Ok(samples) }
+        let offers = Vec::from_iter(seen.iter().flat_map(offers::among));
+        let first = offers.first().ok_or_else(no_number)?;
+        draft.is_list_cut = first.is_list_cut;
+        for (name, value) in &first.parameters {
+            draft.instrument["parameters"][name] = secret::escape_all(value);
+        }
+        Ok(offers.into_iter().map(sample_of).collect())
     }
 
     /// Runs the instrument in a separate inquiry. `manifest` has the further parts of that inquiry's manifest.

@@ -107,7 +107,7 @@ impl Pick {
 
 /// A key by which `Probe 9` comes before `Probe 10`.
 fn natural_order(name: &str) -> Vec<Result<u64, &str>> {
-    name.split(['.', ' ', '/']).map(|part| part.parse().map_err(|_| part)).collect()
+    name.split(['.', ',', ' ', '/']).map(|part| part.parse().map_err(|_| part)).collect()
 }
 
 fn title(replaces: Option<&str>) -> String {
@@ -207,9 +207,10 @@ pub(crate) async fn connect(
             origin: frame.origin.clone(),
             listens_until: Timestamp::EPOCH,
             channel: String::new(),
+            is_list_cut: false,
         };
         let contact = Contact { app: &app, principal: &principal, tenant: &tenant, grants: form.grants() };
-        Ok(format!("/sensors/new/{}", contact.begin(draft, secrets, way.sampling(&form)).await?))
+        Ok(format!("/sensors/new/{}", contact.begin(draft, secrets, way.sampling(&form)?).await?))
     };
     FormPage {
         title,

@@ -9,6 +9,9 @@ use crate::form::Form;
 /// from the port, and defaults to the first of `schemes`.
 pub(super) fn address(form: &Form, name: &str, schemes: &[(&str, u16)]) -> Result<(Url, String)> {
     let typed = form.get(name);
+    if let Some(advice) = inquisitor_manifest::visa_advice(typed) {
+        return Err(HttpError::bad_request(format!("`{name}` is a VISA address; {advice}")));
+    }
     let (scheme, _) =
         schemes.iter().find(|(_, port)| typed.ends_with(&format!(":{port}"))).unwrap_or(&schemes[0]);
     let read = || {
@@ -25,4 +28,13 @@ pub(super) fn address(form: &Form, name: &str, schemes: &[(&str, u16)]) -> Resul
             "`{name}` must be an address as in its example, without a user name or a password"
         ))
     })
+}
+
+/// Parses a form field that names a device. Returns the kind of capability (`serial` or `tcp`), and the port
+/// name or address to grant.
+pub(super) fn device(form: &Form, name: &str) -> Result<(&'static str, String)> {
+    match form.get(name).strip_prefix("serial:") {
+        Some(port) => Ok(("serial", port.trim().to_owned())),
+        None => Ok(("tcp", address(form, name, &[("tcp", 502)])?.1)),
+    }
 }

@@ -10,9 +10,10 @@ use inquisitor_server::problem::{HttpError, Result};
 use serde_json::{Value, json};
 use url::Url;
 
-use super::address::address;
-use super::drivers::{Driver, NARROW};
-use super::json::{number, set, text};
+use super::address::{address, device};
+use super::drivers::Driver;
+use super::json::{set, text};
+use super::{listing, modbus};
 use crate::form::{Field, Form, Group, Kind};
 use crate::parameters::{self, Parameter};
 use crate::setup::Document;
@@ -106,33 +107,9 @@ impl Way {
                 )
             }
             Self::Modbus => {
-                let types =
-                    ["int16", "uint16", "int32", "uint32", "float32", "float64"].map(|name| (name, name));
-                let usual = vec![
-                    Field::new(
-                        "url",
-                        "Address",
-                        "Such as 10.0.0.5:502, or serial:NAME for a serial port of this host",
-                    )
-                    .required(true),
-                    Field::new("at", "Register", "Counted from 0: both 40001 and 30001 in a manual are 0")
-                        .required(true),
-                    Field::new("table", "Table", "")
-                        .choice([("holding", "Holding registers (4…)"), ("input", "Input registers (3…)")]),
-                    Field::new("type", "Type", "").choice(types),
-                    Field::new("scale", "Scale", "0.1 if the register holds tenths. Empty: 1"),
-                    interval,
-                ];
-                let order = Field::new("word_order", "Word order", "")
-                    .choice([("", "High word first"), ("little", "Low word first")]);
-                (
-                    usual,
-                    vec![
-                        Field::new("device", "Unit identifier", "Empty: 1"),
-                        order,
-                        Field::new("invalid", "Raw value of a broken sensor", "Such as -32768"),
-                    ],
-                )
+                let (mut usual, rare) = modbus::fields(form);
+                usual.push(interval);
+                (usual, rare)
             }
             Self::Driver(driver) => {
                 let (mut usual, rare) = driver.fields();
@@ -162,11 +139,12 @@ impl Way {
     }
 
     /// Returns how the host gets samples, unless the sensor sends them by itself.
-    pub(super) fn sampling<'a>(&self, form: &'a Form) -> Sampling<'a> {
+    pub(super) fn sampling(&self, form: &Form) -> Result<Sampling> {
         match self {
-            Self::Driver(_) => Sampling::List(form.get(NARROW)),
-            Self::Http => Sampling::Fetch,
-            Self::Webhook | Self::Mqtt | Self::Modbus | Self::Plugin(_) => Sampling::Observe,
+            Self::Driver(_) => listing::sampling(form),
+            Self::Modbus if form.filled(listing::PROFILE).is_some() => listing::sampling(form),
+            Self::Http => Ok(Sampling::Fetch),
+            Self::Webhook | Self::Mqtt | Self::Modbus | Self::Plugin(_) => Ok(Sampling::Observe),
         }
     }
 
@@ -186,7 +164,7 @@ impl Way {
             }
             Self::Mqtt => return Ok(table(&broker(form, document, secrets)?)),
             Self::Http => http(form, secrets)?,
-            Self::Modbus => modbus(form)?,
+            Self::Modbus => modbus::instrument(form)?,
             Self::Driver(driver) => driver.instrument(form, secrets)?,
             Self::Plugin(details) => plugin(details, form, secrets)?,
         };
@@ -211,15 +189,6 @@ fn sources(document: &Document, kind: &str) -> impl Iterator<Item = Value> {
 }
 
 const HTTP: &[(&str, u16)] = &[("http", 80), ("https", 443)];
-
-/// Parses a form field that names a device. Returns the kind of capability (`serial` or `tcp`), and the port
-/// name or address to grant.
-fn device(form: &Form, name: &str) -> Result<(&'static str, String)> {
-    match form.get(name).strip_prefix("serial:") {
-        Some(port) => Ok(("serial", port.trim().to_owned())),
-        None => Ok(("tcp", address(form, name, &[("tcp", 502)])?.1)),
-    }
-}
 
 fn broker(form: &Form, document: &Document, secrets: &mut NewSecrets) -> Result<Value> {
     let (url, authority) = address(form, "url", &[("mqtt", 1883), ("mqtts", 8883)])?;
@@ -274,21 +243,6 @@ fn without_secrets(url: &Url, plugin: &str, secrets: &mut NewSecrets) -> Result<
         let reference = secrets.add(secret, SecretHolder::Plugin(plugin.to_owned()))?;
         Ok(text.replacen(&format!("{before}{}", escape(secret)), &format!("{before}{reference}"), 1))
     })
-}
-
-fn modbus(form: &Form) -> Result<Value> {
-    let (capability, address) = device(form, "url")?;
-    let mut register = json!({ "quantity": "value", "unit": "1" });
-    ["table", "type", "word_order"]
-        .into_iter()
-        .for_each(|name| set(&mut register, name, form.filled(name).map(escape)));
-    for name in ["at", "scale"] {
-        set(&mut register, name, form.number(name)?.map(number));
-    }
-    set(&mut register, "invalid", form.number("invalid")?.map(|raw| [number(raw)]));
-    let mut parameters = json!({ "address": address, "registers": [register] });
-    set(&mut parameters, "device", form.number("device")?.map(number));
-    Ok(json!({ "type": "modbus", "parameters": parameters, "capabilities": { capability: [address] } }))
 }
 
 fn field_name(parameter: &Parameter) -> String {

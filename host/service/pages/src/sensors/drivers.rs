@@ -8,10 +8,8 @@ use serde_json::{Value, json};
 
 use super::address::address;
 use super::json::{number, set};
+use super::listing::{self, NARROW, PROFILE};
 use crate::form::{Field, Form, Kind};
-
-/// The field that narrows the list of the device's values.
-pub(super) const NARROW: &str = "narrow";
 
 #[derive(Clone, Copy)]
 pub(super) enum Driver {
@@ -37,7 +35,7 @@ impl Driver {
             Self::Snmp => (
                 vec![
                     address("Such as 10.0.0.5, or 10.0.0.5:161"),
-                    secret("community", "Community", "For version 2c. Empty: public"),
+                    secret("community", "Community", "For versions 1 and 2c. Empty: public"),
                     Field::new("user", "User name", "For version 3"),
                     secret("auth_password", "Authentication password", "For version 3"),
                     Field::new("auth_protocol", "Authentication protocol", "").choice([
@@ -54,7 +52,7 @@ impl Driver {
                     Field::new("privacy_protocol", "Privacy protocol", "")
                         .choice([("", "AES-128"), ("aes256", "AES-256")]),
                     Field::new("context", "Context", "For version 3"),
-                    Field::new(NARROW, "List only below this OID", "Such as 1.3.6.1.2.1.33"),
+                    Field::new(NARROW, "Search the list", "A part of a name, or an OID such as 1.3.6.1.2.1.33"), listing::profile_field(),
                 ],
             ),
             Self::Bacnet => (
@@ -69,7 +67,7 @@ impl Driver {
                 vec![
                     Field::new("network", "Network number", "For a device behind a router"),
                     Field::new("mac", "MAC address", "Of the device in that network, such as 5"),
-                    Field::new(NARROW, "List only names with", "Such as Freezer, or analog-input"),
+                    Field::new(NARROW, "Search the list", "Such as Freezer, or analog-input"),
                 ],
             ),
             Self::Opcua => (
@@ -79,7 +77,7 @@ impl Driver {
                         ("", "Signed and encrypted"),
                         ("none", "None: anybody on the network can change values"),
                     ]),
-                    Field::new("certificate", "Client certificate", "In PEM. The server must trust it")
+                    Field::new("certificate", "Client certificate", "In PEM. The command “inquisitor plugin certificate” makes one. The server must trust it")
                         .of(Kind::Lines),
                     secret(
                         "private_key",
@@ -94,11 +92,12 @@ impl Driver {
                     Field::new("user", "User name", "Empty: no login"),
                     secret("password", "Password", "It is kept as a secret"),
                     Field::new("time", "Time of a reading", "An old time stamp counts as silence").choice([
-                        ("", "The source’s time stamp"),
-                        ("host", "When the host reads it, for values that are stamped only when they change"),
+                        ("server", "When the server last knew the value"),
+                        ("source", "When the value last changed"),
+                        ("host", "When the host reads it"),
                     ]),
                 ],
-                vec![Field::new(NARROW, "List only below this node", "Such as ns=2;s=Oven")],
+                vec![Field::new(NARROW, "Search the list", "A part of a name, or a node such as ns=2;s=Oven")],
             ),
         }
     }
@@ -110,7 +109,7 @@ impl Driver {
         for Field { name, kind, .. } in usual.iter().chain(&rare) {
             let Some(typed) = form.filled(name) else { continue };
             match (name.as_str(), kind) {
-                ("url" | NARROW, _) => {}
+                ("url" | NARROW | PROFILE, _) => {}
                 ("device" | "network", _) => set(&mut parameters, name, form.number(name)?.map(number)),
                 (_, Kind::Password) => {
                     let holder = SecretHolder::Plugin(self.plugin().to_owned());

@@ -1,6 +1,6 @@
 //! The section of the sensor forms for a value that was picked from a device's own list.
 
-use inquisitor_manifest::secret::escape;
+use inquisitor_manifest::secret::escape_all;
 use inquisitor_server::problem::Result;
 use serde_json::{Map, Value, json};
 
@@ -30,10 +30,11 @@ impl Offered<'_> {
     }
 
     pub(super) fn apply(&self, sensor: &mut Sensor, form: &Form) -> Result<()> {
-        let mut entry = json!({});
-        for (name, value) in self.entry {
-            // The device has chosen these texts, so they must not become references to secrets.
-            entry[name] = value.as_str().map_or_else(|| value.clone(), |text| escape(text).into());
+        // The device has chosen these texts, so they must not become references to secrets.
+        let mut entry = escape_all(&self.entry.clone().into());
+        // A setting of the first step, such as the clock, wins over the list's suggestion.
+        if let Some(fields) = entry.as_object_mut() {
+            fields.retain(|name, _| sensor.instrument["parameters"].get(name).is_none());
         }
         let unit = match self.unit {
             // The entry gets no unit, so that it follows the device if somebody changes the unit there.
@@ -48,8 +49,11 @@ impl Offered<'_> {
                 unit
             }
         };
-        sensor.requirement = json!({ "quantity": entry["quantity"], "unit": unit });
-        sensor.instrument["parameters"]["values"] = json!([entry]);
+        let requirement = json!({ "quantity": entry["quantity"], "unit": unit });
+        if let Some(reading) = sensor.reading_mut() {
+            *reading = entry;
+        }
+        sensor.requirement = requirement;
         limits::set_rule(sensor, false);
         Ok(())
     }

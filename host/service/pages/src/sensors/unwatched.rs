@@ -39,6 +39,7 @@ pub(crate) async fn add(
         origin: frame.origin.clone(),
         listens_until: Timestamp::EPOCH,
         channel: String::new(),
+        is_list_cut: false,
     };
     let contact = Contact { app: &app, principal: &principal, tenant: &watch.inquiry.tenant, grants: false };
     let draft = contact.begin_with(draft, found).await?;

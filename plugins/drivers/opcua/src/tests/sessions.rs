@@ -18,22 +18,13 @@ fn assert_all_is_closed(plant: &Plant) {
 fn an_instrument_that_is_alone_keeps_one_session_until_it_ends() {
     let (bench, plant) = connect(Plant::new(), &json!({}));
     let mut session = bench.open().unwrap();
-    for (pause, connections) in [(0, 1), (15, 1), (15, 1), (60, 2)] {
+    for (pause, connections) in [(0, 1), (15, 1), (60, 1), (120, 2)] {
         session.wait(Duration::from_secs(pause));
         session.observe(json!({})).unwrap();
         assert_eq!(plant.borrow().connections, connections);
         assert_eq!(plant.borrow().open_sessions, 1);
     }
     drop(session);
-    assert_all_is_closed(&plant.borrow());
-}
-
-#[test]
-fn a_shared_server_is_left_before_the_call_returns() {
-    let (bench, plant) = connect(Plant::new(), &json!({ "inquisitor:shared": true }));
-    assert_eq!(bench.describe().parameters_schema["x-inquisitor-turns"], true);
-    let mut session = bench.open().unwrap();
-    session.observe(json!({})).unwrap();
     assert_all_is_closed(&plant.borrow());
 }
 

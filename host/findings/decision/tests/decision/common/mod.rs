@@ -30,6 +30,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
         digest: Digest::from_hex("0".repeat(64)),
         parameters: Parameters::new(),
         only_reads_pushed_rows: false,
+        named_device: None,
         signer: None,
         script_line: None,
         probe_interval: None,

@@ -70,6 +70,8 @@ pub enum Rule {
     PossibleTemperature,
     /// A relative humidity lies between 0 and 100 %.
     PossibleHumidity,
+    /// The value is no code for a broken probe that would pass a one-sided limit.
+    NoErrorCode,
     /// The time of the reading does not lie in the future.
     NotInFuture,
     /// The reading must have a unit, because the manifest specifies a unit for its quantity.

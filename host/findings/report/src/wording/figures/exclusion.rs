@@ -53,6 +53,10 @@ pub fn rule(rule: &Rule, reader: Reader<'_>) -> String {
         Rule::ValidConfidence => "confidence within [0, 1]".to_owned(),
         Rule::NoOverload => "the instrument is not overloaded (9.9E37)".to_owned(),
         Rule::PossibleTemperature => "a temperature lies above absolute zero".to_owned(),
+        Rule::NoErrorCode => {
+            "a code for a broken probe passes no one-sided limit (if the value is true, state both limits)"
+                .to_owned()
+        }
         Rule::PossibleHumidity => "a relative humidity lies between 0 and 100 %".to_owned(),
         Rule::NotInFuture => "a reading is not of the future".to_owned(),
         Rule::HasUnit { unit } => format!("a reading has a unit; if it is {unit}, {}", naming(unit, reader)),

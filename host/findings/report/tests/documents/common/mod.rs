@@ -117,6 +117,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         digest: Digest::from_hex("4aa586517a9be8b4737b0dba20955de9097dc8148cb4cf84e9a2fd497775d2d5"),
         parameters: Parameters::new(),
         only_reads_pushed_rows: false,
+        named_device: None,
         signer: None,
         script_line: None,
         probe_interval: None,

@@ -20,6 +20,7 @@ fn plan() -> Plan {
         digest: Digest::from_hex("ab".repeat(32)),
         parameters: Parameters::from_iter([("token".into(), json!("${TOKEN}"))]),
         only_reads_pushed_rows: false,
+        named_device: None,
         signer: None,
         script_line: None,
         probe_interval: None,

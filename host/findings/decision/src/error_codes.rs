@@ -1,0 +1,18 @@
+//! The numbers that devices and loggers give in place of a measurement.
+
+/// Numbers that many loggers write for a broken or missing probe. -196.6 °F is -127 °C.
+pub const ERROR_CODES: [f64; 6] = [-99.9, -127.0, -196.6, -999.0, -999.9, -9999.0];
+/// No temperature lies more kelvins than this from its limit.
+pub const MAX_DISTANCE: f64 = 500.0;
+/// The values to which a number of 16 bits wraps around, with up to two decimals.
+const WRAPS: [f64; 3] = [65_536.0, 6_553.6, 655.36];
+
+/// Returns the value at which a number wraps around, if it may be a small negative one that was read without its sign.
+pub fn wrap_above(value: f64) -> Option<f64> {
+    WRAPS.into_iter().find(|wrap| (0.95 * wrap..=*wrap).contains(&value))
+}
+
+/// Returns whether a number is at the upper end of 16 bits, with or without a sign.
+pub(crate) fn is_at_end_of_16_bits(value: f64) -> bool {
+    wrap_above(value).is_some() || wrap_above(2.0 * value).is_some()
+}

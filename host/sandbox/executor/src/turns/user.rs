@@ -1,0 +1,78 @@
+//! Describes a call as a user of devices, and decides whose idle connection it closes.
+
+use inquisitor_values::{InquiryId, InstrumentId, TenantName};
+
+use crate::attempt::Attempt;
+use crate::devices::{Device, Devices};
+
+/// A call, or the idle session that it has left, as far as turns are concerned.
+#[derive(Clone)]
+pub(crate) struct User {
+    pub(super) tenant: TenantName,
+    pub(super) inquiry: InquiryId,
+    pub(super) instrument: InstrumentId,
+    pub(super) kind: CallKind,
+    /// The devices that it is granted.
+    pub(super) granted: Devices,
+    /// The device at which its plugin needs turns.
+    pub(super) named: Option<Device>,
+    /// The unit behind that device.
+    pub(super) unit: Option<String>,
+    /// Whether it changes the device's settings when it connects.
+    pub(super) has_setup: bool,
+    pub(super) is_of_procedure: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum CallKind {
+    Cleanup,
+    Poll,
+    Other,
+}
+
+impl User {
+    pub(crate) fn new(attempt: &Attempt<'_>) -> Self {
+        let Attempt { inquiry, step, .. } = *attempt;
+        let plan = &inquiry.plan;
+        let named = plan.named_device(step);
+        let kind = if step.is_cleanup {
+            CallKind::Cleanup
+        } else if plan.probe_interval(step).is_some() {
+            CallKind::Poll
+        } else {
+            CallKind::Other
+        };
+        Self {
+            tenant: inquiry.bounds.tenant.clone(),
+            inquiry: inquiry.id.clone(),
+            instrument: step.action.instrument().unwrap_or_default().into(),
+            kind,
+            granted: Devices::of(&plan.capabilities_of_step(step)),
+            named: named.as_ref().map(|named| Device::at(&named.address)),
+            has_setup: named.as_ref().is_some_and(|named| named.has_setup),
+            is_of_procedure: named.is_some()
+                && kind != CallKind::Poll
+                && (plan.holds_devices() || plan.has_cleanup()),
+            unit: named.and_then(|named| named.unit),
+        }
+    }
+
+    pub(crate) fn granted(&self) -> &Devices {
+        &self.granted
+    }
+
+    /// Returns whether both take turns at one device because their plugins ask for that.
+    pub(crate) fn shares_device_with(&self, other: &Self) -> bool {
+        self.named.is_some() && self.named == other.named && self.tenant == other.tenant
+    }
+
+    /// Returns whether this call closes the idle session of another step.
+    pub(crate) fn displaces(&self, idle: &Self, is_listening: bool) -> bool {
+        if self.granted.conflict_with(&idle.granted).is_some() {
+            return true;
+        }
+        // A listener would lose messages. A setup such as `*RST` would be repeated in the middle of the procedure.
+        let would_suffer = is_listening || (self.is_of_procedure && idle.has_setup);
+        self.shares_device_with(idle) && !would_suffer
+    }
+}
