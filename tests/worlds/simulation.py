@@ -8,6 +8,7 @@ import http.client
 import json
 import os
 import select
+import signal
 import subprocess
 import time
 from dataclasses import dataclass
@@ -87,6 +88,12 @@ class SimulatedHost:
             self.waker.close()
         self.process = None
         self.waker = None
+
+    def wake_plugins(self):
+        """Makes the threads of plugins look at their timers. No request reaches them, but a stop ends their wait."""
+        self.process.send_signal(signal.SIGSTOP)
+        os.waitpid(self.process.pid, os.WUNTRACED)
+        self.process.send_signal(signal.SIGCONT)
 
     def run_until(self, moment):
         while self.now < moment:

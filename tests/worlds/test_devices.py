@@ -79,6 +79,7 @@ def test_no_sensor_gets_the_value_of_another_and_each_dead_probe_is_told(seed, h
     interval = len(plant.probes)
     silence = 8 * interval
     with MailServer(host) as mail, closing(ModbusGateway(host, dice, seed % 2 == 1, plant.registers)) as gateway:
+        host.on_step.append(host.wake_plugins)
         reader = Reader(host)
         receiver = {"name": "ada", "to": "ada@example.org", "from": "lab@example.org"}
         reader.open("/receivers/edit?type=email").send(receiver | {"url": f"127.0.0.1:{mail.server_address[1]}"})
@@ -117,5 +118,6 @@ def test_no_sensor_gets_the_value_of_another_and_each_dead_probe_is_told(seed, h
             told = [one.time for one in mail.mails if probe.name in one.subject + one.text]
             if probe.died:
                 assert told and probe.died < told[0] <= probe.died + longest_wait, (probe, told)
+                assert probe.unit != UNITS[1] or any("-127 °C" in one.text for one in mail.mails)
             else:
                 assert not told, (probe, gateway.faults)

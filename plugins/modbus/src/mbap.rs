@@ -36,7 +36,8 @@ pub(crate) fn exchange(
         }
         (Err(error), _) if error.kind() == ErrorKind::TimedOut => {
             return Err(Error::unavailable(format!(
-                "{error}; check `device` and `framing`, or set `pause_after_connect` if the device ignores early requests"
+                "{error}; is unit {} on? If it has never answered, check `device` and `framing`, or set `pause_after_connect`",
+                request[0]
             )));
         }
         (Err(error), _) => return Err(error.into()),

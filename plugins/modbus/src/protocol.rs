@@ -88,7 +88,8 @@ impl Device {
         let sent = context.monotonic();
         let mut took = Duration::ZERO;
         let silence_after = || {
-            if !self.is_new {
+            // A gateway may pass on the answer to another client at any time.
+            if !self.is_new && tcp::is_serial_port(&self.address) {
                 return rtu::SILENCE;
             }
             took = context.monotonic() - sent;

@@ -45,7 +45,10 @@ pub(crate) fn exchange(
                     format!("it answered for device {other} and not for {}", request[0])
                 }
                 _ if received.is_empty() || received == request => {
-                    "check `device`, the wiring, the baud rate and the parity".to_owned()
+                    format!(
+                        "unit {} is silent, so check `device`, the wiring, the baud rate and the parity",
+                        request[0]
+                    )
                 }
                 _ => format!("it sent {}", hex(&received)),
             };

@@ -205,7 +205,7 @@ fn wrong_parameters_say_what_to_write() {
     let cases = [
         (json!({ "ask": "MEAS:VOLT:DC" }), "/queries/0/ask", "`ask: \"MEAS:VOLT:DC?\"`"),
         (json!({ "accuracy": { "percent_of_range": 1 } }), "/queries/0/accuracy", "`range: 10`"),
-        (json!({ "accuracy": "1 %" }), "/queries/0/accuracy", "write `accuracy: 0.3`"),
+        (json!({ "accuracy": "1 %" }), "/queries/0", "write `accuracy: 0.3`"),
     ];
     for (change, expected, text) in cases {
         let mut parameters = voltage();

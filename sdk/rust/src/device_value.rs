@@ -3,11 +3,12 @@
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::RangeInclusive;
 
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
@@ -31,11 +32,10 @@ const EXPONENTS: RangeInclusive<i32> = -10..=10;
 /// let value: DeviceValue = serde_json::from_str(r#"{"quantity": "temperature", "status": {"state": ["ok"]}}"#)?;
 /// let read = |state: &str| value.reading(Raw::Double(4.5), &DeviceUnit::Ucum("Cel"), |_| Ok(state.into()));
 /// assert!(read("ok").is_ok());
-/// assert_eq!(read("unplugged").unwrap_err(), "has the status `unplugged` at `state`, which is not a good one");
+/// assert_eq!(read("unplugged").unwrap_err(), "has the status `unplugged` at `state`, which is not a good one; check the probe");
 /// # Ok::<(), serde_json::Error>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, JsonSchema)]
-#[schemars(transparent, description = "")]
+#[derive(Debug, Clone, PartialEq)]
 pub struct DeviceValue(Fields);
 
 #[derive(Debug, Clone, PartialEq, Deserialize, JsonSchema)]
@@ -70,6 +70,17 @@ impl<'de> Deserialize<'de> for DeviceValue {
     }
 }
 
+/// A derived schema would only refer to the fields, so they would not be listed beside the driver's own.
+impl JsonSchema for DeviceValue {
+    fn schema_name() -> Cow<'static, str> {
+        "DeviceValue".into()
+    }
+
+    fn json_schema(generator: &mut SchemaGenerator) -> Schema {
+        Fields::json_schema(generator)
+    }
+}
+
 struct FieldsVisitor;
 
 impl<'de> Visitor<'de> for FieldsVisitor {
@@ -93,6 +104,11 @@ impl DeviceValue {
     /// The address at which the device names the unit.
     pub fn unit_at(&self) -> Option<&str> {
         self.0.unit_at.as_deref()
+    }
+
+    /// Whether the text at `unit_at` becomes the unit as it is, because the parameters have neither `unit` nor `units`.
+    pub fn takes_any_unit(&self) -> bool {
+        self.0.meaning.unit.is_none() && self.0.units.is_empty()
     }
 
     /// The address of the power of ten.
@@ -193,7 +209,9 @@ impl DeviceValue {
             let held = neighbour("status", address, &at)?;
             if !good.iter().any(|code| code.matches(&held)) {
                 let status = code::text(&held);
-                return Err(format!("has the status `{status:.60}` at `{address}`, which is not a good one"));
+                return Err(format!(
+                    "has the status `{status:.60}` at `{address}`, which is not a good one; check the probe"
+                ));
             }
         }
         Ok(())

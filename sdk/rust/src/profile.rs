@@ -133,6 +133,11 @@ impl ProfileValue {
         self.name_at.iter().chain(&self.id_at).map(String::as_str).chain(self.when.addresses())
     }
 
+    /// The address of the name that the device's owner has given to the probe.
+    pub fn name_at(&self) -> Option<&str> {
+        self.name_at.as_deref()
+    }
+
     /// The name of the value in a row, such as `Probe 2, Cold room`.
     pub fn name(&self, row: &str, at: impl Fn(&str) -> Result<Held, String>) -> String {
         let name = self.name.replace('*', row);

@@ -8,21 +8,21 @@ use inquisitor_tests::Server;
 use inquisitor_tests::usage::processor_time;
 use serde_json::{Value, json};
 
-use crate::meters::{manifest, meters};
+use crate::meters::{Meters, manifest};
 
 const INQUIRIES: usize = 10;
 const INSTRUMENTS: usize = 100;
 
 /// With `is_monitored`, each inquiry also has a requirement, alarms and daily periods.
 pub(crate) fn observe(folder: &Path, seconds: u64, is_monitored: bool) {
-    let address = meters(Duration::ZERO).0.to_string();
+    let meters = Meters { delay: Duration::ZERO, readings: Default::default() };
     let server = Server::release(folder, &[]);
-    let allowed = server.run(["tenant", "set", "default", "--allow-tcp", &address]);
+    let allowed = server.run(["tenant", "set", "default", "--allow-tcp", "127.0.0.1:*"]);
     assert_eq!(allowed.code, 0, "{}", allowed.stderr);
     let read = |path: &str| serde_json::from_slice::<Value>(&server.ask("GET", path, b"").unwrap()).unwrap();
     let ids: Vec<String> = (0..INQUIRIES)
         .map(|number| {
-            let mut manifest = manifest(number, INSTRUMENTS, &address);
+            let mut manifest = manifest(number, INSTRUMENTS, &meters);
             if is_monitored {
                 manifest["requirements"] =
                     json!([{ "quantity": "voltage", "unit": "V", "max": 1000, "of": "each_instrument" }]);

@@ -8,11 +8,18 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-/// Meters that answer every query with a number after this delay. Returns their address, and the count of their readings.
-pub(crate) fn meters(delay: Duration) -> (SocketAddr, Arc<AtomicU64>) {
+/// The meters of a benchmark. Each has an address of its own, so that they take no turns.
+pub(crate) struct Meters {
+    /// The time after which a meter answers with a number.
+    pub(crate) delay: Duration,
+    pub(crate) readings: Arc<AtomicU64>,
+}
+
+fn start_meter(meters: &Meters) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let (address, readings) = (listener.local_addr().unwrap(), Arc::<AtomicU64>::default());
-    let counted = readings.clone();
+    let address = listener.local_addr().unwrap();
+    let delay = meters.delay;
+    let counted = meters.readings.clone();
     std::thread::spawn(move || {
         for stream in listener.incoming().flatten() {
             let (meter, counted) = (std::thread::Builder::new().stack_size(64 << 10), counted.clone());
@@ -31,19 +38,23 @@ pub(crate) fn meters(delay: Duration) -> (SocketAddr, Arc<AtomicU64>) {
             drop(meter.spawn(answers).unwrap());
         }
     });
-    (address, readings)
+    address
 }
 
-/// An inquiry with this many instruments, each of which reads a meter every second.
-pub(crate) fn manifest(number: usize, instruments: usize, address: &str) -> Value {
+/// An inquiry with this many instruments, each of which reads a new meter every second.
+pub(crate) fn manifest(number: usize, instruments: usize, meters: &Meters) -> Value {
     let query = json!({ "ask": "READ?", "quantity": "voltage", "unit": "V", "accuracy": 0.1 });
-    let parameters = json!({ "address": address, "queries": [query] });
-    let instruments: Vec<Value> = (0..instruments)
-        .map(|meter| json!({ "type": "scpi", "id": format!("m{meter}"), "probeInterval": "1s", "parameters": parameters }))
-        .collect();
+    let instrument = |meter: usize| {
+        let address = start_meter(meters).to_string();
+        json!({
+            "type": "scpi", "id": format!("m{meter}"), "probeInterval": "1s",
+            "parameters": { "address": address, "queries": [query] }, "capabilities": { "tcp": [address] },
+        })
+    };
+    let instruments = Vec::from_iter((0..instruments).map(instrument));
     json!({
         "version": "1.0", "id": format!("meters-{number}"), "name": "Meters", "metadata": { "author": "bench" },
         "protocol": { "type": "parallel", "phases": ["execution"] },
-        "instruments": instruments, "capabilities": { "tcp": [address] },
+        "instruments": instruments,
     })
 }

@@ -17,11 +17,11 @@ use serde_json::{Value, json};
 
 use crate::{SENSORS, SETTLING, submit};
 
-const POLLS_PER_SECOND: u64 = 5;
+const POLLS_PER_SECOND: u64 = 10;
 
 pub(crate) fn run(seconds: u64) {
     println!(
-        "{SENSORS} sensors of each protocol, each polled {POLLS_PER_SECOND} times a second, for {seconds} s"
+        "1 and {SENSORS} sensors at one device of each protocol, each polled up to {POLLS_PER_SECOND} times a second, for {seconds} s"
     );
     let ports = [free_port(), free_port(), free_port()];
     let mut pymodbus = Command::new(target().join("python/tests/bin/python"));
@@ -54,11 +54,13 @@ pub(crate) fn run(seconds: u64) {
         ("opcua", driver("opcua", &encrypted, "node", "ns=2;s=Live")),
         ("line, with 100 lines a second", stream()),
     ] {
-        let (time, bytes) = cost(&instrument, seconds);
+        let (time, bytes) = cost(&instrument, 1, seconds);
+        let (shared_time, _) = cost(&instrument, SENSORS, seconds);
         let ratio = time / *baseline.get_or_insert(time);
         println!(
-            "  {name}: {:.0} µs of a processor, {ratio:.2}× modbus; {bytes:.0} bytes written",
-            time * 1e6
+            "  {name}: {:.0} µs of a processor, {ratio:.2}× modbus; {bytes:.0} bytes written; with {SENSORS} sensors, {:.0} µs",
+            time * 1e6,
+            shared_time * 1e6
         );
     }
 }
@@ -82,14 +84,14 @@ fn stream() -> Value {
 }
 
 /// The host's processor time and written bytes for one poll.
-fn cost(instrument: &Value, seconds: u64) -> (f64, f64) {
+fn cost(instrument: &Value, sensors: usize, seconds: u64) -> (f64, f64) {
     let server = Server::release(&target(), &["--plugin-dir", "@shipped"]);
     let allowed =
         server.run(["tenant", "set", "default", "--allow-tcp", "127.0.0.1:*", "--allow-udp", "127.0.0.1:*"]);
     assert_eq!(allowed.code, 0, "{}", allowed.stderr);
     let interval = format!("{}ms", 1000 / POLLS_PER_SECOND);
     let sensor = |number| with(instrument, &json!({ "id": format!("s{number}"), "probeInterval": interval }));
-    submit(&server, json!({ "id": "plant", "instruments": Vec::from_iter((0..SENSORS).map(sensor)) }));
+    submit(&server, json!({ "id": "plant", "instruments": Vec::from_iter((0..sensors).map(sensor)) }));
     sleep(SETTLING);
     let polls = || server.metric("inquisitor_instrument_executions_total");
     let polls_before = polls();

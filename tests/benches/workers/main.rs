@@ -13,7 +13,7 @@ mod meters;
 mod wrk;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ use inquisitor_tests::server::{API_KEY, PATIENCE};
 use inquisitor_tests::usage::{bytes_written, processor_time};
 use inquisitor_tests::worker::{WORKER_SECRET, Worker, metric};
 
-use crate::meters::{manifest, meters};
+use crate::meters::{Meters, manifest};
 use crate::wrk::Wrk;
 
 /// The instruments of each inquiry.
@@ -43,19 +43,17 @@ fn main() {
 struct Plant {
     cluster: Cluster,
     workers: Vec<Worker>,
-    address: String,
-    readings: Arc<AtomicU64>,
+    meters: Meters,
     inquiries: Vec<String>,
 }
 
 impl Plant {
     fn new(delay: Duration) -> Self {
-        let (cluster, (address, readings)) =
-            (Cluster::release(3, &[WORKER_SECRET, "--max-steps=0"]), meters(delay));
-        let address = address.to_string();
-        let allowed = cluster.run(0, ["tenant", "set", "default", "--allow-tcp", &address]);
+        let cluster = Cluster::release(3, &[WORKER_SECRET, "--max-steps=0"]);
+        let meters = Meters { delay, readings: Arc::default() };
+        let allowed = cluster.run(0, ["tenant", "set", "default", "--allow-tcp", "127.0.0.1:*"]);
         assert_eq!(allowed.code, 0, "{}", allowed.stderr);
-        Self { cluster, workers: Vec::new(), address, readings, inquiries: Vec::new() }
+        Self { cluster, workers: Vec::new(), meters, inquiries: Vec::new() }
     }
 
     fn grow_to(&mut self, workers: usize, instruments: usize) {
@@ -63,7 +61,7 @@ impl Plant {
             self.workers.push(Worker::start(&self.cluster, &format!("w{}", self.workers.len()), &[]));
         }
         while self.inquiries.len() * INSTRUMENTS < instruments {
-            let body = manifest(self.inquiries.len(), INSTRUMENTS, &self.address).to_string();
+            let body = manifest(self.inquiries.len(), INSTRUMENTS, &self.meters).to_string();
             let headers = [("X-Inquisitor-Key", API_KEY), ("Content-Type", "application/yaml")];
             let request =
                 Request { method: "POST", path: "/v1/inquiries", headers: &headers, body: body.as_bytes() };
@@ -74,9 +72,9 @@ impl Plant {
 
     /// The readings per second over this time.
     fn rate(&self, seconds: u64) -> f64 {
-        let before = self.readings.load(Ordering::Relaxed);
+        let before = self.meters.readings.load(Ordering::Relaxed);
         sleep(Duration::from_secs(seconds));
-        (self.readings.load(Ordering::Relaxed) - before) as f64 / seconds as f64
+        (self.meters.readings.load(Ordering::Relaxed) - before) as f64 / seconds as f64
     }
 }
 

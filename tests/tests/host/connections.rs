@@ -1,5 +1,6 @@
 //! A watch keeps its connections from round to round, and across edits.
 
+use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Result, Write as _};
 use std::net::TcpStream;
 use std::sync::Mutex;
@@ -30,24 +31,28 @@ fn values(server: &Server, instrument: &str, is_enough: impl Fn(&[f64]) -> bool)
 #[test]
 fn an_edit_connects_again_only_to_the_instrument_that_it_changes() {
     // Each connection counts from 1.
-    let address = device(|stream| {
-        let mut count = 0;
-        BufReader::new(stream.try_clone()?).lines().try_for_each(|query| {
-            let answer = if query? == "*IDN?" {
-                0
-            } else {
-                count += 1;
-                count
-            };
-            stream.write_all(format!("{answer}\n").as_bytes())
+    let new_meter = || {
+        device(|stream| {
+            let mut count = 0;
+            BufReader::new(stream.try_clone()?).lines().try_for_each(|query| {
+                let answer = if query? == "*IDN?" {
+                    0
+                } else {
+                    count += 1;
+                    count
+                };
+                stream.write_all(format!("{answer}\n").as_bytes())
+            })
         })
-    });
+    };
+    let addresses = BTreeMap::from(["kept", "changed", "added"].map(|id| (id, new_meter())));
     let meter = |id: &str, ask: &str| {
+        let address = &addresses[id];
         let parameters = json!({ "address": address, "error_query": "", "queries": [{ "ask": ask, "quantity": id, "unit": "1" }] });
         json!({ "id": id, "type": "scpi", "probeInterval": "200ms", "capabilities": { "tcp": [address] }, "parameters": parameters })
     };
     let server = Server::start();
-    succeeded(server.run(["tenant", "set", "default", "--allow-tcp", &address]));
+    succeeded(server.run(["tenant", "set", "default", "--allow-tcp", "127.0.0.1:*"]));
     watch(&server, &[meter("kept", "READ?"), meter("changed", "READ?")], &[]);
     values(&server, "changed", |values| values.len() > 2);
     watch(

@@ -59,6 +59,15 @@ fn answers(answers: &'static [&'static [u8]]) -> String {
     })
 }
 
+/// Answer a Modbus request with its transaction, followed by these bytes.
+fn in_transaction(rest: &'static [u8]) -> String {
+    device(move |stream| {
+        let mut request = [0; 12];
+        stream.read_exact(&mut request)?;
+        stream.write_all(&[&request[..2], rest].concat())
+    })
+}
+
 /// Answer with these bytes, then close the connection.
 fn hangs_up(answer: &'static [u8]) -> String {
     device(move |stream| {
@@ -103,7 +112,7 @@ fn with(mut instrument: Value, parameters: &Value) -> Value {
     instrument
 }
 
-fn json_of(address: &str) -> Value {
+pub(crate) fn json_of(address: &str) -> Value {
     let value = json!({ "value": "/level", "quantity": "level", "unit": "m" });
     let url = format!("http://{address}/tank.json");
     json!({ "type": "json", "parameters": { "url": url, "timeout": LONG_TIMEOUT, "values": [value] } })
@@ -372,17 +381,17 @@ fn devices_that_stall_lie_hang_up_or_never_end_harm_nobody() {
         ("modbus-stalls", hasty(modbus(&silent())), "ADDRESS did not answer within 1 s"),
         (
             "modbus-lies",
-            modbus(&answers(&[b"\0\x09\0\0\0\x07\x01\x03\x04\0\0\0\0"])),
-            "ADDRESS answered transaction 9 and was asked 1",
+            modbus(&in_transaction(b"\0\0\0\x07\x09\x03\x04\0\0\0\0")),
+            "ADDRESS answered for device 9 and not for 1",
         ),
         (
             "modbus-nan",
-            modbus(&answers(&[b"\0\x01\0\0\0\x07\x01\x03\x04\x7f\xc0\0\0"])),
+            modbus(&in_transaction(b"\0\0\0\x07\x01\x03\x04\x7f\xc0\0\0")),
             "register 0 holds no value",
         ),
         (
             "modbus-short",
-            modbus(&answers(&[b"\0\x01\0\0\0\x05\x01\x03\x02\0\0"])),
+            modbus(&in_transaction(b"\0\0\0\x05\x01\x03\x02\0\0")),
             "ADDRESS gave other data than the 2 holding registers",
         ),
         (

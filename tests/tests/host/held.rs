@@ -8,9 +8,9 @@ use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::server::{LONG_WALL, get};
 use serde_json::{Value, json};
 
-use crate::devices::{device, hear, scpi};
+use crate::devices::{device, hear, json_of};
 
-/// A meter that answers only while it is released. It starts held.
+/// A meter that answers only while it is released. It starts held. It speaks HTTP, so that its steps take no turns.
 pub(crate) struct HeldMeter {
     address: String,
     is_held: Arc<(Mutex<bool>, Condvar)>,
@@ -24,11 +24,11 @@ impl HeldMeter {
         let address = device(move |stream| {
             while hear(stream)? > 0 {
                 drop(shared.1.wait_while(shared.0.lock().unwrap(), |is_held| *is_held));
-                stream.write_all(b"0\n")?;
+                stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 11\r\n\r\n{\"level\":0}")?;
             }
             Ok(())
         });
-        let granted = cluster.run(0, ["tenant", "set", "default", "--allow-tcp", &address]);
+        let granted = cluster.run(0, ["tenant", "set", "default", "--allow-http", &address]);
         assert_eq!(granted.code, 0, "{granted:?}");
         Self { address, is_held }
     }
@@ -57,7 +57,7 @@ impl HeldMeter {
 
     /// An inquiry that reads the meter in this many steps, of which four run at once.
     pub(crate) fn manifest(&self, id: &str, steps: usize) -> Value {
-        let mut meter = scpi(&self.address);
+        let mut meter = json_of(&self.address);
         meter["id"] = json!("meter");
         meter["parameters"]["timeout"] = json!(600);
         let step =
@@ -66,7 +66,7 @@ impl HeldMeter {
         json!({
             "version": "1.0", "id": id, "name": "A long question", "metadata": { "author": "Tests" },
             "protocol": { "type": "parallel", "phases": [{ "name": "execution", "steps": steps }] },
-            "instruments": [meter], "capabilities": { "tcp": [self.address] }, "limits": { "wall": LONG_WALL },
+            "instruments": [meter], "capabilities": { "http": [self.address] }, "limits": { "wall": LONG_WALL },
             "execution": { "concurrency": { "max_workers": 4 } },
         })
     }

@@ -181,12 +181,6 @@ impl Plan {
         NamedDevice::find(schema, &instrument.parameters, &self.capabilities_of_step(step))
     }
 
-    /// Returns whether a step waits for turns at any device. Only the host that runs the step gives those out.
-    pub fn takes_turns(&self, step: &PlannedStep) -> bool {
-        let granted = self.capabilities_of_step(step);
-        !granted.serial.is_empty() || !granted.exclusive.is_empty() || self.named_device(step).is_some()
-    }
-
     /// Returns the SHA-256 digests of the blobs that are needed to run the plan, in ascending order. These
     /// blobs are the plugin components and the files that were sent with the manifest.
     pub fn blobs(&self) -> BTreeSet<&Digest> {

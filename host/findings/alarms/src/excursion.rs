@@ -179,7 +179,8 @@ impl Excursion {
         alarms: &TopicAlarms<'_>,
     ) -> bool {
         let Some(LastBeyond { sample, age, next }) = self.last_beyond else { return false };
-        let is_latest = news.latest().is_some_and(|latest| latest.time <= sample.time);
+        let standing = news.standing.filter(|standing| news.samples.is_empty() && limit.is_beyond(standing));
+        let is_latest = news.latest().or(standing).is_some_and(|latest| latest.time <= sample.time);
         // Every value of a sender whose clock was reset is late.
         let has_arrived_last = !news.is_fresh()
             && !self.is_told

@@ -42,10 +42,11 @@ impl Excursions {
     pub(super) fn apply_new_limit(&mut self, news: &News<'_>, limit: &Limit<'_>, edit: Timestamp) {
         let last_values = [news.previous, news.stale].map(|last| last.filter(|last| !limit.is_back(last)));
         self.0.retain(|one| last_values.iter().any(|last| one.lasts_at(*last)));
+        let present =
+            if news.is_fresh() { news.previous } else { news.standing.filter(|_| news.samples.is_empty()) };
         if self.0.is_empty()
             && news.in_order().is_empty()
-            && news.is_fresh()
-            && let Some(latest) = news.previous
+            && let Some(latest) = present
             && limit.is_beyond(&latest)
         {
             let time = edit.max(latest.time);

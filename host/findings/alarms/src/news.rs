@@ -18,6 +18,8 @@ pub(super) struct News<'a> {
     pub(super) inherited: Option<Sample>,
     /// The last value that arrived before this call, if no fresh value came with it.
     pub(super) stale: Option<Sample>,
+    /// The value that the device held before this call, if it dates a value by its last change.
+    pub(super) standing: Option<Sample>,
     /// When the watch began, before any edit.
     pub(super) began: Timestamp,
     /// The start of the requirement's period.

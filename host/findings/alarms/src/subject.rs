@@ -38,6 +38,9 @@ pub(super) struct Subject {
     /// Whether the sender has sent all rows that it had from before the period. Any later row with such a date comes
     /// from a clock that was set back.
     has_caught_up: bool,
+    /// Whether its device dates a value by its last change, so that an old value may still be the present one.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    has_standing_values: bool,
     /// Whether an edit has changed the limits since the judge's last call.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     has_new_limits: bool,
@@ -167,6 +170,11 @@ impl Subject {
             previous: self.latest,
             inherited: self.latest.filter(|_| self.has_inherited_value),
             stale: self.stale.map(|stale| stale.sample),
+            standing: if self.has_standing_values {
+                self.stale.map(|stale| stale.sample).or(self.latest)
+            } else {
+                None
+            },
             began: context.timeline.began,
             from: context.courses.from,
             expected_since: Timestamp::MIN,
@@ -201,15 +209,16 @@ impl Subject {
             None => news.is_in_order(sample) && Some(sample.time) > context.settled,
         };
         news.samples = values.samples.iter().filter(is_new).copied().collect();
+        let stands = news.samples.iter().any(|sample| {
+            context.window.novelty(&values.instruments, sample.time) == Some(Novelty::Standing)
+        });
+        self.has_standing_values |= stands;
         if !self.has_caught_up {
             let has_current = !news.in_order().is_empty();
             let backlog = news.samples.partition_point(|sample| sample.time < answers_from);
             self.has_caught_up = has_current && backlog == 0 && self.latest.is_some();
             // A first backlog raises no alarm, unless such dates keep arriving as the newest.
             let has_just_begun = self.stale.is_none() && news.now < news.from + interval * INTERVALS_SEEN;
-            let stands = news.samples.iter().any(|sample| {
-                context.window.novelty(&values.instruments, sample.time) == Some(Novelty::Standing)
-            });
             if has_current || (has_just_begun && !stands) || news.now < news.from {
                 news.samples.drain(..backlog);
             } else if backlog > 0 {
@@ -234,9 +243,11 @@ impl Subject {
         }
     }
 
-    /// Returns the state of a stale value that has just arrived, if it is beyond a limit.
+    /// Returns the state of a stale value that has just arrived or still stands, if it is beyond a limit.
     fn bad_news(&mut self, context: &Context<'_>, news: &News<'_>) -> Option<(Present, Sample)> {
-        let stale = self.stale.filter(|stale| news.now.since(stale.arrived) <= news.max_age)?;
+        let stale = self
+            .stale
+            .filter(|stale| self.has_standing_values || news.now.since(stale.arrived) <= news.max_age)?;
         let side = context.limits()?.beyond(stale.sample.value)?;
         let is_told = self.excursions(side).is_told_at(stale.sample)?;
         let state = if is_told { State::Alarm } else { State::Warning };

@@ -12,7 +12,7 @@ pub fn wrap_above(value: f64) -> Option<f64> {
     WRAPS.into_iter().find(|wrap| (0.95 * wrap..=*wrap).contains(&value))
 }
 
-/// Returns whether a number is at the upper end of 16 bits, with or without a sign.
+/// Returns whether a number is at the upper end of 16 bits, with or without a sign, or beyond it.
 pub(crate) fn is_at_end_of_16_bits(value: f64) -> bool {
-    wrap_above(value).is_some() || wrap_above(2.0 * value).is_some()
+    value > WRAPS[0] || wrap_above(value).is_some() || wrap_above(2.0 * value).is_some()
 }

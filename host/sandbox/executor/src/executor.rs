@@ -404,8 +404,11 @@ impl LocalExecutor {
         }
         progress.running.turn = self.sandbox.turn(call, timeout).await?;
         // Count the call against its tenant's share here, unless the leader has already done so. The leader
-        // never counts attempts that take turns.
-        let is_counted = attempt.is_counted && !inquiry.plan.takes_turns(attempt.step);
+        // never counts attempts that need a serial port or an exclusive device.
+        let is_counted = attempt.is_counted && {
+            let granted = inquiry.plan.capabilities_of_step(attempt.step);
+            granted.serial.is_empty() && granted.exclusive.is_empty()
+        };
         let _slot = self.call_slots.wait((!is_counted).then_some(tenant), 1).await;
         let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
         let prepared =

@@ -119,7 +119,7 @@ impl Opcua {
                     reading = reading.of_record(time, now);
                 }
                 if !latest.replace(index, &reading) {
-                    log::info!(
+                    log::warn!(
                         "{} still has its old time stamp; if the server stamps only changes, write `time: server` or `time: host`",
                         variable.name()
                     );

@@ -127,7 +127,7 @@ impl Entry {
             self.value.reading(number.raw, &number.unit, |address| self.held(objects, row, address))?;
         let Some(address) = self.value.unit_at() else { return Ok(reading) };
         // Agents do not speak UCUM, in which `C` is the coulomb.
-        if self.takes_any_unit() && !is_temperature(&reading.unit) {
+        if self.value.takes_any_unit() && !is_temperature(&reading.unit) {
             let name = &reading.unit;
             let unknown =
                 || format!("has the unit `{name:.60}` at `{address}`; add its UCUM code to `units`");
@@ -139,11 +139,6 @@ impl Entry {
             }
             _ => Ok(reading),
         }
-    }
-
-    /// Whether the text at `unit_at` is taken as it is, because the entry has neither `unit` nor `units`.
-    fn takes_any_unit(&self) -> bool {
-        self.value.unit(&DeviceUnit::Unstated, |_| Ok("any text".into())).is_ok()
     }
 }
 

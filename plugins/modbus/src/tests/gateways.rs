@@ -48,3 +48,19 @@ fn damaged_answers_and_addresses_cause_no_panic_and_pass_no_crc() {
         }
     }
 }
+
+#[test]
+fn an_rtu_answer_for_another_client_of_a_gateway_is_noticed_on_a_kept_connection() {
+    let own = rtu::with_crc(&[1, 3, 2, 0, 7]);
+    let response_time = Duration::from_millis(80);
+    let mut answers = vec![
+        Answer::from(rtu::with_crc(&[1, 3, 2, 0, 9])).then_after(response_time, &own),
+        Answer::silence().then_after(response_time, &own),
+    ];
+    let registers = json!([{ "at": 0, "quantity": "level", "unit": "m" }]);
+    let parameters = json!({ "address": ADDRESS, "framing": "rtu", "registers": registers });
+    let mut session =
+        bench(json!([]), move |_| answers.pop().unwrap()).parameters(parameters).open().unwrap();
+    session.observe(json!({})).unwrap();
+    assert!(session.observe(json!({})).unwrap_err().message().contains("more than one answer"));
+}

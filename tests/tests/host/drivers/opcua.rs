@@ -122,23 +122,25 @@ fn an_expired_session_is_replaced_and_a_repeated_measurement_counts_once() {
 }
 
 #[test]
-fn a_steady_value_from_before_the_watch_raises_its_alarm_after_the_delay() {
+fn a_steady_value_from_before_the_watch_raises_its_alarm_after_the_delay_and_under_a_new_limit() {
     let Some((_server, encrypted)) = opcua_server(&["NoSecurity"], 2048) else { return };
     let plain = json!({ "url": encrypted["url"], "security": "none", "timeout": encrypted["timeout"] });
     let mut oven = instrument("oven", "opcua", &with(&plain, &reading(&["Temperature"])));
     oven["probeInterval"] = "200ms".into();
-    let manifest = json!({
-        "id": "plant",
-        "instruments": [oven],
-        "limits": { "wall": LONG_WALL },
-        "requirements": [{
-            "quantity": "temperature", "unit": "Cel", "max": 100, "max_gap": "30min",
-            "alarm": { "delay": "1s" }, "decision": { "rule": "simple_acceptance" },
-        }],
-    });
     let host = Server::with(&["--plugin-dir", "@shipped"]);
     host.run(["tenant", "set", "default", "--allow-tcp", "127.0.0.1:*"]);
-    let submitted = host.run(["submit", text(&host.file("plant.yaml", &manifest.to_string()))]);
-    assert_eq!(submitted.code, 0, "{}", submitted.stderr);
-    until("the alarm", || series::text(&host, "/v1/alarms").contains(r#""above""#));
+    let limit = |id: &str, max: u32| {
+        json!({
+            "id": id, "quantity": "temperature", "unit": "Cel", "max": max, "max_gap": "30min",
+            "alarm": { "delay": "1s" }, "decision": { "rule": "simple_acceptance" },
+        })
+    };
+    for (moved_max, alarms) in [(200, 1), (150, 2)] {
+        let requirements = [limit("fixed", 100), limit("moved", moved_max)];
+        let manifest = json!({ "id": "plant", "instruments": [oven], "limits": { "wall": LONG_WALL }, "requirements": requirements });
+        let submitted =
+            host.run(["submit", "--replace", text(&host.file("plant.yaml", &manifest.to_string()))]);
+        assert_eq!(submitted.code, 0, "{}", submitted.stderr);
+        until("the alarm", || series::text(&host, "/v1/alarms").matches(r#""above""#).count() == alarms);
+    }
 }

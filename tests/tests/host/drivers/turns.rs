@@ -8,7 +8,6 @@ use inquisitor_tests::server::{LONG_TIMEOUT, LONG_WALL};
 use serde_json::{Value, json};
 
 use super::support::Watch;
-use crate::series::text;
 
 /// A power supply that serves the next client only after the last one has hung up. `VOLT?` gives 5 while it is on.
 fn supply_with_one_socket() -> String {
@@ -70,7 +69,7 @@ fn a_watch_reads_a_device_with_one_socket_during_a_procedure_and_after_its_clean
     until_output(5.0);
     watch.until_more("limit", "voltage", 2);
 
-    assert_eq!(watch.host.run(["cancel", "soak"]).code, 0, "{}", text(&watch.host, "/v1/inquiries"));
+    watch.host.ask("POST", "/v1/inquiries/soak/cancel", b"").unwrap();
     until_output(0.0);
     assert!(watch.values("limit", "voltage").iter().all(|volts| *volts == 30.0));
 }

@@ -211,6 +211,12 @@ impl<'a> Compiler<'a> {
         subject: &Subject<'a, '_>,
         error: &ValidationError<'_>,
     ) {
+        if let Some(errors) = errors_of_meant_alternative(error) {
+            for error in errors.iter().take(MAX_ERRORS) {
+                self.refused(plugin, schema, subject, error);
+            }
+            return;
+        }
         let root = subject.owner.and_then(|owner| owner.get(subject.key));
         let pointer = error.instance_path().as_str();
         let at = root.map(|root| root.pointer(pointer)).or(subject.owner);
@@ -220,8 +226,8 @@ impl<'a> Compiler<'a> {
         let described = own_schema.and_then(|schema| schema.get("description")).and_then(Value::as_str);
         let of_plugin = format!("the plugin {}", quote(&plugin.name));
         if let Some(advice) = error.instance().as_str().and_then(visa_advice) {
-            let message = format!("{of_plugin} takes no VISA address here");
-            self.complain(at, &path, Code::InvalidParameter, message, Some(advice));
+            let message = format!("{of_plugin} takes no VISA address; {advice}");
+            self.complain(at, &path, Code::InvalidParameter, message, None);
             return;
         }
         match error.kind() {
@@ -270,6 +276,18 @@ impl<'a> Compiler<'a> {
                     ValidationErrorKind::Enum { options } => {
                         format!("{of_plugin} takes one of {}", say_options(options))
                     }
+                    ValidationErrorKind::AnyOf { context }
+                        if context.iter().all(|errors| other_type(error, errors).is_some()) =>
+                    {
+                        let types =
+                            context.iter().filter_map(|errors| other_type(error, errors)).map(say_types);
+                        let name = pointer.rsplit('/').next().unwrap_or_default();
+                        format!(
+                            "{of_plugin} expects {} for {}",
+                            Vec::from_iter(types).join(" or "),
+                            quote(name)
+                        )
+                    }
                     // The schema `false` accepts no value at all.
                     ValidationErrorKind::FalseSchema => match pointer.rsplit_once('/') {
                         Some((_, name)) => format!("{of_plugin} has no parameter {}", quote(name)),
@@ -281,6 +299,23 @@ impl<'a> Compiler<'a> {
             }
         }
     }
+}
+
+/// Returns the errors within an `anyOf`, if the value has the type of only one alternative.
+fn errors_of_meant_alternative<'e>(error: &'e ValidationError<'_>) -> Option<&'e [ValidationError<'static>]> {
+    let ValidationErrorKind::AnyOf { context } = error.kind() else { return None };
+    match Vec::from_iter(context.iter().filter(|errors| other_type(error, errors).is_none()))[..] {
+        [errors] if !errors.is_empty() => Some(errors),
+        _ => None,
+    }
+}
+
+/// Returns the type that one alternative of an `anyOf` demands, if the value has another.
+fn other_type<'e>(any_of: &ValidationError<'_>, errors: &'e [ValidationError<'_>]) -> Option<&'e TypeKind> {
+    errors.iter().find_map(|error| match error.kind() {
+        ValidationErrorKind::Type { kind } if error.instance_path() == any_of.instance_path() => Some(kind),
+        _ => None,
+    })
 }
 
 /// Collects the strings in `value` to which the schema gives the format `ucum`, each with its JSON Pointer. A

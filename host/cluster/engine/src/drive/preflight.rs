@@ -47,7 +47,7 @@ async fn instruments_open(
         // cases the check is skipped, and the instrument's own steps show whether it opens.
         let granted = inquiry.plan.capabilities_of_step(&step);
         if granted.serial.iter().any(|name| executor.serial_ports().get(name).is_none())
-            || (granted.serial.is_empty() && inquiry.plan.takes_turns(&step) && executor.offered_slots() == 0)
+            || (!granted.exclusive.is_empty() && executor.offered_slots() == 0)
         {
             continue;
         }

@@ -9,5 +9,5 @@ mod tests;
 
 pub(crate) use self::choice::Affinity;
 pub use self::pool::{Capacity, Pool};
-pub(crate) use self::pool::{Home, OwnSlots, Slot};
+pub(crate) use self::pool::{DeviceWork, Home, OwnSlots, Slot};
 pub(crate) use self::suspects::Suspects;

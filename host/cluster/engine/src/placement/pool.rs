@@ -1,5 +1,7 @@
 //! Tracks the executors and their slots, and lets attempts wait for a free slot.
 
+mod devices;
+
 use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::pin::pin;
@@ -13,6 +15,8 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
 
+use self::devices::DeviceHomes;
+pub(crate) use self::devices::DeviceWork;
 use super::choice::{Affinity, Candidate, choose};
 use super::ports::{Attached, Unplaced, host_of};
 
@@ -27,6 +31,8 @@ const PORT_PATIENCE: Duration = Duration::from_secs(3);
 #[derive(Default)]
 pub struct Pool {
     state: Mutex<State>,
+    /// Lock this before `state`.
+    device_homes: Mutex<DeviceHomes>,
     /// Notified when a slot becomes free, or when the slots that the executors offer change.
     changed: Notify,
     /// Counts the attempts that wait for a slot. Each waiting attempt holds a clone of this `Arc`.
@@ -45,7 +51,7 @@ struct State {
     here: usize,
     /// The number of running attempts of each tenant, on all hosts.
     tenants: BTreeMap<TenantName, usize>,
-    /// For each executor, the number of continuous steps whose home it is.
+    /// For each executor, the number of continuous steps and devices whose home it is.
     homes: BTreeMap<String, usize>,
     /// For each executor, the sequence number of the last choice that selected it.
     chosen_at: BTreeMap<String, u64>,
@@ -93,6 +99,8 @@ pub(crate) struct Slot {
     /// If set, the attempt does not run and ends with this failure.
     pub(crate) refusal: Option<Failure>,
     counted: Counted,
+    /// The slot of the attempt's device.
+    shared: Option<Arc<Slot>>,
 }
 
 /// The limit that a slot counts against.
@@ -172,28 +180,36 @@ impl Pool {
         elsewhere: Option<(String, Arc<dyn Executor>)>,
     ) -> Slot {
         *state.tenants.entry(tenant.clone()).or_default() += 1;
-        Slot { pool: self.clone(), tenant: tenant.clone(), elsewhere, refusal: None, counted: Counted::Slots }
+        Slot {
+            pool: self.clone(),
+            tenant: tenant.clone(),
+            elsewhere,
+            refusal: None,
+            counted: Counted::Slots,
+            shared: None,
+        }
     }
 
     /// Returns a slot for an attempt that needs exclusive access to an address. Each host schedules such
     /// access independently, so all these attempts must run on a single host. This host is used if it runs
     /// steps. Otherwise one other executor is used, and is replaced only after all its attempts have ended.
     pub(crate) async fn in_turn(self: &Arc<Self>, own: OwnSlots) -> Slot {
+        self.wait_for(|| self.try_in_turn(own)).await
+    }
+
+    fn try_in_turn(self: &Arc<Self>, own: OwnSlots) -> Option<Slot> {
         if own.slots > 0 {
-            return self.uncounted(None, None);
+            return Some(self.uncounted(None, None));
         }
-        self.wait_for(|| {
-            let State { offers, turn_keeper, at_turn_keeper, .. } = &mut *self.state();
-            let mut open = offers.iter().filter(|(_, (_, offer))| offer.slots > 0);
-            let kept = open.clone().find(|(name, _)| turn_keeper.as_ref() == Some(name));
-            let (name, (executor, _)) = kept.or_else(|| open.next().filter(|_| *at_turn_keeper == 0))?;
-            *turn_keeper = Some(name.clone());
-            *at_turn_keeper += 1;
-            let mut slot = self.uncounted(Some((name.clone(), executor.clone())), None);
-            slot.counted = Counted::Turns;
-            Some(slot)
-        })
-        .await
+        let State { offers, turn_keeper, at_turn_keeper, .. } = &mut *self.state();
+        let mut open = offers.iter().filter(|(_, (_, offer))| offer.slots > 0);
+        let kept = open.clone().find(|(name, _)| turn_keeper.as_ref() == Some(name));
+        let (name, (executor, _)) = kept.or_else(|| open.next().filter(|_| *at_turn_keeper == 0))?;
+        *turn_keeper = Some(name.clone());
+        *at_turn_keeper += 1;
+        let mut slot = self.uncounted(Some((name.clone(), executor.clone())), None);
+        slot.counted = Counted::Turns;
+        Some(slot)
     }
 
     /// Returns a slot that makes the attempt fail with `failure` instead of running.
@@ -206,7 +222,14 @@ impl Pool {
         elsewhere: Option<(String, Arc<dyn Executor>)>,
         refusal: Option<Failure>,
     ) -> Slot {
-        Slot { pool: self.clone(), tenant: TenantName::default(), elsewhere, refusal, counted: Counted::Not }
+        Slot {
+            pool: self.clone(),
+            tenant: TenantName::default(),
+            elsewhere,
+            refusal,
+            counted: Counted::Not,
+            shared: None,
+        }
     }
 
     /// Returns a slot on the host that has the `needed` serial ports, or a slot that refuses the attempt if
@@ -360,6 +383,10 @@ impl Drop for Home {
 
 impl Drop for Slot {
     fn drop(&mut self) {
+        // With its last attempt, a device becomes free to move.
+        if self.shared.take().and_then(Arc::into_inner).is_some() {
+            self.pool.changed.notify_waiters();
+        }
         if self.counted == Counted::Not {
             return;
         }

@@ -1,6 +1,6 @@
 //! Finds the slot in which the next attempt at a step runs.
 
-use inquisitor_executor::{Devices, Work};
+use inquisitor_executor::{Device, Devices, Work};
 use inquisitor_journal::execution::is_worker;
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_sources::keeps_listening;
@@ -8,7 +8,7 @@ use inquisitor_values::Failure;
 
 use super::context::Run;
 use super::holds::Holder;
-use crate::placement::{Affinity, OwnSlots, Slot};
+use crate::placement::{Affinity, DeviceWork, OwnSlots, Slot};
 
 /// After this many consecutive attempts were lost with their executors, the next attempt runs on this host.
 const MAX_LOST: u32 = 3;
@@ -60,14 +60,25 @@ impl Run<'_> {
             let message = format!("{lost} attempts in a row were lost with the hosts that ran them");
             return self.pool.refuse(Failure::Unavailable { message, retry_after: None });
         }
-        // The steps of a procedure stay on one host, so that its cleanup can tell when their calls have ended.
-        if self.inquiry.plan.takes_turns(step)
-            || step.is_cleanup
-            || (self.holds_devices && granted.may_connect())
+        let must_run_here = lost >= MAX_LOST && takes_steps;
+        if let Some(named) = self.inquiry.plan.named_device(step)
+            && granted.exclusive.is_empty()
+            && !must_run_here
         {
+            let work = if step.is_cleanup || self.holds_devices {
+                DeviceWork::Procedure
+            } else if self.continuous {
+                DeviceWork::Watch
+            } else {
+                DeviceWork::Other
+            };
+            return self.pool.at_device(tenant, &Device::at(&named.address), work, || self.own_slots()).await;
+        }
+        // The other steps of a procedure stay on one host, so that its cleanup can tell when their calls have ended.
+        if !granted.exclusive.is_empty() || step.is_cleanup || (self.holds_devices && granted.may_connect()) {
             return self.pool.in_turn(self.own_slots()).await;
         }
-        if lost >= MAX_LOST && takes_steps {
+        if must_run_here {
             return self.pool.here(tenant);
         }
         if takes_steps && self.inquiry.plan.only_reads_pushed_rows(step) {

@@ -330,6 +330,7 @@ fn an_error_code_is_a_missing_reading_where_it_would_pass_a_one_sided_limit() {
     for (value, min, max, verdict) in [
         (-127.0, None, Some(8.0), Inconclusive),
         (3276.7, Some(2.0), None, Inconclusive),
+        (4_294_965.3, Some(2.0), None, Inconclusive),
         (6553.3, Some(2.0), None, Inconclusive),
         (-127.0, Some(-150.0), Some(8.0), Verified),
         (-127.0, Some(2.0), None, Falsified),

@@ -217,6 +217,13 @@ pub struct LatestReading {
     pub usable: Option<Spot>,
 }
 
+impl LatestReading {
+    /// Returns the last value, if it was excluded.
+    pub fn excluded(&self) -> Option<f64> {
+        if self.usable == Some(self.last) { None } else { Some(self.last.value) }
+    }
+}
+
 /// A summary of one instrument's non-numeric readings of one quantity.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Categorical {

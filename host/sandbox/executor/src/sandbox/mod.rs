@@ -110,8 +110,9 @@ impl Sandbox {
             // A server may keep a login after its connection has ended, so the instrument gets to log out. If that
             // fails, the session is dropped like any other.
             if user.shares_device_with(&idle.user) {
-                let closing = host.threads.run(idle.session.close());
-                let _ = tokio::time::timeout(LONGEST_CLOSING, closing).await;
+                // Another tenant's plugin must not make this call wait.
+                let patience = if idle.user.tenant() == user.tenant() { LONGEST_CLOSING } else { HANDOVER };
+                let _ = tokio::time::timeout(patience, host.threads.run(idle.session.close())).await;
             }
         }
         if needs_handover {

@@ -38,6 +38,7 @@ struct LastPoll {
 pub(super) struct History {
     last_user: Option<(InquiryId, InstrumentId)>,
     last_ended: Instant,
+    pub(super) was_last_answered: bool,
     units: HashMap<Unit, LastPoll>,
     /// No silent unit is asked before this time.
     pub(super) silent_units_wait_until: Instant,
@@ -46,7 +47,13 @@ pub(super) struct History {
 impl History {
     pub(super) fn new() -> Self {
         let now = Instant::now();
-        Self { last_user: None, last_ended: now, units: HashMap::new(), silent_units_wait_until: now }
+        Self {
+            last_user: None,
+            last_ended: now,
+            was_last_answered: true,
+            units: HashMap::new(),
+            silent_units_wait_until: now,
+        }
     }
 
     pub(super) fn is_outdated(&self) -> bool {
@@ -63,7 +70,8 @@ impl History {
         (*inquiry != user.inquiry || *instrument != user.instrument) && self.last_ended.elapsed() < HANDOVER
     }
 
-    pub(super) fn note_call(&mut self, user: &User) {
+    pub(super) fn note_call(&mut self, user: &User, was_answered: bool) {
+        self.was_last_answered = was_answered;
         self.last_user = Some((user.inquiry.clone(), user.instrument.clone()));
         self.last_ended = Instant::now();
     }

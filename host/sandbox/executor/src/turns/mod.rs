@@ -76,9 +76,9 @@ impl Turn {
     pub(crate) fn end(self, failure: Option<&Failure>) {
         let Some(history) = &self.history else { return };
         let mut history = history.lock();
-        history.note_call(&self.user);
+        let was_answered = !failure.is_some_and(Failure::is_transient);
+        history.note_call(&self.user, was_answered);
         if self.user.kind == CallKind::Poll {
-            let was_answered = !failure.is_some_and(Failure::is_transient);
             history.note_poll(Unit::asked_by(&self.user), was_answered, self.began.elapsed());
         }
     }
@@ -86,7 +86,7 @@ impl Turn {
 
 impl Turns {
     /// Waits until the call has all of its devices, but no longer than `patience`.
-    pub(crate) async fn wait(&self, user: User, patience: Duration) -> Result<Turn, Failure> {
+    pub(crate) async fn wait(&self, mut user: User, patience: Duration) -> Result<Turn, Failure> {
         let patience = patience.min(LONGEST_WAIT);
         let deadline = Instant::now() + patience;
         let history = user.named.as_ref().map(|device| self.history(&user.tenant, device));
@@ -113,6 +113,7 @@ impl Turns {
                 return Err(Failure::Unavailable { message, retry_after: None });
             }
         }
+        user.may_be_locked_out = history.as_ref().is_some_and(|history| !history.lock().was_last_answered);
         Ok(Turn { user, history, began: Instant::now(), _queues: queues })
     }
 

@@ -20,6 +20,7 @@ fn at_ports(tenant: &str, inquiry: &str, names: &[&str]) -> User {
         unit: None,
         has_setup: false,
         is_of_procedure: false,
+        may_be_locked_out: false,
     }
 }
 
@@ -120,5 +121,15 @@ fn an_idle_connection_is_closed_only_where_that_does_no_harm() {
     assert!(procedure.displaces(&poll, false));
     assert!(!procedure.displaces(&with_setup, false));
     assert!(!procedure.displaces(&poll, true));
-    assert!(!at_gateway("u", "d").displaces(&poll, false));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_idle_connection_of_another_tenant_is_closed_only_after_a_failure() {
+    let turns = Turns::default();
+    let refused = Failure::Unavailable { message: String::new(), retry_after: None };
+    for (displaces, failure) in [(false, Some(&refused)), (true, None), (false, None)] {
+        let turn = turns.wait(at_gateway("u", "b"), PATIENCE).await.unwrap();
+        assert_eq!(turn.user().displaces(&at_gateway("t", "a"), false), displaces);
+        turn.end(failure);
+    }
 }

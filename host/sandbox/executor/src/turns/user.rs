@@ -21,6 +21,8 @@ pub(crate) struct User {
     /// Whether it changes the device's settings when it connects.
     pub(super) has_setup: bool,
     pub(super) is_of_procedure: bool,
+    /// Whether the named device has not answered the last call of this tenant.
+    pub(super) may_be_locked_out: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -53,6 +55,7 @@ impl User {
             is_of_procedure: named.is_some()
                 && kind != CallKind::Poll
                 && (plan.holds_devices() || plan.has_cleanup()),
+            may_be_locked_out: false,
             unit: named.and_then(|named| named.unit),
         }
     }
@@ -61,9 +64,13 @@ impl User {
         &self.granted
     }
 
-    /// Returns whether both take turns at one device because their plugins ask for that.
+    pub(crate) fn tenant(&self) -> &TenantName {
+        &self.tenant
+    }
+
+    /// Returns whether both name one device at which their plugins need turns.
     pub(crate) fn shares_device_with(&self, other: &Self) -> bool {
-        self.named.is_some() && self.named == other.named && self.tenant == other.tenant
+        self.named.is_some() && self.named == other.named
     }
 
     /// Returns whether this call closes the idle session of another step.
@@ -71,8 +78,15 @@ impl User {
         if self.granted.conflict_with(&idle.granted).is_some() {
             return true;
         }
-        // A listener would lose messages. A setup such as `*RST` would be repeated in the middle of the procedure.
-        let would_suffer = is_listening || (self.is_of_procedure && idle.has_setup);
-        self.shares_device_with(idle) && !would_suffer
+        // A listener would lose messages.
+        if !self.shares_device_with(idle) || is_listening {
+            return false;
+        }
+        // Tenants leave each other alone, unless the device may accept only one connection.
+        if self.tenant != idle.tenant {
+            return self.may_be_locked_out && !idle.has_setup;
+        }
+        // A setup such as `*RST` would be repeated in the middle of the procedure.
+        !(self.is_of_procedure && idle.has_setup)
     }
 }

@@ -1,4 +1,4 @@
-//! Finds the cause of a silence: an error of the instrument, or readings that arrive but are old. People would otherwise look for
+//! Finds the cause of a silence: an error of the instrument, or readings that arrive but are old or excluded. People would otherwise look for
 //! a dead sensor.
 
 use std::collections::HashMap;
@@ -9,7 +9,8 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::alarm::{AlarmCause, Incident};
 use inquisitor_model::call::LogLevel;
-use inquisitor_model::finding::Remark;
+use inquisitor_model::finding::{InstrumentSummary, Remark};
+use inquisitor_model::format::{plain, with_unit};
 use inquisitor_model::reading::Value;
 use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
@@ -27,8 +28,9 @@ const MAX_FAILURE: usize = 200;
 const ROUNDS: usize = 8;
 
 /// The part of a stored finding that is needed here.
-#[derive(Deserialize)]
-struct Remarks {
+#[derive(Default, Deserialize)]
+struct StoredFinding {
+    instruments: Vec<InstrumentSummary>,
     #[serde(default, deserialize_with = "inquisitor_model::detail::or_default")]
     remarks_details: Vec<Remark>,
 }
@@ -46,30 +48,41 @@ pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item]) -> Vec<It
         let id = &item.inquiry.id;
         if !by_inquiry.contains_key(id) {
             // The notice is sent even if the finding cannot be read.
-            by_inquiry.insert(id.clone(), ages(conductor, id).await.unwrap_or_default());
+            by_inquiry.insert(id.clone(), StoredFinding::read(conductor, id).await.unwrap_or_default());
         }
-        item.age = by_inquiry[id].get(&topic.subject).copied();
+        item.age = by_inquiry[id].age(&topic.subject);
         let instrument = item.inquiry.plan.instrument_of(&topic.subject);
         let key = (id.clone(), instrument.to_owned());
         if !by_instrument.contains_key(&key) {
             by_instrument.insert(key.clone(), latest_rounds(conductor, &item.inquiry, instrument).await);
         }
-        item.failure = last_failure(&by_instrument[&key], item);
+        let excluded = by_inquiry[id].excluded_value(&item.alarm().incident);
+        item.failure = excluded.or_else(|| last_failure(&by_instrument[&key], item));
     }
     items
 }
 
-/// Returns how old the values of each subject are, if they are too old.
-async fn ages(conductor: &Conductor, id: &InquiryId) -> Option<HashMap<SubjectName, TimeSpan>> {
-    let stored = conductor.finding(id).await.ok()??;
-    let remarks: Remarks = serde_json::from_slice(&stored.json).ok()?;
-    let mut ages = HashMap::new();
-    for remark in remarks.remarks_details {
-        if let Remark::StaleReadings { subject, age } = remark {
-            ages.insert(subject, age);
-        }
+impl StoredFinding {
+    async fn read(conductor: &Conductor, id: &InquiryId) -> Option<Self> {
+        serde_json::from_slice(&conductor.finding(id).await.ok()??.json).ok()
     }
-    Some(ages)
+
+    /// Returns how old the values of a subject are, if they are too old.
+    fn age(&self, silent: &SubjectName) -> Option<TimeSpan> {
+        self.remarks_details.iter().find_map(|remark| match remark {
+            Remark::StaleReadings { subject, age } if subject == silent => Some(*age),
+            _ => None,
+        })
+    }
+
+    /// Describes the last reading of the silent subject, if it was excluded.
+    fn excluded_value(&self, incident: &Incident) -> Option<String> {
+        let summary =
+            self.instruments.iter().find(|one| one.instrument == incident.topic.subject.as_str())?;
+        let latest = summary.latest.iter().find(|latest| latest.quantity == incident.quantity)?;
+        let value = with_unit(&plain(latest.excluded()?), &latest.unit);
+        Some(format!("the sensor gave {value}, which does not count as a measurement; check the probe"))
+    }
 }
 
 /// Returns the latest rounds of an instrument. Those of each step are ordered newest first.

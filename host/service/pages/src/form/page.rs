@@ -87,6 +87,7 @@ impl FormPage {
             }
             _ => Vec::new(),
         };
+        texts.dedup();
         if texts.is_empty() {
             texts.push(error.detail_with_remedies());
         }

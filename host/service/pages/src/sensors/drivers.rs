@@ -94,7 +94,7 @@ impl Driver {
                     Field::new("time", "Time of a reading", "An old time stamp counts as silence").choice([
                         ("server", "When the server last knew the value"),
                         ("source", "When the value last changed"),
-                        ("host", "When the host reads it"),
+                        ("host", "When the host reads it, if the server’s time stamp stands still too"),
                     ]),
                 ],
                 vec![Field::new(NARROW, "Search the list", "A part of a name, or a node such as ns=2;s=Oven")],

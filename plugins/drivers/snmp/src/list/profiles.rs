@@ -151,6 +151,10 @@ impl Column {
             if row_fit.is_ok() && survey.wants(&self.oid.in_row(&row)) {
                 self.add_row(survey, &row)?;
             }
+            // A name such as `-12V` is no reading, even if its row does not fit.
+            if let Some(address) = self.source.name_at() {
+                survey.note_neighbour(self.addresses[address].in_row(&row));
+            }
             fit = fit.or(row_fit);
         }
         Ok(fit)

@@ -100,6 +100,10 @@ impl<'a> Survey<'a> {
         self.neighbours.contains(oid)
     }
 
+    pub(super) fn note_neighbour(&mut self, oid: Oid) {
+        self.neighbours.insert(oid);
+    }
+
     /// Notes that a value has been offered.
     pub(super) fn cover(&mut self, value: Oid, neighbours: Vec<Oid>) {
         self.offered.insert(value);

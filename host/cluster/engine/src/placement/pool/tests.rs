@@ -2,6 +2,7 @@ use std::sync::LazyLock;
 
 use async_trait::async_trait;
 use futures::FutureExt as _;
+use inquisitor_executor::Device;
 use inquisitor_journal::StepRecord;
 use inquisitor_journal::execution::{Assignment, Lost, OnMessage};
 
@@ -147,4 +148,24 @@ async fn one_that_no_longer_waits_keeps_the_place_from_nobody() {
     drop(taken);
     drop(first);
     assert_eq!(name(&second.await), "b");
+}
+
+#[test]
+fn the_attempts_at_a_device_share_one_slot_and_move_only_together() {
+    let pool = Arc::new(Pool::default());
+    offer(&pool, "worker/a", 1, 0);
+    offer(&pool, "worker/b", 1, 0);
+    let own = || OwnSlots { is_only_tenant: true, ..own(0) };
+    let at = |address: &str, work| pool.at_device(&TENANT, &Device::at(address), work, own).now_or_never();
+    let polls = ["x:1", "y:1", "x:1", "y:1"].map(|address| at(address, DeviceWork::Watch).unwrap());
+    assert_eq!(polls.each_ref().map(name), ["worker/a", "worker/b", "worker/a", "worker/b"]);
+    assert!(at("z:1", DeviceWork::Watch).is_none(), "every slot is taken");
+    drop(polls);
+
+    let cleanup = at("y:1", DeviceWork::Procedure).unwrap();
+    assert_eq!(name(&cleanup), "worker/b", "the watch is still connected there");
+    pool.withdraw("worker/b");
+    assert!(at("y:1", DeviceWork::Watch).is_none());
+    drop(cleanup);
+    assert_eq!(name(&at("y:1", DeviceWork::Watch).unwrap()), "worker/a");
 }

@@ -185,6 +185,13 @@ fn watched(
     if let Some(ahead) = own.filter_map(|one| one.clock_ahead).max() {
         notes.push(format!("Clock is {} ahead", format::elapsed(ahead)));
     }
+    if let Some(summary) = instruments.get(subject.subject.as_str())
+        && let Some(latest) = summary.latest.iter().find(|latest| latest.quantity == asked.quantity)
+        && let Some(value) = latest.excluded()
+    {
+        let value = format::with_unit(&format::plain(value), &latest.unit);
+        notes.push(format!("{value} is excluded; check the probe"));
+    }
     for remark in &finding.remarks_details {
         if let Remark::StaleReadings { subject: stale, age } = remark
             && *stale == subject.subject
