@@ -118,6 +118,7 @@ def test_no_sensor_gets_the_value_of_another_and_each_dead_probe_is_told(seed, h
             told = [one.time for one in mail.mails if probe.name in one.subject + one.text]
             if probe.died:
                 assert told and probe.died < told[0] <= probe.died + longest_wait, (probe, told)
-                assert probe.unit != UNITS[1] or any("-127 °C" in one.text for one in mail.mails)
-            else:
-                assert not told, (probe, gateway.faults)
+        # The message of an outage may also name a sensor that was overdue at that moment, but only a dead one gets an alarm.
+        alarms = host.api("/v1/alarms?all=true&limit=500")["items"]
+        assert {alarm["subject"] for alarm in alarms} == {probe.name for probe in plant.probes if probe.died}, gateway.faults
+        assert "-127 °C is excluded" in reader.open("/").markup

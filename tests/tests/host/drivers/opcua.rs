@@ -135,11 +135,11 @@ fn a_steady_value_from_before_the_watch_raises_its_alarm_after_the_delay_and_und
             "alarm": { "delay": "1s" }, "decision": { "rule": "simple_acceptance" },
         })
     };
-    for (moved_max, alarms) in [(200, 1), (150, 2)] {
+    for (moved_max, option, alarms) in [(200, None, 1), (150, Some("--replace"), 2)] {
         let requirements = [limit("fixed", 100), limit("moved", moved_max)];
         let manifest = json!({ "id": "plant", "instruments": [oven], "limits": { "wall": LONG_WALL }, "requirements": requirements });
-        let submitted =
-            host.run(["submit", "--replace", text(&host.file("plant.yaml", &manifest.to_string()))]);
+        let file = host.file("plant.yaml", &manifest.to_string());
+        let submitted = host.run(["submit", text(&file)].into_iter().chain(option));
         assert_eq!(submitted.code, 0, "{}", submitted.stderr);
         until("the alarm", || series::text(&host, "/v1/alarms").matches(r#""above""#).count() == alarms);
     }

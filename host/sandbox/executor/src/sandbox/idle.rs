@@ -59,12 +59,23 @@ impl IdleSessions {
 
     /// Keeps a session until its deadline, `idle.until`. Closes the session at once if there is no room.
     pub(super) fn keep(self: &Arc<Self>, owner: Owner, idle: Idle) {
+        self.insert(&mut self.sessions(), owner, idle);
+    }
+
+    /// Gives a session to another step. It stays in the set throughout, so that [`Self::make_way`] cannot miss it.
+    pub(super) fn pass_on(self: &Arc<Self>, former: &Owner, owner: Owner) {
+        let mut sessions = self.sessions();
+        if let Some(Kept { mut idle, .. }) = sessions.remove(former) {
+            idle.session.forget_attempts();
+            self.insert(&mut sessions, owner, idle);
+        }
+    }
+
+    /// The lock is taken before the timer starts. Otherwise the timer could fire before the session is inserted.
+    fn insert(self: &Arc<Self>, sessions: &mut HashMap<Owner, Kept>, owner: Owner, idle: Idle) {
         let all = Arc::downgrade(self);
         let expired = owner.clone();
         let until = idle.until;
-        // Take the lock before starting the timer. Otherwise the timer could fire before the session is
-        // inserted.
-        let mut sessions = self.sessions();
         let closes = tokio::spawn(async move {
             tokio::time::sleep_until(until).await;
             let session = all.upgrade().and_then(|all| all.take(&expired));

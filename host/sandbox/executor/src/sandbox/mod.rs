@@ -104,7 +104,7 @@ impl Sandbox {
         };
         let user = turn.user();
         let mut needs_handover = self.idle.memory(&owner).is_none()
-            && (user.granted().has_exclusive_address() || turn.needs_handover());
+            && (user.granted().has_exclusive_address() || turn.needs_handover);
         for idle in self.idle.make_way(&owner, user) {
             needs_handover = true;
             // A server may keep a login after its connection has ended, so the instrument gets to log out. If that
@@ -161,10 +161,7 @@ impl Sandbox {
     /// Transfers a step's idle session from the inquiry `predecessor` to the same step of the inquiry
     /// `successor`.
     pub(crate) fn pass_on(&self, predecessor: &InquiryId, successor: &InquiryId, step: &str) {
-        if let Some(mut idle) = self.idle.take(&(predecessor.clone(), step.to_owned())) {
-            idle.session.forget_attempts();
-            self.idle.keep((successor.clone(), step.to_owned()), idle);
-        }
+        self.idle.pass_on(&(predecessor.clone(), step.to_owned()), (successor.clone(), step.to_owned()));
     }
 
     /// Waits until the cancelled calls of an inquiry have ended.

@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use inquisitor_net::HANDOVER;
 use inquisitor_values::{InquiryId, InstrumentId};
 use tokio::time::Instant;
 
@@ -37,7 +36,7 @@ struct LastPoll {
 /// The recent calls of one tenant at one device.
 pub(super) struct History {
     last_user: Option<(InquiryId, InstrumentId)>,
-    last_ended: Instant,
+    last_used: Instant,
     pub(super) was_last_answered: bool,
     units: HashMap<Unit, LastPoll>,
     /// No silent unit is asked before this time.
@@ -49,7 +48,7 @@ impl History {
         let now = Instant::now();
         Self {
             last_user: None,
-            last_ended: now,
+            last_used: now,
             was_last_answered: true,
             units: HashMap::new(),
             silent_units_wait_until: now,
@@ -57,23 +56,18 @@ impl History {
     }
 
     pub(super) fn is_outdated(&self) -> bool {
-        self.last_ended.elapsed() > MEMORY
+        self.last_used.elapsed() > MEMORY
     }
 
     pub(super) fn is_silent(&self, unit: &Unit) -> bool {
         self.units.get(unit).is_some_and(|last| !last.was_answered)
     }
 
-    /// Returns whether the device may not have noticed yet that another instrument has hung up.
-    pub(super) fn needs_handover(&self, user: &User) -> bool {
-        let Some((inquiry, instrument)) = &self.last_user else { return false };
-        (*inquiry != user.inquiry || *instrument != user.instrument) && self.last_ended.elapsed() < HANDOVER
-    }
-
-    pub(super) fn note_call(&mut self, user: &User, was_answered: bool) {
-        self.was_last_answered = was_answered;
-        self.last_user = Some((user.inquiry.clone(), user.instrument.clone()));
-        self.last_ended = Instant::now();
+    /// Notes the start of a turn. Returns whether the previous one was another instrument's.
+    pub(super) fn change_user(&mut self, user: &User) -> bool {
+        let own = (user.inquiry.clone(), user.instrument.clone());
+        self.last_used = Instant::now();
+        self.last_user.replace(own.clone()).is_some_and(|last| last != own)
     }
 
     /// Notes a poll that has kept the device for the time `took`.

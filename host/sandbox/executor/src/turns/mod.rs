@@ -59,6 +59,8 @@ pub(crate) struct Turn {
     /// The history of the device that the call names.
     history: Option<SharedHistory>,
     began: Instant,
+    /// Whether the named device may not have noticed yet that the previous connection has ended.
+    pub(crate) needs_handover: bool,
     _queues: Vec<OwnedMutexGuard<()>>,
 }
 
@@ -67,17 +69,12 @@ impl Turn {
         &self.user
     }
 
-    /// Returns whether another instrument has left the named device just now.
-    pub(crate) fn needs_handover(&self) -> bool {
-        self.history.as_ref().is_some_and(|history| history.lock().needs_handover(&self.user))
-    }
-
     /// Ends the turn of a call that has had this failure, or none.
     pub(crate) fn end(self, failure: Option<&Failure>) {
         let Some(history) = &self.history else { return };
         let mut history = history.lock();
         let was_answered = !failure.is_some_and(Failure::is_transient);
-        history.note_call(&self.user, was_answered);
+        history.was_last_answered = was_answered;
         if self.user.kind == CallKind::Poll {
             history.note_poll(Unit::asked_by(&self.user), was_answered, self.began.elapsed());
         }
@@ -113,8 +110,13 @@ impl Turns {
                 return Err(Failure::Unavailable { message, retry_after: None });
             }
         }
-        user.may_be_locked_out = history.as_ref().is_some_and(|history| !history.lock().was_last_answered);
-        Ok(Turn { user, history, began: Instant::now(), _queues: queues })
+        let mut needs_handover = false;
+        if let Some(history) = &history {
+            let mut history = history.lock();
+            user.may_be_locked_out = !history.was_last_answered;
+            needs_handover = history.change_user(&user) || !history.was_last_answered;
+        }
+        Ok(Turn { user, history, began: Instant::now(), needs_handover, _queues: queues })
     }
 
     /// Holds a poll back while its unit is being asked, or while silent units have had their share of the time.
