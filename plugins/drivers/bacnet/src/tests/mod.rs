@@ -131,7 +131,7 @@ fn neighbours_are_properties_or_other_objects() {
         (json!({ "where": { "object-name": "Freezer" } }), "and not `Freezer`"),
         (json!({ "where": { "description": "Left" } }), "the error unknown-property"),
         (json!({ "status": { "binary-input:1": [1] } }), "4.5 Cel"),
-        (json!({ "status": { "binary-input:1": [0] } }), "which is not a good one"),
+        (json!({ "status": { "binary-input:1": [0] } }), "which is not a good one; check the probe"),
         (json!({ "unit_at": "binary-input:1", "units": { "0": "Cel", "1": "[degF]" } }), "4.5 [degF]"),
         (json!({ "exponent_at": "200" }), "0.45 Cel"),
     ] {

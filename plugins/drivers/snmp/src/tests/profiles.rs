@@ -65,7 +65,7 @@ fn a_hot_probe_is_read_and_an_unplugged_one_is_not() {
     set(2, 610, 6);
     assert_eq!(device.read(&offers[0].entry), "61 Cel");
     set(1, -1, 1);
-    assert_has(&device.read(&offers[0].entry), "not a good one");
+    assert_has(&device.read(&offers[0].entry), "not a good one; check the probe");
 }
 
 #[test]
