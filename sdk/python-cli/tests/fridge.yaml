@@ -1,0 +1,5 @@
+name: Was the fridge cold?
+inputs:
+  serial: { type: string }
+instruments:
+  - { type: table, id: logger, source: fridge.csv }
