@@ -1,7 +1,11 @@
-//! `cargo xtask dist`: builds the release archive and the Debian package.
+//! `cargo xtask dist`: builds the release archive, the wheels and the Debian package.
 
+mod archive;
 mod debian;
 mod platform;
+mod tools;
+mod wheel_tag;
+mod wheels;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -28,7 +32,7 @@ pub(crate) const COMPLETIONS: [(&str, &str); 3] = [
 pub(crate) struct Arguments {
     #[command(flatten)]
     build: profile::Arguments,
-    /// The platform to build for, such as aarch64-unknown-linux-gnu. [default: this machine's]
+    /// The platform to build for: aarch64-unknown-linux-gnu or x86_64-pc-windows-gnu. [default: this machine's]
     #[arg(long)]
     target: Option<String>,
 }
@@ -37,6 +41,10 @@ pub(crate) struct Arguments {
 pub(crate) struct Release {
     /// Holds one folder, which is laid out as an installation prefix such as `/usr/local`.
     pub(crate) archive: PathBuf,
+    /// The wheel of the Python SDK, which is the same for all platforms.
+    pub(crate) sdk_wheel: PathBuf,
+    /// The wheel with the binary, unless the platform has no known tag.
+    pub(crate) cli_wheel: Option<PathBuf>,
     /// The Debian package, unless the machine lacks `dpkg-deb` or Debian lacks the platform.
     pub(crate) package: Option<PathBuf>,
 }
@@ -45,6 +53,13 @@ pub(crate) fn run_dist(repository: &Path, arguments: &Arguments) -> anyhow::Resu
     let platform = Platform::new(repository, arguments.target.as_deref())?;
     let release = build(repository, arguments.build.profile, &platform)?;
     println!("{}", release.archive.display());
+    println!("{}", release.sdk_wheel.display());
+    match release.cli_wheel {
+        Some(wheel) => println!("{}", wheel.display()),
+        None => {
+            eprintln!("There is no wheel with the binary for {}.", platform.tuple())
+        }
+    }
     match release.package {
         Some(package) => println!("{}", package.display()),
         None => eprintln!("There is no Debian package. It needs `dpkg-deb`, and Linux on x86-64 or arm64."),
@@ -62,15 +77,17 @@ pub(crate) fn build(repository: &Path, profile: Profile, platform: &Platform) ->
     let prefix = staging.path().join(&name);
     install(repository, profile, platform, &prefix)?;
 
-    let archive = dist.join(format!("{name}.tar.gz"));
-    // Without an owner, root would unpack files that belong to the user id of whoever built the archive.
-    run(Command::new("tar")
-        .args(["--owner=0", "--group=0", "-czf"])
-        .arg(&archive)
-        .arg("-C")
-        .arg(staging.path())
-        .arg(&name))?;
+    let archive = archive::build(repository, platform, &prefix, &dist)?;
     write_checksum(&archive)?;
+    let sdk_wheel = wheels::sdk(repository, &dist)?;
+    write_checksum(&sdk_wheel)?;
+
+    let mut cli_wheel = None;
+    if let Some(tag) = wheel_tag::of(platform, &prefix.join("bin").join(platform.binary_name()))? {
+        let file = wheels::cli(repository, platform, &tag, &prefix, &dist)?;
+        write_checksum(&file)?;
+        cli_wheel = Some(file);
+    }
 
     let mut package = None;
     if let Some(architecture) = debian::architecture(platform) {
@@ -79,7 +96,7 @@ pub(crate) fn build(repository: &Path, profile: Profile, platform: &Platform) ->
         write_checksum(&file)?;
         package = Some(file);
     }
-    Ok(Release { archive, package })
+    Ok(Release { archive, sdk_wheel, cli_wheel, package })
 }
 
 /// Build everything that an installation has, and put it below `prefix`.
@@ -89,10 +106,15 @@ fn install(repository: &Path, profile: Profile, platform: &Platform, prefix: &Pa
     let built = platform.build(repository, profile)?;
 
     std::fs::create_dir_all(prefix.join("bin"))?;
-    std::fs::copy(&built, prefix.join("bin/inquisitor"))
+    std::fs::copy(&built, prefix.join("bin").join(platform.binary_name()))
         .with_context(|| format!("cannot copy {}", built.display()))?;
-    copy(&python, &prefix.join("lib/inquisitor/plugins/python.wasm"))?;
+    copy(&python, &prefix.join(wheels::PYTHON_PLUGIN))?;
     copy(&repository.join("LICENSE"), &prefix.join("share/doc/inquisitor/LICENSE"))?;
+    // The rest is for `man`, the shells of Unix, and an installation that belongs to root.
+    if platform.is_windows() {
+        return Ok(());
+    }
+
     run(platform.command(&built).arg("man").arg(prefix.join("share/man/man1")))?;
     for (shell, file) in COMPLETIONS {
         let script = output(platform.command(&built).args(["completions", shell]))?;

@@ -1,9 +1,9 @@
-//! Builds and runs the binary of this machine's platform, or that of arm64 with a cross-compiler and qemu.
+//! Builds the binary for this machine's platform, or with a cross-compiler for arm64 or Windows.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{bail, ensure};
+use anyhow::bail;
 
 use crate::peers::{self, Program};
 use crate::plugins::target_dir;
@@ -11,6 +11,10 @@ use crate::process::{cargo, output, run};
 use crate::profile::Profile;
 
 const ARM64: &str = "aarch64-unknown-linux-gnu";
+const WINDOWS: &str = "x86_64-pc-windows-gnu";
+
+/// The major version of the oldest macOS that the binary is built for. It is the first one for arm64.
+pub(super) const OLDEST_MACOS: u32 = 11;
 
 /// The folder in which Debian's cross-compiler has the C library.
 const ARM64_LIBRARIES: &str = "/usr/aarch64-linux-gnu";
@@ -20,6 +24,8 @@ pub(crate) enum Platform {
     Native(String),
     /// Linux on arm64, on a machine of another architecture.
     CrossArm64,
+    /// Windows on x86-64, built on Linux with MinGW.
+    CrossWindows,
 }
 
 impl Platform {
@@ -32,49 +38,87 @@ impl Platform {
         let Some(tuple) = tuple.filter(|tuple| *tuple != native) else {
             return Ok(Self::Native(native));
         };
-        ensure!(tuple == ARM64, "this machine can build for {native} and {ARM64}, but not for {tuple}");
-        if let Some(obstacle) = Self::no_cross_arm64(repository)? {
-            bail!("cannot build for {ARM64}: {obstacle}");
+        let (platform, obstacle) = match tuple {
+            ARM64 => (Self::CrossArm64, Self::no_cross_arm64(repository)?),
+            WINDOWS => (Self::CrossWindows, Self::no_cross_windows(repository)?),
+            _ => bail!("this machine can build for {native}, {ARM64} and {WINDOWS}, but not for {tuple}"),
+        };
+        if let Some(obstacle) = obstacle {
+            bail!("cannot build for {tuple}: {obstacle}");
         }
-        Ok(Self::CrossArm64)
+        Ok(platform)
     }
 
     /// Why this machine cannot build for arm64 with a cross-compiler.
     pub(crate) fn no_cross_arm64(repository: &Path) -> anyhow::Result<Option<String>> {
-        if !Path::new(&rustc(repository, &["--print", "target-libdir", "--target", ARM64])?).is_dir() {
-            return Ok(Some(format!("it needs `rustup target add {ARM64}`")));
-        }
-        Ok([&peers::ARM64_GCC, &peers::ARM64_QEMU].into_iter().find_map(Program::obstacle))
+        no_cross_compiler(repository, ARM64, &[&peers::ARM64_GCC, &peers::ARM64_QEMU])
+    }
+
+    /// Why this machine cannot build for Windows with a cross-compiler.
+    pub(crate) fn no_cross_windows(repository: &Path) -> anyhow::Result<Option<String>> {
+        no_cross_compiler(repository, WINDOWS, &[&peers::MINGW])
     }
 
     pub(super) fn tuple(&self) -> &str {
         match self {
             Self::Native(tuple) => tuple,
             Self::CrossArm64 => ARM64,
+            Self::CrossWindows => WINDOWS,
         }
+    }
+
+    pub(super) fn is_windows(&self) -> bool {
+        self.tuple().contains("-windows-")
+    }
+
+    pub(super) fn is_macos(&self) -> bool {
+        self.tuple().ends_with("-apple-darwin")
+    }
+
+    pub(super) fn binary_name(&self) -> &'static str {
+        if self.is_windows() { "inquisitor.exe" } else { "inquisitor" }
     }
 
     /// Build the binary, and return its path.
     pub(super) fn build(&self, repository: &Path, profile: Profile) -> anyhow::Result<PathBuf> {
-        if let Self::Native(_) = self {
-            return profile.build(repository);
+        let mut build = cargo(repository);
+        build.args(profile.build_arguments());
+        let mut folder = target_dir(repository);
+        if !matches!(self, Self::Native(_)) {
+            build.args(["--target", self.tuple()]);
+            folder.push(self.tuple());
         }
-        run(cargo(repository)
-            .args(profile.build_arguments())
-            .args(["--target", ARM64])
-            .env("CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER", peers::ARM64_GCC.name))?;
-        Ok(profile.binary_in(&target_dir(repository).join(ARM64)))
+        if let Self::CrossArm64 = self {
+            build.env("CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER", peers::ARM64_GCC.name);
+        }
+        if self.is_macos() {
+            // The wheel's tag promises this version, for the code in C too.
+            build.env("MACOSX_DEPLOYMENT_TARGET", format!("{OLDEST_MACOS}.0"));
+        }
+        run(&mut build)?;
+        Ok(profile.binary_in(&folder).with_file_name(self.binary_name()))
     }
 
-    /// A command that runs a binary of this platform.
+    /// A command that runs a binary of this machine's platform, or one for arm64 under qemu.
     pub(super) fn command(&self, binary: &Path) -> Command {
-        if let Self::Native(_) = self {
-            return Command::new(binary);
+        if let Self::CrossArm64 = self {
+            let mut qemu = Command::new(peers::ARM64_QEMU.name);
+            qemu.args(["-L", ARM64_LIBRARIES]).arg(binary);
+            return qemu;
         }
-        let mut qemu = Command::new(peers::ARM64_QEMU.name);
-        qemu.args(["-L", ARM64_LIBRARIES]).arg(binary);
-        qemu
+        Command::new(binary)
     }
+}
+
+fn no_cross_compiler(
+    repository: &Path,
+    tuple: &str,
+    programs: &[&Program],
+) -> anyhow::Result<Option<String>> {
+    if !Path::new(&rustc(repository, &["--print", "target-libdir", "--target", tuple])?).is_dir() {
+        return Ok(Some(format!("it needs `rustup target add {tuple}`")));
+    }
+    Ok(programs.iter().find_map(|program| program.obstacle()))
 }
 
 fn rustc(repository: &Path, arguments: &[&str]) -> anyhow::Result<String> {

@@ -5,10 +5,11 @@ use std::process::Command;
 
 use anyhow::{Context as _, ensure};
 
-use super::deployment;
 use super::left_out::LeftOut;
-use crate::dist::{self, Platform};
-use crate::files::read;
+use super::{deployment, python};
+use crate::dist::{self, Platform, Release};
+use crate::files::{copy, read};
+use crate::plugins::target_dir;
 use crate::process::{cargo, output, part, run};
 use crate::profile::Profile;
 
@@ -35,14 +36,39 @@ instruments:
 "#;
 
 pub(super) fn run_install(repository: &Path, profile: Profile, left_out: &LeftOut) -> anyhow::Result<()> {
+    // This comes first, so that the binary left in the target folder is that of the working tree.
+    if left_out.can_run("install from a git URL", no_history(repository))? {
+        part("install from a git URL", || from_git(repository, profile))?;
+    }
     part("install from the checkout", || from_checkout(repository, profile))?;
     let release = dist::build(repository, profile, &Platform::new(repository, None)?)?;
     part("install from the archive", || from_archive(&release.archive))?;
+    part("install the wheels", || from_wheels(repository, &release))?;
     if left_out.can_run("install the Debian package", deployment::no_debian())? {
         let package = release.package.context("no Debian package was built")?;
         part("install the Debian package", || deployment::package(repository, &package))?;
     }
     Ok(())
+}
+
+fn no_history(repository: &Path) -> Option<String> {
+    if repository.join(".git").exists() {
+        return None;
+    }
+    Some(format!("{} is not a git repository", repository.display()))
+}
+
+/// Installs the last commit, and so fails if the build needs a file that was not committed.
+fn from_git(repository: &Path, profile: Profile) -> anyhow::Result<()> {
+    let user = User::new()?;
+    let url = format!("file://{}", repository.display());
+    let mut install = cargo(repository);
+    install.args(["install", "--locked", "--git", &url, "inquisitor", "--profile", profile.name()]);
+    // In a temporary target folder, cargo would build all dependencies once more.
+    install.arg("--target-dir").arg(target_dir(repository));
+    run(install.arg("--root").arg(user.path("prefix")))?;
+    user.runs_an_example()?;
+    user.checks_a_file()
 }
 
 fn from_checkout(repository: &Path, profile: Profile) -> anyhow::Result<()> {
@@ -72,6 +98,19 @@ fn from_archive(archive: &Path) -> anyhow::Result<()> {
     user.runs_an_example()?;
     user.runs_a_script()?;
     user.checks_a_file()
+}
+
+/// The test is written in Python, because the release workflow also runs it on Windows and macOS.
+fn from_wheels(repository: &Path, release: &Release) -> anyhow::Result<()> {
+    let cli_wheel = release.cli_wheel.as_ref().context("no wheel with the binary was built")?;
+    // The folder of the release may also hold wheels of other platforms and versions.
+    let wheels = tempfile::tempdir().context("cannot make a temporary folder")?;
+    for wheel in [cli_wheel, &release.sdk_wheel] {
+        copy(wheel, &wheels.path().join(wheel.file_name().unwrap_or_default()))?;
+    }
+    run(python::program(repository, "pytest")?
+        .args(["-q", "-p", "no:cacheprovider", "sdk/python-cli/tests/test_wheels.py", "-m", "slow"])
+        .env("INQUISITOR_TEST_WHEELS", wheels.path()))
 }
 
 /// A user's folder outside the checkout. The installation is in its subfolder `prefix`.

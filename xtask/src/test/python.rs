@@ -1,9 +1,11 @@
 //! Checks of this repository's Python code.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 
 use crate::process::{output, run};
+use crate::profile::Profile;
 use crate::{peers, plugins};
 
 /// A program of the tests' Python environment. It writes no caches beside the sources.
@@ -23,16 +25,29 @@ pub(super) fn sdk(repository: &Path) -> anyhow::Result<()> {
     run(program(repository, "mypy")?.current_dir(&sdk))
 }
 
+/// Test the package that runs manifests from Python, with the real binary.
+pub(super) fn cli(repository: &Path) -> anyhow::Result<()> {
+    run(program(repository, "pytest")?
+        .args(["-q", "-p", "no:cacheprovider"])
+        .current_dir(repository.join("sdk/python-cli"))
+        .env("INQUISITOR_BINARY", Profile::Dev.binary(repository))
+        .env("XDG_CACHE_HOME", plugins::target_dir(repository).join("test-home/cache")))
+}
+
 /// Run ruff on every file that `ruff.toml` does not exclude, and mypy on those that are not tests.
 pub(super) fn lints(repository: &Path) -> anyhow::Result<()> {
     run(program(repository, "ruff")?.arg("check"))?;
     let checked = output(program(repository, "ruff")?.args(["check", "--show-files"]))?;
+    let mut by_folder: BTreeMap<_, Vec<&Path>> = BTreeMap::new();
     for file in checked.lines().map(Path::new) {
         if is_source(file.strip_prefix(repository).unwrap_or(file)) {
-            // One run for each file, because scripts in different folders may have the same name.
-            let mut mypy = program(repository, "mypy")?;
-            run(mypy.args(["--strict", "--follow-imports=silent"]).arg(file).env("MYPYPATH", "sdk/python"))?;
+            by_folder.entry(file.parent()).or_default().push(file);
         }
+    }
+    // One run for each folder, because scripts in different folders may have the same name.
+    for files in by_folder.values() {
+        let mut mypy = program(repository, "mypy")?;
+        run(mypy.args(["--strict", "--follow-imports=silent"]).args(files).env("MYPYPATH", "sdk/python"))?;
     }
     Ok(())
 }
