@@ -72,8 +72,7 @@ services:
     ports: ["127.0.0.1:9090:9090"]
     volumes:
       - ../prometheus/prometheus.yaml:/etc/prometheus/prometheus.yaml:ro
-      # The chart's own files: the links in prometheus/ and grafana/ lead there.
-      - ../kubernetes/helm/inquisitor/files/alerts.yaml:/etc/prometheus/alerts.yaml:ro
+      - ../prometheus/alerts.yaml:/etc/prometheus/alerts.yaml:ro
       - prometheus:/prometheus
     secrets: [inquisitor-key]
     command: [--config.file=/etc/prometheus/prometheus.yaml, --storage.tsdb.path=/prometheus]
@@ -89,8 +88,8 @@ services:
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /var/lib/grafana/dashboards/dashboard.json
     volumes:
       - ../grafana/provisioning:/etc/grafana/provisioning:ro
-      - ../kubernetes/helm/inquisitor/files/dashboard.json:/var/lib/grafana/dashboards/dashboard.json:ro
-      - ../kubernetes/helm/inquisitor/files/measurements.json:/var/lib/grafana/dashboards/measurements.json:ro
+      - ../grafana/dashboard.json:/var/lib/grafana/dashboards/dashboard.json:ro
+      - ../grafana/measurements.json:/var/lib/grafana/dashboards/measurements.json:ro
       - grafana:/var/lib/grafana
 
 secrets:

@@ -11,7 +11,8 @@ use anyhow::{Context as _, ensure};
 use inquisitor_component_build::{Component, Request, Toolchain, build, write_if_changed};
 use sha2::{Digest, Sha256};
 
-use crate::files::{entries, files_below, read};
+use crate::drivers;
+use crate::files::{entries, files_below, read, slashed};
 use crate::process::{cargo, output};
 
 /// The compiler that builds the committed components. Another version gives other bytes.
@@ -41,7 +42,7 @@ const PLUGINS: Group =
 
 /// The built-in plugins that a host loads on demand. Their copies must not be in a folder that a host loads at its start.
 pub(crate) const DRIVERS: Group = Group {
-    crates: "plugins/drivers",
+    crates: drivers::FOLDER,
     workspace: "plugins/drivers/Cargo.toml",
     copies: "drivers",
     work: "component-build-drivers",
@@ -70,12 +71,6 @@ type Record = BTreeMap<String, String>;
 impl Group {
     fn built(&self, repository: &Path) -> PathBuf {
         repository.join(self.crates).join("built")
-    }
-
-    fn crate_dirs(&self, repository: &Path) -> anyhow::Result<Vec<PathBuf>> {
-        let mut folders = entries(&repository.join(self.crates))?;
-        folders.retain(|folder| folder.join("Cargo.toml").is_file() && folder.join("src").is_dir());
-        Ok(folders)
     }
 
     /// The committed components.
@@ -124,7 +119,12 @@ impl Group {
         repository: &Path,
         target: &Path,
     ) -> anyhow::Result<BTreeMap<PathBuf, Vec<u8>>> {
-        let crates = self.crate_dirs(repository)?;
+        let mut sources = repository.join(self.crates);
+        if self.crates == drivers::FOLDER {
+            sources = target.join(self.work).join("sources");
+            drivers::stage(repository, &sources)?;
+        }
+        let crates = crate_dirs(&sources)?;
         let request = Request { crates: &crates, target_dir: &target.join(self.work), profile: PROFILE };
         let named = |Component { crate_dir, bytes }| {
             let name = crate_dir.file_name().unwrap_or_default();
@@ -145,12 +145,9 @@ impl Group {
         let mut add = |path: &Path, files: Vec<PathBuf>| {
             let mut parts = Vec::new();
             for file in files {
-                parts.extend([
-                    file.strip_prefix(repository)?.display().to_string().into_bytes(),
-                    read(&file)?,
-                ]);
+                parts.extend([slashed(file.strip_prefix(repository)?).into_bytes(), read(&file)?]);
             }
-            record.insert(path.strip_prefix(repository)?.display().to_string(), hash(parts));
+            record.insert(slashed(path.strip_prefix(repository)?), hash(parts));
             anyhow::Ok(())
         };
         for folder in crates {
@@ -177,8 +174,10 @@ impl Group {
 
     /// What the crates are built from: the folders of this repository's crates, and every crate with its version and features.
     fn dependencies(&self, repository: &Path) -> anyhow::Result<(BTreeSet<PathBuf>, BTreeSet<String>)> {
+        // The drivers' macros and build script have other dependencies on each system, but the record must be the same.
+        let target = if self.crates == drivers::FOLDER { "all" } else { "wasm32-wasip2" };
         let mut tree = cargo(repository);
-        tree.args(["tree", "--quiet", "--manifest-path", self.workspace, "--target", "wasm32-wasip2"]);
+        tree.args(["tree", "--quiet", "--manifest-path", self.workspace, "--target", target]);
         tree.args([
             "--edges",
             "normal,build",
@@ -189,14 +188,14 @@ impl Group {
             "--format",
             "{p}|{f}|",
         ]);
-        for folder in self.crate_dirs(repository)? {
+        for folder in crate_dirs(&repository.join(self.crates))? {
             let manifest = String::from_utf8(read(&folder.join("Cargo.toml"))?)?;
             let name = manifest.lines().find_map(|line| line.strip_prefix("name = "));
             let name = name.with_context(|| format!("the crate in {} has no name", folder.display()))?;
             tree.args(["--package", name.trim_matches('"')]);
         }
         let (mut folders, mut crates) = (BTreeSet::new(), BTreeSet::new());
-        let own = format!(" ({}/", repository.display());
+        let own = format!(" ({}{}", repository.display(), std::path::MAIN_SEPARATOR);
         for line in output(&mut tree)?.lines() {
             let mut fields = line.split('|');
             let (Some(package), Some(features)) = (fields.next(), fields.next()) else { continue };
@@ -206,6 +205,13 @@ impl Group {
         }
         Ok((folders, crates))
     }
+}
+
+/// The subfolders that contain a crate.
+fn crate_dirs(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let mut folders = entries(folder)?;
+    folders.retain(|folder| folder.join("Cargo.toml").is_file() && folder.join("src").is_dir());
+    Ok(folders)
 }
 
 /// The version of the active Rust compiler.

@@ -9,6 +9,11 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
     std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))
 }
 
+/// A relative path with `/` between its parts, as it is written on every system.
+pub(crate) fn slashed(path: &Path) -> String {
+    path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")
+}
+
 /// Copy the contents of a file, and create the folder of the copy.
 pub(crate) fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     write_if_changed(to, &read(from)?)?;

@@ -9,6 +9,7 @@ mod book;
 mod committed;
 mod demo;
 mod dist;
+mod drivers;
 mod files;
 mod fuzz;
 mod peers;
@@ -36,7 +37,7 @@ enum Command {
     Demo(demo::Arguments),
     /// Run every check that this machine can run, and name the others.
     Test(test::Arguments),
-    /// Build the release archive and the Debian package.
+    /// Build the release archive, the wheels and the Debian package.
     Dist(dist::Arguments),
     /// Run the benchmarks.
     Bench(bench::Arguments),
