@@ -28,6 +28,7 @@ if [[ ${1:-} == --old-release ]]; then
     unshare --mount bash -c "$hidden" "/var/cache /var/lib" ./old_release.sh "$OLD_RELEASE"
 fi
 command=(python -m pytest cluster --exitfirst --capture=no "$@")
+[[ -v OLD_RELEASE ]] || command+=(--ignore=cluster/test_old_release.py)
 [[ ${1:-} != --shell ]] || command=(bash)
 
 export NODE_CGROUP=/inquisitor-test-$$

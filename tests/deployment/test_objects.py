@@ -247,12 +247,9 @@ def test_the_list_of_variables_is_that_of_the_binary() -> None:
     if not binary.is_file():
         pytest.skip(f"{binary} is not built")
     done = subprocess.run([binary, "serve", "--help"], capture_output=True, text=True, timeout=60)
-    if done.returncode:
-        pytest.skip("this build has no `serve`")
+    assert done.returncode == 0, done.stderr
     read = set(re.findall(r"\[env: ([A-Z_]+)=?", done.stdout))
     assert read <= set(chart.environment()), "environment.txt lacks some"
-    if "RAFT_PEERS" not in read:
-        pytest.skip("this build has no cluster")
     assert read == set(chart.environment())
 
 

@@ -108,3 +108,12 @@ def test_a_release_uses_the_tools_that_are_tested() -> None:
     assert JOBS["archive"]["container"] == f"rust:{arguments['RUST']}-{arguments['DEBIAN']}"
     (helm,) = [step["with"]["version"] for step in JOBS["chart"]["steps"] if "setup-helm" in step.get("uses", "")]
     assert f"kubernetes-helm={helm.removeprefix('v')}" in (chart.HERE / "programs.txt").read_text().splitlines()
+
+
+def test_nothing_is_published_before_the_tests_have_passed() -> None:
+    assert JOBS["test"]["uses"] == "./.github/workflows/test.yaml"
+    # A job with `!cancelled()` also runs after a failure, unless its condition says otherwise.
+    for job, earlier in [("image", "test"), ("tags", "image"), ("chart", "tags"), ("release", "chart")]:
+        assert earlier in JOBS[job]["needs"]
+        condition = JOBS[job].get("if", "")
+        assert "cancelled()" not in condition or f"&& needs.{earlier}.result == 'success'" in condition

@@ -244,8 +244,7 @@ impl Cluster {
     pub fn signal(&self, number: usize, name: &str) {
         let child = self.members[number].child.as_ref();
         let child = child.unwrap_or_else(|| panic!("{} does not run", self.members[number].name));
-        let sent = Command::new("kill").arg(format!("-{name}")).arg(child.id().to_string()).status();
-        assert!(sent.is_ok_and(|status| status.success()), "cannot send {name}");
+        crate::signal(child, name);
     }
 
     /// Ask a member to stop, and wait for its end.

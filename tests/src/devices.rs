@@ -1,18 +1,17 @@
 //! Third-party devices for the drivers: an agent of Net-SNMP, a controller of bacpypes3, and a server of asyncua.
 //!
-//! `tests/devices` has their values. Each function returns `None` if its program is missing and the test may be skipped.
+//! `tests/devices` has their values.
 #![allow(clippy::unwrap_used, clippy::missing_panics_doc, reason = "a test ends there")]
 
 use std::net::UdpSocket;
-use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::peers::{Peer, free_port, installed, start};
+use crate::peers::{Peer, free_port, start};
 use crate::server::{LONG_TIMEOUT, patiently};
-use crate::{repository, target};
+use crate::{Need, python_program, repository};
 
 /// A running device.
 pub struct Device {
@@ -53,8 +52,8 @@ pub fn free_udp_port() -> u16 {
 }
 
 /// An SNMP agent whose sensors have these names, by index. `more` has further lines of its configuration.
-pub fn snmp_agent(port: u16, names: &[(u32, &str)], more: &str) -> Option<Device> {
-    let mut command = Command::new(installed(&[Path::new("/usr/sbin/snmpd")])?);
+pub fn snmp_agent(port: u16, names: &[(u32, &str)], more: &str) -> Device {
+    let mut command = Command::new(Need::Snmpd.program());
     let folder = tempfile::tempdir().unwrap();
     // The engine's id must be known before the users are created.
     let mut configuration = format!("{more}\n");
@@ -66,27 +65,27 @@ pub fn snmp_agent(port: u16, names: &[(u32, &str)], more: &str) -> Option<Device
     command.args(["-f", "-Lo", "-C", "-c", "agent.conf", "-I", "-smux", "-p", "ready"]);
     command.arg(format!("udp:127.0.0.1:{port}"));
     command.env("MIBS", "").env("SNMP_PERSISTENT_DIR", folder.path().join("state"));
-    Some(Device::start(&mut command, folder, port))
+    Device::start(&mut command, folder, port)
 }
 
-fn python(script: &str) -> Option<Command> {
-    let mut command = Command::new(installed(&[&target().join("python/tests/bin/python")])?);
+fn python(script: &str) -> Command {
+    let mut command = Command::new(python_program("python"));
     command.arg(repository().join("tests/devices").join(script));
-    Some(command)
+    command
 }
 
 /// A BACnet controller that is also a router.
-pub fn bacnet_controller() -> Option<Device> {
-    let mut command = python("bacnet_device.py")?;
+pub fn bacnet_controller() -> Device {
+    let mut command = python("bacnet_device.py");
     let port = free_udp_port();
-    Some(Device::start(command.args([&port.to_string(), "ready"]), tempfile::tempdir().unwrap(), port))
+    Device::start(command.args([&port.to_string(), "ready"]), tempfile::tempdir().unwrap(), port)
 }
 
 /// An OPC UA server with these security policies, as asyncua names them, and an RSA key of this length. Also returns
 /// the parameters for an encrypted connection to it.
-pub fn opcua_server(policies: &[&str], key_bits: u32) -> Option<(Device, Value)> {
-    let mut command = python("opcua_server.py")?;
-    let openssl = installed(&[Path::new("/usr/bin/openssl")])?;
+pub fn opcua_server(policies: &[&str], key_bits: u32) -> (Device, Value) {
+    let mut command = python("opcua_server.py");
+    let openssl = Need::OpenSsl.program();
     let folder = tempfile::tempdir().unwrap();
     let openssl = |arguments: String| {
         let output = Command::new(&openssl).args(arguments.split(' ')).current_dir(&folder).output().unwrap();
@@ -109,7 +108,7 @@ pub fn opcua_server(policies: &[&str], key_bits: u32) -> Option<(Device, Value)>
         "private_key": read("client.key"),
         "timeout": LONG_TIMEOUT,
     });
-    Some((Device::start(command.args([&port.to_string(), "."]).args(policies), folder, port), parameters))
+    (Device::start(command.args([&port.to_string(), "."]).args(policies), folder, port), parameters)
 }
 
 /// The parameters of an SNMP user whose messages are signed and encrypted.

@@ -16,10 +16,11 @@ pub mod stranger;
 pub mod usage;
 pub mod worker;
 
+pub use inquisitor_needs::{Need, needs};
 pub use server::Server;
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::{Child, Command, Output};
 
 use serde_json::Value;
 
@@ -59,13 +60,30 @@ pub fn test_component(name: &str) -> PathBuf {
     existing(target().join("test-components").join(name).with_extension("wasm"), "cargo xtask plugins")
 }
 
+/// A program of the tests' Python environment.
+///
+/// # Panics
+/// If it was not installed.
+pub fn python_program(name: &str) -> PathBuf {
+    existing(target().join("python/tests/bin").join(name), "cargo xtask test build")
+}
+
+/// The folder `node_modules` with the packages of `tests/NAME/package.json`.
+///
+/// # Panics
+/// If they were not installed.
+pub fn node_packages(name: &str) -> PathBuf {
+    Need::Node.assert_declared();
+    existing(target().join(name).join("node_modules"), "cargo xtask test --all")
+}
+
 /// A file of `tests/fixtures`.
 pub fn fixture(name: &str) -> PathBuf {
     repository().join("tests/fixtures").join(name)
 }
 
 fn existing(path: PathBuf, command: &str) -> PathBuf {
-    assert!(path.is_file(), "{} is missing; run `{command}` first", path.display());
+    assert!(path.exists(), "{} is missing; run `{command}` first", path.display());
     path
 }
 
@@ -87,17 +105,12 @@ pub fn released() -> Command {
     apart(&existing(other.unwrap_or_else(|| target().join("release/inquisitor")), "cargo build --release"))
 }
 
-/// The binary of the last release, if `INQUISITOR_TEST_OLD_BINARY` names one.
-pub fn old_binary() -> Option<PathBuf> {
-    std::env::var_os("INQUISITOR_TEST_OLD_BINARY").map(PathBuf::from)
-}
-
-/// Like [`inquisitor`], with [`old_binary`].
+/// Like [`inquisitor`], with the binary of the last release.
 ///
 /// # Panics
-/// If there is none.
+/// If the test has not declared [`Need::OldRelease`].
 pub fn old_release() -> Command {
-    apart(&old_binary().unwrap_or_else(|| panic!("INQUISITOR_TEST_OLD_BINARY is not set")))
+    apart(&Need::OldRelease.program())
 }
 
 /// Like [`inquisitor`], started by a simulator of devices, a Python script that runs its arguments.
@@ -118,6 +131,13 @@ pub fn inquisitor_by(script: &Path) -> Command {
     let mut path = binary().with_file_name("").into_os_string();
     path.push(":");
     path.push(target().join("python/tests/bin:"));
+    // Most machines have these programs, so a missing declaration would go unnoticed. A script that fails takes their place.
+    for (need, program) in [(Need::Curl, "curl"), (Need::Node, "node"), (Need::OpenSsl, "openssl")] {
+        if !need.is_declared() {
+            path.push(repository().join("tests/needs/undeclared").join(program));
+            path.push(":");
+        }
+    }
     path.push(std::env::var_os("PATH").unwrap_or_default());
     let mut command = apart(script);
     command.env("PATH", path);
@@ -166,6 +186,15 @@ static STATE_FOLDER: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| {
     let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default();
     format!("{}-{}", now.as_nanos(), std::process::id())
 });
+
+/// Send a signal, such as `TERM`, to a process. The shell sends it, because a minimal system has no program `kill`.
+///
+/// # Panics
+/// If it cannot be sent.
+pub fn signal(child: &Child, name: &str) {
+    let sent = Command::new("sh").args(["-c", &format!("kill -s {name} {}", child.id())]).status();
+    assert!(sent.is_ok_and(|status| status.success()), "cannot send {name}");
+}
 
 /// The result of a finished command.
 #[derive(Debug)]

@@ -1,6 +1,6 @@
 //! A private network for tests with real processes: addresses, names, and links that can be cut.
 //!
-//! A test that needs one runs itself again in its own namespaces ([`entered`]): of the network, of mounts and of
+//! A test that needs one runs itself again in its own namespaces ([`isolated`]): of the network, of mounts and of
 //! processes. There it creates a [`Network`]: a bridge, which the test itself is connected to, with places for processes.
 //! Each place is a network namespace with one address on the bridge. The machine's own links, names and folders do not
 //! change. Nothing can be left over, even if the test is killed: the kernel ends all processes of a namespace when its
@@ -8,7 +8,7 @@
 //!
 //! Root may always do this; other users only if the system allows user namespaces. It needs `unshare`, `nsenter` and
 //! `setpriv` (util-linux), `ip` and `bridge` (iproute2) and `nft` (nftables).
-//! [`refusal`] says what is missing.
+//! A test declares all that as [`Need::Namespaces`].
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -18,9 +18,10 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use crate::Need;
+
 /// Set in processes that run in their own namespaces.
 const WITHIN: &str = "INQUISITOR_TESTS_WITHIN";
-const PROGRAMS: [&str; 7] = ["unshare", "nsenter", "setpriv", "mount", "ip", "bridge", "nft"];
 /// Name of the bridge.
 const HUB: &str = "hub";
 /// Most places of one network, because the last byte of the address numbers them.
@@ -29,39 +30,6 @@ const MOST_PLACES: usize = 250;
 /// Whether this process already runs in its own namespaces.
 pub fn is_within() -> bool {
     std::env::var_os(WITHIN).is_some()
-}
-
-/// Why processes cannot have their own namespaces on this machine, and what to do; `None` if they can.
-pub fn refusal() -> Option<String> {
-    for program in PROGRAMS {
-        let mut found = Command::new("sh");
-        found.args(["-c", "command -v \"$0\"", program]).env("PATH", path());
-        if !found.output().is_ok_and(|output| output.status.success()) {
-            let package = match program {
-                "nft" => "nftables",
-                "ip" | "bridge" => "iproute2",
-                _ => "util-linux",
-            };
-            return Some(format!("`{program}` is missing; install {package}"));
-        }
-    }
-    let trial = format!("ip link add {HUB} type bridge && nft add table bridge trial");
-    let output = match within("sh").args(["-c", &trial]).stdin(Stdio::null()).output() {
-        Ok(output) => output,
-        Err(error) => return Some(format!("`unshare` cannot be run: {error}")),
-    };
-    let said = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-    (!output.status.success()).then(|| {
-        format!(
-            "namespaces are not allowed here ({said}); run as root, or let users have user namespaces with networks"
-        )
-    })
-}
-
-/// Whether tests that need namespaces must not be skipped: `INQUISITOR_REQUIRE_PEERS` is set, and this user is root,
-/// who is always allowed to create them.
-pub fn required() -> bool {
-    is_root() && std::env::var_os("INQUISITOR_REQUIRE_PEERS").is_some()
 }
 
 /// A command that runs this program in its own namespaces. The program ends with the thread that starts it.
@@ -87,30 +55,16 @@ pub fn within(program: impl AsRef<OsStr>) -> Command {
     command
 }
 
-/// Returns true in the test's own namespaces, where the test must continue. Outside of them, this function runs the test
-/// again inside, by its name (`module::name` if it is in a module), and returns false. It fails if that run failed.
-///
-/// If namespaces are not allowed, the test is skipped with a message; if they are [`required`], it fails.
-///
-/// ```no_run
-/// # fn test() {
-/// if !inquisitor_tests::netns::entered("members_that_lose_each_other") {
-///     return;
-/// }
-/// let mut network = inquisitor_tests::netns::Network::new();
-/// # }
-/// ```
+/// Runs the body of a test in its own namespaces. For that, the test starts itself again by its name, which is
+/// `module::name` if it is in a module.
 ///
 /// # Panics
 /// If the test failed in its namespaces.
-pub fn entered(test: &str) -> bool {
+pub fn isolated(test: &str, body: impl FnOnce()) {
+    Need::Namespaces.assert_declared();
     if is_within() {
-        return true;
-    }
-    if let Some(refusal) = refusal() {
-        assert!(!required(), "{test} is required and cannot run: {refusal}");
-        let _ = writeln!(std::io::stderr(), "left out: {test}: {refusal}");
-        return false;
+        body();
+        return;
     }
     let program = std::env::current_exe().unwrap_or_else(|error| panic!("no path of this test: {error}"));
     let mut again = within(program);
@@ -121,7 +75,6 @@ pub fn entered(test: &str) -> bool {
     assert!(output.status.success(), "within its own network:\n{said}\n{complained}");
     // A name that no test has would pass too.
     assert!(said.contains("1 passed"), "there is no test `{test}`:\n{said}\n{complained}");
-    false
 }
 
 /// A bridge with places on it. The process that creates it is also on the bridge, as `10.213.0.1`, and reaches every place.
@@ -144,9 +97,9 @@ impl Network {
     /// A network without places. A process can have only one at a time.
     ///
     /// # Panics
-    /// If this process has no namespaces of its own (see [`entered`] and [`within`]), or the bridge cannot be created.
+    /// If this process has no namespaces of its own (see [`isolated`] and [`within`]), or the bridge cannot be created.
     pub fn new() -> Self {
-        assert!(is_within(), "networks are made within namespaces; see `netns::entered`");
+        assert!(is_within(), "networks are made within namespaces; see `netns::isolated`");
         let folder = tempfile::tempdir().unwrap_or_else(|error| panic!("no temporary folder: {error}"));
         let network = Self { folder, places: Vec::new(), cuts: BTreeSet::new() };
         network.ip(&[

@@ -5,12 +5,13 @@ use std::fs::File;
 use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::process::CommandExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::Need;
 use crate::server::PATIENCE;
 
 /// A running program. It ends with the test.
@@ -68,30 +69,14 @@ pub fn wait_for(port: u16) {
     }
 }
 
-/// The first of these programs that is installed; `None` if none is and the test may be skipped.
-///
-/// # Panics
-/// If none is installed and the test may not be skipped.
-pub fn installed(programs: &[&Path]) -> Option<PathBuf> {
-    let found = programs.iter().find(|program| program.is_file()).map(|program| program.to_path_buf());
-    let is_required = std::env::var_os("INQUISITOR_REQUIRE_PEERS").is_some();
-    assert!(found.is_some() || !is_required, "missing: {programs:?}");
-    found
-}
-
-/// Start a PostgreSQL server and run these statements. Its user `reader` has the password `hunter22`. `None` if it is
-/// not installed and the test may be skipped.
+/// Start a PostgreSQL server and run these statements. Its user `reader` has the password `hunter22`.
 ///
 /// # Panics
 /// If it does not start, or refuses a statement.
-pub fn postgres(folder: &Path, statements: &str) -> Option<(Peer, u16)> {
-    let programs = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
-    let programs: Option<PathBuf> =
-        programs.map(|version| version.path().join("bin")).find(|bin| bin.is_dir());
-    let Some(programs) = programs else {
-        assert!(std::env::var_os("INQUISITOR_REQUIRE_PEERS").is_none(), "postgresql is missing");
-        return None;
-    };
+pub fn postgres(folder: &Path, statements: &str) -> (Peer, u16) {
+    Need::PostgreSql.assert_declared();
+    let versions = std::fs::read_dir("/usr/lib/postgresql").unwrap().flatten();
+    let programs = versions.map(|version| version.path().join("bin")).find(|bin| bin.is_dir()).unwrap();
     // PostgreSQL refuses to run as root.
     const NOBODY: u32 = 65534;
     let is_root = rustix::process::geteuid().is_root();
@@ -134,5 +119,5 @@ pub fn postgres(folder: &Path, statements: &str) -> Option<(Peer, u16)> {
         .output()
         .unwrap();
     assert!(filled.status.success(), "{}", String::from_utf8_lossy(&filled.stderr));
-    Some((server, port))
+    (server, port)
 }

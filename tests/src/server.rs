@@ -275,8 +275,7 @@ impl Server {
     /// # Panics
     /// If it cannot be sent.
     pub fn signal(&self, name: &str) {
-        let sent = Command::new("kill").arg(format!("-{name}")).arg(self.child.id().to_string()).status();
-        assert!(sent.is_ok_and(|status| status.success()), "cannot send {name}");
+        crate::signal(&self.child, name);
     }
 
     /// Wait until the host has ended. Returns its exit code and its folder.

@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 
 use crate::cluster::{Cluster, free};
 use crate::server::{API_KEY, ended, get};
@@ -70,8 +70,7 @@ impl Worker {
     /// # Panics
     /// If it ends with an error.
     pub fn stop(mut self) {
-        let sent = Command::new("kill").arg(self.process().to_string()).status();
-        assert!(sent.is_ok_and(|status| status.success()), "cannot send the signal");
+        crate::signal(&self.child, "TERM");
         assert!(self.child.wait().is_ok_and(|status| status.success()), "{}", self.log());
     }
 }

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
 use inquisitor_tests::stranger::{greeted, hello, told};
-use inquisitor_tests::{plugin, repository, target};
+use inquisitor_tests::{plugin, python_program, repository};
 use rustls::version::TLS13;
 use serde_json::Value;
 
@@ -331,13 +331,13 @@ fn peers() {
             let mut stream = greeted(peers, &TLS13, None).unwrap();
             let said: Vec<u8> = (0..random.below(2000)).map(|_| random.next() as u8).collect();
             assert_eq!(told(&mut stream, &said), b"");
-            return;
+        } else {
+            let mut greeting = Vec::new();
+            hello(peers, &TLS13, None).write_tls(&mut greeting).unwrap();
+            let answer = exchange(&address, &mutate(random, &greeting));
+            // Only a TLS alert or a part of a handshake may come back, never HTTP.
+            assert!(answer.first().is_none_or(|kind| matches!(kind, 21 | 22)), "{answer:?}");
         }
-        let mut greeting = Vec::new();
-        hello(peers, &TLS13, None).write_tls(&mut greeting).unwrap();
-        let answer = exchange(&address, &mutate(random, &greeting));
-        // Only a TLS alert or a part of a handshake may come back, never HTTP.
-        assert!(answer.first().is_none_or(|kind| matches!(kind, 21 | 22)), "{answer:?}");
     });
     is_unharmed(&server);
     println!("{sent} greetings");
@@ -412,19 +412,14 @@ fn exchange(address: &str, said: &[u8]) -> Vec<u8> {
 #[test]
 #[ignore = "slow: fuzzes a host"]
 fn api() {
-    let program = target().join("python/tests/bin/schemathesis");
-    if !program.is_file() {
-        assert!(std::env::var_os("INQUISITOR_REQUIRE_PEERS").is_none(), "{} is missing", program.display());
-        println!("schemathesis is not installed; `cargo xtask test` installs it");
-        return;
-    }
+    let program = python_program("schemathesis");
     let server = Server::with(&["--max-requests", "4096"]);
     // Create some data that requests can find.
     let hello = repository().join("tests/fixtures/hello-world.yaml");
     assert_eq!(server.run(["submit", hello.to_str().unwrap(), "--watch"]).code, 0);
     let seconds = duration(15).as_secs();
     let description = server.file("openapi.json", &server.get("/openapi.json").unwrap());
-    let validator = target().join("python/tests/bin/openapi-spec-validator");
+    let validator = python_program("openapi-spec-validator");
     let valid = Command::new(validator).arg(&description).output().unwrap();
     assert!(valid.status.success(), "{}", String::from_utf8_lossy(&valid.stdout));
     let output = Command::new(program)

@@ -8,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use inquisitor_tests::netns::{self, Network};
+use inquisitor_tests::{Need, needs};
 
 /// The task of the helper below: `listen`, or `send NAME TEXT`.
 const ROLE: &str = "INQUISITOR_TESTS_ROLE";
@@ -15,8 +16,8 @@ const PORT: u16 = 7777;
 
 /// The tests below run this as a separate program at a place. It prints each datagram that it receives, or sends one.
 #[test]
-#[ignore = "the program that other tests of this file run"]
-fn helper() {
+#[ignore = "child process: other tests start it"]
+fn datagram_process() {
     let Ok(role) = std::env::var(ROLE) else { return };
     let words: Vec<&str> = role.split(' ').collect();
     if let [_, name, text] = words[..] {
@@ -35,7 +36,7 @@ fn helper() {
 }
 
 fn as_helper<'command>(command: &'command mut Command, role: &str) -> &'command mut Command {
-    command.args(["helper", "--exact", "--ignored", "--nocapture"]).env(ROLE, role)
+    command.args(["datagram_process", "--exact", "--ignored", "--nocapture"]).env(ROLE, role)
 }
 
 /// A listener at a place, and the datagrams that it receives.
@@ -79,87 +80,83 @@ fn send(network: &Network, from: &str, to: &str, text: &str) {
 
 #[test]
 fn places_know_each_other_by_name_and_are_kept_apart_and_joined() {
-    if !netns::entered("places_know_each_other_by_name_and_are_kept_apart_and_joined") {
-        return;
-    }
-    let mut network = Network::new();
-    let (one, two) = (network.add("one"), network.add("two"));
-    for name in ["one", "two"] {
-        network.set_hosts(name, &format!("{one} one\n{two} two\n"));
-    }
-    let (mut at_one, mut at_two) = (Listener::at(&network, "one"), Listener::at(&network, "two"));
-    let own = UdpSocket::bind((Network::OWN_ADDRESS, 0)).unwrap();
-    let say = |text: &str| own.send_to(text.as_bytes(), (two, PORT)).unwrap();
+    needs(&[Need::Namespaces]);
+    netns::isolated("places_know_each_other_by_name_and_are_kept_apart_and_joined", || {
+        let mut network = Network::new();
+        let (one, two) = (network.add("one"), network.add("two"));
+        for name in ["one", "two"] {
+            network.set_hosts(name, &format!("{one} one\n{two} two\n"));
+        }
+        let (mut at_one, mut at_two) = (Listener::at(&network, "one"), Listener::at(&network, "two"));
+        let own = UdpSocket::bind((Network::OWN_ADDRESS, 0)).unwrap();
+        let say = |text: &str| own.send_to(text.as_bytes(), (two, PORT)).unwrap();
 
-    send(&network, "one", "two", "by-name");
-    assert_eq!(at_two.next(), "by-name");
+        send(&network, "one", "two", "by-name");
+        assert_eq!(at_two.next(), "by-name");
 
-    // Cut one direction only. Datagrams keep their order here, so the next one shows that the one before was dropped.
-    network.cut("one", "two");
-    send(&network, "one", "two", "cut");
-    send(&network, "two", "one", "the-other-way");
-    assert_eq!(at_one.next(), "the-other-way");
-    say("from-outside");
-    assert_eq!(at_two.next(), "from-outside");
+        // Cut one direction only. Datagrams keep their order here, so the next one shows that the one before was dropped.
+        network.cut("one", "two");
+        send(&network, "one", "two", "cut");
+        send(&network, "two", "one", "the-other-way");
+        assert_eq!(at_one.next(), "the-other-way");
+        say("from-outside");
+        assert_eq!(at_two.next(), "from-outside");
 
-    network.rejoin("two");
-    network.isolate("two");
-    send(&network, "one", "two", "isolated");
-    send(&network, "two", "one", "isolated");
-    say("still-reached");
-    assert_eq!(at_two.next(), "still-reached");
+        network.rejoin("two");
+        network.isolate("two");
+        send(&network, "one", "two", "isolated");
+        send(&network, "two", "one", "isolated");
+        say("still-reached");
+        assert_eq!(at_two.next(), "still-reached");
 
-    network.heal();
-    network.unplug("two");
-    send(&network, "one", "two", "unplugged");
-    say("unplugged");
-    network.heal();
-    send(&network, "one", "two", "healed");
-    assert_eq!(at_two.next(), "healed");
-    send(&network, "two", "one", "healed");
-    assert_eq!(at_one.next(), "healed");
+        network.heal();
+        network.unplug("two");
+        send(&network, "one", "two", "unplugged");
+        say("unplugged");
+        network.heal();
+        send(&network, "one", "two", "healed");
+        assert_eq!(at_two.next(), "healed");
+        send(&network, "two", "one", "healed");
+        assert_eq!(at_one.next(), "healed");
 
-    // A new network must start empty.
-    drop((at_one, at_two));
-    drop(network);
-    let mut network = Network::new();
-    assert_eq!(network.add("one"), one);
+        // A new network must start empty.
+        drop((at_one, at_two));
+        drop(network);
+        let mut network = Network::new();
+        assert_eq!(network.add("one"), one);
+    });
 }
 
 #[test]
 fn the_hosts_file_is_seen_at_its_place_alone_and_may_change() {
-    if !netns::entered("the_hosts_file_is_seen_at_its_place_alone_and_may_change") {
-        return;
-    }
-    let before = std::fs::read_to_string("/etc/hosts").unwrap();
-    let mut network = Network::new();
-    network.add("one");
-    network.set_hosts("one", "10.213.0.9 elsewhere\n");
-    // The shell prints the file, waits for a line, and prints it again.
-    let mut child = network
-        .command("one", "sh")
-        .args(["-c", "cat /etc/hosts; echo done; read line; cat /etc/hosts"])
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut lines = BufReader::new(child.stdout.take().unwrap()).lines().map(|line| line.unwrap());
-    let first: Vec<String> = lines.by_ref().take_while(|line| line != "done").collect();
-    assert_eq!(first, ["127.0.0.1 localhost", "10.213.0.9 elsewhere"]);
-    network.set_hosts("one", "10.213.0.10 elsewhere\n");
-    child.stdin.take().unwrap().write_all(b"on\n").unwrap();
-    assert_eq!(lines.collect::<Vec<_>>(), ["127.0.0.1 localhost", "10.213.0.10 elsewhere"]);
-    assert!(child.wait().unwrap().success());
-    assert_eq!(std::fs::read_to_string("/etc/hosts").unwrap(), before);
+    needs(&[Need::Namespaces]);
+    netns::isolated("the_hosts_file_is_seen_at_its_place_alone_and_may_change", || {
+        let before = std::fs::read_to_string("/etc/hosts").unwrap();
+        let mut network = Network::new();
+        network.add("one");
+        network.set_hosts("one", "10.213.0.9 elsewhere\n");
+        // The shell prints the file, waits for a line, and prints it again.
+        let mut child = network
+            .command("one", "sh")
+            .args(["-c", "cat /etc/hosts; echo done; read line; cat /etc/hosts"])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut lines = BufReader::new(child.stdout.take().unwrap()).lines().map(|line| line.unwrap());
+        let first: Vec<String> = lines.by_ref().take_while(|line| line != "done").collect();
+        assert_eq!(first, ["127.0.0.1 localhost", "10.213.0.9 elsewhere"]);
+        network.set_hosts("one", "10.213.0.10 elsewhere\n");
+        child.stdin.take().unwrap().write_all(b"on\n").unwrap();
+        assert_eq!(lines.collect::<Vec<_>>(), ["127.0.0.1 localhost", "10.213.0.10 elsewhere"]);
+        assert!(child.wait().unwrap().success());
+        assert_eq!(std::fs::read_to_string("/etc/hosts").unwrap(), before);
+    });
 }
 
 #[test]
 fn what_runs_within_ends_with_whoever_started_it() {
-    if let Some(refusal) = netns::refusal() {
-        assert!(!netns::required(), "{refusal}");
-        let _ = writeln!(std::io::stderr(), "left out: {refusal}");
-        return;
-    }
+    needs(&[Need::Namespaces]);
     // A process in the namespaces, and an orphan that it leaves behind. Both keep the pipe open.
     let mut child = netns::within("sh")
         .args(["-c", "sleep 100 & echo ready; exec sleep 100"])

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use inquisitor_needs::Need;
+
 use crate::process::{cargo, run};
 use crate::profile::Profile;
 use crate::{peers, plugins};
@@ -116,11 +118,11 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
         peers::debian(&peers::WRK)?;
     }
     if parts.contains(&Part::Sources) {
-        peers::debian(&peers::POSTGRESQL)?;
+        peers::require(Need::PostgreSql)?;
     }
     if parts.contains(&Part::Watch) {
-        peers::debian(&peers::PROMETHEUS)?;
-        peers::debian(&peers::SNMPD)?;
+        peers::require(Need::Prometheus)?;
+        peers::require(Need::Snmpd)?;
         peers::python(repository)?;
     }
     if parts.contains(&Part::Files) {

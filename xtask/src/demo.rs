@@ -1,6 +1,5 @@
 //! `cargo xtask demo`: builds the binary, checks the example's logger files, and serves the demo.
 
-use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::Command;
 
@@ -44,7 +43,17 @@ pub(crate) fn run_demo(repository: &Path, arguments: &Arguments) -> anyhow::Resu
     ensure!(status.code() == Some(FALSIFIED), "`inquisitor check` failed ({status})");
 
     println!("\n$ inquisitor serve --demo {}", arguments.options.join(" "));
-    // The host replaces this process, so the prompt returns only when the host has stopped.
-    Err(Command::new(&binary).args(["serve", "--demo"]).args(&arguments.options).exec())
-        .with_context(cannot_run)
+    serve(Command::new(&binary).args(["serve", "--demo"]).args(&arguments.options)).with_context(cannot_run)
+}
+
+/// The host replaces this process, so it gets its signals, and the prompt returns only when the host has stopped.
+#[cfg(unix)]
+fn serve(host: &mut Command) -> anyhow::Result<()> {
+    Err(std::os::unix::process::CommandExt::exec(host).into())
+}
+
+/// Windows cannot replace a process. It sends Ctrl-C to all processes of the console.
+#[cfg(not(unix))]
+fn serve(host: &mut Command) -> anyhow::Result<()> {
+    run(host)
 }

@@ -1,38 +1,28 @@
 //! Third-party programs that tests and benchmarks need. Packages for Python and Node.js are installed into the target
-//! folder; programs of the system are only looked for.
+//! folder; programs of the system are only looked for. The programs that single tests declare are in [`Need`].
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, anyhow};
+use inquisitor_needs::Need;
+pub(crate) use inquisitor_needs::Program;
 
 use crate::files::read;
 use crate::plugins;
-use crate::process::{run, succeeds};
+use crate::process::run;
 
-/// A program and the Debian package that contains it.
-pub(crate) struct Program {
-    pub(crate) name: &'static str,
-    pub(crate) package: &'static str,
-}
+/// The command that starts Python.
+pub(crate) const PYTHON: &str = if cfg!(windows) { "python" } else { "python3" };
 
-/// Checks alert rules.
-pub(crate) const PROMTOOL: Program = Program { name: "promtool", package: "prometheus" };
-
-/// Scrapes metrics.
-pub(crate) const PROMETHEUS: Program = Program { name: "prometheus", package: "prometheus" };
+/// The folder of a Python environment that has its programs.
+const PYTHON_PROGRAMS: &str = if cfg!(windows) { "Scripts" } else { "bin" };
 
 /// The key-value store that our cluster is compared with.
 pub(crate) const ETCD: Program = Program { name: "etcd", package: "etcd-server" };
 
 /// Generates HTTP load.
 pub(crate) const WRK: Program = Program { name: "wrk", package: "wrk" };
-
-/// Creates links and addresses in the private networks of tests.
-pub(crate) const IPROUTE: Program = Program { name: "ip", package: "iproute2" };
-
-/// Cuts members of a cluster off from each other.
-pub(crate) const NFTABLES: Program = Program { name: "nft", package: "nftables" };
 
 /// Installs packages for Node.js.
 pub(crate) const NPM: Program = Program { name: "npm", package: "npm" };
@@ -44,34 +34,8 @@ const CHROMIUM: Program = Program { name: "chromium", package: "chromium" };
 const HEADLESS_CHROMIUM: Program =
     Program { name: "chromium-headless-shell", package: "chromium-headless-shell" };
 
-/// Sends the HTTP requests of the tutorials.
-pub(crate) const CURL: Program = Program { name: "/usr/bin/curl", package: "curl" };
-
-/// Creates a key in a tutorial.
-pub(crate) const OPENSSL: Program = Program { name: "/usr/bin/openssl", package: "openssl" };
-
-/// Stores plugins.
-pub(crate) const REGISTRY: Program = Program { name: "/usr/bin/docker-registry", package: "docker-registry" };
-/// A database server.
-pub(crate) const MARIADB: Program = Program { name: "/usr/sbin/mariadbd", package: "mariadb-server" };
-
-/// Another database server; its programs are not on the path.
-pub(crate) const POSTGRESQL: Program = Program { name: "pg_lsclusters", package: "postgresql" };
-
-/// Delays or kills a program at its system calls.
-pub(crate) const STRACE: Program = Program { name: "strace", package: "strace" };
-
-/// An MQTT broker, to which devices publish.
-pub(crate) const MOSQUITTO: Program = Program { name: "/usr/sbin/mosquitto", package: "mosquitto" };
-
-/// Another one, with a protocol of its own.
-pub(crate) const NATS: Program = Program { name: "nats-server", package: "nats-server" };
-
 /// Comes with the library that gives a host simulated time.
 pub(crate) const FAKETIME: Program = Program { name: "faketime", package: "faketime" };
-
-/// An SNMP agent.
-pub(crate) const SNMPD: Program = Program { name: "/usr/sbin/snmpd", package: "snmpd" };
 
 /// Runs containers, as the kubelet tells it.
 pub(crate) const CONTAINERD: Program = Program { name: "containerd", package: "containerd" };
@@ -94,14 +58,12 @@ pub(crate) const ARM64_GCC: Program =
 /// Runs programs for arm64.
 pub(crate) const ARM64_QEMU: Program = Program { name: "qemu-aarch64", package: "qemu-user" };
 
-impl Program {
-    /// Says that the program is missing; `None` if it is installed. Also looks into `sbin`, as the tests do.
-    pub(crate) fn obstacle(&self) -> Option<String> {
-        let script = "PATH=$PATH:/usr/sbin:/sbin; command -v \"$0\"";
-        let is_installed = succeeds(Command::new("sh").args(["-c", script, self.name]));
-        (!is_installed).then(|| format!("`{}` is missing (Debian's package {})", self.name, self.package))
-    }
-}
+/// Compiles C and links for Windows.
+pub(crate) const MINGW: Program =
+    Program { name: "x86_64-w64-mingw32-gcc", package: "gcc-mingw-w64-x86-64-win32" };
+
+/// Runs programs for Windows.
+pub(crate) const WINE: Program = Program { name: "wine", package: "wine" };
 
 /// Why neither kind of Chromium can run here.
 pub(crate) fn no_chromium() -> Option<String> {
@@ -114,6 +76,11 @@ pub(crate) fn no_chromium() -> Option<String> {
 /// If it is missing; the message names its package.
 pub(crate) fn debian(program: &Program) -> anyhow::Result<()> {
     program.obstacle().map_or(Ok(()), |obstacle| Err(anyhow!(obstacle)))
+}
+
+/// Fail unless this machine meets a need.
+pub(crate) fn require(need: Need) -> anyhow::Result<()> {
+    need.obstacle().map_or(Ok(()), |obstacle| Err(anyhow!(obstacle)))
 }
 
 /// Third-party Python programs: a Python environment in the target folder with the packages of
@@ -130,18 +97,19 @@ pub(crate) fn pandas(repository: &Path) -> anyhow::Result<PathBuf> {
     environment(repository, "python/pandas", "tests/benches/files/requirements.txt")
 }
 
-fn environment(repository: &Path, folder: &str, list: &str) -> anyhow::Result<PathBuf> {
+/// A Python environment in this subfolder of the target folder, with the packages of a list. Returns its folder of programs.
+pub(crate) fn environment(repository: &Path, folder: &str, list: &str) -> anyhow::Result<PathBuf> {
     let (folder, list) = (plugins::target_dir(repository).join(folder), repository.join(list));
     let (wanted, done) = (read(&list)?, folder.join("installed.txt"));
     if !read(&done).is_ok_and(|installed| installed == wanted) {
-        run(Command::new("python3").args(["-m", "venv"]).arg(&folder))
+        run(Command::new(PYTHON).args(["-m", "venv"]).arg(&folder))
             .context("Python 3.11 or later with venv is needed (Debian's package python3-venv)")?;
-        run(Command::new(folder.join("bin/python"))
+        run(Command::new(folder.join(PYTHON_PROGRAMS).join("python"))
             .args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r"])
             .arg(list))?;
         std::fs::write(&done, wanted).context("cannot note what was installed")?;
     }
-    Ok(folder.join("bin"))
+    Ok(folder.join(PYTHON_PROGRAMS))
 }
 
 /// Install the packages of `tests/NAME/package.json` into the folder `NAME` of the target folder. Installs them again

@@ -1,7 +1,7 @@
 //! Runs other programs. Their output is passed through, and their failure becomes an error.
 
-use std::ffi::OsStr;
-use std::path::Path;
+use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
@@ -11,14 +11,24 @@ use anyhow::{Context as _, ensure};
 pub(crate) fn cargo(repository: &Path) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.current_dir(repository);
-    // `cargo run` sets variables about this package. Some build scripts depend on them, and would rebuild half of the
-    // dependencies whenever `cargo xtask` and plain cargo alternate.
+    forget_own_package(&mut command);
+    command
+}
+
+/// `cargo run` sets variables about this package. Some build scripts depend on them, and would rebuild half of the
+/// dependencies whenever `cargo xtask` and plain cargo alternate.
+pub(crate) fn forget_own_package(command: &mut Command) {
     for (name, _) in std::env::vars_os() {
         if ["CARGO_PKG_", "CARGO_MANIFEST_"].iter().any(|own| name.to_string_lossy().starts_with(own)) {
             command.env_remove(name);
         }
     }
-    command
+}
+
+/// The value of `PATH` with these folders in front.
+pub(crate) fn path_with(mut folders: Vec<PathBuf>) -> anyhow::Result<OsString> {
+    folders.extend(std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default()));
+    Ok(std::env::join_paths(folders)?)
 }
 
 /// Run a program to its end.

@@ -39,7 +39,7 @@ impl Profile {
     /// The path of the binary in cargo's folder for one platform.
     pub(crate) fn binary_in(self, platform: &Path) -> PathBuf {
         let folder = if matches!(self, Self::Dev) { "debug" } else { self.name() };
-        platform.join(folder).join("inquisitor")
+        platform.join(folder).join("inquisitor").with_extension(std::env::consts::EXE_EXTENSION)
     }
 
     /// The arguments with which cargo builds the binary.

@@ -7,5 +7,7 @@ mod journal;
 mod lineages;
 mod series;
 
+pub use inquisitor_needs::{Need, needs};
+
 pub use self::fixtures::{Heard, component, plan, thermometer};
 pub use self::journal::{EPOCH, MemoryJournal};

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use inquisitor_tests::peers::postgres;
-use inquisitor_tests::{Server, released};
+use inquisitor_tests::{Need, Server, needs, released};
 use parquet::data_type::{DoubleType, Int64Type};
 use parquet::file::properties::WriterProperties;
 use parquet::file::reader::{FileReader as _, SerializedFileReader};
@@ -172,7 +172,8 @@ fn database(rows: usize) {
     let statements = format!(
         "CREATE TABLE rows AS SELECT i % 1000 AS place, 5 + i % 977 / 1000.0::float8 AS level FROM generate_series(1, {rows}) i"
     );
-    let (_server, port) = postgres(folder.path(), &statements).expect("PostgreSQL is not installed");
+    needs(&[Need::PostgreSql]);
+    let (_server, port) = postgres(folder.path(), &statements);
     let bare = timed(|| {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async {

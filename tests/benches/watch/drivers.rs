@@ -12,7 +12,7 @@ use inquisitor_tests::devices::{
 use inquisitor_tests::peers::{free_port, start, wait_for};
 use inquisitor_tests::server::Server;
 use inquisitor_tests::usage::{bytes_written, processor_time};
-use inquisitor_tests::{repository, target};
+use inquisitor_tests::{Need, needs, repository, target};
 use serde_json::{Value, json};
 
 use crate::{SENSORS, SETTLING, submit};
@@ -31,9 +31,10 @@ pub(crate) fn run(seconds: u64) {
         .arg(target());
     let _pymodbus = start(&mut pymodbus);
     wait_for(ports[0]);
-    let agent = snmp_agent(free_udp_port(), &[(1, "Inlet")], "").unwrap();
-    let controller = bacnet_controller().unwrap();
-    let (_server, encrypted) = opcua_server(&["Basic256Sha256_SignAndEncrypt"], 2048).unwrap();
+    needs(&[Need::OpenSsl, Need::Snmpd]);
+    let agent = snmp_agent(free_udp_port(), &[(1, "Inlet")], "");
+    let controller = bacnet_controller();
+    let (_server, encrypted) = opcua_server(&["Basic256Sha256_SignAndEncrypt"], 2048);
 
     let address = format!("127.0.0.1:{}", ports[0]);
     let register =

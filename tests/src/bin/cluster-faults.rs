@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use clap::builder::PossibleValuesParser;
 use clap::{Parser, ValueEnum};
+use inquisitor_tests::Need;
 use inquisitor_tests::faults::{self, Options};
 use inquisitor_tests::netns::{self, Network};
 
@@ -48,16 +49,12 @@ fn main() -> ExitCode {
     let network = if netns::is_within() {
         Ok(Network::new())
     } else {
-        match netns::refusal() {
+        match Need::Namespaces.obstacle() {
             None => return within(),
             Some(why) => Err(why),
         }
     };
     if let Err(why) = &network {
-        if netns::required() {
-            tell(&format!("the members need a network of their own: {why}"));
-            return ExitCode::FAILURE;
-        }
         tell(&format!("members cannot be cut off from each other, so these faults are left out: {why}"));
     }
     if let Err(error) = prepare(&arguments.folder) {

@@ -1,11 +1,10 @@
 //! Alarms from the reading to the receiver: notices, acknowledgements, pauses, crashes, and a real Alertmanager.
 
-use std::path::Path;
 use std::process::Command;
 
 use inquisitor_tests::cluster::Cluster;
-use inquisitor_tests::peers;
 use inquisitor_tests::server::{Server, get};
+use inquisitor_tests::{Need, needs, peers};
 use serde_json::{Value, json};
 
 use crate::fridge::{FRIDGE, entries, json, read, submit, succeeded};
@@ -157,7 +156,8 @@ fn a_notice_survives_a_receiver_that_is_down_and_the_crash_of_the_leader() {
 
 #[test]
 fn alertmanager_fires_and_resolves_an_alarm_that_is_shorter_than_its_wait() {
-    let Some(program) = peers::installed(&[Path::new("/usr/bin/prometheus-alertmanager")]) else { return };
+    needs(&[Need::Alertmanager]);
+    let program = Need::Alertmanager.program();
     let (hook, folder, port) = (Hook::start(OK), tempfile::tempdir().unwrap(), peers::free_port());
     let config = json!({
         "route": { "receiver": "hook", "group_by": ["alarm"], "group_wait": "4s", "group_interval": "1s" },

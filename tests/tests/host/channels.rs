@@ -5,11 +5,11 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use inquisitor_tests::devices::{
     bacnet_controller, free_udp_port, instrument, opcua_server, snmp_agent, with,
 };
-use inquisitor_tests::run_manifest;
 use inquisitor_tests::server::{LONG_TIMEOUT, LONG_WALL, Server};
+use inquisitor_tests::{Need, needs, run_manifest};
 use serde_json::{Value, json};
 
-use crate::desk::{Desk, has_node};
+use crate::desk::Desk;
 use crate::devices::{device, hear, mosquitto, publish};
 use crate::fridge::{json, submit, succeeded};
 use crate::hook::{Hook, OK};
@@ -112,12 +112,11 @@ fn each_plugin_for_devices_names_the_warm_one_of_two_sensors() {
 
 #[test]
 fn each_driver_and_mqtt_name_the_warm_one_of_two_sensors() {
-    let Some(controller) = bacnet_controller() else { return };
-    let Some(agent) = snmp_agent(free_udp_port(), &[], "override .1.3.6.1.4.1.32473.6.0 integer 4\n") else {
-        return;
-    };
-    let Some((_server, encrypted)) = opcua_server(&["Basic256Sha256_SignAndEncrypt"], 2048) else { return };
-    let Some((_broker, port)) = mosquitto() else { return };
+    needs(&[Need::Mosquitto, Need::OpenSsl, Need::Snmpd]);
+    let controller = bacnet_controller();
+    let agent = snmp_agent(free_udp_port(), &[], "override .1.3.6.1.4.1.32473.6.0 integer 4\n");
+    let (_server, encrypted) = opcua_server(&["Basic256Sha256_SignAndEncrypt"], 2048);
+    let (_broker, port) = mosquitto();
     let broker = format!("127.0.0.1:{port}");
     publish(&broker, true, "warm", "12");
     publish(&broker, true, "cold", "4");
@@ -206,7 +205,8 @@ fn the_notice_of_a_silent_channel_says_why_it_has_no_value() {
 
 #[test]
 fn a_report_misses_a_topic_of_a_wildcard_that_was_silent_for_its_whole_range() {
-    let Some((_broker, port)) = mosquitto() else { return };
+    needs(&[Need::Mosquitto]);
+    let (_broker, port) = mosquitto();
     let broker = format!("127.0.0.1:{port}");
     let server = Server::start();
     succeeded(server.run(["tenant", "set", "default", "--allow-tcp", &broker]));
@@ -245,9 +245,7 @@ fn the_table_of_sensors_shows_the_consensus_that_an_instrument_contributes_to() 
 #[test]
 #[ignore = "slow: builds and compiles a component in TypeScript"]
 fn a_plugin_in_typescript_names_its_channels_and_their_number() {
-    if !has_node() {
-        return;
-    }
+    needs(&[Need::Node]);
     let source = r#"import { channel, instrument } from "./inquisitor/index.ts";
         export default instrument({
             quantities: { temperature: { unit: "Cel", description: "" } },

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
+use inquisitor_tests::{Need, needs};
 use serde_json::Value;
 
 use crate::fridge::{self, FRIDGE, succeeded};
@@ -106,11 +107,16 @@ fn what_was_acknowledged_before_a_kill_is_there_and_finishes() {
 struct Volume(std::path::PathBuf);
 
 impl Volume {
-    fn at(path: std::path::PathBuf) -> Option<Self> {
+    fn at(path: std::path::PathBuf) -> Self {
+        Need::Mounts.assert_declared();
         std::fs::create_dir_all(&path).unwrap();
-        let mounted =
-            Command::new("mount").args(["-t", "tmpfs", "-o", "size=48m", "tmpfs"]).arg(&path).output();
-        mounted.is_ok_and(|mounted| mounted.status.success()).then_some(Self(path))
+        let mounted = Command::new("mount")
+            .args(["-t", "tmpfs", "-o", "size=48m", "tmpfs"])
+            .arg(&path)
+            .output()
+            .unwrap();
+        assert!(mounted.status.success(), "{mounted:?}");
+        Self(path)
     }
 
     fn fill(&self) {
@@ -141,11 +147,9 @@ impl Drop for Volume {
 
 #[test]
 fn a_host_whose_volume_was_full_goes_on_when_it_is_enlarged() {
+    needs(&[Need::Mounts]);
     let folder = tempfile::tempdir().unwrap();
-    let Some(volume) = Volume::at(folder.path().join("data")) else {
-        eprintln!("left out: only root can mount a volume");
-        return;
-    };
+    let volume = Volume::at(folder.path().join("data"));
     let server = Server::on(folder, &[]);
     // Unmount the volume before the host's folder is removed.
     let volume = volume;
@@ -196,11 +200,9 @@ fn a_host_whose_volume_was_full_goes_on_when_it_is_enlarged() {
 #[test]
 #[ignore = "slow: takes half a minute"]
 fn a_host_that_cannot_write_its_log_says_so_once_and_tells_the_end() {
+    needs(&[Need::Mounts]);
     let folder = tempfile::tempdir().unwrap();
-    let Some(volume) = Volume::at(folder.path().join("data")) else {
-        eprintln!("left out: only root can mount a volume");
-        return;
-    };
+    let volume = Volume::at(folder.path().join("data"));
     let server = Server::on(folder, &OPTIONS);
     // Unmount the volume before the host's folder is removed.
     let volume = volume;
@@ -228,11 +230,9 @@ fn a_host_that_cannot_write_its_log_says_so_once_and_tells_the_end() {
 
 #[test]
 fn a_leader_that_is_short_of_space_hands_over() {
+    needs(&[Need::Mounts]);
     let cluster = Cluster::prepare(2);
-    let Some(volume) = Volume::at(cluster.folder().join("member-0/data")) else {
-        eprintln!("left out: only root can mount a volume");
-        return;
-    };
+    let volume = Volume::at(cluster.folder().join("member-0/data"));
     let cluster = cluster.started();
     // Unmount the volume before the cluster's folder is removed.
     let volume = volume;
@@ -253,11 +253,9 @@ fn a_leader_that_is_short_of_space_hands_over() {
 
 #[test]
 fn a_backup_that_meets_a_full_volume_leaves_no_broken_state_behind() {
+    needs(&[Need::Mounts]);
     let folder = tempfile::tempdir().unwrap();
-    let Some(volume) = Volume::at(folder.path().join("data")) else {
-        eprintln!("left out: only root can mount a volume");
-        return;
-    };
+    let volume = Volume::at(folder.path().join("data"));
     let archive = folder.path().join("backup.tar");
     let server = Server::on(folder, &[]);
     // Unmount the volume before the host's folder is removed.
@@ -273,11 +271,9 @@ fn a_backup_that_meets_a_full_volume_leaves_no_broken_state_behind() {
 
 #[test]
 fn a_host_whose_volume_was_full_goes_on_when_inquiries_are_removed() {
+    needs(&[Need::Mounts]);
     let folder = tempfile::tempdir().unwrap();
-    let Some(volume) = Volume::at(folder.path().join("data")) else {
-        eprintln!("left out: only root can mount a volume");
-        return;
-    };
+    let volume = Volume::at(folder.path().join("data"));
     let server = Server::on(folder, &[]);
     // Unmount the volume before the host's folder is removed.
     let volume = volume;

@@ -9,8 +9,6 @@ use inquisitor_tests::peers::{self, Peer};
 use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
 use inquisitor_tests::{Ended, inquisitor_by, repository, target};
 
-use crate::python::installed;
-
 /// The options of `plugin call` that grant all devices of the bench.
 pub(crate) const GRANTS: &str = "--wall 600s --allow-tcp $meter --allow-http $web --trust cert.pem --serial-port ttyusb0=$line --serial-port bus=$bus";
 
@@ -33,13 +31,12 @@ impl Desk {
     }
 
     /// With `tests/python/bench.py`, whose addresses are variables.
-    pub(crate) fn with_bench() -> Option<Self> {
-        installed("python/tests/bin/python")?;
+    pub(crate) fn with_bench() -> Self {
         let mut desk = Self::new();
         desk.certificate();
         desk.start("python $repository/tests/python/bench.py");
         desk.variables.append(&mut serde_json::from_str(&desk.wait_for("bench.json", "}")).unwrap());
-        Some(desk)
+        desk
     }
 
     pub(crate) fn certificate(&self) {
@@ -143,11 +140,4 @@ impl Desk {
         }
         self.write(file, bytes);
     }
-}
-
-pub(crate) fn has_node() -> bool {
-    let paths = Vec::from_iter(
-        std::env::split_paths(&std::env::var_os("PATH").unwrap()).map(|folder| folder.join("npm")),
-    );
-    peers::installed(&Vec::from_iter(paths.iter().map(PathBuf::as_path))).is_some()
 }

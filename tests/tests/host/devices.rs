@@ -1,7 +1,7 @@
 //! The plugins for devices, in one inquiry. Some peers are third-party implementations of the protocols. Others
 //! stall, lie, close the connection in the middle of an answer, or send without end.
 //!
-//! `.ci/install` and `cargo xtask test` install the peers. Without them the test is skipped, unless `INQUISITOR_REQUIRE_PEERS` is set.
+//! `.ci/install` and `cargo xtask test` install the peers.
 
 use std::io::{BufRead, BufReader, Read, Result, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -12,18 +12,18 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use inquisitor_tests::peers::{Peer, free_port, installed, start, wait_for};
+use inquisitor_tests::peers::{Peer, free_port, start, wait_for};
 use inquisitor_tests::server::{LONG_TIMEOUT, LONG_WALL, Server};
-use inquisitor_tests::{Ended, fixture, inquisitor, repository, target};
+use inquisitor_tests::{Ended, Need, fixture, inquisitor, needs, python_program, repository};
 use serde_json::{Value, json};
 
 /// An MQTT broker on its own port.
-pub(crate) fn mosquitto() -> Option<(Peer, u16)> {
-    let program = installed(&["/usr/sbin/mosquitto", "/usr/bin/mosquitto"].map(Path::new))?;
+pub(crate) fn mosquitto() -> (Peer, u16) {
+    let program = Need::Mosquitto.program();
     let port = free_port();
     let broker = start(Command::new(program).args(["-p", &port.to_string()]));
     wait_for(port);
-    Some((broker, port))
+    (broker, port)
 }
 
 /// The component of the `mqtt` plugin that connects to the broker itself. The plans of running inquiries may name it.
@@ -181,8 +181,9 @@ fn ask_as(
 
 #[test]
 fn devices_that_others_wrote_are_read() {
-    let Some(python) = installed(&[&target().join("python/tests/bin/python")]) else { return };
-    let Some((_broker, broker)) = mosquitto() else { return };
+    needs(&[Need::Mosquitto]);
+    let python = python_program("python");
+    let (_broker, broker) = mosquitto();
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("tank.json"), r#"{"level": 1.25}"#).unwrap();
     let ports = [free_port(), free_port(), free_port(), broker, free_port()];
@@ -285,9 +286,8 @@ fn devices_with_habits_of_their_own_are_read() {
 
 #[test]
 fn the_host_speaks_tls_for_an_instrument_that_cannot() {
-    let Some(program) = installed(&["/usr/sbin/mosquitto", "/usr/bin/mosquitto"].map(Path::new)) else {
-        return;
-    };
+    needs(&[Need::Mosquitto]);
+    let program = Need::Mosquitto.program();
     let folder = tempfile::tempdir().unwrap();
     let own = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let certificate = own.cert.pem();

@@ -5,9 +5,9 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use inquisitor_tests::history;
 use inquisitor_tests::peers::free_port;
 use inquisitor_tests::server::{PATIENCE, Server};
+use inquisitor_tests::{Need, history, needs};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -23,24 +23,12 @@ impl Drop for Running {
     }
 }
 
-/// Whether the program is installed. If it is missing but required, the test fails.
-fn is_here(program: &str) -> bool {
-    let found = Command::new(program).arg("--version").stdout(Stdio::null()).stderr(Stdio::null()).status();
-    let here = found.is_ok_and(|status| status.success());
-    let required = std::env::var_os("INQUISITOR_REQUIRE_PEERS").is_some();
-    assert!(here || !required, "{program} is required and not installed");
-    if !here {
-        let _ = writeln!(std::io::stderr(), "left out: {program} is not installed");
-    }
-    here
-}
-
 fn prometheus(folder: &Path, config: &str) -> (Running, String) {
     let file = folder.join("prometheus.yml");
     std::fs::write(&file, config).unwrap();
     // A port that was free a moment ago, because Prometheus does not report which port it has chosen.
     let free = format!("127.0.0.1:{}", free_port());
-    let child = Command::new("prometheus")
+    let child = Command::new(Need::Prometheus.program())
         .arg(format!("--config.file={}", file.display()))
         .arg(format!("--storage.tsdb.path={}", folder.join("tsdb").display()))
         .arg(format!("--web.listen-address={free}"))
@@ -79,9 +67,7 @@ fn query(prometheus: &str, series: &str) -> Vec<String> {
 
 #[test]
 fn prometheus_reads_a_host() {
-    if !is_here("prometheus") {
-        return;
-    }
+    needs(&[Need::Prometheus]);
     let host = Server::start();
     let address = host.url().trim_start_matches("http://");
     let config = format!(
@@ -152,9 +138,7 @@ fn post(host: &Server, path: &str, body: &Value) {
 
 #[test]
 fn prometheus_queries_old_readings_of_its_own_tenant_only() {
-    if !is_here("prometheus") {
-        return;
-    }
+    needs(&[Need::Prometheus]);
     let host = Server::start();
     let mut desk = Desk::new();
     desk.use_host(&host);
@@ -217,9 +201,7 @@ fn prometheus_queries_old_readings_of_its_own_tenant_only() {
 
 #[test]
 fn the_settings_of_the_manual_show_the_weeks_for_which_prometheus_has_blocks_of_its_own() {
-    if !is_here("prometheus") || !is_here("promtool") {
-        return;
-    }
+    needs(&[Need::Prometheus]);
     let host = Server::start();
     crate::fridge::submit(&host, &history::site(2).to_string(), &[]);
     let from = Timestamp::now() - SignedDuration::from_hours(10 * 24);

@@ -2,15 +2,14 @@
 
 use std::io::{Read as _, Write as _, copy};
 use std::net::{Shutdown, TcpStream};
-use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use inquisitor_tests::peers::{Peer, free_port, installed, start, wait_for};
-use inquisitor_tests::run_manifest;
+use inquisitor_tests::peers::{Peer, free_port, start, wait_for};
 use inquisitor_tests::server::{LONG_TIMEOUT, LONG_WALL, Server};
+use inquisitor_tests::{Need, needs, run_manifest};
 use serde_json::{Value, json};
 
 use crate::devices::{device, mosquitto, publish};
@@ -36,9 +35,8 @@ fn run(manifest: &Value) -> Value {
 
 #[test]
 fn two_runs_of_a_manifest_share_a_broker_that_limits_the_keep_alive() {
-    let Some(program) = installed(&["/usr/sbin/mosquitto", "/usr/bin/mosquitto"].map(Path::new)) else {
-        return;
-    };
+    needs(&[Need::Mosquitto]);
+    let program = Need::Mosquitto.program();
     let folder = tempfile::tempdir().unwrap();
     let port = free_port();
     let configuration =
@@ -78,7 +76,8 @@ fn two_runs_of_a_manifest_share_a_broker_that_limits_the_keep_alive() {
 
 #[test]
 fn plugin_call_listens_if_the_address_is_granted() {
-    let Some((_broker, port)) = mosquitto() else { return };
+    needs(&[Need::Mosquitto]);
+    let (_broker, port) = mosquitto();
     let address = format!("127.0.0.1:{port}");
     publish(&address, true, "tank/level", "1.5");
     let mut parameters = manifest(&address, "tank/level")["instruments"][0]["parameters"].clone();
@@ -105,8 +104,8 @@ struct Plant {
 }
 
 impl Plant {
-    fn new() -> Option<Self> {
-        let (broker, port) = mosquitto()?;
+    fn new() -> Self {
+        let (broker, port) = mosquitto();
         let address = format!("127.0.0.1:{port}");
         let old_address = device(move |client| {
             let mut connect = [0; 9];
@@ -123,7 +122,7 @@ impl Plant {
         });
         let host = Server::start();
         host.run(["tenant", "set", "default", "--allow-tcp", &address, "--allow-tcp", &old_address]);
-        Some(Self { _broker: broker, address, old_address, host })
+        Self { _broker: broker, address, old_address, host }
     }
 
     fn ask(&self, method: &str, path: &str, body: &str) -> Value {
@@ -232,7 +231,8 @@ fn table(address: &str, topics: &[&str], value: &str) -> Value {
 
 #[test]
 fn the_instrument_hears_a_sensor_that_publishes_long_after_its_window() {
-    let Some(plant) = Plant::new() else { return };
+    needs(&[Need::Mosquitto]);
+    let plant = Plant::new();
     for address in [&plant.address, &plant.old_address] {
         let id = plant.watch(&instrument(address, "10min", json!([{ "topic": "tank", "value": "/level" }])));
         let photo = "x".repeat(300 << 10);
@@ -253,7 +253,8 @@ fn the_instrument_hears_a_sensor_that_publishes_long_after_its_window() {
 
 #[test]
 fn a_retained_message_that_is_current_is_a_reading_of_every_round() {
-    let Some(plant) = Plant::new() else { return };
+    needs(&[Need::Mosquitto]);
+    let plant = Plant::new();
     publish(&plant.address, true, "tank", "1");
     let id = plant.watch(&instrument(
         &plant.address,
@@ -267,7 +268,8 @@ fn a_retained_message_that_is_current_is_a_reading_of_every_round() {
 
 #[test]
 fn a_burst_of_twenty_publishers_is_read_whole_or_reported_as_a_loss() {
-    let Some(plant) = Plant::new() else { return };
+    needs(&[Need::Mosquitto]);
+    let plant = Plant::new();
     let burst = |each: usize| {
         thread::scope(|scope| {
             (0..20).for_each(|_| _ = scope.spawn(|| plant.send("tank", &[], &vec!["1"; each])));
@@ -292,7 +294,8 @@ fn a_burst_of_twenty_publishers_is_read_whole_or_reported_as_a_loss() {
 
 #[test]
 fn an_outage_is_a_loss_if_messages_may_have_expired_during_it() {
-    let Some(mut plant) = Plant::new() else { return };
+    needs(&[Need::Mosquitto]);
+    let mut plant = Plant::new();
     let ids = [("lasting", 3600_u32), ("expiring", 2)].map(|(topic, seconds)| {
         let id = plant.watch(&table(&plant.address, &[topic], "value"));
         plant.send(topic, &[&[0x02][..], &seconds.to_be_bytes()].concat(), &["1"]);
@@ -311,7 +314,8 @@ fn an_outage_is_a_loss_if_messages_may_have_expired_during_it() {
 
 #[test]
 fn one_subscription_serves_many_sensors_with_nested_values_lists_and_words() {
-    let Some(plant) = Plant::new() else { return };
+    needs(&[Need::Mosquitto]);
+    let plant = Plant::new();
     // A message of the second tank matches both filters, and counts once.
     let mut instrument = table(&plant.address, &["tanks/+/state", "tanks/2/#"], "probe.level");
     instrument["parameters"]["where"] = json!({ "topic.1": "2" });
@@ -328,7 +332,8 @@ fn one_subscription_serves_many_sensors_with_nested_values_lists_and_words() {
 
 #[test]
 fn a_step_names_the_fields_of_messages_until_one_has_its_value() {
-    let Some(plant) = Plant::new() else { return };
+    needs(&[Need::Mosquitto]);
+    let plant = Plant::new();
     let of_instrument = instrument(&plant.address, "200ms", json!([{ "topic": "tank", "value": "/level" }]));
     let ids =
         [table(&plant.address, &["tank"], "level"), of_instrument].map(|instrument| plant.watch(&instrument));

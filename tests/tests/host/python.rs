@@ -1,36 +1,20 @@
 //! Instruments in Python: scripts in manifests that talk to third-party devices, and the documentation's tutorials,
 //! followed to the letter.
 
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::{BufRead as _, BufReader};
 use std::net::TcpStream;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use inquisitor_tests::peers::free_port;
 use inquisitor_tests::server::{API_KEY, Server};
 use inquisitor_tests::{
-    Ended, inquisitor, inquisitor_by, plugin, repository, run_manifest, target, test_component,
+    Ended, Need, inquisitor, inquisitor_by, needs, node_packages, plugin, python_program, repository,
+    run_manifest, target, test_component,
 };
 use serde_json::Value;
 
 use crate::walkthrough::Walkthrough;
-
-/// A path in the target folder that `cargo xtask test` installs. `None` if it is missing and the test may be skipped.
-pub(crate) fn installed(path: &str) -> Option<PathBuf> {
-    let path = target().join(path);
-    if path.exists() {
-        return Some(path);
-    }
-    assert!(std::env::var_os("INQUISITOR_REQUIRE_PEERS").is_none(), "{} is missing", path.display());
-    let _ =
-        writeln!(std::io::stderr(), "left out: {} is missing; `cargo xtask test` makes it", path.display());
-    None
-}
-
-/// The Python interpreter with the simulated devices and pytest.
-fn python() -> Option<PathBuf> {
-    installed("python/tests/bin/python")
-}
 
 /// A process that ends with the test.
 struct Peer(Child);
@@ -102,7 +86,7 @@ fn a_script_runs_from_its_file_and_its_mistakes_are_named() {
 
 #[test]
 fn scripts_read_instruments_that_others_wrote() {
-    let Some(python) = python() else { return };
+    let python = python_program("python");
     let (_peers, ports) = peers(&python);
     let [meter, plc, weather] = ["meter", "plc", "weather"].map(|name| &ports[name]);
     let manifest = format!(
@@ -291,9 +275,6 @@ fn the_tutorial_for_scripts_leads_from_nothing_to_a_finding() {
 #[test]
 #[ignore = "slow: builds and compiles a Python component"]
 fn the_tutorial_leads_from_nothing_to_a_plugin() {
-    if python().is_none() {
-        return;
-    }
     plugin("python");
     let mut page = Walkthrough::start("tutorials/python-plugin.md", &[]);
     page.follow_until("cat > door.csv");
@@ -309,7 +290,8 @@ fn the_tutorial_leads_from_nothing_to_a_plugin() {
 #[test]
 #[ignore = "slow: runs the TypeScript compiler"]
 fn types_that_a_generator_made_fit_what_the_host_answers() {
-    let Some(packages) = installed("typescript/node_modules") else { return };
+    needs(&[Need::Node]);
+    let packages = node_packages("typescript");
     let server = Server::start();
     // Node.js finds packages only from a folder beside them.
     let folder = tempfile::tempdir_in(packages.parent().unwrap()).unwrap();
@@ -331,7 +313,7 @@ fn types_that_a_generator_made_fit_what_the_host_answers() {
 
 #[test]
 fn a_client_that_a_generator_made_submits_and_reads_a_finding() {
-    let Some(python) = python() else { return };
+    let python = python_program("python");
     let server = Server::start();
     let folder = tempfile::tempdir().unwrap();
     let programs = python.parent().unwrap();

@@ -1,10 +1,9 @@
 //! The commands of the README print what it shows, and its figures are those of the manual.
 
 use inquisitor_tests::peers::{free_port, wait_for};
-use inquisitor_tests::repository;
+use inquisitor_tests::{Need, needs, repository};
 
-use crate::desk::has_node;
-use crate::tutorials::{has, use_port};
+use crate::tutorials::use_port;
 use crate::walkthrough::Walkthrough;
 
 /// The path of the README, seen from the manual.
@@ -22,9 +21,7 @@ fn between<'t>(text: &'t str, start: &str, end: &str) -> &'t str {
 
 #[test]
 fn the_readme_leads_from_a_new_plugin_to_its_metric() {
-    if !has("curl") || !has_node() {
-        return;
-    }
+    needs(&[Need::Curl, Need::Node]);
     let meter = free_port();
     let host = free_port();
     let mut page =

@@ -1,22 +1,15 @@
 //! The tutorials of the manual print what their pages show. The tutorial for Python is in `python.rs`.
 
-use std::path::Path;
-
-use inquisitor_tests::peers::{self, free_port, wait_for};
-use inquisitor_tests::repository;
+use inquisitor_tests::peers::{free_port, wait_for};
 use inquisitor_tests::server::{API_KEY, Server};
+use inquisitor_tests::{Need, needs, node_packages, repository};
 use serde_json::Value;
 
-use crate::python::installed;
 use crate::walkthrough::Walkthrough;
 
 /// Move the default address of the host and of its clients to this port.
 pub(crate) fn use_port(page: &mut Walkthrough, port: u16) {
     page.run(&format!("export HTTP_LISTEN=127.0.0.1:{port} INQUISITOR_SERVER=http://127.0.0.1:{port}"));
-}
-
-pub(crate) fn has(program: &str) -> bool {
-    peers::installed(&[&Path::new("/usr/bin").join(program)]).is_some()
 }
 
 #[test]
@@ -43,9 +36,7 @@ fn test_a_unit_on_a_bench() {
 
 #[test]
 fn watch_a_device() {
-    if !has("curl") {
-        return;
-    }
+    needs(&[Need::Curl]);
     let (device, host) = (free_port(), free_port());
     let ports = [(":15020", format!(":{device}")), (":8000", format!(":{host}"))];
     let mut page = Walkthrough::start("tutorials/watch-a-device.md", &ports);
@@ -60,9 +51,7 @@ fn watch_a_device() {
 
 #[test]
 fn run_a_host() {
-    if !has("curl") || !has("openssl") {
-        return;
-    }
+    needs(&[Need::Curl, Need::OpenSsl]);
     let host = free_port();
     let mut page = Walkthrough::start("tutorials/run-a-host.md", &[(":8000", format!(":{host}"))]);
     use_port(&mut page, host);
@@ -73,7 +62,8 @@ fn run_a_host() {
 #[test]
 #[ignore = "slow: builds and compiles a JavaScript component"]
 fn write_a_plugin_in_javascript() {
-    let Some(packages) = installed("javascript/node_modules") else { return };
+    needs(&[Need::Node]);
+    let packages = node_packages("javascript");
     let list = std::fs::read(repository().join("tests/javascript/package.json")).unwrap();
     let list: Value = serde_json::from_slice(&list).unwrap();
     let version = list["dependencies"]["@bytecodealliance/jco"].as_str().unwrap();

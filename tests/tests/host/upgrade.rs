@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_tests::cluster::Cluster;
-use inquisitor_tests::{inquisitor, old_binary, old_release};
+use inquisitor_tests::{Need, inquisitor, needs, old_release};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -58,9 +58,7 @@ fn time(value: &Value) -> Timestamp {
 #[test]
 #[ignore = "slow: a delay must outlast three restarts"]
 fn open_alarms_and_running_delays_survive_a_rolling_upgrade() {
-    if old_binary().is_none() {
-        return;
-    }
+    needs(&[Need::OldRelease]);
     let hook = Hook::start(OK);
     let mut cluster = Cluster::prepare(3);
     cluster.add_option("--allow-network=127.0.0.1");

@@ -51,17 +51,17 @@ impl Arguments {
 pub(crate) fn run_cluster(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
     plugins::check_and_copy(repository)?;
     rust::build(repository)?;
-    run_faults(repository, arguments, false)
+    run_faults(repository, arguments)
 }
 
-/// Run the faults with what is already built. With `complete`, it is an error to leave faults out.
+/// Run the faults with what is already built.
 ///
 /// # Errors
 /// If the cluster misbehaves.
-pub(crate) fn run_faults(repository: &Path, arguments: &Arguments, complete: bool) -> anyhow::Result<()> {
+pub(crate) fn run_faults(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
     let target = plugins::target_dir(repository);
     let mut faults = Command::new(target.join("debug/cluster-faults"));
-    faults.current_dir(repository).envs(complete.then_some(("INQUISITOR_REQUIRE_PEERS", "1")));
+    faults.current_dir(repository);
     faults.arg("--folder").arg(target.join("cluster-faults"));
     if let Some(seconds) = arguments.seconds {
         faults.arg("--seconds").arg(seconds.to_string());

@@ -26,13 +26,17 @@ impl Member {
         self.folder.ends_with(word) || self.package == word
     }
 
+    pub(super) fn rust_files(&self) -> anyhow::Result<Vec<PathBuf>> {
+        let mut files = files_below(&self.folder)?;
+        files.retain(|file| file.extension().is_some_and(|ending| ending == "rs"));
+        Ok(files)
+    }
+
     /// The text of all its Rust files.
     pub(super) fn source(&self) -> anyhow::Result<String> {
         let mut source = String::new();
-        for file in files_below(&self.folder)? {
-            if file.extension().is_some_and(|ending| ending == "rs") {
-                source.push_str(&String::from_utf8_lossy(&read(&file)?));
-            }
+        for file in self.rust_files()? {
+            source.push_str(&String::from_utf8_lossy(&read(&file)?));
         }
         Ok(source)
     }

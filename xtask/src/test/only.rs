@@ -5,7 +5,9 @@ use std::path::Path;
 
 use anyhow::ensure;
 
+use super::left_out::LeftOut;
 use super::members::{self, BINARY};
+use super::needs::{self, Tier};
 use super::rust::{linted, runner};
 use crate::plugins;
 use crate::process::run;
@@ -27,7 +29,7 @@ pub(crate) struct Arguments {
     nocapture: bool,
 }
 
-pub(super) fn run_only(repository: &Path, arguments: &Arguments) -> anyhow::Result<()> {
+pub(super) fn run_only(repository: &Path, arguments: &Arguments, left_out: &LeftOut) -> anyhow::Result<()> {
     let members = members::all(repository)?;
     let (crates, names): (Vec<&String>, Vec<&String>) =
         arguments.filter.iter().partition(|word| members.iter().any(|member| member.is_called(word)));
@@ -47,6 +49,11 @@ pub(super) fn run_only(repository: &Path, arguments: &Arguments) -> anyhow::Resu
         arguments.filter.join("` or `")
     );
 
+    let mut tests = needs::tests_of(&chosen)?;
+    tests.retain(|test| arguments.all || test.tier == Tier::Usual);
+    tests.retain(|test| names.is_empty() || names.iter().any(|name| test.path.contains(*name)));
+    let skipped = needs::skip_options(&tests, left_out)?;
+
     let packages = members::selection(&chosen);
     let targets: BTreeSet<&String> = chosen.iter().flat_map(|member| &member.targets).collect();
     plugins::check_and_copy(repository)?;
@@ -57,7 +64,7 @@ pub(super) fn run_only(repository: &Path, arguments: &Arguments) -> anyhow::Resu
     }
     let options = [(arguments.all, "--include-ignored"), (arguments.nocapture, "--nocapture")];
     let options = options.into_iter().filter_map(|(is_set, option)| is_set.then_some(option));
-    run(runner(repository)?.args(packages).args(targets).arg("--").args(options).args(names))
+    run(runner(repository)?.args(packages).args(targets).arg("--").args(options).args(skipped).args(names))
 }
 
 /// Whether each part of a path is in the name of a module or a function that this source defines.

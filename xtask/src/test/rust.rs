@@ -3,7 +3,11 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use inquisitor_needs::Need;
+
+use super::left_out::LeftOut;
 use super::members;
+use super::needs::{self, Tier};
 use crate::committed::DRIVERS;
 use crate::plugins;
 use crate::process::{cargo, output, run, succeeds};
@@ -20,11 +24,10 @@ pub(crate) fn build(repository: &Path) -> anyhow::Result<()> {
     run(linted(repository, &["build"])?.args(SELECTION))
 }
 
-/// Check the format of the drivers, lint them and run their native tests. They are a workspace of their own.
+/// Lint the drivers and run their native tests. They are a workspace of their own.
 /// `with_peers` adds the tests against other implementations, which take minutes to build.
 pub(super) fn test_drivers(repository: &Path, with_peers: bool) -> anyhow::Result<()> {
     let workspace = ["--manifest-path", DRIVERS.workspace];
-    run(cargo(repository).args(["fmt", "--all", "--check"]).args(workspace))?;
     let mut tests = linted(repository, &["test", "--quiet", "--locked"])?;
     if with_peers {
         tests.arg("--all-features");
@@ -32,10 +35,28 @@ pub(super) fn test_drivers(repository: &Path, with_peers: bool) -> anyhow::Resul
     run(tests.args(workspace).arg("--target-dir").arg(plugins::target_dir(repository).join("drivers-native")))
 }
 
-/// Run the tests of all crates. With `is_complete`, a test fails where it would skip itself for lack of a program.
-pub(super) fn tests(repository: &Path, is_complete: bool, options: &[&str]) -> anyhow::Result<()> {
-    let required = is_complete.then_some(("INQUISITOR_REQUIRE_PEERS", "1"));
-    run(runner(repository)?.args(SELECTION).arg("--").args(options).envs(required))
+/// The options of the test runner that select those tests of a tier that this machine can run.
+pub(super) fn tier_options(repository: &Path, tier: Tier, left_out: &LeftOut) -> anyhow::Result<Vec<String>> {
+    let mut options = Vec::new();
+    if tier == Tier::Slow {
+        options.push("--ignored".to_owned());
+    }
+    let mut tests = Vec::new();
+    for test in needs::all_tests(repository)? {
+        if test.needs.contains(&Need::WindowsBinary) {
+            // The part for Windows runs this test, or is named as left out.
+            options.extend(test.skip_option());
+        } else if test.tier == tier || test.tier == Tier::ChildProcess {
+            tests.push(test);
+        }
+    }
+    options.extend(needs::skip_options(&tests, left_out)?);
+    Ok(options)
+}
+
+/// Run the tests of all crates, with the options from [`tier_options`].
+pub(super) fn tests(repository: &Path, options: &[String]) -> anyhow::Result<()> {
+    run(runner(repository)?.args(SELECTION).arg("--").args(options))
 }
 
 /// Run the examples in comments. Cargo would read every library again to look for some, so only those with one are selected.
@@ -88,5 +109,7 @@ pub(super) fn no_clippy(repository: &Path) -> anyhow::Result<Option<String>> {
 /// The linter as a compiler; `None` if clippy is not installed.
 fn clippy_driver(repository: &Path) -> anyhow::Result<Option<PathBuf>> {
     let sysroot = output(Command::new("rustc").args(["--print", "sysroot"]).current_dir(repository))?;
-    Ok(Some(Path::new(sysroot.trim()).join("bin/clippy-driver")).filter(|driver| driver.is_file()))
+    let driver =
+        Path::new(sysroot.trim()).join("bin/clippy-driver").with_extension(std::env::consts::EXE_EXTENSION);
+    Ok(if driver.is_file() { Some(driver) } else { None })
 }

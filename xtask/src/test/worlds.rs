@@ -2,24 +2,26 @@
 
 use std::path::Path;
 
+use inquisitor_needs::Need;
+
+use super::left_out::LeftOut;
 use super::python;
 use crate::peers;
-use crate::process::run;
 
 /// The worlds that the slow tier adds to the usual ones.
 pub(super) const SLOW_SEEDS: &str = "100..120";
 
 /// Why the worlds cannot run here.
 pub(super) fn obstacle() -> Option<String> {
-    peers::FAKETIME.obstacle().or_else(|| peers::MOSQUITTO.obstacle())
+    peers::FAKETIME.obstacle().or_else(|| Need::Mosquitto.obstacle())
 }
 
 /// Run the tests of `tests/worlds`, with their usual seeds unless others are given.
-pub(super) fn simulate(repository: &Path, seeds: Option<&str>) -> anyhow::Result<()> {
+pub(super) fn simulate(repository: &Path, seeds: Option<&str>, left_out: &LeftOut) -> anyhow::Result<()> {
     let mut pytest = python::program(repository, "pytest")?;
     pytest.args(["-q", "-p", "no:cacheprovider", "tests/worlds"]);
     if let Some(seeds) = seeds {
         pytest.env("INQUISITOR_SEEDS", seeds);
     }
-    run(&mut pytest)
+    left_out.run_pytest(&mut pytest)
 }

@@ -4,6 +4,7 @@ use std::os::unix::process::ExitStatusExt as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use inquisitor_testing::{Need, needs};
 use inquisitor_values::Timestamp;
 
 use crate::state::rows::{ReadRows as _, View};
@@ -17,7 +18,8 @@ const FOLDER: &str = "INQUISITOR_TEST_FOLDER";
 
 /// The body of the child process that the other tests kill. Does nothing when run as an ordinary test.
 #[test]
-fn worker() {
+#[ignore = "child process: other tests start it"]
+fn worker_process() {
     let Some(folder) = std::env::var_os(FOLDER) else { return };
     let folder = Path::new(&folder);
     match std::fs::File::open(folder.join("backup.tar")) {
@@ -26,19 +28,13 @@ fn worker() {
     }
 }
 
-fn lacks_strace() -> bool {
-    let lacks = Command::new("strace").arg("-V").output().is_err();
-    assert!(!lacks || std::env::var_os("INQUISITOR_REQUIRE_PEERS").is_none(), "strace is missing");
-    lacks
-}
-
-/// Runs [`worker`], and kills it when it makes the system call `call` for the `nth` time. Returns whether the
+/// Runs [`worker_process`], and kills it when it makes the system call `call` for the `nth` time. Returns whether the
 /// worker was killed.
 fn is_killed(folder: &Path, call: &str, nth: u32) -> bool {
-    let status = Command::new("strace")
+    let status = Command::new(Need::Strace.program())
         .args(["-f", "-qq", "-o", "/dev/null", "-e", &format!("inject={call}:signal=KILL:when={nth}")])
         .arg(std::env::current_exe().unwrap())
-        .args(["kill_tests::worker", "--exact"])
+        .args(["kill_tests::worker_process", "--ignored", "--exact"])
         .env(FOLDER, folder)
         .stdout(Stdio::null())
         .status()
@@ -49,9 +45,7 @@ fn is_killed(folder: &Path, call: &str, nth: u32) -> bool {
 
 #[test]
 fn a_compaction_that_is_killed_at_any_sync_loses_no_row() {
-    if lacks_strace() {
-        return;
-    }
+    needs(&[Need::Strace]);
     let folder = tempfile::tempdir().unwrap();
     let wasteful = folder.path().join("wasteful.redb");
     let state = folder.path().join("state.redb");
@@ -78,9 +72,7 @@ fn a_compaction_that_is_killed_at_any_sync_loses_no_row() {
 
 #[tokio::test]
 async fn a_restore_that_is_killed_at_any_sync_is_whole_or_refused() {
-    if lacks_strace() {
-        return;
-    }
+    needs(&[Need::Strace]);
     let folder = tempfile::tempdir().unwrap();
     let conductor = Conductor::open(ConductorConfig::new(folder.path().join("data"), "a")).await.unwrap();
     let mut backup = conductor.backup(Timestamp::from_nanos(1)).await.unwrap();

@@ -3,13 +3,13 @@
 use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::peers::free_port;
 use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
+use inquisitor_tests::{Need, needs};
 use serde_json::{Value, json};
 
-use crate::desk::{Desk, has_node};
+use crate::desk::Desk;
 use crate::devices::{mosquitto, publish_bytes};
 use crate::fridge::{FRIDGE, json, submit};
 use crate::proof::support::{assert_agrees, export};
-use crate::python::installed;
 
 const FRAME: &[u8] = b"\xcb\xf6\x0b\x0d\x03\x76";
 const FRAME_IN_HEX: &str = "cbf60b0d0376";
@@ -83,7 +83,8 @@ fn a_binary_push_needs_a_declaration_which_needs_format_11() {
 
 #[test]
 fn a_binary_message_in_a_column_of_text_is_a_loss() {
-    let Some((_broker, port)) = mosquitto() else { return };
+    needs(&[Need::Mosquitto]);
+    let (_broker, port) = mosquitto();
     let mut desk = Desk::new();
     let server = Server::start();
     desk.use_host(&server);
@@ -134,7 +135,7 @@ fn frames_reach_the_plugin(mut desk: Desk) {
     assert!(attempts.iter().rev().any(has_frame));
     desk.says("inquisitor plugin test frames.wasm frame.yaml", "frame.yaml: ok");
 
-    let Some((_broker, port)) = mosquitto() else { return };
+    let (_broker, port) = mosquitto();
     let address = format!("127.0.0.1:{port}");
     watch_broker(&desk, &server, "frames", &address, "bytes");
     let heard = server.until("a message", || {
@@ -147,6 +148,7 @@ fn frames_reach_the_plugin(mut desk: Desk) {
 #[test]
 #[ignore = "slow: builds a crate of its own"]
 fn frames_reach_rust() {
+    needs(&[Need::Mosquitto, Need::WasmTarget]);
     let desk = Desk::new();
     desk.ok("inquisitor plugin new frames --template table; cp $repository/Cargo.lock frames");
     desk.ok("cp $repository/tests/fixtures/frames/lib.rs frames/src");
@@ -156,9 +158,7 @@ fn frames_reach_rust() {
 #[test]
 #[ignore = "slow: builds and compiles a component"]
 fn frames_reach_python() {
-    if installed("python/tests/bin/python").is_none() {
-        return;
-    }
+    needs(&[Need::Mosquitto]);
     let desk = Desk::new();
     desk.python_project("frames", "--template table");
     desk.ok("cp $repository/tests/fixtures/frames/probe.py frames");
@@ -168,9 +168,7 @@ fn frames_reach_python() {
 #[test]
 #[ignore = "slow: builds and compiles a component"]
 fn frames_reach_typescript() {
-    if !has_node() {
-        return;
-    }
+    needs(&[Need::Mosquitto, Need::Node]);
     let desk = Desk::new();
     desk.ok("inquisitor plugin new frames --language typescript --template table; rm -r frames/tests");
     desk.ok("cp $repository/tests/fixtures/frames/probe.ts frames");
@@ -180,9 +178,7 @@ fn frames_reach_typescript() {
 #[test]
 #[ignore = "slow: builds and compiles a component"]
 fn the_lorawan_example_reads_two_frames_and_loses_the_one_that_its_decoder_refuses() {
-    if !has_node() {
-        return;
-    }
+    needs(&[Need::Node]);
     let port = free_port();
     let printed = Desk::new()
         .ok(&format!("inquisitor example lorawan; PORT={port} lorawan/run.sh 2>&1 || echo exit $?"));

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use inquisitor_tests::peers::{free_port, wait_for};
 use inquisitor_tests::server::{API_KEY, LONG_TIMEOUT, Server};
+use inquisitor_tests::{Need, needs};
 use serde_json::{Value, json};
 
 use crate::desk::Desk;
@@ -117,6 +118,7 @@ fn a_response_is_captured_from_the_host_and_from_a_bundle_unless_the_tenant_keep
 
 #[test]
 fn a_capture_hides_secrets_and_is_only_for_keys_that_may_export() {
+    needs(&[Need::Curl]);
     const SECRET: &str = "correct-horse";
     let meter = device(|stream| {
         hear(stream)?;
@@ -193,6 +195,7 @@ fn the_open_breaker_of_one_instrument_costs_another_no_round() {
 #[test]
 #[ignore = "slow: builds a component"]
 fn the_tutorial_leads_from_a_bad_answer_to_a_rollout() {
+    needs(&[Need::WasmTarget]);
     let server = Server::start();
     let port = free_port();
     let mut page = Walkthrough::start("tutorials/mend-a-plugin.md", &[("5025", port.to_string())]);

@@ -65,7 +65,7 @@ fn project(dependencies: &str) -> String {
 
 #[test]
 fn a_script_has_the_usual_drivers() {
-    let Some(mut desk) = Desk::with_bench() else { return };
+    let mut desk = Desk::with_bench();
     let call = "inquisitor plugin call $repository/tests/python/drivers.py --params @bench.json";
     desk.fails(call, &format!("to grant it, add --allow-http {}", desk.variables["web"]));
     desk.fails(&format!("{call} --allow-http $web"), "certificate");
@@ -79,7 +79,7 @@ fn a_script_has_the_usual_drivers() {
 #[test]
 #[ignore = "slow: builds and compiles a component with five drivers"]
 fn a_project_has_its_dependencies_files_and_wheels() {
-    let Some(desk) = Desk::with_bench() else { return };
+    let desk = Desk::with_bench();
     desk.python_project("lab", "");
     desk.write("lab/pyproject.toml", project("'requests==2.34.2', 'minimalmodbus==2.1.1', 'pymodbus==3.16.1', 'pyvisa-py==0.8.1', 'pymeasure==0.16.0'"));
     for (name, text) in [
@@ -117,7 +117,7 @@ fn a_project_has_its_dependencies_files_and_wheels() {
 #[test]
 #[ignore = "slow: installs QCoDeS and its many dependencies"]
 fn a_visa_driver_of_qcodes_reads() {
-    let Some(desk) = Desk::with_bench() else { return };
+    let desk = Desk::with_bench();
     desk.python_project("station", "");
     desk.write("station/pyproject.toml", project("'qcodes==0.62.0', 'pyvisa-py==0.8.1'"));
     desk.write("station/probe.py", QCODES_PROBE);
@@ -126,7 +126,7 @@ fn a_visa_driver_of_qcodes_reads() {
 
 #[test]
 fn what_cannot_run_is_named() {
-    let Some(desk) = Desk::with_bench() else { return };
+    let desk = Desk::with_bench();
     desk.python_project("faulty", "");
     for (dependencies, code, told) in [
         ("'numpy'", "", "numpy: compiled code cannot run in the sandbox"),
@@ -147,7 +147,7 @@ fn what_cannot_run_is_named() {
 
 #[test]
 fn a_library_runs_without_its_optional_compiled_part() {
-    let Some(desk) = Desk::with_bench() else { return };
+    let desk = Desk::with_bench();
     desk.python_project("optional", "");
     desk.write("optional/pyproject.toml", project("'PyYAML==6.0.3'"));
     desk.write(

@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use inquisitor_tests::peers::{free_port, wait_for};
 use inquisitor_tests::server::{API_KEY, LONG_TIMEOUT, Server};
+use inquisitor_tests::{Need, needs};
 use serde_json::{Value, json};
 
 use super::captures::{attempts, host, until_failure};
-use crate::desk::{Desk, has_node};
+use crate::desk::Desk;
 use crate::devices::{device, hear};
 use crate::fridge::submit;
 use crate::proof::support::{assert_agrees, export};
@@ -169,9 +170,7 @@ fn a_listener_in_python_reads_each_line() {
 #[test]
 #[ignore = "slow: builds and compiles a component"]
 fn a_listener_in_typescript_reads_each_line() {
-    if !has_node() {
-        return;
-    }
+    needs(&[Need::Node]);
     let wire = cable(|wire| {
         BufReader::new(wire).read_line(&mut String::new())?;
         count(wire)
@@ -238,6 +237,7 @@ fn a_driver_that_asks_gets_no_stale_answer() {
 #[test]
 #[ignore = "slow: builds a crate of its own"]
 fn the_rust_tutorial_sees_a_peak_between_two_rounds() {
+    needs(&[Need::WasmTarget]);
     let server = Server::start();
     let port = free_port();
     let mut page = Walkthrough::start("tutorials/rust-plugin.md", &[("5030", port.to_string())]);

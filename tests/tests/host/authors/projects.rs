@@ -2,9 +2,9 @@
 
 use inquisitor_tests::peers::{free_port, wait_for};
 use inquisitor_tests::server::Server;
+use inquisitor_tests::{Need, needs};
 
-use crate::desk::{Desk, has_node};
-use crate::python::installed;
+use crate::desk::Desk;
 
 /// Starts the simulator and `plugin dev` of the project `meter`, and edits its source. `table` is a project of the other template.
 fn work_on(desk: &mut Desk, simulator: &str, source: &str, options: &str) {
@@ -27,9 +27,6 @@ fn work_on(desk: &mut Desk, simulator: &str, source: &str, options: &str) {
 
 #[test]
 fn new_projects_in_python() {
-    if installed("python/tests/bin/python").is_none() {
-        return;
-    }
     let mut desk = Desk::new();
     for (name, options) in [("meter", ""), ("table", "--template table")] {
         desk.python_project(name, options);
@@ -44,9 +41,7 @@ fn new_projects_in_python() {
 
 #[test]
 fn new_projects_in_typescript() {
-    if !has_node() {
-        return;
-    }
+    needs(&[Need::Node]);
     let desk = Desk::new();
     for (name, template) in [("meter", "device"), ("table", "table")] {
         desk.ok(&format!("inquisitor plugin new {name} --language typescript --template {template}; cd {name}; npm install; npm test"));
@@ -61,9 +56,7 @@ fn new_projects_in_typescript() {
 #[test]
 #[ignore = "slow: builds and compiles a component for each edit"]
 fn the_loop_of_an_author_in_typescript() {
-    if !has_node() {
-        return;
-    }
+    needs(&[Need::Node]);
     let mut desk = Desk::new();
     let server = Server::start();
     desk.use_host(&server);
@@ -84,6 +77,7 @@ fn the_loop_of_an_author_in_typescript() {
 #[test]
 #[ignore = "slow: builds crates of its own"]
 fn new_projects_in_rust() {
+    needs(&[Need::WasmTarget]);
     let mut desk = Desk::new();
     let checks =
         "cargo test; cargo clippy --all-targets -- -D warnings; cargo fmt --check --package ${PWD##*/}";

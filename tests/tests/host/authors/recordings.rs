@@ -1,6 +1,8 @@
 //! A call that was recorded at the bench tests a plugin of any language, without the devices.
 
-use crate::desk::{Desk, GRANTS, has_node};
+use inquisitor_tests::{Need, needs};
+
+use crate::desk::{Desk, GRANTS};
 
 const PYTHON: &str = r#"
 import requests, socket
@@ -35,7 +37,8 @@ export default instrument({
 
 #[test]
 fn a_recording_has_no_secret_and_shows_what_a_change_does() {
-    let Some(mut desk) = Desk::with_bench().filter(|_| has_node()) else { return };
+    needs(&[Need::Node]);
+    let mut desk = Desk::with_bench();
     let (web, meter) = (desk.variables["web"].clone(), desk.variables["meter"].clone());
     desk.write("a.py", PYTHON);
     desk.write(
@@ -80,7 +83,7 @@ fn a_recording_has_no_secret_and_shows_what_a_change_does() {
 
 #[test]
 fn a_silent_device_stays_silent() {
-    let Some(desk) = Desk::with_bench() else { return };
+    let desk = Desk::with_bench();
     desk.write("given.json", r#"{ "address": "ttyusb0", "timeout": 0.1, "queries": [{ "ask": "HUSH?", "quantity": "voltage", "unit": "V" }] }"#);
     desk.fails(
         &format!("inquisitor plugin call scpi --params @given.json {GRANTS} --record a.yaml"),

@@ -1,12 +1,10 @@
 //! Plugins in a real registry, beside the real oras and cosign.
 
-use std::path::Path;
-
-use inquisitor_tests::peers::{self, free_port, wait_for};
+use inquisitor_tests::peers::{free_port, wait_for};
 use inquisitor_tests::server::Server;
+use inquisitor_tests::{Need, needs};
 
 use crate::desk::Desk;
-use crate::python::installed;
 use crate::walkthrough::Walkthrough;
 
 /// These options keep cosign from calling public services.
@@ -15,8 +13,9 @@ const SIGN: &str = "cosign sign --use-signing-config=false --tlog-upload=false -
 const USERS: &str = "ada:$2b$04$DSE6IuxURuVsd4FpvX4x5uGOOORb5i1y2LEOdPMhAIbfqBs1rclCm";
 
 /// A registry at `$registry`, with further lines of its configuration.
-fn registry(more: &str) -> Option<Desk> {
-    peers::installed(&[Path::new("/usr/bin/docker-registry")]).and(installed("kubernetes/bin/cosign"))?;
+fn registry(more: &str) -> Desk {
+    Need::Registry.assert_declared();
+    Need::Cosign.assert_declared();
     let (mut desk, port) = (Desk::new(), free_port());
     desk.certificate();
     desk.write("users", USERS);
@@ -26,12 +25,13 @@ fn registry(more: &str) -> Option<Desk> {
     desk.set("registry", format!("localhost:{port}"));
     desk.set("COSIGN_PASSWORD", "");
     ["1.0.0", "1.1.0", "1.2.0"].into_iter().for_each(|version| desk.component(version));
-    Some(desk)
+    desk
 }
 
 #[test]
 fn oras_and_we_read_each_other_and_a_change_is_refused() {
-    let Some(mut desk) = registry("") else { return };
+    needs(&[Need::Cosign, Need::Registry]);
+    let mut desk = registry("");
     desk.set("first", desk.ok("inquisitor plugin publish 1.0.0.wasm oci://$registry/lab/a:1"));
     desk.says("inquisitor plugin inspect $first", "bench-thermal");
     desk.fails(
@@ -77,18 +77,20 @@ fn oras_and_we_read_each_other_and_a_change_is_refused() {
 
 #[test]
 fn a_policy_accepts_only_the_plugins_that_its_signer_has_signed() {
+    needs(&[Need::Cosign, Need::Registry]);
     assert_only_signed_plugins_run("", "");
 }
 
 #[test]
 #[ignore = "slow: signs everything once more"]
 fn a_policy_accepts_the_older_format_of_signatures_too() {
+    needs(&[Need::Cosign, Need::Registry]);
     assert_only_signed_plugins_run("--new-bundle-format=false", ".sig");
 }
 
 /// `format` has cosign's options for the format of signatures, and `ending` is the ending of their tags.
 fn assert_only_signed_plugins_run(format: &str, ending: &str) {
-    let Some(mut desk) = registry("") else { return };
+    let mut desk = registry("");
     let server = Server::start();
     desk.use_host(&server);
     desk.ok("cosign generate-key-pair; cosign generate-key-pair --output-key-prefix other");
@@ -145,11 +147,10 @@ fn assert_only_signed_plugins_run(format: &str, ending: &str) {
 
 #[test]
 fn stored_logins_and_certificates_open_a_private_registry() {
-    let Some(mut desk) = registry(
+    needs(&[Need::Cosign, Need::Registry]);
+    let mut desk = registry(
         "  tls: { certificate: cert.pem, key: key.pem }\nauth: { htpasswd: { realm: lab, path: users } }",
-    ) else {
-        return;
-    };
+    );
     let publish = "inquisitor plugin publish 1.0.0.wasm oci://$registry/lab/a:1";
     desk.ok("install -D cert.pem docker/certs.d/$registry/ca.crt; cp -r docker of-host");
     desk.fails(publish, "docker login localhost:");
@@ -184,7 +185,8 @@ fn stored_logins_and_certificates_open_a_private_registry() {
 #[test]
 #[ignore = "slow: builds a component"]
 fn the_tutorial_leads_from_nothing_to_a_signed_plugin() {
-    let Some(desk) = registry("") else { return };
+    needs(&[Need::Cosign, Need::Node, Need::Registry]);
+    let desk = registry("");
     let (server, port) = (Server::start(), free_port());
     let mut page = Walkthrough::start(
         "tutorials/device-plugin.md",

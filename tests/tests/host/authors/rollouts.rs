@@ -2,6 +2,7 @@
 
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::server::{API_KEY, Server};
+use inquisitor_tests::{Need, needs};
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use serde_json::json;
@@ -149,6 +150,7 @@ fn assert_counting(cluster: &Cluster, story: &[String]) {
 #[test]
 #[ignore = "slow: builds components"]
 fn watches_keep_their_state_and_series_through_rollouts_and_the_deaths_of_leaders() {
+    needs(&[Need::WasmTarget]);
     let mut cluster = Cluster::start(3);
     let mut desk = Desk::new();
     desk.set("INQUISITOR_KEY", API_KEY);

@@ -1,13 +1,13 @@
 //! What the sandbox gives to a plugin in TypeScript.
 
-use crate::desk::{Desk, has_node};
+use inquisitor_tests::{Need, needs};
+
+use crate::desk::Desk;
 
 #[test]
 #[ignore = "slow: builds and compiles a component"]
 fn encodings_equal_those_of_node_and_an_exception_names_its_functions() {
-    if !has_node() {
-        return;
-    }
+    needs(&[Need::Node]);
     let desk = Desk::new();
     desk.ok("inquisitor plugin new texts --language typescript --template table; rm -r texts/tests");
     desk.write(

@@ -4,8 +4,9 @@ use std::net::UdpSocket;
 use std::thread;
 
 use inquisitor_tests::server::Server;
+use inquisitor_tests::{Need, needs};
 
-use crate::desk::{Desk, has_node};
+use crate::desk::Desk;
 
 const PYTHON: &str = r#"
 import socket
@@ -129,9 +130,7 @@ fn a_policy_allows_udp_and_a_bundle_replays_it() {
 #[test]
 #[ignore = "slow: builds and compiles a component in TypeScript"]
 fn a_plugin_in_typescript_asks_the_gauge() {
-    if !has_node() {
-        return;
-    }
+    needs(&[Need::Node]);
     let (desk, _neighbour) = desk_with_gauge();
     desk.ok("inquisitor plugin new gauge --language typescript; rm -r gauge/tests");
     desk.write("gauge/probe.ts", TYPESCRIPT);
@@ -144,7 +143,8 @@ fn a_plugin_in_typescript_asks_the_gauge() {
 
 #[test]
 #[ignore = "slow: builds crates of its own"]
-fn new_projects_in_rust_reach_a_gauge_by_its_name() {
+fn a_plugin_in_rust_reaches_a_gauge_by_its_name() {
+    needs(&[Need::WasmTarget]);
     let (mut desk, _neighbour) = desk_with_gauge();
     let address = desk.variables["gauge"].replace("127.0.0.1", "localhost");
     desk.set("CARGO_TARGET_DIR", inquisitor_tests::target().join("tmp/gauge").display());

@@ -10,7 +10,6 @@ use serde_json::Value;
 
 use super::simulator::device;
 use crate::proof::support::{assert_agrees, bundle_of, export, text, verify};
-use crate::python::installed;
 
 /// A bath with a reference thermometer, and a probe that shows 0.5 K too much.
 struct Bath {
@@ -149,9 +148,6 @@ fn a_certificate_corrects_later_readings_and_verify_names_its_chain() {
 
 #[test]
 fn a_reading_that_misses_its_correction_does_not_verify() {
-    if installed("plugins/python.wasm").is_none() {
-        return;
-    }
     let folder = tempfile::tempdir().unwrap();
     Bath::new().calibrate(folder.path());
     // The certificate is for `temperature`, and validation cannot know what a script measures.

@@ -6,12 +6,12 @@ use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use inquisitor_tests::inquisitor;
+use inquisitor_tests::{inquisitor, signal};
 
 use super::simulator::{Bench, device};
 use super::sweep::{
     Desk, Ending, PROTOCOL, SWEEP, assert_own_readings, cluster_for, connect, finish, has_cleaned_up,
-    manifest, release, signal, submit, until_ended,
+    manifest, release, submit, until_ended,
 };
 use crate::hook::{Hook, OK};
 

@@ -3,12 +3,11 @@
 use std::sync::Mutex;
 use std::sync::mpsc::channel;
 
-use inquisitor_tests::{run_manifest, scope};
+use inquisitor_tests::{Need, needs, run_manifest, scope};
 
 use super::simulator::device;
-use crate::desk::{Desk, has_node};
+use crate::desk::Desk;
 use crate::proof::support::{assert_agrees, bundle_of};
-use crate::python::installed;
 
 #[test]
 fn a_cleanup_reaches_a_supply_whose_setup_fails() {
@@ -65,9 +64,6 @@ requirements: [{ quantity: edge, unit: s, min: 1.9e-8, max: 2.1e-8 }]
 
 #[test]
 fn a_script_returns_a_waveform() {
-    if installed("plugins/python.wasm").is_none() {
-        return;
-    }
     let instruments = r#"id: ramp
 instruments:
   - type: python
@@ -85,9 +81,7 @@ instruments:
 
 #[test]
 fn a_plugin_in_typescript_returns_a_waveform() {
-    if !has_node() {
-        return;
-    }
+    needs(&[Need::Node]);
     let desk = Desk::new();
     desk.ok("inquisitor plugin new ramp --language typescript --template table; cd ramp; rm -r tests");
     desk.write(

@@ -5,10 +5,12 @@
 
 use std::process::Child;
 
+use inquisitor_tests::signal;
+
 use super::simulator::Bench;
 use super::sweep::{
     Desk, Ending, SWEEP, assert_own_readings, cluster_for, connect, finish, has_cleaned_up, manifest,
-    release, signal, submit, until_ended,
+    release, submit, until_ended,
 };
 
 const ENDINGS: [Ending; 8] = [

@@ -9,7 +9,6 @@ use serde_json::{Value, json};
 
 use crate::desk::Desk;
 use crate::proof::support::{assert_agrees, bundle_of};
-use crate::python::installed;
 
 const DRIVER: &str = r#"
 import socket
@@ -90,9 +89,6 @@ fn run_and_verify(manifest: &str) {
 
 #[test]
 fn a_driver_resets_its_device_again_only_after_another_instrument_and_for_the_cleanup() {
-    if installed("plugins/python.wasm").is_none() {
-        return;
-    }
     let supply = Supply::new();
     let mut steps = ["a", "b", "c", "d", "e", "f", "off"].map(|command| step("driver", command));
     steps[1]["repeatable"] = false.into();
@@ -108,9 +104,6 @@ fn a_driver_resets_its_device_again_only_after_another_instrument_and_for_the_cl
 
 #[test]
 fn a_script_that_connects_in_each_step_and_never_closes_does_not_lock_itself_out() {
-    if installed("plugins/python.wasm").is_none() {
-        return;
-    }
     let supply = Supply::new();
     let script = DRIVER
         .replace("def open", "kept = []\ndef connect")
@@ -148,9 +141,6 @@ fn a_step_after_a_stable_one_is_verified_and_captured() {
 
 #[test]
 fn a_cleanup_that_a_script_ignores_fails() {
-    if installed("plugins/python.wasm").is_none() {
-        return;
-    }
     let supply = Supply::new();
     let mut steps = [step("driver", "on"), step("driver", "off")];
     steps[1]["parameters"] = json!({ "output": false });

@@ -138,12 +138,6 @@ pub(super) fn finish(child: Child) -> Finished {
     }
 }
 
-pub(super) fn signal(child: &Child, name: &str) {
-    assert!(
-        Command::new("kill").args([&format!("-{name}"), &child.id().to_string()]).status().unwrap().success()
-    );
-}
-
 pub(super) fn submit(cluster: &Cluster, member: usize, file: &Path, serial: &str) -> String {
     let serial = format!("serial={serial}");
     let submitted = cluster.run(member, ["submit", file.to_str().unwrap(), "--set", &serial, "-o", "json"]);

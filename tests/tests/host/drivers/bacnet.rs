@@ -8,7 +8,7 @@ use crate::proof::support::{assert_agrees, bundle_of};
 
 #[test]
 fn objects_have_their_own_units_and_flagged_ones_give_no_reading() {
-    let Some(controller) = bacnet_controller() else { return };
+    let controller = bacnet_controller();
     let values = json!([
         { "object": "analog-input:1", "quantity": "freezer" },
         { "object": "analogInput, 2", "quantity": "room" },

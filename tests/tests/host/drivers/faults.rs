@@ -6,6 +6,7 @@
 use inquisitor_tests::devices::{
     bacnet_controller, free_udp_port, instrument, opcua_server, snmp_agent, snmp_login, until, with,
 };
+use inquisitor_tests::{Need, needs};
 use serde_json::{Value, json};
 
 use super::bad_network::{self, Faults};
@@ -26,20 +27,22 @@ struct Path {
 
 #[test]
 fn no_fault_of_the_network_becomes_a_wrong_reading() {
+    needs(&[Need::OpenSsl, Need::Snmpd]);
     hunt(10);
 }
 
 #[test]
 #[ignore = "slow: goes on until the ids of BACnet's requests have gone round"]
 fn no_fault_of_many_becomes_a_wrong_reading() {
+    needs(&[Need::OpenSsl, Need::Snmpd]);
     hunt(count("INQUISITOR_FAULTS", 100) as usize);
 }
 
 /// Lets each path meet this many faults. A fault takes longer for OPC UA, which therefore gets a quarter of them.
 fn hunt(wanted: usize) {
-    let Some(agent) = snmp_agent(free_udp_port(), &[(1, "Inlet")], "") else { return };
-    let Some(controller) = bacnet_controller() else { return };
-    let Some((server, encrypted)) = opcua_server(&["Basic256Sha256_SignAndEncrypt"], 2048) else { return };
+    let agent = snmp_agent(free_udp_port(), &[(1, "Inlet")], "");
+    let controller = bacnet_controller();
+    let (server, encrypted) = opcua_server(&["Basic256Sha256_SignAndEncrypt"], 2048);
     let values = |field: &str, constant: &str, counter: &str| json!({ "values": [{ field: constant, "quantity": "constant" }, { field: counter, "quantity": "counter" }] });
     let v2c = with(&agent.parameters(), &values("oid", "1.3.6.1.4.1.32473.1.0", SNMP_IN_PACKETS));
     let v3 = with(&v2c, &snmp_login());

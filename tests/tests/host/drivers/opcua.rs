@@ -1,8 +1,8 @@
 //! The plugin `opcua` with a server of asyncua.
 
 use inquisitor_tests::devices::{instrument, opcua_server, until, with};
-use inquisitor_tests::run_manifest;
 use inquisitor_tests::server::{LONG_WALL, Server};
+use inquisitor_tests::{Need, needs, run_manifest};
 use serde_json::{Value, json};
 
 use super::support::{Watch, assert_fails, call, list, plugin_call};
@@ -18,10 +18,8 @@ fn reading(names: &[&str]) -> Value {
 
 #[test]
 fn only_a_good_value_is_a_reading_and_it_has_the_sources_time() {
-    let Some((server, encrypted)) = opcua_server(&["NoSecurity", "Basic256Sha256_SignAndEncrypt"], 2048)
-    else {
-        return;
-    };
+    needs(&[Need::OpenSsl]);
+    let (server, encrypted) = opcua_server(&["NoSecurity", "Basic256Sha256_SignAndEncrypt"], 2048);
     let names = [
         "Temperature",
         "Live",
@@ -89,10 +87,9 @@ fn only_a_good_value_is_a_reading_and_it_has_the_sources_time() {
 #[test]
 #[ignore = "slow: starts a server for each policy"]
 fn each_policy_works_with_long_keys_and_long_messages() {
+    needs(&[Need::OpenSsl]);
     for policy in ["Aes128Sha256RsaOaep", "Basic256Sha256", "Aes256Sha256RsaPss"] {
-        let Some((_server, encrypted)) = opcua_server(&[&format!("{policy}_SignAndEncrypt")], 4096) else {
-            return;
-        };
+        let (_server, encrypted) = opcua_server(&[&format!("{policy}_SignAndEncrypt")], 4096);
         // Such names make a request longer than one chunk.
         let absent = "Absent".repeat(400);
         let mut parameters = with(&encrypted, &json!({ "user": "ada", "password": "open sesame" }));
@@ -108,9 +105,8 @@ fn each_policy_works_with_long_keys_and_long_messages() {
 
 #[test]
 fn an_expired_session_is_replaced_and_a_repeated_measurement_counts_once() {
-    let Some((server, encrypted)) = opcua_server(&["Aes256Sha256RsaPss_SignAndEncrypt"], 2048) else {
-        return;
-    };
+    needs(&[Need::OpenSsl]);
+    let (server, encrypted) = opcua_server(&["Aes256Sha256RsaPss_SignAndEncrypt"], 2048);
     let parameters = with(&encrypted, &reading(&["Counter", "Temperature"]));
     let watch = Watch::start(vec![instrument("oven", "opcua", &parameters)]);
     watch.until_more("oven", "counter", 3);
@@ -123,7 +119,8 @@ fn an_expired_session_is_replaced_and_a_repeated_measurement_counts_once() {
 
 #[test]
 fn a_steady_value_from_before_the_watch_raises_its_alarm_after_the_delay_and_under_a_new_limit() {
-    let Some((_server, encrypted)) = opcua_server(&["NoSecurity"], 2048) else { return };
+    needs(&[Need::OpenSsl]);
+    let (_server, encrypted) = opcua_server(&["NoSecurity"], 2048);
     let plain = json!({ "url": encrypted["url"], "security": "none", "timeout": encrypted["timeout"] });
     let mut oven = instrument("oven", "opcua", &with(&plain, &reading(&["Temperature"])));
     oven["probeInterval"] = "200ms".into();

@@ -1,13 +1,14 @@
 //! The plugin `snmp` with an agent of Net-SNMP.
 
 use inquisitor_tests::devices::{Device, free_udp_port, instrument, snmp_agent, snmp_login, with};
+use inquisitor_tests::{Need, needs};
 use serde_json::json;
 
 use super::support::{Watch, assert_fails, call, list, plugin_call};
 use crate::proof::members::Members;
 use crate::proof::support::{assert_agrees, assert_gap, bundle_of, text};
 
-fn agent() -> Option<Device> {
+fn agent() -> Device {
     // Together, these are longer than an Ethernet frame.
     let long_text = |row| format!("override .1.3.6.1.4.1.32473.5.{row} octet_str {}\n", "x".repeat(250));
     let long_texts = String::from_iter((1..=10).map(long_text));
@@ -16,7 +17,8 @@ fn agent() -> Option<Device> {
 
 #[test]
 fn values_are_scaled_and_bad_ones_give_no_reading() {
-    let Some(agent) = agent() else { return };
+    needs(&[Need::Snmpd]);
+    let agent = agent();
     let values = json!([
         { "sensor": "Inlet", "quantity": "named" },
         { "sensor": 2, "quantity": "in_millivolts" },
@@ -46,7 +48,8 @@ fn values_are_scaled_and_bad_ones_give_no_reading() {
 
 #[test]
 fn each_kind_of_login_is_accepted_or_explained() {
-    let Some(agent) = agent() else { return };
+    needs(&[Need::Snmpd]);
+    let agent = agent();
     let inlet = json!({ "values": [{ "sensor": 1, "quantity": "temperature" }] });
     let ada = with(&with(&agent.parameters(), &inlet), &snmp_login());
     for login in [
@@ -72,8 +75,9 @@ fn each_kind_of_login_is_accepted_or_explained() {
 
 #[test]
 fn a_restarted_agent_is_found_again_with_its_sensors_renumbered() {
+    needs(&[Need::Snmpd]);
     let port = free_udp_port();
-    let Some(mut agent) = snmp_agent(port, &[(1, "Inlet"), (6, "Outlet")], "engineID first") else { return };
+    let mut agent = snmp_agent(port, &[(1, "Inlet"), (6, "Outlet")], "engineID first");
     let inlet = json!({ "values": [{ "sensor": "Inlet", "quantity": "temperature" }], "timeout": 1 });
     let parameters = with(&with(&agent.parameters(), &inlet), &snmp_login());
     let watch = Watch::start(vec![instrument("rack", "snmp", &parameters)]);
@@ -93,7 +97,8 @@ fn a_restarted_agent_is_found_again_with_its_sensors_renumbered() {
 
 #[test]
 fn a_bundle_holds_no_secret_and_says_what_it_cannot_replay() {
-    let Some(agent) = agent() else { return };
+    needs(&[Need::Snmpd]);
+    let agent = agent();
     let folder = tempfile::tempdir().unwrap();
     let secrets = [("COMMUNITY", "hidden-community"), ("AUTH", "open sesame"), ("PRIVACY", "close sesame")];
     let mut options = vec!["--secret-dir", text(folder.path())];

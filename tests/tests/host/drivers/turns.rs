@@ -5,6 +5,7 @@ use std::net::TcpListener;
 
 use inquisitor_tests::devices::{instrument, opcua_server, with};
 use inquisitor_tests::server::{LONG_TIMEOUT, LONG_WALL};
+use inquisitor_tests::{Need, needs};
 use serde_json::{Value, json};
 
 use super::support::Watch;
@@ -81,7 +82,8 @@ fn a_watch_reads_a_device_with_one_socket_during_a_procedure_and_after_its_clean
 
 #[test]
 fn instruments_with_a_certificate_from_the_command_hold_one_opcua_session_together() {
-    let Some((server, encrypted)) = opcua_server(&["Basic256Sha256_SignAndEncrypt"], 2048) else { return };
+    needs(&[Need::OpenSsl]);
+    let (server, encrypted) = opcua_server(&["Basic256Sha256_SignAndEncrypt"], 2048);
     let folder = server.folder.path().join("own");
     let make = || inquisitor_tests::run(["plugin", "certificate", "--out", folder.to_str().unwrap()]);
     assert_eq!(make().code, 0);
@@ -156,8 +158,9 @@ fn watch_on_one_login(connection: &Value) -> Watch {
 
 #[test]
 fn instruments_share_a_login_beside_a_dead_probe_whose_capture_has_no_keys() {
+    needs(&[Need::OpenSsl]);
     let policies = ["Basic256Sha256_SignAndEncrypt", "NoSecurity"];
-    let Some((_server, encrypted)) = opcua_server(&policies, 2048) else { return };
+    let (_server, encrypted) = opcua_server(&policies, 2048);
     let capture = |connection: &Value| {
         let host = watch_on_one_login(connection).host;
         let file = host.folder().join("dead.yaml");

@@ -1,11 +1,10 @@
 //! What reaches an auditor: a PDF with its bundle, and the time stamp of an authority.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::path::Path;
 use std::process::Command;
 
-use inquisitor_tests::peers::installed;
 use inquisitor_tests::server::Server;
+use inquisitor_tests::{Need, needs};
 
 use super::disclosure::WARM;
 use super::members::Members;
@@ -38,13 +37,18 @@ fn a_pdf_is_tied_to_its_bundle() {
         "LC_ALL=C sed '1s/1.7/1.6/' one.pdf > edited.pdf; inquisitor verify edited.pdf",
         "This PDF: it is not a report",
     );
-    if installed(&[Path::new("/usr/bin/pdfdetach")]).is_some() {
-        assert_eq!(desk.ok("pdftotext one.pdf - 2>&1"), desk.ok("pdftotext plain.pdf -"));
-        desk.says(
-            "pdfdetach -saveall one.pdf; test -s finding.json; inquisitor verify bundle.tar one.pdf",
-            "AGREES",
-        );
-    }
+}
+
+#[test]
+fn another_reader_of_pdf_files_finds_the_text_and_the_bundle() {
+    needs(&[Need::Poppler]);
+    let desk = desk();
+    desk.ok(&format!("{CHECK} --report plain.pdf --bundle one.pdf"));
+    assert_eq!(desk.ok("pdftotext one.pdf - 2>&1"), desk.ok("pdftotext plain.pdf -"));
+    desk.says(
+        "pdfdetach -saveall one.pdf; test -s finding.json; inquisitor verify bundle.tar one.pdf",
+        "AGREES",
+    );
 }
 
 /// The URL of `openssl ts`, whose certificate `tsa.pem` has a key of this kind and is issued below `root.pem`.
@@ -88,7 +92,7 @@ fn authority(desk: &Desk, key: &str, digest: &str) -> String {
 
 #[test]
 fn a_time_stamp_counts_only_with_the_auditors_certificate() {
-    let Some(_) = installed(&[Path::new("/usr/bin/openssl")]) else { return };
+    needs(&[Need::OpenSsl]);
     for (key, digest, is_on_host) in [
         ("rsa:2048", "sha256", false),
         ("ec -pkeyopt ec_paramgen_curve:P-256", "sha256", true),
@@ -148,7 +152,7 @@ fn a_mistyped_authority_is_refused_before_the_run() {
 
 #[test]
 fn a_time_stamp_with_an_unknown_algorithm_cannot_be_checked() {
-    let Some(_) = installed(&[Path::new("/usr/bin/openssl")]) else { return };
+    needs(&[Need::OpenSsl]);
     for (key, digest) in [("ec -pkeyopt ec_paramgen_curve:P-521", "sha512"), ("rsa:2048", "sha224")] {
         let desk = desk();
         desk.ok(&format!("{CHECK} --bundle a.tar --timestamp-url {}", authority(&desk, key, digest)));

@@ -1,10 +1,11 @@
 //! However a signer gets VERIFIED for a warm shipment, `verify` and the report show how.
 
+use inquisitor_tests::{Need, needs};
 use serde_json::{Value, json};
 
 use super::members::Members;
 use super::support::{assert_agrees, bundle_of, text};
-use crate::desk::{Desk, has_node};
+use crate::desk::Desk;
 
 pub(super) const WARM: &str = "time,sensor,temperature\n2026-03-02T10:00:00Z,a,5.5\n2026-03-02T10:05:00Z,a,6\n2026-03-02T10:10:00Z,b,9.5\n2026-03-02T10:15:00Z,a,6.5\n";
 
@@ -91,36 +92,29 @@ fn a_changed_plugin_does_not_pass_for_the_built_in_one() {
     assert!(told.ends_with("the signer's own plugin thermal-probe, which was given accuracy 0.3"), "{told}");
 }
 
+/// The disclosure of a gain of 2 and an offset of -1.
+const DECLARED: &str = "temperature was multiplied by 2 and shifted by -1; raw 3, corrected 5 °C";
+
+#[test]
+fn the_sdk_for_python_declares_changes() {
+    let script = "from inquisitor import *\ndef observe(step): yield Reading(quantity='temperature', value=5, unit='Cel', attributes=changed(gain=2, offset=-1))";
+    let instrument = json!({ "type": "python", "parameters": { "script": script } });
+    let told = changes(&Desk::new(), "/instruments/0", &instrument, &[]);
+    assert!(told.ends_with(DECLARED), "{told}");
+}
+
 #[test]
 #[ignore = "slow: builds and compiles a component in TypeScript"]
-fn the_sdks_for_python_and_typescript_declare_changes() {
-    let (desk, declared) =
-        (Desk::new(), "temperature was multiplied by 2 and shifted by -1; raw 3, corrected 5 °C");
-    let script = "from inquisitor import *\ndef observe(step): yield Reading(quantity='temperature', value=5, unit='Cel', attributes=changed(gain=2, offset=-1))";
-    assert!(
-        changes(
-            &desk,
-            "/instruments/0",
-            &json!({ "type": "python", "parameters": { "script": script } }),
-            &[]
-        )
-        .ends_with(declared)
-    );
-    if has_node() {
-        desk.ok("inquisitor plugin new own --language typescript; rm -r own/tests");
-        desk.write("own/probe.ts", r#"import { changed, instrument } from "./inquisitor/index.ts";
-            export default instrument({ quantities: { temperature: { unit: "Cel", description: "" } }, parameters: {},
-                observe: () => [{ quantity: "temperature", value: 5, attributes: changed({ gain: 2, offset: -1 }) }] });"#);
-        desk.ok("inquisitor plugin build own");
-        let plugin = desk.path("own/target/own.wasm");
-        assert!(
-            changes(
-                &desk,
-                "/instruments/0",
-                &json!({ "type": "own", "parameters": {} }),
-                &["--plugin", text(&plugin)]
-            )
-            .ends_with(declared)
-        );
-    }
+fn the_sdk_for_typescript_declares_changes() {
+    needs(&[Need::Node]);
+    let desk = Desk::new();
+    desk.ok("inquisitor plugin new own --language typescript; rm -r own/tests");
+    desk.write("own/probe.ts", r#"import { changed, instrument } from "./inquisitor/index.ts";
+        export default instrument({ quantities: { temperature: { unit: "Cel", description: "" } }, parameters: {},
+            observe: () => [{ quantity: "temperature", value: 5, attributes: changed({ gain: 2, offset: -1 }) }] });"#);
+    desk.ok("inquisitor plugin build own");
+    let plugin = desk.path("own/target/own.wasm");
+    let instrument = json!({ "type": "own", "parameters": {} });
+    let told = changes(&desk, "/instruments/0", &instrument, &["--plugin", text(&plugin)]);
+    assert!(told.ends_with(DECLARED), "{told}");
 }

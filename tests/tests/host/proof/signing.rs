@@ -6,12 +6,11 @@ use std::process::Command;
 use inquisitor_ledger::Signer;
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::server::{Server, ended};
-use inquisitor_tests::{Ended, fixture, repository, run};
+use inquisitor_tests::{Ended, fixture, python_program, repository, run};
 
 use super::members::Members;
 use super::support::{export, text, verify};
 use crate::fridge::{json, succeeded};
-use crate::python::installed;
 
 fn private(seed: u8) -> String {
     Signer::key_text(&[seed; 32])
@@ -123,7 +122,7 @@ fn a_signed_proof_is_checked_offline() {
 
 #[test]
 fn the_verifier_in_the_manual_accepts_a_bundle_and_refuses_a_changed_one() {
-    let Some(python) = installed("python/tests/bin/python") else { return };
+    let python = python_program("python");
     let page = std::fs::read_to_string(repository().join("docs/reference/bundles.md")).unwrap();
     let server = Server::with(&["--ledger-key", &private(1)]);
     let script = server

@@ -3,14 +3,13 @@
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::Path;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
-use inquisitor_tests::peers::{Peer, free_port, installed, start, wait_for};
-use inquisitor_tests::run_manifest;
+use inquisitor_tests::peers::{Peer, free_port, start, wait_for};
 use inquisitor_tests::server::Server;
+use inquisitor_tests::{Need, needs, run_manifest};
 use serde_json::{Value, json};
 
 use super::{manifest, read, refusal};
@@ -21,7 +20,8 @@ pub(super) const TOKEN: &str = "a-token-for-tests";
 
 #[test]
 fn messages_of_an_mqtt_broker_are_rows() {
-    let Some((_broker, port)) = mosquitto() else { return };
+    needs(&[Need::Mosquitto]);
+    let (_broker, port) = mosquitto();
     let address = format!("127.0.0.1:{port}");
     // A retained message, whose age is unknown.
     publish(&address, true, "plant/old/level", &level(9));
@@ -31,13 +31,13 @@ fn messages_of_an_mqtt_broker_are_rows() {
 }
 
 /// A NATS server on its own port.
-pub(super) fn nats(options: &[&str]) -> Option<(Peer, u16)> {
-    let program = installed(&["/usr/sbin/nats-server", "/usr/bin/nats-server"].map(Path::new))?;
+pub(super) fn nats(options: &[&str]) -> (Peer, u16) {
+    let program = Need::Nats.program();
     let port = free_port();
     let server =
         start(Command::new(program).args(["--addr", "127.0.0.1", "--port", &port.to_string()]).args(options));
     wait_for(port);
-    Some((server, port))
+    (server, port)
 }
 
 /// Publishes a message, and waits until the server has it.
@@ -61,7 +61,8 @@ pub(super) fn while_publishing<T>(mut publish: impl FnMut(u32) + Send, listen: i
 
 #[test]
 fn nats_takes_a_token_and_a_message_for_two_subjects_counts_once() {
-    let Some((_server, port)) = nats(&["--auth", TOKEN]) else { return };
+    needs(&[Need::Nats]);
+    let (_server, port) = nats(&["--auth", TOKEN]);
     let (folder, address) = (tempfile::tempdir().unwrap(), format!("127.0.0.1:{port}"));
     let parameters = json!({ "topics": ["plant.*", "plant.>"], "token": TOKEN, "rows": 3, "window": "1min" });
     let source = stream(&format!("nats://{address}"), parameters);
@@ -71,7 +72,8 @@ fn nats_takes_a_token_and_a_message_for_two_subjects_counts_once() {
 
 #[test]
 fn mqtt_takes_more_than_eight_topics_and_a_shared_subscription() {
-    let Some((_broker, port)) = mosquitto() else { return };
+    needs(&[Need::Mosquitto]);
+    let (_broker, port) = mosquitto();
     let (folder, address) = (tempfile::tempdir().unwrap(), format!("127.0.0.1:{port}"));
     let mut topics = Vec::from_iter((0..8).map(|number| format!("idle/{number}")));
     topics.push("$share/tests/tank".to_owned());
@@ -85,7 +87,8 @@ fn mqtt_takes_more_than_eight_topics_and_a_shared_subscription() {
 
 #[test]
 fn a_connection_that_breaks_in_a_window_is_made_again_and_leaves_a_loss() {
-    let Some((_broker, port)) = mosquitto() else { return };
+    needs(&[Need::Mosquitto]);
+    let (_broker, port) = mosquitto();
     let (folder, address) = (tempfile::tempdir().unwrap(), format!("127.0.0.1:{port}"));
     let relay = Relay::to(&address);
     // Each connection carries the login and two or three messages.
@@ -102,8 +105,9 @@ fn a_connection_that_breaks_in_a_window_is_made_again_and_leaves_a_loss() {
 
 #[test]
 fn messages_of_a_nats_server_are_rows() {
+    needs(&[Need::Nats]);
     let folder = tempfile::tempdir().unwrap();
-    let Some((_server, port)) = nats(&["--user", "reader", "--pass", "secret"]) else { return };
+    let (_server, port) = nats(&["--user", "reader", "--pass", "secret"]);
     let url = format!("nats://127.0.0.1:{port}");
     let mut publisher = TcpStream::connect(("127.0.0.1", port)).unwrap();
     publisher.write_all(b"CONNECT {\"verbose\":false,\"user\":\"reader\",\"pass\":\"secret\"}\r\n").unwrap();
@@ -121,7 +125,8 @@ fn messages_of_a_nats_server_are_rows() {
 
 #[test]
 fn a_continuous_inquiry_hears_every_message_or_confirms_nothing() {
-    let Some((_broker, port)) = mosquitto() else { return };
+    needs(&[Need::Mosquitto]);
+    let (_broker, port) = mosquitto();
     let address = format!("127.0.0.1:{port}");
     let host = Server::start();
     host.run(["tenant", "set", "default", "--allow-tcp", &address]);

@@ -2,6 +2,7 @@
 //!
 //! `INQUISITOR_TEST_RECORDS` sets the number of records. The number of a record is its seed.
 
+use inquisitor_tests::{Need, needs};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -128,6 +129,7 @@ fn manifest(seed: u64, source: &Value) -> String {
 
 #[test]
 fn a_damaged_record_gives_the_same_finding_however_it_arrives() {
+    needs(&[Need::Mosquitto]);
     let seeds = Vec::from_iter(0..count("INQUISITOR_TEST_RECORDS", SIDE_BY_SIDE as u64));
     let (api, _) = api(|request| {
         let path = Vec::from_iter(request.split([' ', '/']).skip(2).take(2));
@@ -137,7 +139,7 @@ fn a_damaged_record_gives_the_same_finding_however_it_arrives() {
     });
     let folder = tempfile::tempdir().unwrap();
     let options = ["--substrate-dir", folder.path().to_str().unwrap()];
-    let Some(site) = Site::new(&options, &["--allow-http", &api, "--substrate-files", "."]) else { return };
+    let site = Site::new(&options, &["--allow-http", &api, "--substrate-files", "."]);
 
     let send = |seed: u64| {
         let submit = |source: Value| site.submit(&manifest(seed, &source));

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
-use inquisitor_tests::peers::{Peer, free_port, installed, postgres, start, wait_for};
-use inquisitor_tests::{inquisitor, run_manifest};
+use inquisitor_tests::peers::{Peer, free_port, postgres, start, wait_for};
+use inquisitor_tests::{Need, inquisitor, needs, run_manifest};
 use serde_json::{Value, json};
 
 use super::{manifest, read};
@@ -38,6 +38,7 @@ fn as_guest(url: &str, query: &str, zone: Option<&str>) -> Value {
 
 #[test]
 fn a_database_server_answers_a_query() {
+    needs(&[Need::PostgreSql]);
     let folder = tempfile::tempdir().unwrap();
     let levels = "CREATE TABLE levels (time timestamptz, place text, level numeric);
          INSERT INTO levels SELECT timestamptz '2026-02-16 06:00Z' + i * interval '1 s', 'north', i % 2
@@ -46,7 +47,7 @@ fn a_database_server_answers_a_query() {
          CREATE USER guest PASSWORD 'hunter22';
          ALTER USER guest SET timezone = 'Asia/Tokyo';
          REVOKE ALL ON pg_settings FROM PUBLIC";
-    let Some((_server, port)) = postgres(folder.path(), levels) else { return };
+    let (_server, port) = postgres(folder.path(), levels);
     let source = |query: &str, more: Value| {
         let mut parameters = json!({
             "query": query, "values": ["north", 5001], "user": "reader", "password": "${DB_PASSWORD}", "tls": false,
@@ -103,8 +104,8 @@ fn a_database_server_answers_a_query() {
 }
 
 /// A MariaDB server with the same table and user.
-pub(super) fn mariadb(folder: &Path, options: &[String]) -> Option<(Peer, u16)> {
-    let program = installed(&[Path::new("/usr/sbin/mariadbd")])?;
+pub(super) fn mariadb(folder: &Path, options: &[String]) -> (Peer, u16) {
+    let program = Need::MariaDb.program();
     let data = folder.join("data");
     let made = Command::new("/usr/bin/mariadb-install-db")
         .args(["--no-defaults", "--auth-root-authentication-method=normal", "--skip-test-db"])
@@ -143,18 +144,19 @@ pub(super) fn mariadb(folder: &Path, options: &[String]) -> Option<(Peer, u16)> 
             .args(options),
     );
     wait_for(port);
-    Some((server, port))
+    (server, port)
 }
 
 #[test]
 fn a_server_of_mariadb_answers_a_query_too() {
+    needs(&[Need::MariaDb]);
     let folder = tempfile::tempdir().unwrap();
     let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let (certificate, key) = (folder.path().join("certificate.pem"), folder.path().join("key.pem"));
     std::fs::write(&certificate, made.cert.pem()).unwrap();
     std::fs::write(&key, made.signing_key.serialize_pem()).unwrap();
     let tls = [format!("--ssl-cert={}", certificate.display()), format!("--ssl-key={}", key.display())];
-    let Some((_server, port)) = mariadb(folder.path(), &tls) else { return };
+    let (_server, port) = mariadb(folder.path(), &tls);
     let run = |query: &str, more: Value| {
         let mut parameters = json!({
             "query": query, "values": ["north", 5001], "user": "reader", "password": "hunter22",

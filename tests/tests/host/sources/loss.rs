@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::peers::postgres;
 use inquisitor_tests::server::{API_KEY, LONG_TIMEOUT, PATIENCE, Server};
+use inquisitor_tests::{Need, needs};
 use serde_json::{Value, json};
 
 use super::api::api;
@@ -249,10 +250,12 @@ fn findings_after(fault: Fault, feeds: &[Feed]) -> Vec<(&'static str, Value)> {
 #[test]
 #[ignore = "slow: injects faults into every kind of source"]
 fn an_excursion_during_a_fault_is_seen_or_reported_as_a_loss() {
+    needs(&[Need::MariaDb, Need::Mosquitto, Need::Nats, Need::PostgreSql]);
     let folders = [(); 2].map(|()| tempfile::tempdir().unwrap());
-    let Some(((_mosquitto, mqtt), (_nats, nats))) = mosquitto().zip(nats(&["--auth", TOKEN])) else { return };
-    let Some((_postgres, postgres)) = postgres(folders[0].path(), "SELECT 1") else { return };
-    let Some((_mariadb, mysql)) = mariadb(folders[1].path(), &[]) else { return };
+    let (_mosquitto, mqtt) = mosquitto();
+    let (_nats, nats) = nats(&["--auth", TOKEN]);
+    let (_postgres, postgres) = postgres(folders[0].path(), "SELECT 1");
+    let (_mariadb, mysql) = mariadb(folders[1].path(), &[]);
     let [mqtt, nats] = [mqtt, nats].map(|port| format!("127.0.0.1:{port}"));
     let query = |now: &str, numbers: &str| {
         format!(
@@ -300,7 +303,8 @@ fn an_excursion_during_a_fault_is_seen_or_reported_as_a_loss() {
 
 #[test]
 fn an_mqtt_plugin_with_its_own_client_reads_the_messages_that_came_after_its_last_round() {
-    let Some((_broker, port)) = mosquitto() else { return };
+    needs(&[Need::Mosquitto]);
+    let (_broker, port) = mosquitto();
     let broker = format!("127.0.0.1:{port}");
     publish(&broker, true, "tank-plugin", "1");
     let mut feed = Feed::mqtt_plugin(&broker, "tank");
@@ -318,7 +322,8 @@ fn an_mqtt_plugin_with_its_own_client_reads_the_messages_that_came_after_its_las
 
 #[test]
 fn edits_and_a_rollout_of_the_leader_lose_no_message_of_a_persistent_session() {
-    let Some((_broker, port)) = mosquitto() else { return };
+    needs(&[Need::Mosquitto]);
+    let (_broker, port) = mosquitto();
     let broker = format!("127.0.0.1:{port}");
     let feed = Feed::stream("qos1", "mqtt", &broker, "tank", publish_at_least_once);
     let mut cluster = Cluster::start(3);

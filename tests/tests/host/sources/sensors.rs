@@ -1,10 +1,9 @@
 //! The tutorial on wireless sensors, and each sender of its table. The messages have the shapes that the makers document.
 
-use std::path::Path;
 use std::process::Command;
 
-use inquisitor_tests::peers::{free_port, installed};
-use inquisitor_tests::repository;
+use inquisitor_tests::peers::free_port;
+use inquisitor_tests::{Need, needs, repository};
 use serde_json::{Value, json};
 
 use super::site::Site;
@@ -13,13 +12,10 @@ use crate::walkthrough::Walkthrough;
 
 const PAGE: &str = "tutorials/connect-sensors.md";
 
-fn has(program: &str) -> bool {
-    installed(&[&Path::new("/usr/bin").join(program)]).is_some()
-}
-
 #[test]
 fn connect_wireless_sensors() {
-    let Some((_broker, broker)) = mosquitto().filter(|_| has("curl") && has("openssl")) else { return };
+    needs(&[Need::Curl, Need::Mosquitto, Need::OpenSsl]);
+    let (_broker, broker) = mosquitto();
     let host = free_port();
     let mut page =
         Walkthrough::start(PAGE, &[(":1883", format!(":{broker}")), (":8000", format!(":{host}"))]);
@@ -82,7 +78,8 @@ fn replaced(text: &str, old: &str, new: &str) -> String {
 
 #[test]
 fn each_sender_of_the_table_gives_the_readings_of_its_own_device() {
-    let Some(site) = Site::new(&[], &[]).filter(|_| has("curl")) else { return };
+    needs(&[Need::Curl, Need::Mosquitto]);
+    let site = Site::new(&[], &[]);
     let page = std::fs::read_to_string(repository().join("docs").join(PAGE)).unwrap();
     let manifests: Vec<&str> =
         page.split("```yaml\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();

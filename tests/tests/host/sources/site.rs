@@ -15,13 +15,13 @@ pub(super) struct Site {
 }
 
 impl Site {
-    /// `policy` has further options of `tenant set`. `None` if Mosquitto is not installed.
-    pub(super) fn new(options: &[&str], policy: &[&str]) -> Option<Self> {
-        let (process, port) = mosquitto()?;
+    /// `policy` has further options of `tenant set`.
+    pub(super) fn new(options: &[&str], policy: &[&str]) -> Self {
+        let (process, port) = mosquitto();
         let (host, broker) = (Server::with(options), format!("127.0.0.1:{port}"));
         let set = host.run(["tenant", "set", "default", "--allow-tcp", &broker].iter().chain(policy));
         assert_eq!(set.code, 0, "{}", set.stderr);
-        Some(Self { host, broker, _broker: process })
+        Self { host, broker, _broker: process }
     }
 
     pub(super) fn post(&self, path: &str, content_type: &str, body: &str) -> Answer {

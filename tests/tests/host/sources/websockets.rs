@@ -1,11 +1,10 @@
 //! Feeds and MQTT brokers behind a WebSocket.
 
-use std::path::Path;
 use std::process::Command;
 
-use inquisitor_tests::peers::{free_port, installed, start, wait_for};
-use inquisitor_tests::run_manifest;
+use inquisitor_tests::peers::{free_port, start, wait_for};
 use inquisitor_tests::server::Server;
+use inquisitor_tests::{Need, needs, run_manifest};
 use serde_json::{Value, json};
 
 use super::brokers::{level, stream, while_publishing};
@@ -15,9 +14,6 @@ use crate::devices::publish;
 
 #[test]
 fn a_feed_is_read_after_its_first_message_and_a_new_connection_is_a_loss() {
-    if crate::python::installed("python/tests/bin/python").is_none() {
-        return;
-    }
     let mut desk = Desk::new();
     desk.start("python $repository/tests/python/feed.py");
     let port = desk.wait_for("feed.port", "\n");
@@ -48,9 +44,8 @@ fn a_feed_is_read_after_its_first_message_and_a_new_connection_is_a_loss() {
 
 #[test]
 fn mqtt_goes_through_a_websocket_with_the_client_id_that_the_broker_demands() {
-    let Some(program) = installed(&["/usr/sbin/mosquitto", "/usr/bin/mosquitto"].map(Path::new)) else {
-        return;
-    };
+    needs(&[Need::Mosquitto]);
+    let program = Need::Mosquitto.program();
     let desk = Desk::new();
     let (plain, port) = (free_port(), free_port());
     desk.write("acl", "topic write #\npattern read things/%c\n");

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 
-use super::sources::Sources;
-use super::syntax::GLOB;
+use crate::test::sources::Sources;
+use crate::test::syntax::GLOB;
 
 /// One place at which a top-level module uses another.
 pub(super) struct Import {

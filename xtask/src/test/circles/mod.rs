@@ -2,12 +2,9 @@
 //!
 //! The lint covers the libraries and binaries of the main workspace. Test code does not count.
 //!
-//! `syntax` recognizes attributes and paths in tokens, `sources` collects the paths in a crate's files, and `graph`
-//! turns those paths into imports between modules and finds the shortest circle.
+//! `graph` turns the paths in a crate's [`Sources`] into imports between modules, and finds the shortest circle.
 
 mod graph;
-mod sources;
-mod syntax;
 #[cfg(test)]
 mod tests;
 
@@ -16,25 +13,16 @@ use std::path::Path;
 use anyhow::ensure;
 
 use self::graph::{Graph, Import};
-use self::sources::Sources;
-use super::members::{self, Member};
+use super::sources::{Crate, Sources};
 
-/// The folders whose crates are checked.
-const COVERED: [&str; 4] = ["host", "plugins", "sdk", "xtask"];
-
-/// Check every covered crate.
+/// Check every crate.
 ///
 /// # Errors
-/// If a crate has a circle, or its sources cannot be read.
-pub(super) fn check(repository: &Path) -> anyhow::Result<()> {
-    let mut members = members::all(repository)?;
-    members.retain(|member| is_covered(member, repository));
-    ensure!(!members.is_empty(), "cargo names no crate below {}", repository.display());
+/// If a crate has a circle.
+pub(super) fn check(repository: &Path, crates: &[Crate]) -> anyhow::Result<()> {
     let mut circles = Vec::new();
-    for member in &members {
-        for root in &member.roots {
-            circles.extend(describe_circle(repository, &member.package, root)?);
-        }
+    for Crate { package, sources, .. } in crates {
+        circles.extend(describe_circle(repository, package, sources));
     }
     ensure!(
         circles.is_empty(),
@@ -44,14 +32,10 @@ pub(super) fn check(repository: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn is_covered(member: &Member, repository: &Path) -> bool {
-    COVERED.iter().any(|folder| member.folder.starts_with(repository.join(folder)))
-}
-
-/// Describe the shortest circle of the crate whose root file is `root`. Returns `None` if the crate has no circle.
-fn describe_circle(repository: &Path, package: &str, root: &Path) -> anyhow::Result<Option<String>> {
-    let graph = Graph::of(&Sources::read(root)?);
-    let Some(circle) = graph.shortest_circle() else { return Ok(None) };
+/// Describe the shortest circle of a crate. Returns `None` if the crate has no circle.
+fn describe_circle(repository: &Path, package: &str, sources: &Sources) -> Option<String> {
+    let graph = Graph::of(sources);
+    let circle = graph.shortest_circle()?;
     let mut text = format!("the modules of `{package}` import each other in a circle: {}", circle[0].from);
     for import in &circle {
         text.push_str(&format!(" -> {}", import.to));
@@ -60,5 +44,5 @@ fn describe_circle(repository: &Path, package: &str, root: &Path) -> anyhow::Res
         let file = file.strip_prefix(repository).unwrap_or(file);
         text.push_str(&format!("\n  {from} -> {to}: {} imports `{name}`", file.display()));
     }
-    Ok(Some(text))
+    Some(text)
 }

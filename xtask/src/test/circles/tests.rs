@@ -1,6 +1,6 @@
 use tempfile::TempDir;
 
-use super::describe_circle;
+use super::{Sources, describe_circle};
 
 /// A crate in a temporary folder.
 struct Sample(TempDir);
@@ -22,7 +22,7 @@ impl Sample {
     }
 
     fn check(&self) -> anyhow::Result<Option<String>> {
-        describe_circle(self.0.path(), "sample", &self.0.path().join("src/lib.rs"))
+        Ok(describe_circle(self.0.path(), "sample", &Sources::read(&self.0.path().join("src/lib.rs"))?))
     }
 
     fn has_circle(&self) -> bool {

@@ -20,7 +20,8 @@ const CHILD_ROUND: &str = "INQUISITOR_TEST_CRASH_ROUND";
 /// The child process. It runs inquiries until it is killed, and prints which of their steps were
 /// acknowledged. Does nothing when run as a test.
 #[test]
-fn child() {
+#[ignore = "child process: other tests start it"]
+fn submitting_process() {
     let Some(dir) = std::env::var_os(CHILD_DIR) else { return };
     let round = std::env::var(CHILD_ROUND).unwrap();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
@@ -58,7 +59,7 @@ async fn what_was_acknowledged_survives_kill_9() {
     // sync.
     for (round, acks) in [1, 40, 900, 3500].into_iter().enumerate() {
         let mut child = Command::new(std::env::current_exe().unwrap())
-            .args(["crash::child", "--exact", "--nocapture", "--test-threads=1"])
+            .args(["crash::submitting_process", "--ignored", "--exact", "--nocapture", "--test-threads=1"])
             .env(CHILD_DIR, &data)
             .env(CHILD_ROUND, round.to_string())
             .stdout(Stdio::piped())

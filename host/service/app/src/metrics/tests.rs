@@ -3,6 +3,7 @@ use std::process::{Command, Stdio};
 use inquisitor_journal::Abort;
 use inquisitor_journal::events::Ending;
 use inquisitor_model::finding::Verdict;
+use inquisitor_testing::{Need, needs};
 use inquisitor_values::{InquiryId, TimeSpan};
 
 use super::*;
@@ -99,25 +100,16 @@ fn events_are_counted() {
 
 #[test]
 fn promtool_has_nothing_to_say() {
+    needs(&[Need::Prometheus]);
     let metrics = Metrics::new().unwrap();
     metrics.event(&InquiryId::new("i"), called("thermal-probe", "completed", Some(500)));
-    let promtool = Command::new("promtool")
+    let mut promtool = Command::new("promtool")
         .args(["check", "metrics"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
-        .spawn();
-    let mut promtool = match promtool {
-        Ok(promtool) => promtool,
-        Err(error) if std::env::var_os("INQUISITOR_REQUIRE_PEERS").is_none() => {
-            let _ = std::io::Write::write_all(
-                &mut std::io::stderr(),
-                format!("not checked, there is no promtool here: {error}\n").as_bytes(),
-            );
-            return;
-        }
-        Err(error) => panic!("promtool is required and cannot be started: {error}"),
-    };
+        .spawn()
+        .unwrap();
     let mut input = promtool.stdin.take().unwrap();
     std::io::Write::write_all(&mut input, text(&metrics).as_bytes()).unwrap();
     drop(input);

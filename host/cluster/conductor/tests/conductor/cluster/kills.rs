@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_conductor::{Address, Conductor, RaftStatus, Resolver, Resolving};
+use inquisitor_testing::{Need, needs};
 use rustix::process::{Pid, Signal, getpid, kill_process};
 use tokio::sync::mpsc;
 
@@ -48,7 +49,8 @@ impl Resolver for Others {
 /// The body of the member process that the test kills. It prints the address that it listens on and the state
 /// that it has applied. Does nothing when run as an ordinary test.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn member() {
+#[ignore = "child process: other tests start it"]
+async fn member_process() {
     let Ok(others) = std::env::var(MEMBER) else { return };
     let (data, others, until): (PathBuf, HashMap<String, SocketAddr>, Option<Duration>) =
         serde_json::from_str(&others).unwrap();
@@ -92,14 +94,20 @@ impl Process {
         let mut command = match until {
             None => Command::new(test),
             Some(_) => {
-                let mut strace = Command::new("strace");
+                let mut strace = Command::new(Need::Strace.program());
                 let inject = format!("inject={STEPS}:delay_exit={}", STEP.as_micros());
                 strace.args(["-f", "--seccomp-bpf", "-qq", "-o", "/dev/null", "-e"]);
                 strace.arg(format!("trace={STEPS}")).args(["-e", &inject]).arg(test);
                 strace
             }
         };
-        command.args(["cluster::kills::member", "--exact", "--nocapture", "--test-threads=1"]);
+        command.args([
+            "cluster::kills::member_process",
+            "--ignored",
+            "--exact",
+            "--nocapture",
+            "--test-threads=1",
+        ]);
         command.env(MEMBER, serde_json::to_string(&(data, others, until)).unwrap());
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let (said, lines) = mpsc::unbounded_channel();
@@ -163,11 +171,7 @@ impl Drop for Process {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_that_is_killed_at_any_step_comes_back() {
-    if Command::new("strace").arg("-V").output().is_err() {
-        assert!(std::env::var_os("INQUISITOR_REQUIRE_PEERS").is_none(), "strace is missing");
-        eprintln!("left out: strace is missing");
-        return;
-    }
+    needs(&[Need::Strace]);
     let kills: u64 = std::env::var(KILLS).map_or(10, |kills| kills.parse().unwrap());
     let mut cluster = Cluster::new(&THREE).with_snapshots(SNAPSHOT_EVERY);
     cluster.start("a").await;

@@ -16,6 +16,8 @@ pub(super) struct Attributes<'t> {
     pub(super) path: Option<String>,
     /// The arguments of the other attributes, which may contain paths.
     pub(super) arguments: Vec<TokenStream>,
+    /// The arguments of `cfg` and `cfg_attr`.
+    pub(super) conditions: Vec<TokenStream>,
     /// The tokens after the attributes.
     pub(super) rest: &'t [TokenTree],
 }
@@ -38,6 +40,11 @@ impl<'t> Attributes<'t> {
     }
 
     fn add(&mut self, content: &[TokenTree], is_inner: bool) {
+        if let [TokenTree::Ident(name), TokenTree::Group(condition)] = content
+            && (name == "cfg" || name == "cfg_attr")
+        {
+            self.conditions.push(condition.stream());
+        }
         match content {
             [TokenTree::Ident(name), TokenTree::Group(condition)] if name == "cfg" => {
                 let is_test = requires_test(condition.stream());
@@ -170,6 +177,15 @@ pub(super) fn parse_tree<'t>(
             leaves.push(Leaf { segments, alias: None });
             tokens
         }
+    }
+}
+
+/// Whether the identifier before `tokens` is part of a path, because `::` or `as` follows it.
+pub(super) fn continues_path(tokens: &[TokenTree]) -> bool {
+    match tokens {
+        [TokenTree::Ident(word), ..] => word == "as",
+        [first, second, ..] => is_punct(first, ':') && is_punct(second, ':'),
+        _ => false,
     }
 }
 

@@ -1,13 +1,44 @@
-//! Reads a crate by following its `mod` items, and collects the paths that lead into the crate itself.
+//! Reads a crate by following its `mod` items, and collects its paths and its conditions of compilation.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, anyhow, ensure};
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 
+use super::members;
 use super::syntax::{self, Attributes};
-use crate::files::read;
+use crate::files::{read, slashed};
+
+/// The folders whose crates are linted.
+const COVERED: [&str; 4] = ["host", "plugins", "sdk", "xtask"];
+
+/// A library or a binary of the main workspace.
+pub(super) struct Crate {
+    pub(super) package: String,
+    /// The folder of its package, relative to the repository.
+    pub(super) folder: String,
+    pub(super) sources: Sources,
+}
+
+/// Read every covered crate.
+pub(super) fn read_crates(repository: &Path) -> anyhow::Result<Vec<Crate>> {
+    let mut crates = Vec::new();
+    for member in members::all(repository)? {
+        let folder = member.folder.strip_prefix(repository)?;
+        if COVERED.iter().any(|covered| folder.starts_with(covered)) {
+            for root in &member.roots {
+                crates.push(Crate {
+                    package: member.package.clone(),
+                    folder: slashed(folder),
+                    sources: Sources::read(root)?,
+                });
+            }
+        }
+    }
+    ensure!(!crates.is_empty(), "cargo names no crate below {}", repository.display());
+    Ok(crates)
+}
 
 /// What the files of a crate say about its top-level modules, without test code.
 #[derive(Default)]
@@ -16,7 +47,17 @@ pub(super) struct Sources {
     pub(super) modules: BTreeSet<String>,
     pub(super) mentions: Vec<Mention>,
     pub(super) reexports: Vec<Reexport>,
+    /// The paths that do not begin with `crate` or `super`, and their tails.
+    pub(super) other_paths: Vec<Occurrence>,
+    /// The words in the conditions of `cfg` and its relatives.
+    pub(super) conditions: Vec<Occurrence>,
     declarations: Vec<Declaration>,
+}
+
+/// A piece of code, and the file that contains it.
+pub(super) struct Occurrence {
+    pub(super) file: PathBuf,
+    pub(super) text: String,
 }
 
 /// A path that is written in a top-level module, or in a module below it.
@@ -95,6 +136,9 @@ impl Sources {
                         syntax::skip_item(attributes.rest)
                     } else {
                         stated_path = attributes.path;
+                        for condition in attributes.conditions {
+                            self.note_condition(condition, module);
+                        }
                         for arguments in attributes.arguments {
                             self.scan(arguments, module, Level::Nested)?;
                         }
@@ -108,11 +152,26 @@ impl Sources {
                 TokenTree::Ident(word) => match word.to_string().as_str() {
                     "mod" => self.enter_module(after, module, stated_path.take())?,
                     "crate" | "super" => self.note_mentions(rest, module),
-                    "use" if level == Level::Items && module.path.is_empty() => self.note_reexports(after),
+                    "use" if level == Level::Items && module.path.is_empty() => {
+                        self.note_other_paths(after, module);
+                        self.note_reexports(after)
+                    }
+                    "cfg" | "cfg_select" => {
+                        if let [TokenTree::Punct(bang), TokenTree::Group(condition), ..] = after
+                            && bang.as_char() == '!'
+                        {
+                            self.note_condition(condition.stream(), module);
+                        }
+                        after
+                    }
                     "const" | "enum" | "fn" | "static" | "struct" | "trait" | "type"
                         if level == Level::Items =>
                     {
                         self.note_declaration(after, module);
+                        after
+                    }
+                    _ if syntax::continues_path(after) => {
+                        self.note_other_paths(rest, module);
                         after
                     }
                     _ => after,
@@ -168,6 +227,29 @@ impl Sources {
             self.mentions.push(Mention { from: from.clone(), file: module.file.clone(), path });
         }
         rest
+    }
+
+    /// Note the path or `use` tree at the start of `tokens`, which may lead into another crate.
+    fn note_other_paths(&mut self, tokens: &[TokenTree], module: &Module) {
+        let mut leaves = Vec::new();
+        syntax::parse_tree(tokens, &[], &mut leaves);
+        for leaf in leaves {
+            self.other_paths.push(Occurrence { file: module.file.clone(), text: leaf.segments.join("::") });
+        }
+    }
+
+    fn note_condition(&mut self, condition: TokenStream, module: &Module) {
+        for token in condition {
+            match token {
+                TokenTree::Ident(word) => {
+                    self.conditions.push(Occurrence { file: module.file.clone(), text: word.to_string() });
+                }
+                TokenTree::Group(group) if group.delimiter() == Delimiter::Parenthesis => {
+                    self.note_condition(group.stream(), module);
+                }
+                _ => {}
+            }
+        }
     }
 
     /// Note the names of the root's `use` tree at the start of `tokens`. Returns the tokens after it.
