@@ -104,7 +104,7 @@ fn no_toolchain(rustup_failure: &Option<String>) -> String {
         "\nOne of these helps:\
          \n    rustup target add wasm32-wasip2\
          \n    rustup component add rust-src\
-         \n    apt-get install --no-install-recommends {}",
+         \n    apt-get install --no-install-recommends {}    # on Debian",
         SYSTEM_PACKAGES.join(" ")
     ));
     text

@@ -19,6 +19,7 @@ macro_rules! files {
 mod cargo;
 mod encode;
 mod error;
+mod programs;
 mod python;
 mod rust;
 mod templates;
@@ -143,7 +144,11 @@ pub fn write_if_changed(path: &Path, bytes: &[u8]) -> Result<bool, Error> {
     name.push(format!(".{}.part", std::process::id()));
     let part = path.with_file_name(name);
     std::fs::write(&part, bytes).map_err(|source| Error::io("write", &part, source))?;
-    std::fs::rename(&part, path).map_err(|source| Error::io("write", path, source))?;
+    if let Err(source) = std::fs::rename(&part, path) {
+        // Windows refuses while another program has the file open.
+        let _ = std::fs::remove_file(&part);
+        return Err(Error::io("write", path, source));
+    }
     Ok(true)
 }
 
@@ -160,5 +165,13 @@ mod tests {
         assert!(write_if_changed(&path, b"two").unwrap());
         assert_eq!(std::fs::read(&path).unwrap(), b"two");
         assert_eq!(std::fs::read_dir(path.parent().unwrap()).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn a_file_that_cannot_be_replaced_leaves_no_draft() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::create_dir_all(folder.path().join("taken/inner")).unwrap();
+        assert!(write_if_changed(&folder.path().join("taken"), b"one").is_err());
+        assert_eq!(folder.path().read_dir().unwrap().count(), 1);
     }
 }

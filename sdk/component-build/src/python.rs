@@ -8,7 +8,7 @@ use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::{Error, source_files, write_if_changed};
+use crate::{Error, programs, source_files, write_if_changed};
 
 /// The SDK's files. An author needs them beside the instrument for the editor, the tests and the build.
 pub const SDK: &[(&str, &str)] = files!("../../python/":
@@ -27,6 +27,7 @@ pub const SDK: &[(&str, &str)] = files!("../../python/":
     "inquisitor/_component/wit/world.wit"
     "inquisitor/_errors.py"
     "inquisitor/_host.py"
+    "inquisitor/_linux_pip.py"
     "inquisitor/_listener.py"
     "inquisitor/_packages.py"
     "inquisitor/_reading.py"
@@ -90,14 +91,15 @@ impl Python {
         let requirements = python.folder.join("sdk/inquisitor/build-requirements.txt");
         let done = python.folder.join("installed.txt");
         let wanted = read(&requirements)?;
-        if std::fs::read(&done).is_ok_and(|installed| installed == wanted) {
+        // The interpreter is gone if an upgrade has moved Python, or if the folder was made on another system.
+        if python.program().is_file() && std::fs::read(&done).is_ok_and(|installed| installed == wanted) {
             return Ok(python);
         }
-        let venv = python.folder.join("venv");
-        let test = "import sys; sys.exit(sys.version_info < (3, 11))";
-        run(Command::new("python3").args(["-c", test]))
-            .map_err(|_| Error::NoPython { message: "there is no Python 3.11 or later".to_owned() })?;
-        run(Command::new("python3").args(["-m", "venv"]).arg(&venv))?;
+        let base = programs::python()
+            .ok_or_else(|| Error::NoPython { message: "there is no such Python on the PATH".to_owned() })?;
+        // The new environment must not count as complete if pip fails.
+        write_if_changed(&done, b"")?;
+        run(Command::new(base).args(["-m", "venv", "--clear"]).arg(python.folder.join("venv")))?;
         run(Command::new(python.program())
             .args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--requirement"])
             .arg(&requirements))?;
@@ -106,7 +108,7 @@ impl Python {
     }
 
     fn program(&self) -> PathBuf {
-        self.folder.join("venv/bin/python")
+        programs::python_of(&self.folder.join("venv"))
     }
 
     /// Build the instrument in a folder, unless the component was built from the same sources. Returns whether it built.
@@ -114,7 +116,7 @@ impl Python {
     /// # Errors
     /// If the builder fails. The reason is on standard error.
     pub fn build(&self, project: &Path, output: &Path) -> Result<bool, Error> {
-        let name = project.canonicalize().map_err(|source| Error::io("find", project, source))?;
+        let name = dunce::canonicalize(project).map_err(|source| Error::io("find", project, source))?;
         let mut hash = DefaultHasher::new();
         (SDK, WIT).hash(&mut hash);
         for file in source_files(&name)? {
@@ -138,7 +140,7 @@ impl Python {
     /// # Errors
     /// As for [`Python::build`].
     pub fn stage(&self, project: &Path) -> Result<PathBuf, Error> {
-        let project = project.canonicalize().map_err(|source| Error::io("find", project, source))?;
+        let project = dunce::canonicalize(project).map_err(|source| Error::io("find", project, source))?;
         crate::run_builder(&mut self.builder(&project, &self.folder.join("sdk")))
             .map(|()| self.work(&project))
     }
@@ -205,7 +207,7 @@ mod tests {
                 } else if path.is_dir() {
                     folders.push(path);
                 } else {
-                    there.push(path.strip_prefix(&root).unwrap().to_str().unwrap().to_owned());
+                    there.push(path.strip_prefix(&root).unwrap().to_str().unwrap().replace('\\', "/"));
                 }
             }
         }

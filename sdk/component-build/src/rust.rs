@@ -73,7 +73,7 @@ mod tests {
         while let Some(folder) = folders.pop() {
             for entry in std::fs::read_dir(folder).unwrap() {
                 let path = entry.unwrap().path();
-                let name = path.strip_prefix(&repository).unwrap().to_str().unwrap().to_owned();
+                let name = path.strip_prefix(&repository).unwrap().to_str().unwrap().replace('\\', "/");
                 if path.is_dir() {
                     folders.push(path);
                 } else if !name.ends_with("tests.rs") {

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant, SystemTime};
 
-use crate::Error;
+use crate::{Error, programs};
 
 /// How long rustup may take to download some 20 MB. Without a network it fails at once.
 const RUSTUP_TIMEOUT: Duration = Duration::from_secs(120);
@@ -68,14 +68,14 @@ impl Toolchain {
         [sysroot(Path::new("rustc"), crate_dir), sysroot(system, crate_dir)].into_iter().flatten().find_map(
             |sysroot| {
                 let whole = sources(&sysroot).join("library/std/Cargo.toml").is_file()
-                    && sysroot.join("bin/cargo").is_file();
+                    && programs::in_folder(&sysroot.join("bin"), "cargo").is_file();
                 if !whole {
                     return None;
                 }
                 if has_linker(&sysroot) {
                     return Some(Self::BuildStd { sysroot, linker: None });
                 }
-                let linker = find_program(&LINKERS)?;
+                let linker = programs::on_path(&LINKERS)?;
                 Some(Self::BuildStd { sysroot, linker: Some(linker) })
             },
         )
@@ -116,7 +116,7 @@ impl Toolchain {
     pub(crate) fn cargo_program(&self) -> PathBuf {
         match self {
             Self::Wasip2 => PathBuf::from("cargo"),
-            Self::BuildStd { sysroot, .. } => sysroot.join("bin/cargo"),
+            Self::BuildStd { sysroot, .. } => programs::in_folder(&sysroot.join("bin"), "cargo"),
         }
     }
 
@@ -125,8 +125,10 @@ impl Toolchain {
             Self::Wasip2 => Vec::new(),
             Self::BuildStd { sysroot, linker } => {
                 // Building the standard library is an unstable feature. This variable allows it in a stable compiler.
-                let mut environment =
-                    vec![("RUSTC", sysroot.join("bin/rustc")), ("RUSTC_BOOTSTRAP", PathBuf::from("1"))];
+                let mut environment = vec![
+                    ("RUSTC", programs::in_folder(&sysroot.join("bin"), "rustc")),
+                    ("RUSTC_BOOTSTRAP", PathBuf::from("1")),
+                ];
                 if let Some(linker) = linker {
                     environment.push(("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_LINKER", linker.clone()));
                 }
@@ -180,18 +182,12 @@ fn sources(sysroot: &Path) -> PathBuf {
 /// Whether the toolchain has its own linker for this target.
 fn has_linker(sysroot: &Path) -> bool {
     let Ok(targets) = std::fs::read_dir(sysroot.join("lib/rustlib")) else { return false };
-    targets.flatten().any(|target| target.path().join("bin/rust-lld").is_file())
-}
-
-fn find_program(names: &[&str]) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH")?;
-    let folders: Vec<PathBuf> = std::env::split_paths(&path).collect();
-    names.iter().find_map(|name| folders.iter().map(|folder| folder.join(name)).find(|file| file.is_file()))
+    targets.flatten().any(|target| programs::in_folder(&target.path().join("bin"), "rust-lld").is_file())
 }
 
 /// Ask rustup to add the target. The error is rustup's message.
 fn add_target(crate_dir: &Path, state_dir: &Path, say: &mut dyn FnMut(&str)) -> Result<(), String> {
-    let Some(rustup) = find_program(&["rustup"]) else { return Err("there is no rustup".to_owned()) };
+    let Some(rustup) = programs::on_path(&["rustup"]) else { return Err("there is no rustup".to_owned()) };
     let memory = state_dir.join("rustup-target-add-failed");
     if let Some(failure) = remembered(&memory, SystemTime::now()) {
         return Err(failure);
@@ -292,7 +288,8 @@ mod tests {
         assert!(!has_target(folder.path()) && !has_linker(folder.path()));
         std::fs::create_dir_all(folder.path().join("lib/rustlib/wasm32-wasip2/lib")).unwrap();
         std::fs::create_dir_all(folder.path().join("lib/rustlib/some-host/bin")).unwrap();
-        std::fs::write(folder.path().join("lib/rustlib/some-host/bin/rust-lld"), "").unwrap();
+        std::fs::write(programs::in_folder(&folder.path().join("lib/rustlib/some-host/bin"), "rust-lld"), "")
+            .unwrap();
         assert!(has_target(folder.path()) && has_linker(folder.path()));
     }
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::{Error, python, run_builder};
+use crate::{Error, programs, python, run_builder};
 
 const OWN: &[(&str, &str)] = files!("../../typescript/":
     "inquisitor/build.mjs"
@@ -45,14 +45,12 @@ pub fn sdk() -> Vec<(String, &'static str)> {
 /// If Node.js or the SDK is missing, or the builder fails. Its reason is on standard error.
 pub fn build(project: &Path, output: &Path) -> Result<(), Error> {
     let builder = project.join("inquisitor/build.mjs");
-    let builder = builder.canonicalize().map_err(|source| Error::io("find the SDK at", &builder, source))?;
+    let builder =
+        dunce::canonicalize(&builder).map_err(|source| Error::io("find the SDK at", &builder, source))?;
     let output = std::path::absolute(output).map_err(|source| Error::io("find", output, source))?;
-    let run = |command: &mut Command| match run_builder(command.current_dir(project)) {
-        Err(Error::Run { .. }) => Err(Error::NoNode),
-        ended => ended,
-    };
+    let command = |name: &str| programs::on_path(&[name]).map(Command::new).ok_or(Error::NoNode);
     if !project.join("node_modules/componentize-qjs").is_dir() {
-        run(Command::new("npm").args(["install", "--no-audit", "--no-fund"]))?;
+        run_builder(command("npm")?.current_dir(project).args(["install", "--no-audit", "--no-fund"]))?;
     }
-    run(Command::new("node").arg(builder).arg(output))
+    run_builder(command("node")?.current_dir(project).arg(builder).arg(output))
 }

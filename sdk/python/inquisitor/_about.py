@@ -57,7 +57,7 @@ class About:
 def read(folder: Path) -> About:
     """What the pyproject.toml of a folder says. Raises ValueError with what is missing or not known."""
     file = folder / "pyproject.toml"
-    document = tomllib.loads(file.read_text(encoding="utf-8"))
+    document = tomllib.loads(file.read_text(encoding="utf-8-sig"))
     project, own = document.get("project", {}), dict(document.get("tool", {}).get("inquisitor", {}))
     for name in ("name", "version", "description"):
         if not isinstance(project.get(name), str):

@@ -1,6 +1,7 @@
 """Installs a project's dependencies for the Python in a component, which runs no code that was compiled for this machine."""
 
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -18,11 +19,14 @@ WITH_COMPILED = ["manylinux_2_28_x86_64", "manylinux2014_x86_64"]
 def install(dependencies: list[str], folder: Path, target: Path) -> list[str]:
     """Fills `target`, with the versions of requirements.txt if there is one. Returns the compiled packages that were left out."""
     pinned, wheels, done = folder / "requirements.txt", sorted(folder.glob("wheels/*.whl")), target / "installed.json"
-    pins = pinned.read_text() if pinned.is_file() else ""
+    # Only pip decodes the file. `pip freeze > requirements.txt` writes UTF-16 in Windows PowerShell.
+    pins = pinned.read_bytes().hex() if pinned.is_file() else ""
     key = [dependencies, pins, [f"{wheel.name} {wheel.stat().st_mtime_ns}" for wheel in wheels]]
     if done.is_file() and (before := json.loads(done.read_text()))[0] == key:
         return list(before[1])
-    shutil.rmtree(target, ignore_errors=True)
+    if target.exists():
+        done.unlink(missing_ok=True)
+        shutil.rmtree(target)
     target.mkdir(parents=True)
     wanted = [*(["--no-deps", "--requirement", str(pinned)] if pins else dependencies), *map(str, wheels)]
     platforms = ["any", *map(_platform, wheels)]
@@ -39,6 +43,9 @@ def install(dependencies: list[str], folder: Path, target: Path) -> list[str]:
         )
     if compiled:
         print(f"note: left out the compiled code of {', '.join(compiled)}; using it raises an error", file=sys.stderr)
+    # On Windows, pip makes a program for each command of a package. They would only enlarge the component.
+    for launcher in list(target.glob("bin/*.exe")):
+        launcher.unlink()
     done.write_text(json.dumps([key, sorted(compiled)]))
     return sorted(compiled)
 
@@ -81,10 +88,14 @@ def _exactly(package: Any) -> str:
 
 
 def _pip(target: Path, platforms: list[str], arguments: list[str]) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-input", "--no-compile"]
+    command = [sys.executable, "-P", str(Path(__file__).with_name("_linux_pip.py"))]
+    command += ["install", "--quiet", "--disable-pip-version-check", "--no-input", "--no-compile"]
     command += ["--target", str(target), "--only-binary=:all:", "--python-version", PYTHON, "--ignore-requires-python"]
     command += [f"--platform={platform}" for platform in platforms]
-    return subprocess.run([*command, *arguments], capture_output=True, text=True, check=False)
+    command += arguments
+    # The report has each package's description, which the code page of Windows may not be able to encode.
+    environment = os.environ | {"PYTHONIOENCODING": "utf-8"}
+    return subprocess.run(command, env=environment, capture_output=True, encoding="utf-8", errors="replace", check=False)
 
 
 def _output(ended: subprocess.CompletedProcess[str]) -> str:
@@ -93,7 +104,7 @@ def _output(ended: subprocess.CompletedProcess[str]) -> str:
     if (missing := re.search(r"No matching distribution found for (.+)", ended.stderr)) and "Retrying" not in ended.stderr:
         raise ValueError(
             f"there is no wheel of {missing[1]} for Python {PYTHON}. Check its name and version. If it has only sources, "
-            f"and no compiled code, run: pip wheel --no-deps --wheel-dir wheels '{missing[1]}'"
+            f'and no compiled code, run: pip wheel --no-deps --wheel-dir wheels "{missing[1]}"'
         )
     raise ValueError(f"pip cannot install the dependencies:\n{ended.stderr.strip()}")
 

@@ -34,7 +34,7 @@ def included(folder: Path, patterns: list[str]) -> list[str]:
                     named.add(PurePosixPath(node.value).name)
     chosen = {name for name in files if name.endswith(".py") or named.intersection(name.split("/"))}
     for pattern in patterns:
-        is_inside = not pattern.startswith("/") and ".." not in pattern
+        is_inside = not Path(pattern).anchor and ".." not in pattern
         matching = [path for path in folder.glob(pattern) if path.is_file()] if is_inside else []
         if not matching:
             raise ValueError(f"pyproject.toml: no file in the project matches `{pattern}` of `data`")

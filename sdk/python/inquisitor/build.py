@@ -13,6 +13,8 @@ from . import _packages, _sources
 from ._about import About, read
 
 OWN = Path(__file__).parent
+KEPT_VARIABLES = ("PATH", "SYSTEMROOT", "TEMP", "TMP", "TMPDIR")
+"""All that componentize-py gets of the environment. On Windows, it needs them for the system's libraries and a writable folder."""
 
 
 def main() -> int:
@@ -54,7 +56,8 @@ def build(folder: Path, about: About, wit: Path, work: Path, out: Path) -> None:
         command += ["--python-path", str(path)]
     # Without an environment, componentize-py adds this machine's packages, and its numpy would hide the stand-in.
     (work / "empty/lib/site-packages").mkdir(parents=True, exist_ok=True)
-    subprocess.run(command, check=True, env={"PATH": os.environ.get("PATH", ""), "VIRTUAL_ENV": str(work / "empty")})
+    environment = {name: os.environ[name] for name in KEPT_VARIABLES if name in os.environ}
+    subprocess.run(command, check=True, env={**environment, "VIRTUAL_ENV": str(work / "empty")})
 
 
 def stage(folder: Path, about: About, work: Path) -> None:

@@ -8,8 +8,16 @@ import { SourceMap } from "node:module";
 import { componentize } from "componentize-qjs";
 import { build } from "esbuild";
 
+/**
+ * @param {string} file
+ * @returns {string} The text, without the byte order mark and the carriage returns that editors and Git add on Windows.
+ */
+function readText(file) {
+  return new TextDecoder().decode(readFileSync(file)).replaceAll("\r\n", "\n");
+}
+
 /** @type {Record<string, string>} */
-const { name, version, description = "", main } = JSON.parse(readFileSync("package.json", "utf8"));
+const { name, version, description = "", main } = JSON.parse(readText("package.json"));
 const entry = `
   import { exportsOf } from "./inquisitor/sandbox/contract.ts";
   import own from ${JSON.stringify(`./${main}`)};
@@ -19,7 +27,7 @@ const entry = `
 /** @returns {Record<string, string>} The texts that `vendorFunction` can run, by file name. */
 function vendorScripts() {
   const files = existsSync("vendor") ? readdirSync("vendor").filter((file) => file.endsWith(".js")) : [];
-  return Object.fromEntries(files.sort().map((file) => [file, readFileSync(`vendor/${file}`, "utf8")]));
+  return Object.fromEntries(files.sort().map((file) => [file, readText(`vendor/${file}`)]));
 }
 
 /** @returns {Promise<string>} One module, with a table that lets an error name its line in the sources. */
@@ -48,7 +56,9 @@ async function bundle() {
 }
 
 try {
-  const checked = once(spawn("node_modules/.bin/tsc", { stdio: ["ignore", process.stderr, process.stderr] }), "exit");
+  // On Windows, the commands in `node_modules/.bin` need a shell.
+  const compiler = spawn(process.execPath, ["node_modules/typescript/bin/tsc"], { stdio: ["ignore", process.stderr, process.stderr] });
+  const checked = once(compiler, "exit");
   // No two components of QuickJS are equal. Keeping the last one keeps the digest of an unchanged project.
   const [jsSource, output] = [await bundle(), process.argv[2]];
   const [inputs, last] = [jsSource + readFileSync("node_modules/componentize-qjs/package.json", "utf8"), `${output}.inputs`];

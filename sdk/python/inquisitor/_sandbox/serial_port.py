@@ -36,8 +36,8 @@ class HostPort:
 
     @property
     def _name(self) -> str:
-        """`/dev/ttyUSB0` means the port `ttyusb0`, so a driver with a fixed path needs no change."""
-        return (self.port or "").rpartition("/")[2].lower()
+        """`/dev/ttyUSB0` means the port `ttyusb0`, and `COM3` means `com3`, so a driver with a fixed path needs no change."""
+        return (self.port or "").replace("\\", "/").rpartition("/")[2].lower()
 
     def open(self) -> None:
         if self.is_open or not self.port:
