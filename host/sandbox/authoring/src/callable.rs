@@ -10,16 +10,18 @@ use inquisitor_captures::{Played, Recording, Schemas, play};
 use inquisitor_component_build::Python;
 use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_executor::offers::{LIST, ListRequest, PROFILE};
-use inquisitor_folder::confine::open_grant;
+use inquisitor_folder::Folder;
+use inquisitor_folder::confine::{FolderGrant, open_grant};
 use inquisitor_manifest::Severity;
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::{self, FileGrant, Parameters, SerialPort};
+use inquisitor_manifest::spec::{self, Parameters, SerialPort};
 use inquisitor_model::call::{LogLevel, LogLine};
 use inquisitor_model::cause::MAX_WHY;
 use inquisitor_net::conversation::Tap;
 use inquisitor_net::networks::named;
 use inquisitor_net::serial::Ports;
 use inquisitor_net::{Grants, Trust};
+use inquisitor_os::path::with_slashes;
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_runtime::request::{Facts, Limits, Report, SessionRequest};
 use inquisitor_runtime::{Entropy, Plugin, Tape};
@@ -30,10 +32,14 @@ use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
 use crate::project::{Language, Project};
+use crate::text_file;
 
 /// The name of the plugin that runs scripts and staged projects. A staged project is a Python project that
 /// runs from a prepared folder, without being built into a component.
 const PYTHON: &str = "python";
+
+/// Where the sandbox sees a staged project. Python could not import from the real path, if that has a drive letter.
+const STAGED_PATH: &str = "/inquisitor-project";
 
 /// Finds and compiles components. The program knows which plugins ship with it, and how to tell the user of a wait.
 pub trait Loader {
@@ -78,6 +84,18 @@ pub struct CallOptions {
     pub seed: u64,
 }
 
+impl CallOptions {
+    /// Returns the substrate with forward slashes in its path, so that a recording from Windows replays everywhere.
+    pub(crate) fn portable_substrate(&self) -> Option<String> {
+        let given = self.substrate.as_ref()?;
+        Some(if is_json(given) { given.clone() } else { with_slashes(given) })
+    }
+}
+
+fn is_json(substrate: &str) -> bool {
+    substrate.trim_start().starts_with('{')
+}
+
 /// The parameters of a call.
 #[derive(Clone)]
 pub struct CallParameters {
@@ -97,7 +115,7 @@ pub struct Callable {
     script: Option<String>,
     /// The prepared folder from which a Python project runs, or `None` for other plugins. The `python` plugin
     /// also stores compiled modules in that folder.
-    staged: Option<FileGrant>,
+    staged: Option<FolderGrant>,
 }
 
 struct PreparedCall {
@@ -125,7 +143,7 @@ impl Callable {
                 Self::of_project(loader, path).await
             } else if path.extension().is_some_and(|ending| ending == "py") {
                 let python = Self::of_component(loader, Path::new(PYTHON)).await?;
-                let script = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
+                let script = text_file::read(path).with_context(|| path.display().to_string())?;
                 Ok(Self { script: Some(script), ..python })
             } else {
                 Self::of_component(loader, path).await
@@ -146,24 +164,24 @@ impl Callable {
             let project = Project::find(dir)?;
             if project.language == Language::Python {
                 let python = Self::of_component(loader, Path::new(PYTHON)).await?;
-                let folder = Python::prepare(&project.target)?.stage(dir)?.canonicalize()?;
+                let folder = Python::prepare(&project.target)?.stage(dir)?;
                 if let Staged { schemas, needs_build: false } =
                     serde_json::from_slice(&std::fs::read(folder.join("staged.json"))?)?
                 {
-                    let path = folder.display().to_string();
+                    let folder = Folder::open(&folder).with_context(|| folder.display().to_string())?;
                     let script = format!(
                         "import sys\n\
                 assert 'staged_project' in sys.modules, 'the plugin `python` is too old; run `inquisitor plugin install python`'\n\
                 project = sys.modules['staged_project'].Project({})\n\
                 open, calibrate, observe = project.open, project.calibrate, project.observe",
-                        json!(path)
+                        json!(STAGED_PATH)
                     );
                     return Ok(Self {
                         name: project.package()?.name,
                         schemas,
                         script: Some(script),
                         file: None,
-                        staged: Some(FileGrant { path, read_only: false }),
+                        staged: Some(FolderGrant { path: STAGED_PATH.to_owned(), folder, read_only: false }),
                         ..python
                     });
                 }
@@ -254,8 +272,7 @@ impl Callable {
         let checked = if self.staged.is_some() { &own } else { &parameters };
         let manifest = manifest(options, plugin.digest(), &plugin.description().name, checked, &step)?;
         let schemas = [self.schemas.instrument.clone(), self.schemas.step.clone()];
-        let mut plan = plan(&manifest, &Catalogue::standing_in(plugin.clone(), schemas))?;
-        plan.capabilities.files.extend(self.staged.clone());
+        let plan = plan(&manifest, &Catalogue::standing_in(plugin.clone(), schemas))?;
         let substrate = match &plan.substrate {
             None => None,
             Some(source) => {
@@ -267,7 +284,9 @@ impl Callable {
             }
         };
         let folders = &plan.capabilities.files;
-        let files = folders.iter().map(|grant| open_grant(grant, folders)).collect::<Result<_, _>>()?;
+        let mut files =
+            folders.iter().map(|grant| open_grant(grant, folders)).collect::<Result<Vec<_>, _>>()?;
+        files.extend(self.staged.clone());
         let ports = Ports::new(options.serial_ports.iter().cloned())?;
         let serial = options.serial_ports.iter().filter_map(|port| ports.get(&port.name).cloned()).collect();
         let request = SessionRequest {
@@ -365,8 +384,8 @@ fn manifest(
         "instruments": [{ "type": format!("{name}@sha256:{digest}"), "id": INSTRUMENT, "parameters": parameters }],
         "limits": {},
     });
-    if let Some(given) = &options.substrate {
-        let source = if given.trim_start().starts_with('{') {
+    if let Some(given) = &options.portable_substrate() {
+        let source = if is_json(given) {
             serde_json::from_str(given).context("--substrate: not valid JSON")?
         } else {
             json!({ "type": "file", "path": given })
@@ -411,7 +430,7 @@ fn folder(path: &Path, read_only: bool) -> anyhow::Result<serde_json::Value> {
     if !absolute.is_dir() {
         bail!("{} is not a folder", path.display());
     }
-    Ok(json!({ "path": absolute, "read_only": read_only }))
+    Ok(json!({ "path": with_slashes(&absolute.to_string_lossy()), "read_only": read_only }))
 }
 
 fn plan(manifest: &serde_json::Value, catalogue: &Catalogue) -> anyhow::Result<Plan> {

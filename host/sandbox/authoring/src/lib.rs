@@ -7,7 +7,9 @@
 //! - [`recording`] writes a call to a file, and [`replay`] compares a plugin with such files.
 
 pub mod callable;
+pub mod conventions;
 pub mod new_project;
 pub mod project;
 pub mod recording;
 pub mod replay;
+mod text_file;

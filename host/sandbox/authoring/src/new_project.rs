@@ -4,8 +4,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 use inquisitor_component_build::{PYTHON_SDK, RUST_SDK, template, typescript};
+use inquisitor_os::SYSTEM;
+use inquisitor_os::path::{is_reserved, with_slashes};
 use toml::Table;
 
+use crate::conventions::Conventions;
 use crate::project::Language;
 
 /// The longest instrument name that the plugin contract allows.
@@ -34,44 +37,6 @@ pub struct NewProject<'a> {
     pub sdk: Option<&'a Path>,
 }
 
-/// The names and commands that differ between the languages.
-pub struct Conventions {
-    /// The name of the language's templates.
-    templates: &'static str,
-    /// The file with the instrument's code.
-    source: &'static str,
-    /// The command that runs the project's tests.
-    pub test: &'static str,
-    /// The command that starts the simulator of the device.
-    pub simulator: &'static str,
-}
-
-impl Conventions {
-    /// Returns the conventions of the projects in this language.
-    pub fn of(language: Language) -> Self {
-        match language {
-            Language::Rust => Self {
-                templates: "rust",
-                source: "src/lib.rs",
-                test: "cargo test",
-                simulator: "cargo run --example simulator",
-            },
-            Language::Python => Self {
-                templates: "python",
-                source: "probe.py",
-                test: "python3 -m pytest",
-                simulator: "python3 simulator.py",
-            },
-            Language::Typescript => Self {
-                templates: "typescript",
-                source: "probe.ts",
-                test: "npm install && npm test",
-                simulator: "node simulator.mjs",
-            },
-        }
-    }
-}
-
 impl NewProject<'_> {
     /// Writes the project, and returns its folder.
     ///
@@ -79,6 +44,9 @@ impl NewProject<'_> {
     /// If the name is not allowed, the folder exists already, or a file cannot be written.
     pub fn create(&self) -> anyhow::Result<PathBuf> {
         check_name(self.name, if self.language == Language::Rust { RESERVED } else { "" })?;
+        if is_reserved(self.name.as_ref()) {
+            bail!("Windows reserves the name `{0}` for a device; add a word, as `{0}-probe`", self.name);
+        }
         let folder = self.parent.join(self.name);
         if folder.exists() {
             bail!("{} exists already", folder.display());
@@ -88,7 +56,7 @@ impl NewProject<'_> {
             _ => "sdk/rust".to_owned(),
         };
         let dependency = format!("inquisitor-sdk = {{ path = {} }}", toml::Value::String(sdk_path));
-        let conventions = Conventions::of(self.language);
+        let conventions = Conventions::of(self.language, SYSTEM);
         let kind = match self.template {
             Template::Device => "device",
             Template::Table => "table",
@@ -98,8 +66,8 @@ impl NewProject<'_> {
                 .replace("{{name}}", self.name)
                 .replace("{{sdk}}", &dependency)
                 .replace("{{source}}", conventions.source)
-                .replace("{{test}}", conventions.test)
-                .replace("{{simulator}}", conventions.simulator);
+                .replace("{{test}}", &conventions.test.join("\n"))
+                .replace("{{simulator}}", &conventions.simulator);
             write_file(&folder.join(name), &filled)?;
         }
         self.copy_sdk(&folder)?;
@@ -164,7 +132,7 @@ fn checked_sdk(folder: &Path) -> anyhow::Result<String> {
     if !folder.join("Cargo.toml").is_file() {
         bail!("{} is not the folder of the SDK: it has no Cargo.toml", folder.display());
     }
-    Ok(folder.to_string_lossy().into_owned())
+    Ok(with_slashes(&folder.to_string_lossy()))
 }
 
 /// Returns the SDK's Cargo.toml for use outside this repository, with the values that it inherits from the

@@ -11,6 +11,7 @@ use inquisitor_runtime::request::Report;
 use inquisitor_values::Timestamp;
 
 use crate::callable::{CallOptions, CallParameters, Callable};
+use crate::text_file;
 
 /// Fails if writing to `file` would overwrite anything other than a recording or an empty file.
 pub fn check_place(file: &Path) -> anyhow::Result<()> {
@@ -41,7 +42,7 @@ impl<'a> RecordedCall<'a> {
             let report =
                 callable.call_tapped(options, given.clone(), Some(Tap::Recorder(recorder.clone()))).await?;
             let mut recording = Recording::new(given.instrument, given.step, recorder.conversation());
-            recording.substrate.clone_from(&options.substrate);
+            recording.substrate = options.portable_substrate();
             recording.seed = if options.seed == 0 { None } else { Some(options.seed) };
             recording.expect(&report.result, &(began..=Timestamp::now()));
             Ok(Self { report, schemas: &callable.schemas, recording })
@@ -57,7 +58,7 @@ impl<'a> RecordedCall<'a> {
 }
 
 pub(crate) fn read(file: &Path) -> anyhow::Result<Recording> {
-    let text = std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let text = text_file::read(file).with_context(|| format!("cannot read {}", file.display()))?;
     serde_saphyr::from_str(&text).with_context(|| format!("{} is not a recording", file.display()))
 }
 

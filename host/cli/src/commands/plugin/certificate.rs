@@ -82,7 +82,7 @@ fn self_signed(key: &KeyPair) -> anyhow::Result<Certificate> {
 /// Writes a new file that only its owner can read.
 fn write_private(folder: &Path, file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     let cannot = || format!("cannot write {}", file.display());
-    let mut draft = tempfile::NamedTempFile::new_in(folder).with_context(cannot)?;
+    let mut draft = inquisitor_os::private::draft_in(folder).with_context(cannot)?;
     draft.write_all(bytes).with_context(cannot)?;
     draft.persist_noclobber(file).with_context(cannot)?;
     Ok(())

@@ -29,7 +29,7 @@ pub(crate) async fn run(
     std::fs::create_dir_all(&folder).and_then(|()| tempfile::tempfile_in(&folder)).with_context(|| {
         format!(
             "cannot write to {}; run this command as the owner of that folder, or install with `--dir DIR` and run with \
-             `--plugin-dir @shipped:DIR`",
+             `--plugin-dir @shipped --plugin-dir DIR`",
             folder.display()
         )
     })?;

@@ -3,8 +3,12 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use inquisitor_authoring::new_project::{Conventions, NewProject, Template};
+use inquisitor_authoring::conventions::Conventions;
+use inquisitor_authoring::new_project::{NewProject, Template};
 use inquisitor_authoring::project::Language;
+use inquisitor_os::SYSTEM;
+use inquisitor_os::path::with_slashes;
+use inquisitor_report::shell_word;
 use serde_json::json;
 
 use crate::args::Global;
@@ -25,14 +29,15 @@ pub(crate) fn run(global: &Global, args: &PluginNew) -> anyhow::Result<ExitCode>
     let folder =
         NewProject { name: &args.name, language, template, parent, sdk: args.sdk.as_deref() }.create()?;
 
-    let Conventions { test, simulator, .. } = Conventions::of(language);
+    let Conventions { test, simulator, .. } = Conventions::of(language, SYSTEM);
+    let test = test.join("\n  ");
     let next = match template {
-        Template::Device => format!("{simulator} &\n  inquisitor plugin dev --allow-tcp 127.0.0.1:5025"),
+        Template::Device => format!("{simulator}\n  inquisitor plugin dev --allow-tcp 127.0.0.1:5025"),
         Template::Table => "inquisitor plugin build".to_owned(),
     };
     let path = folder.display().to_string();
     print::result(global.output, &json!({ "name": args.name, "path": path }), || {
-        Ok(format!("made {path}\n\nNext:\n  cd {path}\n  {test}\n  {next}"))
+        Ok(format!("made {path}\n\nNext:\n  cd {}\n  {test}\n  {next}", shell_word(&with_slashes(&path))))
     })?;
     Ok(ExitCode::SUCCESS)
 }

@@ -7,7 +7,9 @@ use inquisitor_executor::offers::{self, Offer};
 use inquisitor_model::call::{LogLine, Usage};
 use inquisitor_model::format::{plain, with_unit};
 use inquisitor_model::reading::{Observation, Reading, Series, Value};
+use inquisitor_os::{SYSTEM, System};
 use inquisitor_runtime::request::Report;
+use inquisitor_values::serial_port::is_device;
 use inquisitor_values::{Denial, Failure, Timestamp};
 use serde::Serialize;
 
@@ -15,6 +17,12 @@ use crate::args::Global;
 use crate::print;
 use crate::progress::log_line;
 use crate::table::Table;
+
+const USUAL_SERIAL_DEVICE: &str = match SYSTEM {
+    System::Linux => "/dev/ttyUSB0",
+    System::MacOs => "/dev/cu.usbserial",
+    System::Windows => "COM3",
+};
 
 /// The maximum number of readings in text output. `--output json` prints all readings.
 const MAX_SHOWN: usize = 20;
@@ -63,7 +71,7 @@ pub(super) fn with_flag(failure: &Failure) -> String {
             );
         }
         Denial::Lookup(name) if name.contains(' ') => return failure.to_string(),
-        Denial::Lookup(device) if device.starts_with('/') => {
+        Denial::Lookup(device) if is_device(device) => {
             format!("--serial-port bus={device},9600,8N1, and use `bus` as the address")
         }
         Denial::Tcp(address) => format!("--allow-tcp {address}"),
@@ -73,7 +81,7 @@ pub(super) fn with_flag(failure: &Failure) -> String {
             format!("--allow-tcp {name}:PORT, or --allow-udp for datagrams")
         }
         Denial::Lookup(name) => format!(
-            "--allow-tcp {name}:PORT, or --serial-port {name}=/dev/ttyUSB0,9600,8N1 if it is a serial port"
+            "--allow-tcp {name}:PORT, or --serial-port {name}={USUAL_SERIAL_DEVICE},9600,8N1 if it is a serial port"
         ),
         Denial::Other(_) => return failure.to_string(),
     };
