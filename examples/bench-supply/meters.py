@@ -12,6 +12,7 @@ import socketserver
 import subprocess
 import sys
 import threading
+import time
 
 TRUE_VOLTAGE = 4.9982
 # Port, serial number, error in parts of the reading.
@@ -19,7 +20,8 @@ METERS = [(15025, "MY53001", 8e-6), (15026, "MY53002", -1.2e-5), (15027, "MY5300
 
 
 class Meter(socketserver.ThreadingTCPServer):
-    allow_reuse_address = True
+    # Windows would let a second simulator take the same port.
+    allow_reuse_address = sys.platform != "win32"
     daemon_threads = True
 
     def __init__(self, port, serial, error):
@@ -59,6 +61,8 @@ if __name__ == "__main__":
     try:
         if sys.argv[1:]:
             sys.exit(subprocess.run(sys.argv[1:]).returncode)
-        threading.Event().wait()
+        # On Windows, Ctrl-C ends a sleep, but not the wait for a thread or an event.
+        while True:
+            time.sleep(3600)
     except KeyboardInterrupt:
         pass

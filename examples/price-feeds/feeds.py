@@ -11,6 +11,7 @@ import math
 import os
 import select
 import socketserver
+import sys
 import time
 from contextlib import suppress
 from datetime import UTC, datetime
@@ -79,7 +80,8 @@ class Feed(socketserver.StreamRequestHandler):
 
 
 class Server(socketserver.ThreadingTCPServer):
-    allow_reuse_address = True
+    # Windows would let a second simulator take the same port.
+    allow_reuse_address = sys.platform != "win32"
     daemon_threads = True
 
 

@@ -27,7 +27,8 @@ class Supply:
 
 
 class Device(socketserver.ThreadingTCPServer):
-    allow_reuse_address = True
+    # Windows would let a second simulator take the same port.
+    allow_reuse_address = sys.platform != "win32"
     daemon_threads = True
 
 

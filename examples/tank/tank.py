@@ -21,7 +21,8 @@ LEVEL = 1.8  # m
 
 
 class Server(socketserver.ThreadingTCPServer):
-    allow_reuse_address = True
+    # Windows would let a second simulator take the same port.
+    allow_reuse_address = sys.platform != "win32"
     daemon_threads = True
 
 
@@ -102,6 +103,8 @@ if __name__ == "__main__":
     try:
         if sys.argv[1:]:
             sys.exit(subprocess.run(sys.argv[1:]).returncode)
-        threading.Event().wait()
+        # On Windows, Ctrl-C ends a sleep, but not the wait for a thread or an event.
+        while True:
+            time.sleep(3600)
     except KeyboardInterrupt:
         pass

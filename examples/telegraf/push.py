@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
-"""Send the memory of this machine to a host every second, as Telegraf's input `mem` would. Needs Python 3 alone, on Linux.
+"""Send the memory of this machine to a host every second, as Telegraf's input `mem` would. Needs Python 3 alone.
 
     INQUISITOR_SERVER=http://127.0.0.1:8000 INQUISITOR_KEY=inq_… python3 push.py [SECONDS]
 """
 
+import ctypes
 import os
 import socket
+import subprocess
 import sys
 import time
 import urllib.error
@@ -18,7 +20,13 @@ KEPT = 10_000  # Points that wait while the host cannot be reached; the oldest g
 
 
 def memory_used() -> float:
-    """Percent of the memory that is in use, as Telegraf reckons it."""
+    """Percent of the memory that is in use. Windows and macOS give a whole number."""
+    if sys.platform == "win32":
+        status = (ctypes.c_uint32 * 16)(64)  # MEMORYSTATUSEX begins with its size in bytes, and the percentage follows.
+        ctypes.windll.kernel32.GlobalMemoryStatusEx(status)
+        return status[1]
+    if sys.platform == "darwin":
+        return 100 - int(subprocess.check_output(["sysctl", "-n", "kern.memorystatus_level"]))
     with open("/proc/meminfo", encoding="ascii") as lines:
         sizes = {name: int(rest.split()[0]) for name, rest in (line.split(":") for line in lines)}
     return 100 * (sizes["MemTotal"] - sizes["MemAvailable"]) / sizes["MemTotal"]

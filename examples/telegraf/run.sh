@@ -14,7 +14,12 @@ export API_KEY INQUISITOR_KEY="$API_KEY" INQUISITOR_SERVER="http://127.0.0.1:${P
 
 id="$("$inquisitor" submit inquiry.yaml)"
 if command -v telegraf >/dev/null; then
-    timeout "$seconds" telegraf --config telegraf.conf || true
+    telegraf --config telegraf.conf &
+    sleep "$seconds"
+    kill $!
+    wait $! || true
+elif [[ "${OS:-}" == Windows_NT ]]; then
+    python push.py "$seconds"
 else
     python3 push.py "$seconds"
 fi

@@ -32,7 +32,8 @@ class Bath:
 
 
 class Device(socketserver.ThreadingTCPServer):
-    allow_reuse_address = True
+    # Windows would let a second simulator take the same port.
+    allow_reuse_address = sys.platform != "win32"
     daemon_threads = True
 
 
