@@ -1,4 +1,5 @@
-# A tag v* publishes the image, the chart and a GitHub release with the archives and packages. A push to main publishes only the image.
+# A tag v* publishes the image, the chart and a GitHub release with the archives, wheels and packages.
+# A push to main publishes only the image. Nothing is published unless the tests have passed.
 # Each job waits for the one before it, so the chart never names a missing image, and the release appears last.
 name: Release
 
@@ -22,6 +23,11 @@ env:
   CHARTS: oci://ghcr.io/wadelabs/charts
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yaml
+    permissions:
+      contents: read
+
   check:
     # A fork cannot write to the addresses above.
     if: github.repository == 'wadelabs/inquisitor'
@@ -57,9 +63,58 @@ jobs:
           persist-credentials: false
       - name: Install venv for the plugin python
         run: apt-get update && apt-get install --yes --no-install-recommends python3-venv
-      - name: Build the archive and the package
+      - name: Build the archive, the wheels and the package
         # RUST_VERSION is set by the container's image, and names its toolchain.
         run: RUSTUP_TOOLCHAIN="$RUST_VERSION" RUSTUP_AUTO_INSTALL=0 cargo xtask dist --target ${{ matrix.target }}
+      - name: Test the wheels
+        run: |
+          python3 -m venv target/pytest
+          target/pytest/bin/pip install --constraint tests/requirements.txt pytest
+          INQUISITOR_TEST_WHEELS=target/dist target/pytest/bin/pytest sdk/python-cli -m slow
+      # Every platform builds this wheel under the same name, and the release takes one.
+      - name: Leave out the SDK's wheel
+        if: matrix.target != 'x86_64-unknown-linux-gnu'
+        run: rm target/dist/inquisitor_sdk-*
+      - uses: actions/upload-artifact@v7
+        with:
+          name: ${{ matrix.target }}
+          path: target/dist/
+          if-no-files-found: error
+
+  archive-windows-macos:
+    needs: check
+    if: github.ref_type == 'tag'
+    strategy:
+      matrix:
+        include:
+          - { runner: windows-2025, target: x86_64-pc-windows-msvc }
+          - { runner: macos-15, target: aarch64-apple-darwin }
+          - { runner: macos-15-intel, target: x86_64-apple-darwin }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 120
+    permissions:
+      contents: read
+    env:
+      RUSTUP_TOOLCHAIN: 1.95.0
+      # A computer at a bench may lack the runtime library of Visual C++.
+      CARGO_TARGET_X86_64_PC_WINDOWS_MSVC_RUSTFLAGS: -C target-feature=+crt-static
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - name: Install Rust
+        run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --no-self-update
+      - name: Build the archive and the wheels
+        run: cargo xtask dist --target ${{ matrix.target }}
+      - name: Test the wheels
+        run: |
+          python -m pip install --constraint tests/requirements.txt pytest
+          INQUISITOR_TEST_WHEELS=target/dist python -m pytest sdk/python-cli -m slow
+      - name: Leave out the SDK's wheel
+        run: rm target/dist/inquisitor_sdk-*
       - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.target }}
@@ -67,9 +122,11 @@ jobs:
           if-no-files-found: error
 
   image:
-    needs: [check, archive]
-    # On main, the job `archive` is skipped, which would skip this job too.
-    if: ${{ !cancelled() && needs.check.result == 'success' && (github.ref_type == 'branch' || needs.archive.result == 'success') }}
+    needs: [test, check, archive, archive-windows-macos]
+    # On main, the archives are skipped, which would skip this job too.
+    if: >-
+      !cancelled() && needs.test.result == 'success' && needs.check.result == 'success'
+      && (github.ref_type == 'branch' || (needs.archive.result == 'success' && needs.archive-windows-macos.result == 'success'))
     strategy:
       matrix:
         include:
@@ -154,7 +211,7 @@ jobs:
 
   # The only job that can write to the repository. It runs none of the repository's code.
   release:
-    needs: [archive, chart]
+    needs: [archive, archive-windows-macos, chart]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
