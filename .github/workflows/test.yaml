@@ -50,7 +50,7 @@ jobs:
       - name: Install the tools
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends procps python3-venv
+          apt-get install --yes --no-install-recommends python3-venv
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt --no-self-update
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run

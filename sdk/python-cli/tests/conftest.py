@@ -9,5 +9,6 @@ def own_settings(tmp_path, monkeypatch):
     config.touch()
     monkeypatch.setenv("INQUISITOR_CONFIG", str(config))
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+    monkeypatch.setenv("LOCALAPPDATA", str(tmp_path / "local"))
     for name in ["DATA_DIR", "ARTIFACT_DIR", "INQUISITOR_PLUGIN_DIR", "INQUISITOR_CONTEXT", "INQUISITOR_OUTPUT"]:
         monkeypatch.delenv(name, raising=False)
