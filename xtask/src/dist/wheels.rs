@@ -97,8 +97,7 @@ fn pure_wheel(repository: &Path, project: &Project, work: &Path) -> anyhow::Resu
 
 fn wheel_tool(repository: &Path, subcommand: &str) -> anyhow::Result<Command> {
     let mut command = python(repository)?;
-    // The standard output of `dist` is the list of its files.
-    command.args(["-m", "wheel", subcommand]).stdout(std::io::stderr());
+    command.args(["-m", "wheel", subcommand]);
     Ok(command)
 }
 
