@@ -14,7 +14,7 @@ protocol:
   type: sequential
   phases:
     - name: test
-      for_each: { channel: ["01"] }
+      for_each: { channel: { values: ["01"] } }
       steps:
         - { name: switch-on, type: diagnostic, instrument: supply, parameters: { commands: ["OUTP ON"] } }
         - { name: read, type: measurement, instrument: supply, wait: WAIT }
