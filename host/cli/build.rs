@@ -1,14 +1,24 @@
-//! Has the linker store the binary's relocations as a bitmap, if this machine supports that. It saves 5 MB.
+//! Chooses the options of the linker.
 
 use std::env;
 use std::path::PathBuf;
 use std::process::Command;
 
+/// Stores the relocations as a bitmap, which saves 5 MB.
+///
 /// A glibc before 2.36 cannot load a program that was linked with this option, and some linkers do not know it.
 const PACK_RELOCATIONS: &str = "-Wl,-z,pack-relative-relocs";
 
+/// The stack of the main thread on Linux and macOS, for which the limits on nesting are chosen. Windows would give 1 MiB.
+const STACK_BYTES: u32 = 8 << 20;
+
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
+    if variable("CARGO_CFG_TARGET_OS") == "windows" {
+        let option = if variable("CARGO_CFG_TARGET_ENV") == "msvc" { "/STACK:" } else { "-Wl,--stack," };
+        println!("cargo::rustc-link-arg-bins={option}{STACK_BYTES}");
+        return;
+    }
     // A program for another platform cannot be tried here.
     let is_native = variable("HOST") == variable("TARGET");
     if is_native && links_and_runs(PACK_RELOCATIONS).unwrap_or(false) {

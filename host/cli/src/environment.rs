@@ -5,15 +5,15 @@
 //! files can read it, and the command line is visible to everybody. Changes that the process makes later do
 //! not help. So a host that received secrets in either way executes its program again, with the same process
 //! id but without the secrets. The secrets are passed through a pipe on standard input, which is empty once
-//! it has been read.
+//! it has been read. Windows cannot do that, so the secrets stay where they are.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::io::{ErrorKind, Read as _, Write as _};
-use std::os::unix::process::CommandExt as _;
-use std::process::{Command, Stdio};
+use std::io::{ErrorKind, Read as _};
+use std::process::Command;
 
 use anyhow::Context as _;
+use inquisitor_os::process;
 
 use crate::args::serve::{OwnSecret, Serve};
 use crate::secret::Secret;
@@ -60,7 +60,7 @@ pub(crate) fn hide_secrets(args: &mut Serve, settings: &Settings) -> anyhow::Res
     if std::env::var_os(TAKEN).is_some() {
         return take(args);
     }
-    if args.print_config {
+    if args.print_config || !process::CAN_BE_REPLACED {
         return Ok(());
     }
     let allowed: Vec<String> = args.allow_secret.iter().chain(&settings.allow_secret).cloned().collect();
@@ -80,7 +80,7 @@ pub(crate) fn hide_secrets(args: &mut Serve, settings: &Settings) -> anyhow::Res
     if found.is_empty() {
         return Ok(());
     }
-    Err(start_again(&found).context("the host's secrets cannot be hidden from plugins"))
+    start_again(&found).context("the host's secrets cannot be hidden from plugins")
 }
 
 /// Returns the command-line options without those that hold a secret. Options that name standard input as a
@@ -108,32 +108,19 @@ fn without_secrets(mut options: impl Iterator<Item = OsString>) -> Vec<OsString>
 }
 
 /// Executes this program again, with the secrets on standard input. Returns only if that fails.
-fn start_again(secrets: &BTreeMap<&str, String>) -> anyhow::Error {
-    let started = || -> anyhow::Result<std::io::Error> {
-        let (input, mut output) = std::io::pipe()?;
-        // Make the pipe non-blocking. It has no reader yet, so writing more than its capacity would block for
-        // ever.
-        rustix::io::ioctl_fionbio(&output, true)?;
-        output.write_all(&serde_json::to_vec(secrets)?).map_err(|error| match error.kind() {
-            ErrorKind::WouldBlock => anyhow::anyhow!(
-                "they are too long; put them into files and name the folder with --secret-dir"
-            ),
-            _ => error.into(),
-        })?;
-        drop(output);
-        let mut arguments = std::env::args_os();
-        let mut command = Command::new(std::env::current_exe()?);
-        if let Some(name) = arguments.next() {
-            command.arg0(name);
-        }
-        for name in secrets.keys() {
-            // Remove the `_FILE` variable too. If it is also set, it named standard input, which has already
-            // been read.
-            command.env_remove(name).env_remove(format!("{name}_FILE"));
-        }
-        Ok(command.args(without_secrets(arguments)).env(TAKEN, "1").stdin(Stdio::from(input)).exec())
-    };
-    started().map_or_else(|error| error, anyhow::Error::from)
+fn start_again(secrets: &BTreeMap<&str, String>) -> anyhow::Result<()> {
+    let mut command = Command::new(std::env::current_exe()?);
+    for name in secrets.keys() {
+        // Remove the `_FILE` variable too. If it is also set, it named standard input, which has already
+        // been read.
+        command.env_remove(name).env_remove(format!("{name}_FILE"));
+    }
+    command.args(without_secrets(std::env::args_os().skip(1))).env(TAKEN, "1");
+    let Err(error) = process::replace(&mut command, &serde_json::to_vec(secrets)?);
+    if error.kind() == ErrorKind::WouldBlock {
+        anyhow::bail!("they are too long; put them into files and name the folder with --secret-dir");
+    }
+    Err(error.into())
 }
 
 fn take(args: &mut Serve) -> anyhow::Result<()> {

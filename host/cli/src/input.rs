@@ -38,6 +38,9 @@ impl Text {
     }
 }
 
+/// Some programs on Windows begin each text file with this character.
+pub(crate) const BYTE_ORDER_MARK: char = '\u{feff}';
+
 /// Read a text file, or standard input for `-`.
 ///
 /// # Errors
@@ -77,7 +80,21 @@ fn read_bytes(reader: impl Read) -> anyhow::Result<Vec<u8>> {
 }
 
 fn read(reader: impl Read) -> anyhow::Result<String> {
-    match String::from_utf8(read_bytes(reader)?) {
+    decode(read_bytes(reader)?)
+}
+
+/// Decodes UTF-8, or the UTF-16 that Windows PowerShell writes for `>`.
+///
+/// # Errors
+/// If the bytes are neither.
+pub(crate) fn decode(bytes: Vec<u8>) -> anyhow::Result<String> {
+    if let [0xff, 0xfe, rest @ ..] = &bytes[..]
+        && let (pairs, []) = rest.as_chunks()
+        && let Ok(text) = char::decode_utf16(pairs.iter().copied().map(u16::from_le_bytes)).collect()
+    {
+        return Ok(text);
+    }
+    match String::from_utf8(bytes) {
         Ok(text) => Ok(text),
         Err(error) => bail!("it is not UTF-8 text: byte {} is not valid", error.utf8_error().valid_up_to()),
     }
@@ -92,7 +109,7 @@ pub(crate) fn parameters(option: &str, given: &str) -> anyhow::Result<Parameters
         Some(path) => text(Path::new(path))?.text,
         None => given.to_owned(),
     };
-    match serde_json::from_str(&text) {
+    match serde_json::from_str(text.trim_start_matches(BYTE_ORDER_MARK)) {
         Ok(serde_json::Value::Object(parameters)) => Ok(parameters),
         Ok(other) => bail!("{option}: a JSON object is meant, as {{\"name\": 1}}; this is {other}"),
         Err(error) => bail!("{option}: not valid JSON: {error}"),
@@ -109,6 +126,12 @@ mod tests {
         assert!(error.starts_with("--params: a JSON object is meant"), "{error}");
         assert!(parameters("--params", "{").unwrap_err().to_string().contains("not valid JSON"));
         assert_eq!(parameters("--params", r#"{"a": 1}"#).unwrap()["a"], 1);
+    }
+
+    #[test]
+    fn files_are_read_as_powershell_saves_them() {
+        assert_eq!(read(&b"\xff\xfe\xb0\0C\0"[..]).unwrap(), "°C");
+        assert_eq!(parameters("--params", "\u{feff}{\"a\": 1}\r\n").unwrap()["a"], 1);
     }
 
     #[test]

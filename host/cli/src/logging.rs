@@ -116,7 +116,7 @@ impl Host {
     fn of(command: &Command, settings: &Settings) -> Self {
         let Command::Serve(serve) = command else { return Self::default() };
         let named = [&serve.raft_node_id, &settings.raft_node_id, &serve.pod_name, &settings.pod_name];
-        let machine = || rustix::system::uname().nodename().to_string_lossy().into_owned();
+        let machine = inquisitor_os::machine_name;
         Self {
             member: Some(named.into_iter().find_map(Clone::clone).unwrap_or_else(machine)),
             namespace: serve.pod_namespace.clone().or_else(|| settings.pod_namespace.clone()),

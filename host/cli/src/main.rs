@@ -42,6 +42,7 @@ fn main() -> ExitCode {
         Some(argument) if argument == inquisitor_sources::CHILD => return inquisitor_sources::child_main(),
         _ => {}
     }
+    inquisitor_os::process::enable_colours();
     let mut cli = Cli::read();
     match start(&mut cli) {
         Ok(code) => code,

@@ -1,8 +1,7 @@
 //! A file that appears under its name only when it is complete.
 
-use std::fs::{File, Permissions};
+use std::fs::File;
 use std::io::Write as _;
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
@@ -27,8 +26,8 @@ impl NewFile {
         if !folder.is_dir() {
             bail!("{}: there is no folder {}", cannot(path), folder.display());
         }
-        // Ask for mode 0o666, so that the umask decides the permissions, as for any other new file.
-        let draft = tempfile::Builder::new().permissions(Permissions::from_mode(0o666)).tempfile_in(folder);
+        // `tempfile` would make the file private, but it should get the permissions of any other new file.
+        let draft = tempfile::Builder::new().make_in(folder, |draft| File::create_new(draft));
         // Keep only the error's kind, because its message would name the temporary file.
         let draft =
             draft.map_err(|error| std::io::Error::from(error.kind())).with_context(|| cannot(path))?;

@@ -8,6 +8,8 @@ use std::str::FromStr;
 use anyhow::{Context as _, bail};
 use serde::{Deserialize, Serialize, Serializer};
 
+use crate::input;
+
 /// Shown in place of a secret.
 const STRUCK_OUT: &str = "[secret]";
 
@@ -43,18 +45,19 @@ impl Secret {
             true => "the key in standard input".to_owned(),
             false => format!("the key file {}", path.display()),
         };
-        let mut text = String::new();
+        let mut bytes = Vec::new();
         let read = match is_input {
-            true => std::io::stdin().lock().take(MAX_BYTES + 1).read_to_string(&mut text),
+            true => std::io::stdin().lock().take(MAX_BYTES + 1).read_to_end(&mut bytes),
             false => {
-                std::fs::File::open(path).and_then(|file| file.take(MAX_BYTES + 1).read_to_string(&mut text))
+                std::fs::File::open(path).and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes))
             }
         };
         read.with_context(|| format!("cannot read {}", named()))?;
-        if text.len() as u64 > MAX_BYTES {
+        if bytes.len() as u64 > MAX_BYTES {
             bail!("{} is larger than {MAX_BYTES} bytes; one key is meant", named());
         }
-        match text.trim() {
+        let text = input::decode(bytes).with_context(|| format!("cannot read {}", named()))?;
+        match text.trim_start_matches(input::BYTE_ORDER_MARK).trim() {
             "" => bail!("{} is empty", named()),
             key => Ok(Self(key.to_owned())),
         }

@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use etcetera::BaseStrategy as _;
 use inquisitor_app::origin::Origin;
 use inquisitor_manifest::spec::SerialPort;
+use inquisitor_os::{private, user};
 use serde::{Deserialize, Serialize};
 
 use crate::print;
@@ -123,10 +123,11 @@ pub(crate) fn load(asked: Option<&Path>) -> anyhow::Result<Settings> {
         .with_context(|| format!("cannot read the configuration {}", path.display()))?;
     let settings =
         parse(&text).with_context(|| format!("the configuration {} is not valid", path.display()))?;
-    if settings.holds_a_key() && is_open_to_others(&path) {
+    if settings.holds_a_key() && private::is_open_to_others(&path).unwrap_or(false) {
         print::note(&format!(
-            "warning: {0} holds a key and others can read it; `chmod 600 {0}` keeps it to yourself",
-            path.display()
+            "warning: {} holds a key and others can read it; `{}` keeps it to yourself",
+            path.display(),
+            private::command_to_close(&path)
         ));
     }
     Ok(settings)
@@ -167,11 +168,6 @@ impl Settings {
     }
 }
 
-fn is_open_to_others(path: &Path) -> bool {
-    use std::os::unix::fs::PermissionsExt as _;
-    std::fs::metadata(path).is_ok_and(|metadata| metadata.permissions().mode() & 0o077 != 0)
-}
-
 /// Returns the path of the configuration file, which is `asked` or else the user's default file.
 ///
 /// # Errors
@@ -189,21 +185,18 @@ fn user_file() -> Option<PathBuf> {
 
 /// This program's folder in the user's configuration folder.
 pub(crate) fn user_folder() -> Option<PathBuf> {
-    Some(etcetera::choose_base_strategy().ok()?.config_dir().join("inquisitor"))
+    Some(user::folders()?.config)
 }
 
 /// Returns the default folder for compiled code. If the user has no home folder, this folder is in the
 /// temporary directory.
 pub(crate) fn default_cache_dir() -> PathBuf {
-    let folder =
-        etcetera::choose_base_strategy().map_or_else(|_| std::env::temp_dir(), |folders| folders.cache_dir());
-    folder.join("inquisitor")
+    user::folders().map_or_else(|| std::env::temp_dir().join("inquisitor"), |folders| folders.cache)
 }
 
 /// The folder in which commands leave notes for later commands of the same user.
 pub(crate) fn state_dir() -> PathBuf {
-    let folder = etcetera::choose_base_strategy().ok().and_then(|folders| folders.state_dir());
-    folder.map_or_else(default_cache_dir, |folder| folder.join("inquisitor"))
+    user::folders().map_or_else(default_cache_dir, |folders| folders.state)
 }
 
 /// Default folder for the state of a host.
@@ -211,9 +204,8 @@ pub(crate) fn state_dir() -> PathBuf {
 /// # Errors
 /// If the user has no home folder.
 pub(crate) fn default_data_dir() -> anyhow::Result<PathBuf> {
-    let folders =
-        etcetera::choose_base_strategy().context("there is no folder for data; name one with --data-dir")?;
-    Ok(folders.data_dir().join("inquisitor"))
+    let folders = user::folders().context("there is no folder for data; name one with --data-dir")?;
+    Ok(folders.data)
 }
 
 /// Parses the value of an option as an HTTP or HTTPS URL.

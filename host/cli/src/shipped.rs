@@ -73,6 +73,8 @@ pub(crate) fn folder_to_install_in() -> Option<PathBuf> {
 /// Resolves `path` relative to the folder that contains this binary.
 pub(crate) fn beside_binary(path: &str) -> Option<PathBuf> {
     let binary = std::env::current_exe().ok()?;
+    // Installers such as pipx link to the binary, and only Linux resolves that link by itself.
+    let binary = inquisitor_os::path::canonical(&binary).unwrap_or(binary);
     let folder = binary.parent()?;
     Some(match path.strip_prefix("../") {
         Some(path) => folder.parent().unwrap_or(folder).join(path),

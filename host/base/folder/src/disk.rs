@@ -1,7 +1,8 @@
 //! Checks of the free space on a disk that tenants share with each other, and often with the host.
 
 use std::io;
-use std::os::fd::AsFd;
+
+use inquisitor_os::disk::{AsHandle, space_of};
 
 /// The divisor for the default reserve, which is the space that must stay free. That reserve is the disk's
 /// size divided by this number, but at most [`MOST_KEPT`] bytes.
@@ -13,7 +14,7 @@ const MOST_KEPT: u64 = 1 << 30;
 ///
 /// # Errors
 /// Fails if the operating system does not report the free space.
-pub fn has_room(file: impl AsFd, kept: Option<u64>) -> io::Result<bool> {
+pub fn has_room(file: impl AsHandle, kept: Option<u64>) -> io::Result<bool> {
     let (free, default_reserve) = free(file)?;
     Ok(free >= kept.unwrap_or(default_reserve))
 }
@@ -23,7 +24,7 @@ pub fn has_room(file: impl AsFd, kept: Option<u64>) -> io::Result<bool> {
 ///
 /// # Errors
 /// Fails if the operating system does not report the free space.
-pub fn has_room_for_large_data(file: impl AsFd) -> io::Result<bool> {
+pub fn has_room_for_large_data(file: impl AsHandle) -> io::Result<bool> {
     room_for_large_data(file).map(|room| room > 0)
 }
 
@@ -31,14 +32,13 @@ pub fn has_room_for_large_data(file: impl AsFd) -> io::Result<bool> {
 ///
 /// # Errors
 /// Fails if the operating system does not report the free space.
-pub(crate) fn room_for_large_data(file: impl AsFd) -> io::Result<u64> {
+pub(crate) fn room_for_large_data(file: impl AsHandle) -> io::Result<u64> {
     let (free, default_reserve) = free(file)?;
     Ok(free.saturating_sub(2 * default_reserve))
 }
 
 /// Returns the free space and the default reserve, both in bytes.
-fn free(file: impl AsFd) -> io::Result<(u64, u64)> {
-    let disk = rustix::fs::fstatvfs(file)?;
-    let bytes = |blocks: u64| blocks.saturating_mul(disk.f_frsize);
-    Ok((bytes(disk.f_bavail), (bytes(disk.f_blocks) / KEPT_PART).min(MOST_KEPT)))
+fn free(file: impl AsHandle) -> io::Result<(u64, u64)> {
+    let disk = space_of(file)?;
+    Ok((disk.free, (disk.size / KEPT_PART).min(MOST_KEPT)))
 }

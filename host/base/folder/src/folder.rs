@@ -6,9 +6,11 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
+use cap_fs_ext::OpenOptionsSyncExt as _;
 use cap_std::ambient_authority;
-use cap_std::fs::{Dir, OpenOptions, OpenOptionsExt as _};
-use rustix::fs::{Mode, OFlags};
+use cap_std::fs::{Dir, OpenOptions};
+use inquisitor_os::file::{open_subfolder, open_without_waiting};
+use inquisitor_os::path::is_reserved;
 
 /// The reason why a path was not opened. Each message is written to follow the path, as in "`data.csv` leads
 /// out of …".
@@ -23,6 +25,9 @@ pub enum Error {
     /// The path goes through a symbolic link, but the operation follows no links.
     #[error("goes through the symbolic link `{0}`, and no link is followed there; name the folder itself")]
     Link(String),
+    /// The path has a name that Windows takes for a drive, a stream or a device.
+    #[error("has the name `{0}`, which no file can have on this system")]
+    Reserved(String),
     /// The path names something other than a regular file.
     #[error("is {0}, not a file")]
     NotAFile(&'static str),
@@ -86,12 +91,11 @@ impl Folder {
     pub fn enter(&self, path: &Path) -> Result<Self, Error> {
         let mut folder = self.clone();
         for name in names(path)? {
-            let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
-            let next = rustix::fs::openat(&*folder.0, name, flags, Mode::empty()).map_err(|error| {
+            let next = open_subfolder(&folder.0, Path::new(name)).map_err(|error| {
                 let is_link = folder.0.symlink_metadata(name).is_ok_and(|found| found.is_symlink());
-                if is_link { Error::Link(name.display().to_string()) } else { io::Error::from(error).into() }
+                if is_link { Error::Link(name.display().to_string()) } else { error.into() }
             })?;
-            folder = Self::of(Dir::from_std_file(next.into()));
+            folder = Self::of(next);
         }
         Ok(folder)
     }
@@ -128,7 +132,8 @@ impl Folder {
     /// Other file types are refused because reading a pipe would block, and reading a device would never end.
     pub fn file(&self, path: &Path) -> Result<File, Error> {
         let mut options = OpenOptions::new();
-        options.read(true).custom_flags(nonblocking());
+        // Otherwise, opening a pipe would wait for a writer.
+        options.read(true).nonblock(true);
         regular(self.0.open_with(plain(path)?, &options)?.into_std())
     }
 
@@ -182,13 +187,7 @@ impl Folder {
 /// # Errors
 /// Fails if the file does not exist or is not a regular file.
 pub fn file(path: &Path) -> Result<File, Error> {
-    use std::os::unix::fs::OpenOptionsExt as _;
-    regular(File::options().read(true).custom_flags(nonblocking()).open(path)?)
-}
-
-/// Returns the `O_NONBLOCK` flag. Without it, opening a pipe would wait for a writer.
-fn nonblocking() -> i32 {
-    OFlags::NONBLOCK.bits().cast_signed()
+    regular(open_without_waiting(path)?)
 }
 
 fn regular(file: File) -> Result<File, Error> {
@@ -204,6 +203,9 @@ fn names(path: &Path) -> Result<Vec<&OsStr>, Error> {
     let mut names = Vec::new();
     for component in path.components() {
         match component {
+            Component::Normal(name) if is_reserved(name) => {
+                return Err(Error::Reserved(name.display().to_string()));
+            }
             Component::Normal(name) => names.push(name),
             Component::CurDir => {}
             Component::ParentDir => {

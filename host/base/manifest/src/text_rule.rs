@@ -1,7 +1,7 @@
 //! The rules for texts. Each rule checks a text, explains what is wrong with an invalid one, and can be
 //! written as JSON Schema.
 
-use inquisitor_values::serial_port::{PORT_NAME_RULE, is_port_name};
+use inquisitor_values::serial_port::{PORT_NAME_RULE, is_device, is_port_name};
 
 use crate::diagnostic::{list_all, nearest, quote};
 use crate::shape::{MAX_NAME, TextRule};
@@ -102,16 +102,23 @@ impl TextRule {
             Self::AbsolutePath => check_absolute(text),
             Self::Authority => check_authority(text),
             Self::PortName if is_port_name(text) => Ok(()),
-            Self::PortName if text.starts_with('/') => fault(
+            Self::PortName if is_device(text) => fault(
                 "is a device, and not the name of a serial port",
-                "write the name that the host gives the port, or `{ name: meter, device: /dev/ttyUSB0 }` for `inquisitor run`",
+                format!(
+                    "write the name that the host gives the port, or `{{ name: meter, device: {} }}` for `inquisitor run`",
+                    if text.starts_with('/') { "/dev/ttyUSB0" } else { text }
+                ),
             ),
             Self::PortName => fault("is not the name of a serial port", PORT_NAME_RULE),
             // Refuse commas, because plans store a port as a text whose settings are separated by commas.
             Self::Device if text.contains(',') => {
                 fault("has a comma", "write the speed as `baud`, and the bits as `format`")
             }
-            Self::Device => check_absolute(text),
+            Self::Device if text.starts_with('/') => check_absolute(text),
+            Self::Device if is_device(text) => Ok(()),
+            Self::Device => {
+                fault("is not a device", "write a path such as `/dev/ttyUSB0`, or a port such as `COM3`")
+            }
             Self::Scalar => Ok(()),
             Self::CharacterFormat if CharacterFormat::parse(text).is_some() => Ok(()),
             Self::CharacterFormat => fault("is not a character format", FORMAT_RULE),
@@ -145,7 +152,8 @@ impl TextRule {
             Self::Url => Some("^https?://[^/?#@]+"),
             Self::Database | Self::Broker => Some("^[^:/]*://[^/?#@]+"),
             Self::Store => Some("^(s3|https?)://[^/?#@]+"),
-            Self::AbsolutePath | Self::Device => Some("^/"),
+            Self::AbsolutePath => Some("^([A-Za-z]:)?/"),
+            Self::Device => Some("^(/|COM[1-9][0-9]*$)"),
             Self::PortName => Some("^[a-z][a-z0-9_-]{0,62}$"),
             Self::CharacterFormat => Some("^[5-8][NEOneo][12]$"),
             Self::Authority => Some("^[^\\s/@]+:[0-9]{1,5}$"),
@@ -192,8 +200,17 @@ fn check_version(text: &str) -> Result<(), Fault> {
 }
 
 fn check_absolute(text: &str) -> Result<(), Fault> {
-    if !text.starts_with('/') {
-        return fault("is not an absolute path", "begin with `/`");
+    // A manifest is valid on every system, so that each can verify the bundles of the others.
+    let has_drive =
+        matches!(text.as_bytes(), [letter, b':', b'/' | b'\\', ..] if letter.is_ascii_alphabetic());
+    if has_drive && text.contains('\\') {
+        return fault(
+            "has a backslash",
+            "write it as `C:/data/logs`, because a plugin knows only `/` between folders",
+        );
+    }
+    if !has_drive && !text.starts_with('/') {
+        return fault("is not an absolute path", "begin with `/`, or on Windows with a drive such as `C:/`");
     }
     if text.contains('\0') || text.len() > MAX_LINE {
         return fault("is not a path", format!("at most {MAX_LINE} bytes, without a NUL character"));
@@ -281,6 +298,10 @@ mod tests {
             assert!(!right(TextRule::AbsolutePath, path), "{path}");
         }
         assert!(right(TextRule::AbsolutePath, "/data/..x"));
+        assert!(right(TextRule::AbsolutePath, "C:/data") && right(TextRule::Device, "COM12"));
+        for text in ["C:data", "C:/data/../x", r"C:\data", r"C:/data\..", "COM", "COM03", "COM3/a"] {
+            assert!(!right(TextRule::AbsolutePath, text) && !right(TextRule::Device, text), "{text}");
+        }
         assert!(right(TextRule::Time, "2026-02-16T00:00:00Z"));
         assert!(!right(TextRule::Time, "2026-02-16"));
         assert!(!right(TextRule::Name, " "));

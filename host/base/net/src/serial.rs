@@ -5,18 +5,13 @@
 //! one call uses a port at a time.
 
 use std::collections::BTreeMap;
-use std::os::fd::OwnedFd;
+use std::io::ErrorKind;
 use std::sync::Arc;
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use inquisitor_manifest::spec::{CharacterFormat, FlowControl, Parity, SerialPort};
+use inquisitor_os::serial::{self, Device, OpenError};
 use parking_lot::Mutex;
-use rustix::fs::{FlockOperation, Mode, OFlags, flock};
-use rustix::io::Errno;
-use rustix::termios::{
-    ControlModes, InputModes, OptionalActions, QueueSelector, Termios, isatty, tcflush, tcgetattr, tcsetattr,
-};
-use tokio::io::unix::AsyncFd;
 
 /// The maximum number of bytes that are read or written at once. This is the size of the kernel's buffer for
 /// a terminal.
@@ -95,18 +90,10 @@ pub struct PortError {
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 enum Problem {
-    #[error("does not exist; is the device plugged in?")]
-    Missing,
-    #[error("may not be opened by the host's user; add the user to the device's group, usually `dialout`")]
-    Forbidden,
-    #[error("is not a serial device")]
-    NotATerminal,
-    #[error("is in use by another program, or under another name")]
-    InUse,
+    #[error(transparent)]
+    Open(OpenError),
     #[error("does not support {0} baud with {1}")]
     Unsupported(u32, CharacterFormat),
-    #[error("cannot be opened: {0}")]
-    Other(String),
     #[error("failed: {0}; was the device unplugged?")]
     Broken(String),
 }
@@ -143,7 +130,7 @@ impl Port {
 #[derive(Debug)]
 pub struct Line {
     settings: SerialPort,
-    device: AsyncFd<OwnedFd>,
+    device: Device,
     buffers: Mutex<Buffers>,
 }
 
@@ -160,17 +147,10 @@ struct Buffers {
 
 impl Line {
     fn open(settings: &SerialPort) -> Result<Self, Problem> {
-        let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::NONBLOCK | OFlags::CLOEXEC;
-        let device = rustix::fs::open(settings.device.as_str(), flags, Mode::empty()).map_err(problem)?;
-        if !isatty(&device) {
-            return Err(Problem::NotATerminal);
-        }
-        // Unlike TIOCEXCL, this lock also applies to root, and it is always released when the process ends.
-        flock(&device, FlockOperation::NonBlockingLockExclusive).map_err(problem)?;
-        set_line(&device, settings)?;
-        tcflush(&device, QueueSelector::IFlush).map_err(problem)?;
-        #[allow(deprecated, reason = "sound with an `OwnedFd`, and the replacement is `unsafe`")]
-        let device = AsyncFd::new(device).map_err(|error| Problem::Other(error.to_string()))?;
+        let device = match Device::open(&settings.device, line_settings(settings)) {
+            Err(OpenError::Unsupported) => return Err(Problem::Unsupported(settings.baud, settings.format)),
+            opened => opened.map_err(Problem::Open)?,
+        };
         Ok(Self { settings: settings.clone(), device, buffers: Mutex::default() })
     }
 
@@ -210,9 +190,8 @@ impl Line {
     /// Waits until [`Line::read`] returns bytes or an error.
     pub async fn readable(&self) {
         while !self.receive() {
-            match self.device.readable().await {
-                Ok(mut ready) => ready.clear_ready(),
-                Err(error) => self.buffers.lock().failure = Some(error.to_string()),
+            if let Err(error) = self.device.readable().await {
+                self.buffers.lock().failure = Some(error.to_string());
             }
         }
     }
@@ -220,9 +199,8 @@ impl Line {
     /// Waits until [`Line::room`] returns more than zero, or an error.
     pub async fn writable(&self) {
         while !self.send() {
-            match self.device.writable().await {
-                Ok(mut ready) => ready.clear_ready(),
-                Err(error) => self.buffers.lock().failure = Some(error.to_string()),
+            if let Err(error) = self.device.writable().await {
+                self.buffers.lock().failure = Some(error.to_string());
             }
         }
     }
@@ -233,11 +211,11 @@ impl Line {
         let mut buffers = self.buffers.lock();
         while buffers.received.is_empty() && buffers.failure.is_none() {
             let mut chunk = [0_u8; CHUNK];
-            match rustix::io::read(self.device.get_ref(), &mut chunk[..]) {
+            match self.device.try_read(&mut chunk) {
                 Ok(0) => buffers.failure = Some("the line was hung up".to_owned()),
                 Ok(length) => buffers.received.extend_from_slice(&chunk[..length]),
-                Err(Errno::AGAIN) => return false,
-                Err(Errno::INTR) => {}
+                Err(error) if error.kind() == ErrorKind::WouldBlock => return false,
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => buffers.failure = Some(error.to_string()),
             }
         }
@@ -249,10 +227,18 @@ impl Line {
     fn send(&self) -> bool {
         let mut buffers = self.buffers.lock();
         while !buffers.unsent.is_empty() && buffers.failure.is_none() {
-            match rustix::io::write(self.device.get_ref(), &buffers.unsent) {
-                Ok(0) | Err(Errno::AGAIN) => return false,
+            match self.device.try_write(&buffers.unsent) {
+                Ok(0) => return false,
                 Ok(length) => buffers.unsent.advance(length),
-                Err(Errno::INTR) => {}
+                Err(error) if error.kind() == ErrorKind::WouldBlock => return false,
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                Err(error) => buffers.failure = Some(error.to_string()),
+            }
+        }
+        if buffers.failure.is_none() {
+            match self.device.try_flush() {
+                Ok(()) => {}
+                Err(error) if error.kind() == ErrorKind::WouldBlock => return false,
                 Err(error) => buffers.failure = Some(error.to_string()),
             }
         }
@@ -264,13 +250,12 @@ impl Line {
         let mut buffers = self.buffers.lock();
         buffers.received.clear();
         buffers.unsent.clear();
-        if let Err(error) = tcflush(self.device.get_ref(), QueueSelector::IFlush) {
+        if let Err(error) = self.device.discard_input() {
             buffers.failure = Some(error.to_string());
         }
         if buffers.failure.is_some() {
-            // Release the lock, because a session may still hold this line and must not keep the device from
-            // being reopened.
-            let _ = flock(self.device.get_ref(), FlockOperation::Unlock);
+            // A session may still hold this line, and must not keep the device from being reopened.
+            self.device.release();
         }
         buffers.failure.is_none()
     }
@@ -283,57 +268,22 @@ impl Line {
     }
 }
 
-fn problem(error: Errno) -> Problem {
-    match error {
-        Errno::NOENT | Errno::NODEV | Errno::NXIO => Problem::Missing,
-        Errno::ACCESS | Errno::PERM => Problem::Forbidden,
-        Errno::ISDIR | Errno::NOTTY => Problem::NotATerminal,
-        Errno::BUSY | Errno::AGAIN => Problem::InUse,
-        other => Problem::Other(other.to_string()),
+fn line_settings(port: &SerialPort) -> serial::Settings {
+    serial::Settings {
+        baud: port.baud,
+        data_bits: port.format.data_bits.try_into().unwrap_or(serial::CharSize::Bits8),
+        parity: match port.format.parity {
+            Parity::None => serial::Parity::None,
+            Parity::Even => serial::Parity::Even,
+            Parity::Odd => serial::Parity::Odd,
+        },
+        stop_bits: port.format.stop_bits.try_into().unwrap_or(serial::StopBits::One),
+        flow_control: match port.flow_control {
+            FlowControl::None => serial::FlowControl::None,
+            FlowControl::RtsCts => serial::FlowControl::RtsCts,
+            FlowControl::XonXoff => serial::FlowControl::XonXoff,
+        },
     }
-}
-
-fn set_line(device: &OwnedFd, settings: &SerialPort) -> Result<(), Problem> {
-    // A pseudo-terminal, such as one from `socat`, always carries 8-bit bytes. Linux ignores or refuses any
-    // other format there.
-    let is_pseudo = std::fs::canonicalize(&settings.device).is_ok_and(|path| path.starts_with("/dev/pts"));
-    let format = if is_pseudo { CharacterFormat::default() } else { settings.format };
-    let unsupported = || Problem::Unsupported(settings.baud, format);
-    let mut wanted = tcgetattr(device).map_err(problem)?;
-    set_modes(&mut wanted, format, settings.flow_control);
-    wanted.set_speed(settings.baud).map_err(|_| unsupported())?;
-    tcsetattr(device, OptionalActions::Now, &wanted)
-        .map_err(|error| if error == Errno::INVAL { unsupported() } else { problem(error) })?;
-    // Read the settings back, because `tcsetattr` succeeds even if the driver applied only some of them.
-    let bits = |modes: &Termios| modes.control_modes & (ControlModes::CSIZE | ControlModes::PARENB);
-    if bits(&tcgetattr(device).map_err(problem)?) == bits(&wanted) { Ok(()) } else { Err(unsupported()) }
-}
-
-fn set_modes(modes: &mut Termios, format: CharacterFormat, flow_control: FlowControl) {
-    modes.make_raw();
-    let control = &mut modes.control_modes;
-    // Without HUPCL, closing the port leaves DTR up, so that the next opening does not reset the device.
-    control.remove(ControlModes::CSIZE | ControlModes::HUPCL);
-    #[cfg(target_os = "linux")]
-    control.remove(ControlModes::CMSPAR);
-    control.insert(ControlModes::CLOCAL | ControlModes::CREAD);
-    control.insert(match format.data_bits {
-        5 => ControlModes::CS5,
-        6 => ControlModes::CS6,
-        7 => ControlModes::CS7,
-        _ => ControlModes::CS8,
-    });
-    control.set(ControlModes::PARENB, format.parity != Parity::None);
-    control.set(ControlModes::PARODD, format.parity == Parity::Odd);
-    control.set(ControlModes::CSTOPB, format.stop_bits == 2);
-    control.set(ControlModes::CRTSCTS, flow_control == FlowControl::RtsCts);
-
-    // Read a corrupted character as NUL instead of dropping it. Otherwise a number that lost a digit would
-    // still look valid.
-    let mut input = InputModes::INPCK;
-    input.set(InputModes::ISTRIP, format.data_bits < 8);
-    input.set(InputModes::IXON | InputModes::IXOFF, flow_control == FlowControl::XonXoff);
-    modes.input_modes = input;
 }
 
 #[cfg(test)]
@@ -385,7 +335,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let link = folder.path().join("usb");
         let port = port(link.to_str().unwrap());
-        assert_eq!(port.connect().unwrap_err().problem, Problem::Missing);
+        assert_eq!(port.connect().unwrap_err().problem, Problem::Open(OpenError::Missing));
         for _ in 0..2 {
             let (device, path) = cable();
             std::os::unix::fs::symlink(path, &link).unwrap();
@@ -401,21 +351,21 @@ mod tests {
     #[tokio::test]
     async fn only_a_free_terminal_is_opened() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        assert_eq!(port(file.path().to_str().unwrap()).connect().unwrap_err().problem, Problem::NotATerminal);
+        assert_eq!(
+            port(file.path().to_str().unwrap()).connect().unwrap_err().problem,
+            Problem::Open(OpenError::NotSerial)
+        );
         let (_device, path) = cable();
         let _first = port(&path).connect().unwrap();
-        assert_eq!(port(&path).connect().unwrap_err().problem, Problem::InUse);
+        assert_eq!(port(&path).connect().unwrap_err().problem, Problem::Open(OpenError::InUse));
+        assert!(port("COM3").connect().unwrap_err().to_string().ends_with("names such as `/dev/ttyUSB0`"));
     }
 
     #[test]
-    fn the_format_becomes_the_modes_of_the_line() {
-        let (device, _) = cable();
-        let mut modes = tcgetattr(&device).unwrap();
-        let settings: SerialPort = "a=/a,300,7O2,rtscts".parse().unwrap();
-        set_modes(&mut modes, settings.format, settings.flow_control);
-        assert_eq!(modes.control_modes & ControlModes::CSIZE, ControlModes::CS7);
-        let set = ControlModes::PARENB | ControlModes::PARODD | ControlModes::CSTOPB | ControlModes::CRTSCTS;
-        assert!(modes.control_modes.contains(set));
+    fn the_format_becomes_the_settings_of_the_line() {
+        let line = line_settings(&"a=/a,300,7O2,rtscts".parse().unwrap());
+        assert_eq!((line.baud, line.data_bits.as_u8(), line.stop_bits.as_u8()), (300, 7, 2));
+        assert_eq!((line.parity, line.flow_control), (serial::Parity::Odd, serial::FlowControl::RtsCts));
     }
 
     #[test]

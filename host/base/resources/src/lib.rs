@@ -3,7 +3,6 @@
 //! This crate knows nothing about inquiries or plugins. Start with [`shares`].
 
 pub mod blocking;
-pub mod child;
 pub mod memory;
 pub mod recent;
 pub mod shares;

@@ -14,3 +14,11 @@ pub fn is_port_name(text: &str) -> bool {
         && text.starts_with(|first: char| first.is_ascii_lowercase())
         && text.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'))
 }
+
+/// Whether a text names a device on any system: an absolute path, or a port of Windows such as `COM3`.
+pub fn is_device(text: &str) -> bool {
+    match text.strip_prefix("COM") {
+        Some(number) => !number.starts_with(['0', '+']) && number.parse::<u16>().is_ok(),
+        None => text.starts_with('/'),
+    }
+}

@@ -69,6 +69,9 @@ impl Cli {
         let matches = command.try_get_matches_from_mut(arguments)?;
         let mut cli = Self::from_arg_matches(&matches).map_err(|error| error.format(&mut command))?;
         cli.remote.settle(&mut command, &matches)?;
+        if let Some(files) = cli.command.files() {
+            inquisitor_os::path::expand_wildcards(files);
+        }
         Ok(cli)
     }
 
@@ -79,6 +82,18 @@ impl Cli {
 }
 
 impl Command {
+    /// The list of files that a user may write with wildcards.
+    fn files(&mut self) -> Option<&mut Vec<PathBuf>> {
+        match self {
+            Self::Check(args) => Some(&mut args.files),
+            Self::Validate(args) => Some(&mut args.manifests),
+            Self::Verify(args) => Some(&mut args.reports),
+            Self::Plugin(Plugin::Compile(args)) => Some(&mut args.files),
+            Self::Plugin(Plugin::Test(args)) => Some(&mut args.paths),
+            _ => None,
+        }
+    }
+
     /// Whether a command that may compile plugins has `--quiet`.
     pub(crate) fn is_quiet(&self) -> bool {
         match self {

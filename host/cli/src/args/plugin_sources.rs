@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
+use inquisitor_os::path::LIST_SEPARATOR;
 
 /// The locations of plugins and of compiled code.
 #[allow(rustdoc::broken_intra_doc_links, reason = "the comments of the fields are help texts")]
@@ -16,7 +17,7 @@ pub(crate) struct PluginSources {
     pub(crate) plugin: Vec<PathBuf>,
 
     /// A folder of components, or `@shipped` for the plugins that came with this binary. Repeatable. [default: @shipped]
-    #[arg(long, value_name = "DIR", env = "INQUISITOR_PLUGIN_DIR", value_delimiter = ':', value_hint = ValueHint::DirPath)]
+    #[arg(long, value_name = "DIR", env = "INQUISITOR_PLUGIN_DIR", value_delimiter = LIST_SEPARATOR, value_hint = ValueHint::DirPath)]
     pub(crate) plugin_dir: Vec<PathBuf>,
 
     /// Where compiled code is kept between runs. [default: inquisitor in the user's cache folder]

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
+use inquisitor_os::private;
 use serde_json::json;
 use toml_edit::{DocumentMut, Item, Table as TomlTable, value};
 
@@ -177,8 +178,7 @@ fn edit(global: &Global, change: impl FnOnce(&mut DocumentMut) -> anyhow::Result
         path_of_file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let write = || -> std::io::Result<()> {
         std::fs::create_dir_all(folder)?;
-        // The temporary file has mode 0600.
-        let mut file = tempfile::NamedTempFile::new_in(folder)?;
+        let mut file = private::draft_in(folder)?;
         file.write_all(document.to_string().as_bytes())?;
         file.as_file().sync_all()?;
         file.persist(&path_of_file)?;

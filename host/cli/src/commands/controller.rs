@@ -4,8 +4,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use inquisitor_controller::{Kubernetes, KubernetesOptions};
+use inquisitor_os::signals::Signals;
 
-use super::signals::Signals;
 use crate::args::controller::Controller;
 use crate::args::remote::Remote;
 use crate::connection::connect;

@@ -2,11 +2,12 @@
 
 use std::fs::File;
 use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
+use inquisitor_os::file::create_executable;
+use inquisitor_os::{SYSTEM, System};
 use serde::Serialize;
 use serde_json::json;
 
@@ -125,15 +126,24 @@ pub(crate) fn run(global: &Global, args: &args::example::Example) -> anyhow::Res
     let folder = args.dir.as_deref().unwrap_or(Path::new(example.name));
     write(example, folder)?;
     let path = folder.display().to_string();
-    let document = json!({ "name": example.name, "path": path, "command": example.command });
+    let command = command_on(SYSTEM, example.command);
+    let document = json!({ "name": example.name, "path": path, "command": command });
     print::result(global.output, &document, || {
         Ok(format!(
-            "wrote {path}; its README.md explains it\n\nNext:\n  cd {}\n  {}",
-            inquisitor_report::shell_word(&path),
-            example.command
+            "wrote {path}; its README.md explains it\n\nNext:\n  cd {}\n  {command}",
+            inquisitor_report::shell_word(&path)
         ))
     })?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Adapts an example's command to the usual shell of a system.
+fn command_on(system: System, command: &str) -> String {
+    match system {
+        // Python has another name there, and a shell script does not run.
+        System::Windows => command.replace("python3 ", "python ").replace("./run.sh", "cat README.md"),
+        System::Linux | System::MacOs => command.to_owned(),
+    }
 }
 
 /// Writes all files of the example. Writes nothing if any of the files already exists.
@@ -152,8 +162,7 @@ fn write(example: &Example, folder: &Path) -> anyhow::Result<()> {
         let path = folder.join(name);
         // Rewrite links that leave the example's folder, so that they point to the repository.
         let text = text.replace("](../../", concat!("](", env!("CARGO_PKG_REPOSITORY"), "/blob/main/"));
-        let mode = if text.starts_with("#!") { 0o777 } else { 0o666 };
-        let file = File::options().write(true).create_new(true).mode(mode).open(&path);
+        let file = if text.starts_with("#!") { create_executable(&path) } else { File::create_new(&path) };
         file.and_then(|mut file| file.write_all(text.as_bytes()))
             .with_context(|| format!("cannot write {}", path.display()))?;
     }

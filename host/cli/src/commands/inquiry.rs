@@ -257,7 +257,7 @@ async fn events(
     loop {
         let event = tokio::select! {
             event = following.next_event() => event?,
-            _ = tokio::signal::ctrl_c() => return Ok(()),
+            _ = inquisitor_os::signals::ctrl_c() => return Ok(()),
         };
         match event {
             Some(event) => print_event(global.output, &event)?,

@@ -28,7 +28,6 @@ mod results;
 mod run;
 mod schema;
 mod serve;
-mod signals;
 mod status;
 mod storage;
 mod submit;

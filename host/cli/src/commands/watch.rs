@@ -63,7 +63,7 @@ pub(crate) async fn to_its_end(
     };
     let result = tokio::select! {
         result = followed => result.map(|()| true),
-        _ = tokio::signal::ctrl_c() => Ok(false),
+        _ = inquisitor_os::signals::ctrl_c() => Ok(false),
     };
     display.show(&Progress::Ended);
     if !result? {

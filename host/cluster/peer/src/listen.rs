@@ -16,8 +16,7 @@ const BACKLOG: u32 = 4096;
 /// Fails if the address is in use or does not belong to this machine.
 pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
-    // Set `SO_REUSEADDR`, as `TcpListener::bind` does, so that a restarted host can bind the address at once.
-    socket.set_reuseaddr(true)?;
+    inquisitor_os::process::allow_rebinding(&socket)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)
 }

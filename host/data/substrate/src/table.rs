@@ -4,12 +4,12 @@
 //! lines. `docs/reference/files.md` describes the parameters.
 
 use std::fs::File;
-use std::io::{BufRead as _, BufReader, Read as _};
-use std::os::unix::fs::FileExt as _;
+use std::io::{BufRead as _, BufReader, Read as _, Seek as _};
 use std::sync::Arc;
 
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::explanation::Explanation;
+use inquisitor_os::file::Positioned as _;
 use inquisitor_values::{Parameter, Setting};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -49,7 +49,8 @@ pub struct SheetChoice {
 impl SheetChoice {
     /// Reads the choice from the first line of a file. Also returns the byte offset at which the second line
     /// begins.
-    fn read(file: &File) -> Option<(Self, u64)> {
+    fn read(mut file: &File) -> Option<(Self, u64)> {
+        file.rewind().ok()?;
         let mut line = String::new();
         BufReader::new(file.take(file::MAX_LINE_BYTES as u64)).read_line(&mut line).ok()?;
         Some((serde_json::from_str(&line).ok()?, line.len() as u64))

@@ -9,13 +9,14 @@
 //! the host's own user and needs no forged file.
 
 use std::ffi::OsStr;
-use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use hmac::{Hmac, KeyInit, Mac};
+use inquisitor_os::file::persist;
+use inquisitor_os::private;
 use sha2::{Digest, Sha256};
 use wasmtime::Engine;
 use wasmtime::component::Component;
@@ -57,18 +58,17 @@ impl Cache {
     /// When the folder cannot be created or written, or belongs to another user.
     pub(crate) fn open(folder: &Path, limit: u64, engine: &Engine) -> Result<Self, RuntimeError> {
         let refuse = |message: String| RuntimeError::CacheDir { path: folder.to_path_buf(), message };
-        let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
+        let made = private::create_folder(folder);
         made.map_err(|error| refuse(format!("cannot make it: {error}")))?;
         let about = fs::metadata(folder).map_err(|error| refuse(error.to_string()))?;
         if !about.is_dir() {
             return Err(refuse("it is not a folder".to_owned()));
         }
-        if about.uid() != rustix::process::geteuid().as_raw() {
+        if !private::is_own(folder).map_err(|error| refuse(error.to_string()))? {
             return Err(refuse("it belongs to another user; choose a folder of this user's own".to_owned()));
         }
-        if about.mode() & 0o077 != 0 {
-            let private = fs::set_permissions(folder, fs::Permissions::from_mode(0o700));
-            private.map_err(|error| {
+        if private::is_open_to_others(folder).unwrap_or(true) {
+            private::close_folder(folder).map_err(|error| {
                 refuse(format!("others may enter it and that cannot be changed: {error}"))
             })?;
         }
@@ -94,9 +94,7 @@ impl Cache {
                 Ok(component) => {
                     // Files are evicted by the time of their last use. If that time cannot be updated, this
                     // file may be evicted too early.
-                    if let Ok(file) = File::open(&path) {
-                        let _ = file.set_modified(SystemTime::now());
-                    }
+                    let _ = inquisitor_os::file::touch(&path);
                     return Some(component);
                 }
                 Err(reason) => {
@@ -123,8 +121,7 @@ impl Cache {
     /// # Errors
     /// When the folder cannot be written.
     pub(crate) fn temporary(&self) -> io::Result<tempfile::NamedTempFile> {
-        // `tempfile` creates it with mode 0600.
-        tempfile::Builder::new().prefix(TEMPORARY).tempfile_in(&self.folder)
+        tempfile::Builder::new().prefix(TEMPORARY).make_in(&self.folder, private::create_file)
     }
 
     /// Stores the compiler's output in the cache, and evicts old files to make room.
@@ -132,10 +129,14 @@ impl Cache {
     /// # Errors
     /// When the file cannot be read or renamed.
     pub(crate) fn store(&self, key: &Key, written: tempfile::NamedTempFile) -> io::Result<()> {
-        let mut file = File::open(written.path())?;
-        let digest = hex::encode(self.digest(key, &mut file)?.finalize().into_bytes());
+        let digest = hex::encode(self.digest(key, &mut File::open(written.path())?)?.finalize().into_bytes());
         let path = self.folder.join(format!("{}-{digest}.{EXTENSION}", key.0));
-        written.persist(&path).map_err(|error| error.error)?;
+        // Windows cannot replace a file that another host has just stored and mapped. Its name says that it is the same.
+        if let Err(error) = persist(written, &path)
+            && !path.exists()
+        {
+            return Err(error);
+        }
         self.evict(&path);
         Ok(())
     }
@@ -234,8 +235,7 @@ pub(crate) fn settings_digest(engine: &Engine) -> [u8; 32] {
 fn secret(folder: &Path) -> io::Result<[u8; 32]> {
     let path = folder.join(KEY_FILE);
     let read = || -> io::Result<[u8; 32]> {
-        let about = fs::metadata(&path)?;
-        if about.mode() & 0o077 != 0 {
+        if private::is_open_to_others(&path)? {
             return Err(io::Error::other("others may read the key; remove the folder, it is made anew"));
         }
         let bytes = fs::read(&path)?;
@@ -248,14 +248,11 @@ fn secret(folder: &Path) -> io::Result<[u8; 32]> {
         other => return other,
     }
     let drawn: [u8; 32] = rand::random();
-    let temporary = folder.join(format!("key-{}-{}", std::process::id(), hex::encode(&drawn[..4])));
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
-    file.write_all(&drawn)?;
-    file.sync_all()?;
-    // Creating a hard link fails if the file exists, so the key that was written first is kept.
-    let linked = fs::hard_link(&temporary, &path);
-    fs::remove_file(&temporary)?;
-    match linked {
+    let mut draft = private::draft_in(folder)?;
+    draft.write_all(&drawn)?;
+    draft.as_file().sync_all()?;
+    // The key that was written first is kept.
+    match draft.persist_noclobber(&path).map_err(io::Error::from) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(error),
         _ => read(),
     }
@@ -263,6 +260,8 @@ fn secret(folder: &Path) -> io::Result<[u8; 32]> {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+
     use super::*;
 
     fn engine() -> Engine {

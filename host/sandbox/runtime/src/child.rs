@@ -6,8 +6,7 @@
 use std::fs;
 use std::process::ExitCode;
 
-use inquisitor_resources::child::limit_child;
-use rustix::process::{Resource, Rlimit, setrlimit};
+use inquisitor_os::child::Limits;
 
 use crate::engine;
 
@@ -72,10 +71,14 @@ fn compile() -> Result<(), (u8, String)> {
         text.parse::<u64>().map_err(|error| (BROKEN, format!("{name} is not a number: {error}")))
     };
     let (input, output) = (variable(INPUT)?, variable(OUTPUT)?);
-    let data = Some(number(DATA_BYTES)?);
-    limit_child(number(CPU_SECONDS)?, number(MEMORY_BYTES)?, OPEN_FILES)
-        .and_then(|()| setrlimit(Resource::Data, Rlimit { current: data, maximum: data }))
-        .map_err(|error| (BROKEN, format!("cannot set limits: {error}")))?;
+    let limits = Limits {
+        cpu_seconds: number(CPU_SECONDS)?,
+        address_bytes: number(MEMORY_BYTES)?,
+        writable_bytes: number(DATA_BYTES)?,
+        open_files: OPEN_FILES,
+        file_bytes: None,
+    };
+    limits.apply().map_err(|error| (BROKEN, format!("cannot set limits: {error}")))?;
     let component =
         fs::read(&input).map_err(|error| (BROKEN, format!("cannot read the component: {error}")))?;
     let engine =

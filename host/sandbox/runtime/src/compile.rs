@@ -1,12 +1,11 @@
 //! The host's side of compiling. It starts the child, waits for it up to the time limit, and reports why it
 //! ended.
 
-use std::os::unix::process::ExitStatusExt;
 use std::process::{ExitStatus, Stdio};
 
+use inquisitor_os::child::{Resource, exhausted};
 use tempfile::NamedTempFile;
 use tokio::io::AsyncReadExt;
-use tokio::process::Command;
 
 use crate::aot::Cache;
 use crate::child;
@@ -47,22 +46,18 @@ pub(crate) async fn compile(
     };
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let threads = cores.saturating_sub(limits.spare_cores).clamp(1, MAX_THREADS);
-    let mut child = Command::new(&program)
+    let mut child = inquisitor_os::child::command(&program)
         .args(&command.arguments)
-        // Clear the environment, because the host's environment holds secrets.
-        .env_clear()
         .env(child::INPUT, input.path())
         .env(child::OUTPUT, output.path())
         .env(child::CPU_SECONDS, limits.cpu_seconds.to_string())
         .env(child::MEMORY_BYTES, limits.memory_bytes.to_string())
         .env(child::DATA_BYTES, limits.data_bytes.to_string())
         .env("RAYON_NUM_THREADS", threads.to_string())
-        .env(inquisitor_resources::child::CHILD_ALLOCATOR.0, inquisitor_resources::child::CHILD_ALLOCATOR.1)
         .current_dir("/")
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
-        .kill_on_drop(true)
         .spawn()
         .map_err(|error| LoadError::io(&format!("cannot start the compiler {}", program.display()), error))?;
 
@@ -101,39 +96,22 @@ pub(crate) async fn compile(
 
 /// Converts the child's exit status and its error output (`said`) into a result.
 fn outcome(status: ExitStatus, said: &str, limits: CompileLimits) -> Result<(), LoadError> {
-    const SIGABRT: i32 = 6;
-    const SIGKILL: i32 = 9;
-    const SIGSEGV: i32 = 11;
-    const SIGXCPU: i32 = 24;
     if status.success() {
         return Ok(());
     }
     let said = said.trim();
     let message = if said.is_empty() { status.to_string() } else { said.to_owned() };
     let memory = LoadError::CompileMemory { limit: limits.memory_bytes.min(limits.data_bytes) };
-    Err(match (status.code(), status.signal()) {
+    Err(match (status.code(), exhausted(status, said)) {
         (Some(code), _) if code == i32::from(child::REFUSED) => refused(message),
         (Some(code), _) if code == i32::from(child::NO_MEMORY) => memory,
-        (_, Some(SIGXCPU)) => {
+        (_, Some(Resource::Time)) => {
             LoadError::CompileTime { limit: format!("{} s of CPU time", limits.cpu_seconds) }
         }
-        // Running out of memory shows in three ways. Rust's allocator prints a message and aborts, a thread
-        // that gets no stack panics, or the kernel's OOM killer kills the child without a message.
-        (_, Some(SIGABRT)) if said.contains("memory allocation") => memory,
-        (Some(_), _)
-            if said.contains("Resource temporarily unavailable")
-                || said.contains("Cannot allocate memory") =>
-        {
-            memory
-        }
-        (_, Some(SIGKILL)) => memory,
-        (_, Some(SIGSEGV | SIGABRT))
-            if said.contains("stack overflow") || said.contains("overflowed its stack") =>
-        {
-            LoadError::CompileFailed {
-                message: "the component is nested too deeply for the compiler".to_owned(),
-            }
-        }
+        (_, Some(Resource::Memory)) => memory,
+        (_, Some(Resource::Stack)) => LoadError::CompileFailed {
+            message: "the component is nested too deeply for the compiler".to_owned(),
+        },
         _ => LoadError::CompileFailed { message },
     })
 }
@@ -152,6 +130,8 @@ fn refused(message: String) -> LoadError {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::process::ExitStatusExt as _;
+
     use super::*;
 
     const LIMITS: CompileLimits = CompileLimits {

@@ -1,6 +1,7 @@
 //! The settings of wasmtime. The settings that affect compiled code are the same in the host and in the
 //! compiler's child process. The settings of the instance pool are derived from the available memory.
 
+use inquisitor_os::{SYSTEM, System};
 use wasmtime::{
     Config, Enabled, Engine, InstanceAllocationStrategy, PoolingAllocationConfig, RegallocAlgorithm,
     WasmFeatures,
@@ -125,13 +126,14 @@ pub(crate) fn for_compiling() -> wasmtime::Result<Engine> {
 pub(crate) fn for_any_processor() -> wasmtime::Result<Engine> {
     let mut config = code_settings();
     config.allocation_strategy(InstanceAllocationStrategy::OnDemand);
-    config.target(&format!("{}-unknown-linux-gnu", std::env::consts::ARCH))?;
+    config.target(&SYSTEM.target_triple())?;
     Engine::new(&config)
 }
 
 /// Creates the engine that runs components. Also returns whether the engine uses the pooling allocator.
 pub(crate) fn for_running(settings: &RuntimeConfig, size: PoolSize) -> wasmtime::Result<(Engine, bool)> {
-    if settings.pooling {
+    // wasmtime has tuned the pool only for Linux, where reserved memory costs nothing.
+    if settings.pooling && SYSTEM == System::Linux {
         let mut config = code_settings();
         config.allocation_strategy(InstanceAllocationStrategy::Pooling(pool(settings, size)));
         match Engine::new(&config) {

@@ -70,7 +70,6 @@ mod wasi;
 mod wasi_state;
 mod world_v1;
 
-pub use budget::open_files;
 pub use call::CANCEL_GRACE;
 pub use check::{CheckReport, Finding, Severity};
 pub use child::{compile_child_if_requested, compile_child_main};
@@ -81,7 +80,6 @@ pub use error::{LoadError, RuntimeError, UnknownImport};
 pub use kept::without_checkpoint;
 pub use plugin::Plugin;
 pub use purpose::Purpose;
-pub use resident::release_program;
 pub use runtime::{CacheStatus, Runtime};
 pub use session::{Session, SessionEnd};
 pub use shipped::{CompileError, compile_ahead};

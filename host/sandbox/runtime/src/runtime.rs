@@ -6,6 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use inquisitor_os::memory::address_space;
+use inquisitor_os::process::open_files;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::memory::MemoryPool;
 use inquisitor_resources::shares::Shares;
@@ -108,7 +110,7 @@ impl Runtime {
         let budget = config.memory_budget.unwrap_or_else(budget::detect);
         let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
         let cores = u32::try_from(cores).unwrap_or(u32::MAX);
-        let size = PoolSize::derive(budget, budget::address_space(), cores, config.max_sessions);
+        let size = PoolSize::derive(budget, address_space(), cores, config.max_sessions);
         let memory = budget.saturating_sub(budget::reserve(budget));
         // Cap the memory of one session at the total memory available to all sessions.
         config.max_memory = config.max_memory.min(memory) & !0xffff;
@@ -125,7 +127,7 @@ impl Runtime {
             compilations: Semaphore::new(config.concurrent_compilations.max(1)),
             slots: Arc::new(Semaphore::new(size.sessions as usize)),
             memory: MemoryPool::new(mebibytes(memory)),
-            files: Shares::new(budget::open_files() / 2),
+            files: Shares::new(open_files() / 2),
             loaded: Mutex::default(),
             config,
             engine,

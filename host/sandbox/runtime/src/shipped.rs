@@ -5,11 +5,9 @@
 //! folder is trusted like the host's own binary, for the same reason: root put both there, and the host can
 //! write to neither. The permissions are checked at each load.
 
-use std::fs;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{Access, access};
+use inquisitor_os::private::check_roots_alone;
 use sha2::{Digest, Sha256};
 use wasmtime::Engine;
 use wasmtime::component::Component;
@@ -18,9 +16,6 @@ use crate::aot::EXTENSION;
 use crate::deserialize::{self, Verified};
 use crate::engine;
 
-/// The mode bits that let users other than the owner write.
-const OTHERS_WRITE: u32 = 0o022;
-
 /// Loads the precompiled code for the component with this digest from `folder`. Returns `None` if there is no
 /// such code, or if it cannot be trusted or used. The host then compiles the component itself.
 pub(crate) fn load(folder: &Path, engine: &Engine, component: &[u8; 32]) -> Option<Component> {
@@ -28,7 +23,7 @@ pub(crate) fn load(folder: &Path, engine: &Engine, component: &[u8; 32]) -> Opti
     if !path.is_file() {
         return None;
     }
-    if let Err(reason) = is_roots_alone(&path) {
+    if let Err(reason) = check_roots_alone(&path) {
         tracing::warn!(file = %path.display(), reason, "compiled code that came with the host is not used");
         return None;
     }
@@ -68,27 +63,10 @@ fn name(component: &[u8; 32]) -> PathBuf {
     Path::new(&hex::encode(component)).with_extension(EXTENSION)
 }
 
-/// Checks that only root can have written or replaced the file. Also checks that this process cannot write to
-/// it, even if the process runs as root.
-fn is_roots_alone(file: &Path) -> Result<(), &'static str> {
-    let file = fs::canonicalize(file).map_err(|_| "it cannot be found")?;
-    for path in file.ancestors() {
-        let about = fs::symlink_metadata(path).map_err(|_| "its folders cannot be looked at")?;
-        if about.uid() != 0 || about.mode() & OTHERS_WRITE != 0 {
-            return Err("others than root may write to it or to a folder above it");
-        }
-    }
-    // Also check write access, because a process that runs as root can write unless the file system is
-    // read-only.
-    let folder = file.parent().unwrap_or(&file);
-    if [file.as_path(), folder].into_iter().any(|path| access(path, Access::WRITE_OK).is_ok()) {
-        return Err("this process may write to it");
-    }
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]
@@ -98,7 +76,7 @@ mod tests {
         let (name, code) = compile_ahead(&component).unwrap();
         let path = folder.path().join(name);
         fs::write(&path, code).unwrap();
-        assert!(is_roots_alone(&path).is_err());
+        assert!(check_roots_alone(&path).is_err());
         let digest = Sha256::digest(&component).into();
         assert!(load(folder.path(), &engine::for_compiling().unwrap(), &digest).is_none());
     }

@@ -18,7 +18,6 @@ mod error;
 pub mod listen;
 pub mod problem;
 mod serve;
-mod systemd;
 mod worker;
 mod yielding;
 

@@ -24,13 +24,12 @@ use inquisitor_conductor::Conductor;
 use inquisitor_executor::ExecutorConfig;
 use inquisitor_executor::catalogue::PluginFiles;
 use inquisitor_notices::MemberMemory;
+use inquisitor_os::service;
 use inquisitor_runtime::Runtime;
-use sd_notify::NotifyState;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
 use crate::error::ServerError;
-use crate::systemd::{self, notify};
 use crate::yielding::Yielding;
 use crate::{api, listen};
 
@@ -116,11 +115,11 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
         let metrics = app.metrics.clone();
         duties.spawn(async move { tls.follow(&metrics).await });
     }
-    duties.spawn(systemd::feed_watchdog());
+    duties.spawn(service::feed_watchdog());
     let served = async {
         duties.begin_serving(&plugins).await?;
-        inquisitor_runtime::release_program();
-        notify(&[NotifyState::Ready]);
+        inquisitor_os::memory::release_program();
+        service::notify(service::State::Ready);
         Err(ServerError::Stopped(conductor.failed().await))
     };
     let ended = tokio::select! {
@@ -144,7 +143,7 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
 async fn finish(server: JoinHandle<()>, stop: watch::Sender<bool>, duties: Duties, patience: Duration) {
     let deadline = Instant::now() + patience;
     tracing::info!(patience_s = patience.as_secs_f64(), "stopping");
-    notify(&[NotifyState::Stopping]);
+    service::notify(service::State::Stopping);
     let workers_told = duties.announce_stop();
     let abort = server.abort_handle();
     let drained = async {

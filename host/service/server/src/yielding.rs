@@ -3,10 +3,6 @@
 
 use tokio::runtime::{Builder, Handle, Runtime};
 
-/// The `nice` value of these threads. When they compete with a normal thread for a processor, the normal
-/// thread gets three quarters of it.
-const NICENESS: i32 = 5;
-
 /// The low-priority threads. Dropping this value shuts them down.
 pub(crate) struct Yielding(Option<Runtime>);
 
@@ -21,8 +17,8 @@ impl Yielding {
             .global_queue_interval(2)
             .event_interval(8)
             .on_thread_start(|| {
-                // This lowers the priority of this thread only. If it fails, the thread still works.
-                if let Err(error) = rustix::process::nice(NICENESS) {
+                // If this fails, the thread still works.
+                if let Err(error) = inquisitor_os::process::lower_thread_priority() {
                     tracing::debug!(%error, "a thread cannot yield to others");
                 }
             })

@@ -15,6 +15,7 @@ use std::fs::File;
 use std::path::{Component, Path};
 
 use inquisitor_manifest::spec::FileGrant;
+use inquisitor_os::path::{canonical, with_slashes};
 
 use crate::folder::{Error, Folder, plain};
 
@@ -59,7 +60,7 @@ impl Refusal {
     pub fn of(path: &str, error: &Error) -> Self {
         let message = format!("`{path}` {error}");
         match error {
-            Error::Outside | Error::Link(_) => Self::Denied(message, AllowedBy::Nobody),
+            Error::Outside | Error::Link(_) | Error::Reserved(_) => Self::Denied(message, AllowedBy::Nobody),
             Error::NotFound | Error::NotAFile(_) | Error::Io(_) => Self::Unavailable(message),
         }
     }
@@ -80,6 +81,13 @@ impl Refusal {
 /// folder cannot be opened.
 pub fn open_grant(grant: &FileGrant, roots: &[FileGrant]) -> Result<FolderGrant, Refusal> {
     let FileGrant { path, read_only } = grant;
+    // Outside Windows, a path with a drive would begin in the current folder.
+    if !Path::new(path).has_root() {
+        return Err(Refusal::Denied(
+            format!("`{path}` is not an absolute path on this system"),
+            AllowedBy::Nobody,
+        ));
+    }
     let below = |root: &FileGrant| Path::new(path).strip_prefix(&root.path).ok().map(Path::to_owned);
     let allowing = roots.iter().filter(|root| *read_only || !root.read_only);
     // Use the outermost root. No plugin can write to its parent folder, so no plugin can have replaced it
@@ -146,7 +154,7 @@ pub fn substrate_file(
             format!(
                 "the tenant's policy does not allow reading `{path}`; an administrator adds it to `substrate_files`"
             ),
-            AllowedBy::Administrator("--substrate-files", relative.to_string_lossy().into_owned()),
+            AllowedBy::Administrator("--substrate-files", with_slashes(&relative.to_string_lossy())),
         ));
     };
     // An allowed path may itself be a link to a sibling, as in a mounted ConfigMap. Links inside the allowed
@@ -165,7 +173,7 @@ pub fn substrate_file(
 /// Converts an absolute path below `folder` into a relative path. The path may begin with the folder as
 /// written or with its links resolved. Other paths are returned unchanged.
 fn relative_to(folder: &Path, path: &Path) -> std::path::PathBuf {
-    let real = || path.strip_prefix(std::fs::canonicalize(folder).ok()?).ok();
+    let real = || path.strip_prefix(canonical(folder).ok()?).ok();
     path.strip_prefix(folder).ok().or_else(real).unwrap_or(path).to_owned()
 }
 

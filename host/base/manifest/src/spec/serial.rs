@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use inquisitor_values::serial_port::{PORT_NAME_RULE, is_port_name};
+use inquisitor_values::serial_port::{PORT_NAME_RULE, is_device, is_port_name};
 use serde::{Deserialize, Serialize};
 
 use crate::declare::{At, Declared, Shape, TextRule, integer};
@@ -29,7 +29,7 @@ pub struct SerialPort {
     /// The name that instruments connect to.
     #[field(value = TextRule::PortName)]
     pub name: String,
-    /// The path of the device, such as `/dev/ttyUSB0`.
+    /// The device, such as `/dev/ttyUSB0` or `COM3`.
     #[field(value = TextRule::Device)]
     pub device: String,
     /// The speed in baud. The default is 9600.
@@ -133,8 +133,8 @@ pub enum SerialPortError {
     /// The name breaks [`PORT_NAME_RULE`].
     #[error("`{0}` is not a name for a serial port; {PORT_NAME_RULE}")]
     Name(String),
-    /// The device is not an absolute path.
-    #[error("the device `{0}` is not an absolute path; {EXAMPLE}")]
+    /// The device is neither an absolute path nor a port of Windows.
+    #[error("the device `{0}` is not an absolute path, or a port such as `COM3`; {EXAMPLE}")]
     Device(String),
     /// The speed is not a number, or is out of range.
     #[error("`{0}` is not a speed from {MIN_BAUD} to {MAX_BAUD} baud; {EXAMPLE}")]
@@ -160,7 +160,7 @@ impl FromStr for SerialPort {
         }
         let mut parts = rest.split(',').map(str::trim);
         let device = parts.next().unwrap_or_default();
-        if !device.starts_with('/') {
+        if !is_device(device) {
             return Err(SerialPortError::Device(device.to_owned()));
         }
         let baud = match parts.next() {

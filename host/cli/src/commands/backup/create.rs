@@ -11,6 +11,8 @@ use indicatif::ProgressBar;
 use inquisitor_api_types::storage::MISSING_BLOBS;
 use inquisitor_client::Client;
 use inquisitor_conductor::{Backup, LeftOut, Verified};
+use inquisitor_os::file::sync_dir;
+use inquisitor_os::private;
 use inquisitor_values::Timestamp;
 use reqwest::{Method, Response};
 use serde_json::json;
@@ -78,7 +80,7 @@ async fn write(from: &mut Origin, args: &Create) -> anyhow::Result<Verified> {
     let mut draft = tempfile::Builder::new()
         .prefix(&format!(".{}.", name.to_string_lossy()))
         .suffix(".part")
-        .tempfile_in(folder)
+        .make_in(folder, private::create_file)
         .with_context(cannot)?;
     let bar = bar(file, from.bytes(), args.quiet);
     copy(from, &bar, draft.as_file_mut()).await.with_context(cannot)?;
@@ -86,7 +88,7 @@ async fn write(from: &mut Origin, args: &Create) -> anyhow::Result<Verified> {
     draft.as_file().sync_all().with_context(cannot)?;
     let verified = verified(draft.as_file().try_clone().with_context(cannot)?).await?;
     draft.persist_noclobber(file).map_err(|error| error.error).with_context(occupied)?;
-    File::open(folder).and_then(|folder| folder.sync_all()).with_context(cannot)?;
+    sync_dir(folder).with_context(cannot)?;
     Ok(verified)
 }
 

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 use inquisitor_check::{Input, is_report};
+use inquisitor_os::path::with_slashes;
 use inquisitor_report::printable;
 
 use crate::args::check::Check;
@@ -60,7 +61,7 @@ impl Outputs {
         let absolute = std::path::absolute(file)?;
         let path = absolute.strip_prefix(&self.folder).unwrap_or(&absolute);
         let path = path.to_str().with_context(|| format!("the path {} is not UTF-8", path.display()))?;
-        Ok(Input { file: file.to_owned(), name: name.to_owned(), path_in_manifest: path.to_owned() })
+        Ok(Input { file: file.to_owned(), name: with_slashes(name), path_in_manifest: with_slashes(path) })
     }
 }
 

@@ -5,15 +5,16 @@
 //! that crashed, or whose cleanup failed.
 
 use std::collections::BTreeMap;
-use std::fs::{DirBuilder, File, TryLockError};
+use std::fs::{File, TryLockError};
 use std::io::{self, Write as _};
-use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use inquisitor_executor::{Device, Devices};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_net::serial::Ports;
+use inquisitor_os::file::{self, Lock};
+use inquisitor_os::private;
 use inquisitor_report::printable;
 use inquisitor_values::Digest;
 use serde::{Deserialize, Serialize};
@@ -118,16 +119,18 @@ impl Bench {
     /// If the folder cannot be written.
     pub(super) async fn lock(&mut self, devices: &UsedDevices, job: &Job) -> io::Result<()> {
         for (device, usage) in devices.0.iter().filter(|(_, usage)| **usage != Use::Free) {
-            self.create_folder()?;
+            private::create_folder(&self.folder)?;
             let path = self.folder.join(format!("{}.lock", Digest::of(device)));
-            let mut file = File::options().read(true).append(true).create(true).open(&path)?;
+            let mut file = File::options().read(true).write(true).create(true).truncate(false).open(&path)?;
             if !try_lock(&file, *usage)? {
                 let holder = std::fs::read_to_string(&path).unwrap_or_default();
                 print::note(&printable(&format!("waiting for the device {device}, which {holder} is using")));
                 wait_for_lock(&file, *usage).await?;
             }
             file.set_len(0)?;
-            write!(file, "the run of {} in process {}", job.title(), std::process::id())?;
+            file.write_all(
+                format!("the run of {} in process {}", job.title(), std::process::id()).as_bytes(),
+            )?;
             self.locks.push(file);
         }
         Ok(())
@@ -179,29 +182,25 @@ impl Bench {
     /// # Errors
     /// If the folder cannot be written.
     pub(super) fn note_cleanup(&self, job: &Job, devices: &UsedDevices) -> io::Result<DueCleanup> {
-        self.create_folder()?;
+        private::create_folder(&self.folder)?;
         let note = Note { devices: devices.0.keys().cloned().collect(), job: job.clone() };
         // Lock and fill the file before it gets its name, so that no other command mistakes it for a crash.
         let mut file = tempfile::NamedTempFile::new_in(&self.folder)?;
-        file.as_file().lock()?;
+        file::try_lock(file.as_file(), Lock::Exclusive)?;
         file.write_all(&serde_json::to_vec(&note)?)?;
         file.as_file().sync_all()?;
         let name =
             format!("{}-{}.{NOTE_EXTENSION}", jiff::Timestamp::now().as_millisecond(), std::process::id());
         let path = self.folder.join(name);
         let file = file.persist(&path)?;
-        File::open(&self.folder)?.sync_all()?;
+        file::sync_dir(&self.folder)?;
         Ok(DueCleanup { job: note.job, devices: note.devices, path, _locked: file })
-    }
-
-    fn create_folder(&self) -> io::Result<()> {
-        DirBuilder::new().recursive(true).mode(0o700).create(&self.folder)
     }
 }
 
 /// Returns whether the lock was free.
 fn try_lock(file: &File, usage: Use) -> io::Result<bool> {
-    match if usage == Use::Held { file.try_lock() } else { file.try_lock_shared() } {
+    match file::try_lock(file, if usage == Use::Held { Lock::Exclusive } else { Lock::Shared }) {
         Ok(()) => Ok(true),
         Err(TryLockError::WouldBlock) => Ok(false),
         Err(TryLockError::Error(error)) => Err(error),

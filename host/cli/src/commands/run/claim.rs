@@ -4,6 +4,7 @@ use anyhow::Context as _;
 use inquisitor_journal::Inquiry;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_net::serial::Ports;
+use inquisitor_os::user::STATE_VARIABLE;
 
 use super::bench::{Bench, DueCleanup, UsedDevices};
 use super::job::Job;
@@ -45,7 +46,7 @@ impl Claim {
         }
         let bench = Bench::new(settings::state_dir().join("devices"));
         let unusable = format!(
-            "cannot write to {}; set XDG_STATE_HOME to a folder that this user owns",
+            "cannot write to {}; set {STATE_VARIABLE} to a folder that this user owns",
             bench.folder().display()
         );
         let mut claim = Self { cleanup: None, is_untouched: false, replaced: Vec::new(), bench };

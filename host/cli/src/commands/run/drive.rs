@@ -6,11 +6,11 @@ use anyhow::Context as _;
 use inquisitor_engine::{Drive, EngineError, Submission, outcomes};
 use inquisitor_journal::{AttemptStore as _, Inquiry};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_os::signals::Signals;
 use inquisitor_report::{failed_cleanups, printable};
 use inquisitor_values::InquiryId;
 
 use super::operator::Operator;
-use crate::commands::signals::Signals;
 use crate::host::Host;
 use crate::{print, progress};
 

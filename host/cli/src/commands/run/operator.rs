@@ -90,9 +90,9 @@ impl Operator {
         let is_terminal = std::io::stdin().is_terminal();
         if is_terminal {
             // Discard keys that were pressed earlier, such as a scanner's Enter. They answer no question.
-            let _ = rustix::termios::tcflush(std::io::stdin(), rustix::termios::QueueSelector::IFlush);
+            let _ = inquisitor_os::process::discard_typed_input();
         }
-        let by = std::env::var("USER").unwrap_or_else(|_| "the operator".to_owned());
+        let by = inquisitor_os::user::name().unwrap_or_else(|| "the operator".to_owned());
         loop {
             self.announce(&format!("{} [{}]", question.question, choices(question.answer)));
             let Some(line) = read_line().await else {

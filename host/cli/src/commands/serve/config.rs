@@ -29,7 +29,7 @@ pub(super) struct Surroundings {
 
 impl Surroundings {
     pub(super) fn of_this_process() -> Self {
-        let machine = rustix::system::uname().nodename().to_string_lossy().into_owned();
+        let machine = inquisitor_os::machine_name();
         Self { machine, data_dir: settings::default_data_dir().ok() }
     }
 }

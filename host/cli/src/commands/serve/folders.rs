@@ -4,12 +4,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 use inquisitor_manifest::spec::FileGrant;
+use inquisitor_os::path::{SYSTEM_FOLDERS, canonical, with_slashes};
 
 use crate::settings::Settings;
-
-/// The folders through which the operating system exposes devices and processes, including this process's
-/// memory.
-const OF_THE_SYSTEM: [&str; 3] = ["/proc", "/sys", "/dev"];
 
 /// Returns the folders that `--allow-read` and `--allow-write` name.
 ///
@@ -22,7 +19,7 @@ pub(super) fn grantable(settings: &Settings) -> anyhow::Result<Vec<FileGrant>> {
     let write = settings.allow_write.iter().map(|path| ("--allow-write", path, false));
     read.chain(write)
         .map(|(option, path, read_only)| {
-            let real = std::fs::canonicalize(path)
+            let real = canonical(path)
                 .with_context(|| format!("{option} {}: the folder cannot be used", path.display()))?;
             if let Some(own) = own.iter().find(|own| own.starts_with(&real) || real.starts_with(own)) {
                 bail!(
@@ -32,7 +29,7 @@ pub(super) fn grantable(settings: &Settings) -> anyhow::Result<Vec<FileGrant>> {
                 );
             }
             match path.to_str() {
-                Some(path) if path.starts_with('/') => Ok(FileGrant { path: path.to_owned(), read_only }),
+                Some(text) if path.is_absolute() => Ok(FileGrant { path: with_slashes(text), read_only }),
                 _ => bail!("{option} {}: policies name folders by absolute paths in UTF-8; so must this", path.display()),
             }
         })
@@ -56,8 +53,8 @@ fn own(settings: &Settings) -> Vec<PathBuf> {
     ];
     let named = named.into_iter().flatten().chain(&settings.plugin_dir).map(PathBuf::as_path);
     // A path that does not exist yet is only made absolute.
-    let real = |path: &Path| std::fs::canonicalize(path).or_else(|_| std::path::absolute(path)).ok();
-    named.chain(OF_THE_SYSTEM.map(Path::new)).filter_map(real).collect()
+    let real = |path: &Path| canonical(path).or_else(|_| std::path::absolute(path)).ok();
+    named.chain(SYSTEM_FOLDERS.iter().map(Path::new)).filter_map(real).collect()
 }
 
 #[cfg(test)]

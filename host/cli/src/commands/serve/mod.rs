@@ -23,6 +23,8 @@ use inquisitor_leases::MAX_GIVEN;
 use inquisitor_net::networks::Networks;
 use inquisitor_net::serial::Ports;
 use inquisitor_notices::MemberMemory;
+use inquisitor_os::signals::Signals;
+use inquisitor_os::{SYSTEM, System};
 use inquisitor_runtime::Runtime;
 use inquisitor_server::{Parts, PluginFiles, ServerError};
 use tokio::sync::watch;
@@ -31,7 +33,6 @@ use self::mounts::Mounts;
 use crate::args::plugin_sources::PluginSources;
 use crate::args::serve::Serve;
 use crate::args::{Global, Output};
-use crate::commands::signals::Signals;
 use crate::logging::Across;
 use crate::role::HostRole;
 use crate::settings::Settings;
@@ -50,6 +51,14 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
     if args.print_config {
         print_config(global, &effective)?;
         return Ok(ExitCode::SUCCESS);
+    }
+    if SYSTEM != System::Linux && (is_worker || effective.raft_peers.is_some()) {
+        anyhow::bail!(
+            "clusters and workers run only on Linux; for a single host on {SYSTEM}, leave out --raft-peers and --role"
+        );
+    }
+    for guard in SYSTEM.missing_guards() {
+        tracing::warn!("on {SYSTEM}, {guard}");
     }
     let worker_credentials = cluster::worker_credentials(&mut effective)?;
     let pulled_plugins = args

@@ -13,7 +13,7 @@ pub(super) struct Mounts {
 impl Mounts {
     /// Reads the mounts of this process. Without `/proc`, the list is empty.
     pub(super) fn of_this_process() -> Self {
-        let mut mounts = Self::parse(&std::fs::read_to_string("/proc/self/mountinfo").unwrap_or_default());
+        let mut mounts = Self::parse(&inquisitor_os::process::mount_table());
         mounts.is_container |= std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
         mounts
     }

@@ -2,10 +2,11 @@
 //! better location.
 
 use std::io::{ErrorKind, Write as _};
-use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
+use inquisitor_os::file::sync_dir;
+use inquisitor_os::private;
 
 use super::mounts::{Mounts, real};
 use crate::secret::Secret;
@@ -109,13 +110,13 @@ pub(super) fn shared_secret(effective: &Settings) -> anyhow::Result<Option<Secre
 
 /// Atomically writes a random secret to `file`, unless another member has created the file first.
 fn draw_secret(folder: &Path, file: &Path) -> std::io::Result<()> {
-    std::fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
-    let mut draft = tempfile::NamedTempFile::new_in(folder)?;
+    private::create_folder(folder)?;
+    let mut draft = private::draft_in(folder)?;
     writeln!(draft, "{}{}", uuid::Uuid::new_v4().simple(), uuid::Uuid::new_v4().simple())?;
     draft.as_file().sync_all()?;
     match draft.persist_noclobber(file) {
         Err(failure) if failure.error.kind() != ErrorKind::AlreadyExists => Err(failure.error),
-        _ => std::fs::File::open(folder)?.sync_all(),
+        _ => sync_dir(folder),
     }
 }
 

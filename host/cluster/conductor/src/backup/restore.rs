@@ -12,6 +12,7 @@ use std::io::Read;
 use std::path::Path;
 
 use inquisitor_ledger::Checkpoint;
+use inquisitor_os::file::sync_dir;
 use serde::Serialize;
 use uuid::Uuid;
 
@@ -28,7 +29,6 @@ use crate::state::table::Table;
 use crate::storage::blobs::Blobs;
 use crate::storage::database::Store;
 use crate::storage::encoding::encode;
-use crate::storage::files::sync_dir;
 
 /// The result of a restore.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

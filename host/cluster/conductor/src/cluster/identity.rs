@@ -9,9 +9,10 @@
 //!   disk may ever use a genesis id: the disk that a majority has recorded as the first owner of the name
 //!   ([`crate::cluster::claims`]).
 
-use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
+use inquisitor_os::file::sync_dir;
+use inquisitor_os::private;
 use inquisitor_values::DataFormat;
 use redb::TableDefinition;
 use serde::{Deserialize, Serialize};
@@ -21,7 +22,6 @@ use uuid::Uuid;
 use crate::error::{ConductorError, Result};
 use crate::storage::database::{Commit, Store};
 use crate::storage::encoding::{decode, encode};
-use crate::storage::files::sync_dir;
 use crate::storage::format::{MARKER, MARKER_DRAFT, mark, marked, repair_marker};
 use crate::storage::volume::Volume;
 
@@ -162,7 +162,7 @@ impl Layout {
     /// it, since it holds plans and readings.
     pub(crate) fn prepare(dir: &Path) -> Result<Self> {
         let new = !dir.exists();
-        directories().create(dir).map_err(ConductorError::io("create the data directory", dir))?;
+        private::create_folder(dir).map_err(ConductorError::io("create the data directory", dir))?;
         repair_marker(dir)?;
         if marked(dir)?.is_none() {
             if !new {
@@ -214,7 +214,7 @@ impl Layout {
     /// Creates the folders of a data directory in `dir`, which must be empty or not exist yet. Does not write
     /// the marker file. [`Self::finish`] writes the marker once everything else is on the disk.
     pub(crate) fn begin(dir: &Path) -> Result<Self> {
-        directories().create(dir).map_err(ConductorError::io("create the data directory", dir))?;
+        private::create_folder(dir).map_err(ConductorError::io("create the data directory", dir))?;
         if dir.join(MARKER).exists() {
             let problem = "there is a host's data in it already, which nothing is restored over; give an empty \
                            directory or one that does not exist yet";
@@ -250,17 +250,10 @@ impl Layout {
             return Ok(());
         }
         for part in parts {
-            directories().create(part).map_err(ConductorError::io("create", part))?;
+            private::create_folder(part).map_err(ConductorError::io("create", part))?;
         }
         sync_dir(dir).map_err(ConductorError::io("sync", dir))
     }
-}
-
-/// Returns a builder for directories that only their owner can read.
-fn directories() -> std::fs::DirBuilder {
-    let mut builder = std::fs::DirBuilder::new();
-    builder.recursive(true).mode(0o700);
-    builder
 }
 
 /// Checks that a directory without the marker file is empty. A volume's own `lost+found` and an unfinished

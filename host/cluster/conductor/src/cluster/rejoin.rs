@@ -11,6 +11,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use inquisitor_os::file::sync_dir;
 use inquisitor_peer::Class;
 use tokio::time::sleep;
 
@@ -22,7 +23,7 @@ use crate::error::{ConductorError, Result};
 use crate::raft::Member;
 use crate::storage::blocking::blocking;
 use crate::storage::database::Store;
-use crate::storage::files::{none_if_missing, sync_dir};
+use crate::storage::files::none_if_missing;
 use crate::storage::pages::parity_path;
 
 /// How long a member may take to answer.

@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use inquisitor_os::file::sync_dir;
+
 use crate::cluster::identity::{Identity, Layout};
 use crate::cluster::rejoin;
 use crate::error::{ConductorError, Remedy, Result, chain};
@@ -12,7 +14,6 @@ use crate::state::machine::StateMachine;
 use crate::state::snapshot;
 use crate::state::store::StateStore;
 use crate::storage::blobs::Blobs;
-use crate::storage::files::sync_dir;
 use crate::storage::format::{marked, repair_marker};
 use crate::storage::vault::Vault;
 

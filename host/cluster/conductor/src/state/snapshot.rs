@@ -28,6 +28,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use inquisitor_ledger::Hash;
+use inquisitor_os::file::sync_dir;
 use inquisitor_values::DataFormat;
 use openraft::RaftSnapshotBuilder;
 use tempfile::NamedTempFile;
@@ -42,7 +43,6 @@ use crate::state::table::{Row, Table};
 use crate::storage::blocking::blocking;
 use crate::storage::compression::MAX_ROW_BYTES;
 use crate::storage::encoding::{decode, encode};
-use crate::storage::files::sync_dir;
 use crate::storage::format::SNAPSHOT;
 use crate::storage::hashing::Hashing;
 

@@ -13,12 +13,13 @@ use std::time::{Duration, SystemTime};
 
 use inquisitor_journal::JournalError;
 use inquisitor_ledger::Hash;
+use inquisitor_os::file::{drop_from_cache, is_unreadable, persist, sync_dir};
 use inquisitor_resources::recent::RecentDigests;
 use inquisitor_values::{Digest, MAX_BLOB_BYTES};
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::error::{ConductorError, Result, chain};
-use crate::storage::files::{drop_from_cache, is_unreadable, none_if_missing, sync_dir};
+use crate::storage::files::none_if_missing;
 use crate::storage::hashing::Hashing;
 use crate::storage::volume::{SpaceNeed, Volume};
 
@@ -225,7 +226,7 @@ impl Blobs {
         // A file may already exist, because another task stored the same bytes or because this write replaces
         // a damaged file. So adjust the totals only by the difference.
         let before = std::fs::metadata(&path).ok().map(|metadata| metadata.len());
-        file.persist(&path).map_err(|error| failed(chain(&error.error)))?;
+        persist(file, &path).map_err(|error| failed(chain(&error)))?;
         totals.blobs += u64::from(before.is_none());
         totals.bytes = totals.bytes.saturating_sub(before.unwrap_or(0)) + bytes.len() as u64;
         drop(totals);

@@ -1,10 +1,10 @@
 //! A wrapper around a redb file that can be closed while other tasks still hold a reference to it.
 
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
+use inquisitor_os::file::allocated_bytes;
 use parking_lot::RwLock;
 use redb::{
     CompactionError, Database, ReadOnlyTable, ReadableDatabase as _, TableDefinition, TableError,
@@ -155,7 +155,7 @@ impl Store {
         let matters = bytes >= LARGE || volume.obstacle().is_some();
         // Measure the file by its allocated blocks, but count at least half of its length, because a
         // compressing file system reports few blocks.
-        let taken = (file.blocks() * 512).max(bytes / 2);
+        let taken = allocated_bytes(&file).max(bytes / 2);
         if !matters || taken < 3 * used + LITTLE || volume.free < LITTLE {
             return Ok(());
         }

@@ -8,10 +8,11 @@
 use std::io::Write as _;
 use std::path::Path;
 
+use inquisitor_os::file::{persist, sync_dir};
 use inquisitor_values::DataFormat;
 
 use crate::error::{ConductorError, Result};
-use crate::storage::files::{none_if_missing, sync_dir};
+use crate::storage::files::none_if_missing;
 use crate::storage::spare;
 
 /// The name of the file that marks a directory as a data directory. The first start writes this file before
@@ -107,7 +108,7 @@ pub(crate) fn mark(dir: &Path, format: DataFormat) -> Result<()> {
     let mut file = tempfile::Builder::new().prefix(MARKER_DRAFT).tempfile_in(dir).map_err(failed())?;
     file.write_all(format!("{MARKER_PREFIX}{format}\n").as_bytes()).map_err(failed())?;
     file.as_file().sync_all().map_err(failed())?;
-    file.persist(marker).map_err(|error| failed()(error.error))?;
+    persist(file, marker).map_err(failed())?;
     sync_dir(dir).map_err(ConductorError::io("sync", dir))
 }
 

@@ -5,9 +5,10 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::Path;
 
 use inquisitor_ledger::Signer;
+use inquisitor_os::file::sync_dir;
+use inquisitor_os::private;
 
 use crate::error::{ConductorError, Result};
-use crate::storage::files::sync_dir;
 use crate::storage::spare;
 
 /// The name of the file that holds the ledger's signing keys.
@@ -50,7 +51,7 @@ fn is_damaged(found: &str, spare: &str) -> bool {
 fn create(folder: &Path, path: &Path) -> io::Result<()> {
     let key = Signer::key_text(&rand::random());
     std::fs::create_dir_all(folder)?;
-    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    let mut file = private::draft_in(folder)?;
     writeln!(file, "{key}")?;
     file.as_file().sync_all()?;
     match file.persist_noclobber(path) {

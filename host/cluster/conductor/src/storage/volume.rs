@@ -44,12 +44,9 @@ impl Volume {
     /// # Errors
     /// When there is no such folder or file.
     pub fn of(path: &Path) -> Result<Self> {
-        let found = rustix::fs::statvfs(path)
-            .map_err(|error| ConductorError::io("see how much room there is for", path)(error.into()))?;
-        Ok(Self {
-            free: found.f_bavail.saturating_mul(found.f_frsize),
-            size: found.f_blocks.saturating_mul(found.f_frsize),
-        })
+        let space = inquisitor_os::disk::space_at(path)
+            .map_err(ConductorError::io("see how much room there is for", path))?;
+        Ok(Self { free: space.free, size: space.size })
     }
 
     fn kept(self) -> u64 {

@@ -7,10 +7,10 @@
 
 use std::fs::File;
 use std::io::{self, Read as _, Write};
-use std::os::unix::fs::MetadataExt as _;
 
 use inquisitor_journal::Inquiry;
 use inquisitor_journal::recording::COMPRESSION_LEVEL;
+use inquisitor_os::file::{self, Version};
 use sha2::{Digest as _, Sha256};
 
 use crate::context::Host;
@@ -26,26 +26,6 @@ pub(crate) struct Original {
     version: Version,
 }
 
-/// The identity, size and change time of a file. Writing to the file or replacing it gives a different
-/// `Version`.
-#[derive(Clone, Copy, PartialEq, Eq)]
-struct Version {
-    identity: (u64, u64),
-    bytes: u64,
-    changed: (i64, i64),
-}
-
-impl Version {
-    fn of(file: &File) -> Option<Self> {
-        let now = file.metadata().ok()?;
-        Some(Self {
-            identity: (now.dev(), now.ino()),
-            bytes: now.len(),
-            changed: (now.ctime(), now.ctime_nsec()),
-        })
-    }
-}
-
 impl Original {
     /// Records the file's path and current version. Returns `None` if the file cannot be read again. The
     /// result is always `None` for a continuous inquiry, which reads different bytes in every round.
@@ -53,7 +33,7 @@ impl Original {
         if inquiry.plan.is_continuous() || !file.metadata().ok()?.is_file() {
             return None;
         }
-        let version = Version::of(file)?;
+        let version = file::version(file).ok()?;
         (version.bytes <= MAX_BYTES).then(|| Self { path: path.to_owned(), version })
     }
 
@@ -94,7 +74,7 @@ fn digest(file: &File, version: Version, copy: &mut impl Write) -> Option<String
     let (mut hash, mut buffer, mut content) = (Sha256::new(), vec![0; 1 << 18], file.take(version.bytes));
     loop {
         match content.read(&mut buffer) {
-            Ok(0) => return (Version::of(file)? == version).then(|| hex::encode(hash.finalize())),
+            Ok(0) => return (file::version(file).ok()? == version).then(|| hex::encode(hash.finalize())),
             Ok(length) => {
                 hash.update(&buffer[..length]);
                 copy.write_all(&buffer[..length]).ok()?;

@@ -2,11 +2,11 @@
 //! converted to text.
 
 use std::fs::File;
-use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::legacy::steps::UNREADABLE_ROW;
+use inquisitor_os::file::Positioned as _;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::Source;

@@ -2,8 +2,9 @@
 
 use std::fs::File;
 use std::io::{Seek as _, Write as _};
-use std::os::fd::AsFd;
 
+use inquisitor_os::disk::AsHandle;
+use inquisitor_os::file::create_in_memory;
 use inquisitor_resources::threads::Threads;
 use inquisitor_values::Failure;
 use tokio::io::AsyncWriteExt as _;
@@ -69,7 +70,7 @@ pub(crate) async fn spool_parts(
     };
     // Most rounds have a few rows. A file on disk would cost each of them a page, and a switch of threads.
     if bytes < CHUNK
-        && let Some(file) = file_in_memory()
+        && let Some(file) = create_in_memory()
     {
         return fill(file).map_err(unavailable);
     }
@@ -77,18 +78,8 @@ pub(crate) async fn spool_parts(
     written.await.map_err(unavailable)?.map_err(unavailable)
 }
 
-#[cfg(target_os = "linux")]
-fn file_in_memory() -> Option<File> {
-    rustix::fs::memfd_create("rows", rustix::fs::MemfdFlags::CLOEXEC).ok().map(File::from)
-}
-
-#[cfg(not(target_os = "linux"))]
-fn file_in_memory() -> Option<File> {
-    None
-}
-
 /// Fails if the disk that holds `file` is almost full.
-pub(crate) fn check_room(file: impl AsFd) -> Result<(), Failure> {
+pub(crate) fn check_room(file: impl AsHandle) -> Result<(), Failure> {
     match inquisitor_folder::has_room_for_large_data(file) {
         Ok(false) => Err(unavailable("the disk of this host is almost full")),
         // Also continue if the check fails, because not every system reports its free space.

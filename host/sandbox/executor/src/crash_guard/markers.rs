@@ -6,9 +6,9 @@
 use std::collections::HashMap;
 use std::fs::File;
 use std::io::{self, Read as _};
-use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
+use inquisitor_os::file::Positioned as _;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 /// The length of every line in bytes. The page size is a multiple of this length, so no line crosses a page,

@@ -329,7 +329,7 @@ fn folder(grant: &FileGrant, allowed: &[FileGrant], found: &mut Found) {
     let words =
         |grant: &FileGrant| format!("{}{}", grant.path, if grant.read_only { "" } else { " to write" });
     let told: Vec<String> = allowed.iter().map(words).collect();
-    let allowed_by = match is_below("/", &grant.path) {
+    let allowed_by = match Path::new(&grant.path).has_root() && !leads_upwards(&grant.path) {
         true if grant.read_only => by("--allow-read", &grant.path),
         true => by("--allow-write", &grant.path),
         false => AllowedBy::Nobody,
@@ -339,8 +339,11 @@ fn folder(grant: &FileGrant, allowed: &[FileGrant], found: &mut Found) {
 
 /// Whether `path` is `folder` or lies in it. Only names are compared, and a path with `..` never matches.
 fn is_below(folder: &str, path: &str) -> bool {
-    let path = Path::new(path);
-    !path.components().any(|component| component == Component::ParentDir) && path.starts_with(folder)
+    !leads_upwards(path) && Path::new(path).starts_with(folder)
+}
+
+fn leads_upwards(path: &str) -> bool {
+    Path::new(path).components().any(|component| component == Component::ParentDir)
 }
 
 /// Names of the secrets that a plan gives to plugins, each with its instrument.

@@ -195,8 +195,9 @@ impl Metrics {
             metrics.pushes.with_label_values(&[<&str>::from(outcome)]);
         }
         metrics.declared(|_| 0, 0);
-        #[cfg(target_os = "linux")]
-        registry.register(Box::new(prometheus::process_collector::ProcessCollector::for_self()))?;
+        if let Some(of_process) = inquisitor_os::process::metrics() {
+            registry.register(of_process)?;
+        }
         Ok(Arc::new(metrics))
     }
 

@@ -49,7 +49,7 @@ pub(crate) async fn bind(config: &ServerConfig) -> Result<Listening, ServerError
         Some(files) => Some(Arc::new(Tls::load(files.clone()).await?)),
         None => None,
     };
-    let files = inquisitor_runtime::open_files();
+    let files = inquisitor_os::process::open_files();
     let connections = config.max_connections.min(files / 4);
     if connections < config.max_connections {
         tracing::warn!(

@@ -20,9 +20,9 @@ use inquisitor_app::start::StartError;
 use inquisitor_executor::{ExecutorConfig, LeaseWorker, LocalExecutor};
 use inquisitor_leases::STATUS_EVERY;
 use inquisitor_leases::worker::{LeaderStore, Members, take_steps};
+use inquisitor_os::service;
 use inquisitor_peer::{Address, Credentials, MemberName};
 use inquisitor_runtime::Runtime;
-use sd_notify::NotifyState;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -31,7 +31,6 @@ use tokio_util::task::AbortOnDropHandle;
 use self::routes::Worker;
 use crate::error::ServerError;
 use crate::listen::{self, Tls};
-use crate::systemd::{self, notify};
 use crate::yielding::Yielding;
 
 /// The parts of a worker.
@@ -94,12 +93,12 @@ pub fn serve_worker(
         let mut steps =
             AbortOnDropHandle::new(tokio::spawn(steps(worker.clone(), store, worker.proxy.stopping.clone())));
         on_listening(address);
-        notify(&[NotifyState::Ready]);
+        service::notify(service::State::Ready);
 
         shutdown.await;
         let patience = config.shutdown_timeout.saturating_sub(CLOSING);
         tracing::info!(patience_s = patience.as_secs_f64(), steps = worker.leased.running(), "stopping");
-        notify(&[NotifyState::Stopping]);
+        service::notify(service::State::Stopping);
         worker.proxy.stopping.cancel();
         stop.send_replace(true);
         let (served, finished) = tokio::join!(timeout(patience, server), timeout(patience, &mut steps));
@@ -134,7 +133,7 @@ async fn duties(worker: Arc<Worker>, own_names: Vec<String>, tls: Option<Arc<Tls
         addresses::follow(worker.executor.host().egress.networks(), &own_names, known),
         follow_reports(&worker),
         certificates,
-        systemd::feed_watchdog(),
+        service::feed_watchdog(),
     );
 }
 

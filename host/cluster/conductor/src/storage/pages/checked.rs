@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io;
-use std::os::unix::fs::FileExt as _;
+use std::io::{self, Seek as _};
 use std::path::{Path, PathBuf};
 
+use inquisitor_os::file::{Positioned as _, drop_from_cache, is_deleted, is_unreadable};
 use parking_lot::RwLock;
 
 use super::parity::{PAGE_BYTES, Page, Parity, STRIPE_BYTES, Synced, ZEROS, position, xor};
-use crate::storage::files::{drop_from_cache, is_deleted, is_unreadable, open_or_create, replace};
+use crate::storage::files::{open_or_create, replace};
 
 pub(crate) struct CheckedFile {
     path: PathBuf,
@@ -75,6 +75,12 @@ impl CheckedFile {
             lost: BTreeSet::new(),
         };
         Ok(Self { path: path.to_owned(), file, known: RwLock::new(known) })
+    }
+
+    /// Returns the handle through which the file must be locked. On Windows, a lock through any other handle would keep
+    /// this one from reading and writing.
+    pub(super) fn handle_for_locks(&self) -> io::Result<File> {
+        self.file.try_clone()
     }
 
     /// Repairs the pages that differ from the last sync that the parity file knows.
@@ -314,6 +320,7 @@ impl CheckedFile {
 
     /// Writes a deleted file back to its path. The content of an open file outlasts its name.
     pub(crate) fn write_back(&self) -> io::Result<()> {
+        (&self.file).rewind()?;
         replace(&self.path, &self.file)
     }
 }

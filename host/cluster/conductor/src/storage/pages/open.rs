@@ -4,13 +4,13 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::Arc;
 
+use inquisitor_os::file::is_unreadable;
 use redb::backends::FileBackend;
 use redb::{Database, DatabaseError, StorageError};
 
 use super::backend::Backend;
 use super::checked::CheckedFile;
 use crate::error::{ConductorError, Remedy, Result};
-use crate::storage::files::{is_unreadable, open_or_create};
 
 /// Opens or creates a file, and verifies all of it. `cache` bounds what redb keeps in memory, in bytes.
 pub(crate) fn open(path: &Path, cache: usize) -> Result<(Database, Arc<CheckedFile>)> {
@@ -36,7 +36,7 @@ pub(crate) fn open(path: &Path, cache: usize) -> Result<(Database, Arc<CheckedFi
 
 fn verify(path: &Path, file: CheckedFile, cache: usize) -> Result<(Database, Arc<CheckedFile>)> {
     let file = Arc::new(file);
-    let locked = open_or_create(path).map_err(ConductorError::io("open", path))?;
+    let locked = file.handle_for_locks().map_err(ConductorError::io("open", path))?;
     let opened = catch_unwind(AssertUnwindSafe(|| {
         let backend = Backend { file: file.clone(), locks: FileBackend::new(locked)? };
         Database::builder()

@@ -12,10 +12,11 @@
 use std::fs::File;
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
-use crate::storage::files::{is_deleted, open_or_create};
+use inquisitor_os::file::{Positioned as _, is_deleted};
+
+use crate::storage::files::open_or_create;
 
 /// The size of redb's smallest page.
 pub(super) const PAGE_BYTES: usize = 4096;

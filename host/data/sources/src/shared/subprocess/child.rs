@@ -4,9 +4,8 @@
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::process::ExitCode;
 
-use inquisitor_resources::child::limit_child;
+use inquisitor_os::child::{self, Limits};
 use inquisitor_substrate::table::Table;
-use rustix::process::{Resource, Rlimit, setrlimit};
 use serde_json::Value;
 
 use super::task::{Error, LATER, REFUSED, TASK, Task};
@@ -34,11 +33,12 @@ pub(crate) fn serve(
         let _ = writeln!(std::io::stderr(), "this is for the host's own use");
         return ExitCode::FAILURE;
     };
-    if let Err(error) = limit(&task) {
+    if let Err(error) = limits(&task).apply() {
         let _ = writeln!(std::io::stderr(), "cannot set limits: {error}");
         return ExitCode::FAILURE;
     }
-    let mut rows = Rows { output: BufWriter::with_capacity(CHUNK, Output), count: 0 };
+    let mut rows =
+        Rows { output: BufWriter::with_capacity(CHUNK, Output { bytes_left: task.output_bytes }), count: 0 };
     let written = job(task.table.as_ref(), &mut rows);
     let written =
         written.and_then(|()| rows.output.flush().map_err(|error| Error::Malformed(error.to_string())));
@@ -59,14 +59,19 @@ fn has_room() -> bool {
 
 /// A writer for standard output, which the parent has redirected to a file. Writes fail when the disk is
 /// almost full.
-pub(crate) struct Output;
+pub(crate) struct Output {
+    /// The rest of the limit on the output, which not every system enforces itself.
+    bytes_left: u64,
+}
 
 impl Write for Output {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if !has_room() {
             return Err(ErrorKind::StorageFull.into());
         }
-        Ok(rustix::io::write(io::stdout(), bytes)?)
+        let length = child::output().write(bytes)?;
+        self.bytes_left = self.bytes_left.checked_sub(length as u64).ok_or(ErrorKind::FileTooLarge)?;
+        Ok(length)
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -74,13 +79,14 @@ impl Write for Output {
     }
 }
 
-fn limit(task: &Task) -> rustix::io::Result<()> {
-    let open_files = if task.table.is_some() { OPEN_FILES } else { OPEN_FILES_OF_CLIENT };
-    limit_child(task.cpu_seconds, task.memory_bytes + OF_PROGRAM, open_files)?;
-    // The data limit counts only writable memory, which is the only memory that the child can fill with data.
-    let writable = Some(task.memory_bytes + OF_ALLOCATOR);
-    setrlimit(Resource::Data, Rlimit { current: writable, maximum: writable })?;
-    setrlimit(Resource::Fsize, Rlimit { current: Some(task.output_bytes), maximum: Some(task.output_bytes) })
+fn limits(task: &Task) -> Limits {
+    Limits {
+        cpu_seconds: task.cpu_seconds,
+        address_bytes: task.memory_bytes + OF_PROGRAM,
+        writable_bytes: task.memory_bytes + OF_ALLOCATOR,
+        open_files: if task.table.is_some() { OPEN_FILES } else { OPEN_FILES_OF_CLIENT },
+        file_bytes: Some(task.output_bytes),
+    }
 }
 
 /// Writes rows to an output, as one JSON object per line.

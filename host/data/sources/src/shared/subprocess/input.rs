@@ -3,9 +3,12 @@
 
 use std::io::{self, Read, Seek, SeekFrom};
 
+use inquisitor_os::child;
+use inquisitor_os::file::Positioned as _;
+
 /// Returns the size in bytes of the file on standard input.
 pub(crate) fn length() -> u64 {
-    rustix::fs::fstat(io::stdin()).map_or(0, |stat| u64::try_from(stat.st_size).unwrap_or(0))
+    child::input().metadata().map_or(0, |metadata| metadata.len())
 }
 
 /// A reader of the file on standard input. The field is the byte offset of the next read.
@@ -14,7 +17,7 @@ pub(crate) struct From(pub(crate) u64);
 
 impl Read for From {
     fn read(&mut self, target: &mut [u8]) -> io::Result<usize> {
-        let read = rustix::io::pread(io::stdin(), target, self.0)?;
+        let read = child::input().read_at(target, self.0)?;
         self.0 += read as u64;
         Ok(read)
     }

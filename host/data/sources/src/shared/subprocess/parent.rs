@@ -6,9 +6,7 @@ use std::io::{self, Read as _, Seek as _};
 use std::process::Stdio;
 use std::time::Duration;
 
-use inquisitor_resources::child::CHILD_ALLOCATOR;
 use inquisitor_substrate::table::Table;
-use tokio::process::Command;
 
 use super::task::{CHILD, Error, LATER, REFUSED, TASK, Task};
 
@@ -48,15 +46,12 @@ pub(crate) async fn run_into(
         output_bytes: MAX_ROWS_BYTES,
     };
     let program = std::env::current_exe().map_err(unavailable)?;
-    let mut child = Command::new(program)
+    let mut child = inquisitor_os::child::command(&program)
         .arg(CHILD)
-        .env_clear()
         .env(TASK, task.to_json())
-        .env(CHILD_ALLOCATOR.0, CHILD_ALLOCATOR.1)
         .stdin(input)
         .stdout(rows.try_clone().map_err(unavailable)?)
         .stderr(Stdio::from(messages.try_clone().map_err(unavailable)?))
-        .kill_on_drop(true)
         .spawn()
         .map_err(unavailable)?;
     let status = child.wait().await.map_err(unavailable)?;

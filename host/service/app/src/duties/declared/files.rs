@@ -8,21 +8,18 @@
 
 use std::collections::BTreeSet;
 use std::io::{ErrorKind, Read as _};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
 use inquisitor_folder::{Error, Folder};
 use inquisitor_manifest::MAX_MANIFEST_BYTES;
+use inquisitor_os::file::{Identity, identity};
 
 /// The maximum number of files that are examined. Further files are only counted.
 pub(super) const MAX_FILES: usize = 1000;
 
-/// The device and inode of the directory. They change if another directory is mounted at the same path, or
-/// renamed to it.
-pub(super) type Identity = (u64, u64);
-
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Names {
+    /// Changes if another directory is mounted at the same path, or renamed to it.
     pub(super) identity: Identity,
     pub(super) files: BTreeSet<String>,
     /// The number of files in excess of [`MAX_FILES`].
@@ -65,15 +62,6 @@ pub(super) fn names(directory: &Path) -> Result<Names, String> {
         }
     }
     Ok(Names { identity, files, beyond })
-}
-
-/// Returns the identity of the directory that is currently at this path.
-///
-/// # Errors
-/// If it cannot be accessed.
-pub(super) fn identity(directory: &Path) -> std::io::Result<Identity> {
-    let metadata = std::fs::metadata(directory)?;
-    Ok((metadata.dev(), metadata.ino()))
 }
 
 /// Returns whether a file with this name counts as a manifest.

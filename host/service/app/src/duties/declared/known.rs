@@ -6,10 +6,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use inquisitor_os::file::Identity;
 use inquisitor_values::Digest;
 use serde::{Deserialize, Serialize};
 
-use super::files::{Identity, Names};
+use super::files::Names;
 use crate::state::off_thread;
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]

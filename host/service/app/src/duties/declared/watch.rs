@@ -4,11 +4,10 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use inquisitor_os::file::{self, Identity};
 use notify::event::{AccessKind, AccessMode, EventKind};
 use notify::{RecommendedWatcher, RecursiveMode, Watcher as _};
 use tokio::sync::Notify;
-
-use super::files::{self, Identity};
 
 /// Signals changes in the directory.
 pub(super) struct Watch {
@@ -26,7 +25,7 @@ impl Watch {
 
     /// Watches the directory. If another directory has replaced it at this path, switches to the new one.
     pub(super) fn follow(&mut self, directory: &Path) {
-        let identity = files::identity(directory).ok();
+        let identity = file::identity(directory).ok();
         if self.current.as_ref().map(|(identity, _)| *identity) == identity {
             return;
         }

@@ -1,0 +1,27 @@
+//! The events of a console on Windows.
+
+use std::io;
+
+use tokio::signal::windows::{ctrl_break, ctrl_c, ctrl_close, ctrl_shutdown};
+
+use super::Listener;
+
+pub(super) const HANGUP: &str = "console closed";
+
+pub(super) fn requests_to_stop() -> io::Result<Vec<Listener>> {
+    let mut interrupt = ctrl_c()?;
+    let mut terminate = ctrl_break()?;
+    Ok(vec![
+        Listener { name: "Ctrl-C", poll: Box::new(move |context| interrupt.poll_recv(context)) },
+        Listener { name: "Ctrl-Break", poll: Box::new(move |context| terminate.poll_recv(context)) },
+    ])
+}
+
+pub(super) fn ends_of_terminal() -> io::Result<Vec<Listener>> {
+    let mut close = ctrl_close()?;
+    let mut shutdown = ctrl_shutdown()?;
+    Ok(vec![
+        Listener { name: HANGUP, poll: Box::new(move |context| close.poll_recv(context)) },
+        Listener { name: "shutdown", poll: Box::new(move |context| shutdown.poll_recv(context)) },
+    ])
+}
