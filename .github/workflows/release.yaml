@@ -96,8 +96,6 @@ jobs:
       contents: read
     env:
       RUSTUP_TOOLCHAIN: 1.95.0
-      # A computer at a bench may lack the runtime library of Visual C++.
-      CARGO_TARGET_X86_64_PC_WINDOWS_MSVC_RUSTFLAGS: -C target-feature=+crt-static
     steps:
       - uses: actions/checkout@v6
         with:

@@ -56,9 +56,7 @@ pub(crate) fn run_dist(repository: &Path, arguments: &Arguments) -> anyhow::Resu
     println!("{}", release.sdk_wheel.display());
     match release.cli_wheel {
         Some(wheel) => println!("{}", wheel.display()),
-        None => {
-            eprintln!("There is no wheel with the binary for {}.", platform.tuple())
-        }
+        None => eprintln!("There is no wheel with the binary for {}.", platform.tuple()),
     }
     match release.package {
         Some(package) => println!("{}", package.display()),

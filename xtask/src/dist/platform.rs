@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::bail;
+use inquisitor_needs::no_target;
 
 use crate::peers::{self, Program};
 use crate::plugins::target_dir;
@@ -39,8 +40,8 @@ impl Platform {
             return Ok(Self::Native(native));
         };
         let (platform, obstacle) = match tuple {
-            ARM64 => (Self::CrossArm64, Self::no_cross_arm64(repository)?),
-            WINDOWS => (Self::CrossWindows, Self::no_cross_windows(repository)?),
+            ARM64 => (Self::CrossArm64, Self::no_cross_arm64()),
+            WINDOWS => (Self::CrossWindows, Self::no_cross_windows()),
             _ => bail!("this machine can build for {native}, {ARM64} and {WINDOWS}, but not for {tuple}"),
         };
         if let Some(obstacle) = obstacle {
@@ -50,16 +51,16 @@ impl Platform {
     }
 
     /// Why this machine cannot build for arm64 with a cross-compiler.
-    pub(crate) fn no_cross_arm64(repository: &Path) -> anyhow::Result<Option<String>> {
-        no_cross_compiler(repository, ARM64, &[&peers::ARM64_GCC, &peers::ARM64_QEMU])
+    pub(crate) fn no_cross_arm64() -> Option<String> {
+        no_cross_compiler(ARM64, &[&peers::ARM64_GCC, &peers::ARM64_QEMU])
     }
 
     /// Why this machine cannot build for Windows with a cross-compiler.
-    pub(crate) fn no_cross_windows(repository: &Path) -> anyhow::Result<Option<String>> {
-        no_cross_compiler(repository, WINDOWS, &[&peers::MINGW])
+    pub(crate) fn no_cross_windows() -> Option<String> {
+        no_cross_compiler(WINDOWS, &[&peers::MINGW])
     }
 
-    pub(super) fn tuple(&self) -> &str {
+    pub(crate) fn tuple(&self) -> &str {
         match self {
             Self::Native(tuple) => tuple,
             Self::CrossArm64 => ARM64,
@@ -110,15 +111,8 @@ impl Platform {
     }
 }
 
-fn no_cross_compiler(
-    repository: &Path,
-    tuple: &str,
-    programs: &[&Program],
-) -> anyhow::Result<Option<String>> {
-    if !Path::new(&rustc(repository, &["--print", "target-libdir", "--target", tuple])?).is_dir() {
-        return Ok(Some(format!("it needs `rustup target add {tuple}`")));
-    }
-    Ok(programs.iter().find_map(|program| program.obstacle()))
+fn no_cross_compiler(tuple: &str, programs: &[&Program]) -> Option<String> {
+    no_target(tuple).or_else(|| programs.iter().find_map(|program| program.obstacle()))
 }
 
 fn rustc(repository: &Path, arguments: &[&str]) -> anyhow::Result<String> {

@@ -131,7 +131,7 @@ pub(crate) fn run_tests(repository: &Path, arguments: &Arguments) -> anyhow::Res
             macos::run_macos(repository)
         }
         Some(Part::Arm64(arguments)) => {
-            LeftOut::new(true).can_run("arm64", Platform::no_cross_arm64(repository)?)?;
+            LeftOut::new(true).can_run("arm64", Platform::no_cross_arm64())?;
             prepare(repository, &LeftOut::new(false))?;
             arm64::run_arm64(repository, arguments.profile)
         }
@@ -312,7 +312,7 @@ fn slow_tier(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
     if left_out.can_run("reproducible components", other_compiler.or(Need::WasmTarget.obstacle()))? {
         part("reproducible components", || plugins::check_reproducible(repository))?;
     }
-    if left_out.can_run("arm64", Platform::no_cross_arm64(repository)?)? {
+    if left_out.can_run("arm64", Platform::no_cross_arm64())? {
         arm64::run_arm64(repository, Profile::Release)?;
     }
     if left_out.can_run("Windows under Wine", windows::obstacle())? {

@@ -2,29 +2,29 @@
 
 use std::path::Path;
 
-use inquisitor_needs::{Need, no_target};
+use inquisitor_needs::Need;
 
 use super::left_out::LeftOut;
 use super::needs;
 use super::rust::{SELECTION, linted, runner};
+use crate::dist::Platform;
 use crate::peers;
 use crate::plugins::target_dir;
 use crate::process::{part, run};
 use crate::profile::Profile;
 
-const TARGET: &str = "x86_64-pc-windows-gnu";
-
 /// Why the binary for Windows cannot be built or run here.
 pub(super) fn obstacle() -> Option<String> {
-    no_target(TARGET).or_else(|| peers::MINGW.obstacle()).or_else(|| peers::WINE.obstacle())
+    Platform::no_cross_windows().or_else(|| peers::WINE.obstacle())
 }
 
 /// Build the binary, and run the tests that declare it as a need.
 pub(super) fn run_windows(repository: &Path, profile: Profile, left_out: &LeftOut) -> anyhow::Result<()> {
+    let target = Platform::CrossWindows.tuple();
     part("build and lints for Windows", || {
-        run(linted(repository, &profile.build_arguments())?.args(["--target", TARGET]))
+        run(linted(repository, &profile.build_arguments())?.args(["--target", target]))
     })?;
-    let binary = profile.binary_in(&target_dir(repository).join(TARGET)).with_extension("exe");
+    let binary = profile.binary_in(&target_dir(repository).join(target)).with_extension("exe");
 
     let mut tests = needs::all_tests(repository)?;
     tests.retain(|test| test.needs.contains(&Need::WindowsBinary));
