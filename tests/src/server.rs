@@ -71,8 +71,21 @@ impl Server {
     /// The same on the data of an earlier host.
     pub fn release_on(folder: tempfile::TempDir, options: &[&str]) -> Self {
         let echo = plugin("echo");
-        let mut server = Self::spawn(released(), folder, echo.parent().unwrap_or(Path::new(".")), options);
-        server.binary = released;
+        Self::of_program(released, folder, echo.parent().unwrap_or(Path::new(".")), options)
+    }
+
+    /// Start a host of another binary, which its client then uses too.
+    ///
+    /// # Panics
+    /// If it does not become ready.
+    pub fn of_program(
+        program: fn() -> Command,
+        folder: tempfile::TempDir,
+        plugins: &Path,
+        options: &[&str],
+    ) -> Self {
+        let mut server = Self::spawn(program(), folder, plugins, options);
+        server.binary = program;
         server
     }
 

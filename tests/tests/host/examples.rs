@@ -38,7 +38,7 @@ fn verified_finding(mut command: Command, manifest: &Path, options: &[&str], cod
     ended.json()["finding"].clone()
 }
 
-fn expected(example: &str) -> Value {
+pub(crate) fn expected(example: &str) -> Value {
     expected_in(example, "expected.json")
 }
 
@@ -48,7 +48,7 @@ fn expected_in(example: &str, file: &str) -> Value {
 }
 
 /// Check that `actual` has everything in `expected`. Numbers must agree to nine digits.
-fn assert_holds(actual: &Value, expected: &Value, path: &str) {
+pub(crate) fn assert_holds(actual: &Value, expected: &Value, path: &str) {
     match (actual, expected) {
         (Value::Object(actual), Value::Object(expected)) => {
             for (key, value) in expected {

@@ -56,4 +56,5 @@ mod traces;
 mod tutorials;
 mod upgrade;
 mod walkthrough;
+mod windows;
 mod workers;

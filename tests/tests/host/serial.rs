@@ -52,7 +52,7 @@ fn answer_lines(mut wire: impl Read + Write + Copy, heard: impl Fn(&str)) -> Res
     Ok(())
 }
 
-fn line_device() -> Cable {
+pub(crate) fn line_device() -> Cable {
     cable(|wire| answer_lines(wire, |_| ()))
 }
 
@@ -90,11 +90,11 @@ fn scpi(id: &str, address: &str, query: &str) -> Value {
     )
 }
 
-fn meter(port: &str) -> Value {
+pub(crate) fn meter(port: &str) -> Value {
     scpi(port, port, "MEAS:VOLT:DC?")
 }
 
-fn manifest(id: &str, instruments: &[Value]) -> Value {
+pub(crate) fn manifest(id: &str, instruments: &[Value]) -> Value {
     json!({
         "version": "1.0", "id": id, "name": "Devices", "metadata": { "author": "Tests" },
         "protocol": { "type": "parallel", "phases": ["execution"] },

@@ -113,7 +113,7 @@ impl Cache {
         let mut file = File::open(path).map_err(|error| error.to_string())?;
         let mac = self.digest(key, &mut file).map_err(|error| error.to_string())?;
         mac.verify_slice(&named).map_err(|_| "it was not written by this host, or is damaged".to_owned())?;
-        deserialize::map(engine, &Verified::by_cache(path)).map_err(|error| error.to_string())
+        deserialize::map(engine, &Verified::by_cache(path)).map_err(|error| format!("{error:#}"))
     }
 
     /// Creates a temporary file in the cache folder, so that it can later be renamed to its final name.
@@ -131,7 +131,7 @@ impl Cache {
     pub(crate) fn store(&self, key: &Key, written: tempfile::NamedTempFile) -> io::Result<()> {
         let digest = hex::encode(self.digest(key, &mut File::open(written.path())?)?.finalize().into_bytes());
         let path = self.folder.join(format!("{}-{digest}.{EXTENSION}", key.0));
-        // Windows cannot replace a file that another host has just stored and mapped. Its name says that it is the same.
+        // Windows may refuse to replace a file that another host is reading. Its name says that it is the same.
         if let Err(error) = persist(written, &path)
             && !path.exists()
         {

@@ -4,6 +4,7 @@
 
 use std::path::Path;
 
+use inquisitor_os::{SYSTEM, System};
 use wasmtime::Engine;
 use wasmtime::component::Component;
 
@@ -25,7 +26,8 @@ impl<'a> Verified<'a> {
     }
 }
 
-/// Memory-maps compiled code from a verified file.
+/// Memory-maps compiled code from a verified file. On Windows, the code is copied instead, because a mapped file could
+/// not be evicted from the cache.
 ///
 /// # Errors
 /// When wasmtime finds that the file was made by another version or with other settings, or cannot map it.
@@ -36,5 +38,10 @@ pub(crate) fn map(engine: &Engine, file: &Verified<'_>) -> wasmtime::Result<Comp
     //   that user can write to the folder (checked at start). Its files are renamed or removed but never written in
     //   place, so that a mapping keeps the old bytes.
     // - Only root can write the file. It came with the host's own binary and is replaced with it.
-    unsafe { Component::deserialize_file(engine, file.0) }
+    unsafe {
+        match SYSTEM {
+            System::Linux | System::MacOs => Component::deserialize_file(engine, file.0),
+            System::Windows => Component::deserialize(engine, std::fs::read(file.0)?),
+        }
+    }
 }

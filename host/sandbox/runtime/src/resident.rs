@@ -9,6 +9,6 @@ use wasmtime::component::Component;
 pub(crate) fn release_component(code: &Component) {
     let image = code.image_range();
     // SAFETY: `code` keeps the mapping of its file alive. wasmtime never writes to it, because its code has no
-    // relocations.
+    // relocations. Windows has a copy instead, and there the call does nothing.
     unsafe { release(image.start.addr()..image.end.addr()) }
 }

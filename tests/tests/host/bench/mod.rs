@@ -10,6 +10,6 @@ mod findings;
 mod report;
 pub(crate) mod sessions;
 pub(crate) mod simulator;
-mod sweep;
+pub(crate) mod sweep;
 mod units;
 mod watches;

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::simulator::{Bench, State};
 
 /// The commands of a whole sweep, in order.
-pub(super) const SWEEP: [&str; 7] = ["VOLT 1", "OUTP ON", "READ?", "VOLT 2", "OUTP ON", "READ?", "OUTP OFF"];
+pub(crate) const SWEEP: [&str; 7] = ["VOLT 1", "OUTP ON", "READ?", "VOLT 2", "OUTP ON", "READ?", "OUTP OFF"];
 
 pub(super) const PROTOCOL: &str = r#"
 id: sweep
@@ -31,7 +31,7 @@ requirements: [{ quantity: error, unit: V, min: -0.5, max: 0.5 }]
 "#;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(super) enum Ending {
+pub(crate) enum Ending {
     /// Ctrl-C for `run`, or a request to cancel on a host.
     Cancel,
     /// SIGTERM for the command, or for the leader.
@@ -50,7 +50,7 @@ pub(super) enum Ending {
     Colleague,
 }
 
-pub(super) fn manifest(bench: &Bench, ending: Option<Ending>) -> String {
+pub(crate) fn manifest(bench: &Bench, ending: Option<Ending>) -> String {
     let limit = match ending {
         Some(Ending::Timeout) => "execution: { timeout: 2 }",
         Some(Ending::FailedStep) => "execution: { retry_policy: { timeout: 2 } }",
@@ -62,7 +62,7 @@ pub(super) fn manifest(bench: &Bench, ending: Option<Ending>) -> String {
 }
 
 /// Connects a unit with this error at each setpoint, and forgets the commands so far.
-pub(super) fn connect(bench: &Bench, error: f64, stall_at: Option<usize>) {
+pub(crate) fn connect(bench: &Bench, error: f64, stall_at: Option<usize>) {
     bench.with(|state| {
         state.errors = vec![(1.0, error), (2.0, error)];
         state.commands.clear();
@@ -70,11 +70,11 @@ pub(super) fn connect(bench: &Bench, error: f64, stall_at: Option<usize>) {
     });
 }
 
-pub(super) fn release(bench: &Bench) {
+pub(crate) fn release(bench: &Bench) {
     bench.with(|state| state.stall_at = None);
 }
 
-pub(super) fn has_cleaned_up(state: &State) -> bool {
+pub(crate) fn has_cleaned_up(state: &State) -> bool {
     state.commands.last().is_some_and(|last| last == "OUTP OFF") && !state.is_on
 }
 
@@ -120,14 +120,14 @@ impl Desk {
     }
 }
 
-pub(super) struct Finished {
+pub(crate) struct Finished {
     pub(super) code: Option<i32>,
-    pub(super) result: Value,
+    pub(crate) result: Value,
     pub(super) stdout: String,
     pub(super) stderr: String,
 }
 
-pub(super) fn finish(child: Child) -> Finished {
+pub(crate) fn finish(child: Child) -> Finished {
     let output = child.wait_with_output().unwrap();
     let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
     Finished {

@@ -88,7 +88,7 @@ fn a_restarted_agent_is_found_again_with_its_sensors_renumbered() {
         ([(1, "Inlet"), (6, "Outlet")], "engineID second", 21.5),
     ] {
         drop(agent);
-        agent = snmp_agent(port, &names, engine).unwrap();
+        agent = snmp_agent(port, &names, engine);
         watch.host.until("the sensor at its new index", || {
             (watch.values("rack", "temperature").last() == Some(&expected)).then_some(())
         });

@@ -12,9 +12,11 @@ use std::time::Duration;
 use parking_lot::{Condvar, Mutex};
 use serial2::{FlowControl, KeepSettings, SerialPort};
 use tokio::sync::Notify;
+use windows_sys::Win32::Devices::Communication::{COMSTAT, ClearCommError};
 use windows_sys::Win32::System::IO::CancelIoEx;
 
 use super::{OpenError, Settings};
+use crate::win32::check;
 
 pub(super) const EXAMPLE: &str = "COM3";
 
@@ -183,7 +185,9 @@ impl Shared {
         let mut chunk = [0; MAX_UNREAD];
         loop {
             self.block_while(|queues| queues.unread.len() >= MAX_UNREAD)?;
-            match port.read(&mut chunk) {
+            // Not every driver ends a read at its first byte, so ask only for the bytes that have arrived.
+            let wanted = count_arrived(port)?.clamp(1, chunk.len());
+            match port.read(&mut chunk[..wanted]) {
                 Ok(0) => return Err(ErrorKind::BrokenPipe.into()),
                 Ok(length) => self.queues.lock().unread.extend(&chunk[..length]),
                 // The device was silent. A transfer that the system has aborted has the same kind, but also a code.
@@ -205,6 +209,14 @@ impl Shared {
             self.wake();
         }
     }
+}
+
+fn count_arrived(port: &SerialPort) -> io::Result<usize> {
+    let mut errors = 0;
+    let mut status = COMSTAT::default();
+    // SAFETY: the handle is open, and both results outlive the call.
+    check(unsafe { ClearCommError(port.as_raw_handle(), &mut errors, &mut status) })?;
+    Ok(status.cbInQue as usize)
 }
 
 #[allow(clippy::needless_pass_by_value, reason = "errors are mapped with it")]

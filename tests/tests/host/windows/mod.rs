@@ -1,0 +1,7 @@
+//! The binary for Windows, under Wine. `cargo xtask test windows` builds it and runs these tests.
+
+mod bench;
+mod examples;
+mod guards;
+mod host;
+mod wine;
