@@ -7,7 +7,7 @@ use inquisitor_tests::server::{LONG_WALL, ended};
 use inquisitor_tests::{Need, needs, test_component};
 use serde_json::{Value, json};
 
-use super::wine::Folder;
+use super::wine::{Folder, is_private};
 
 /// Runs one step of the hostile plugin, which may write to the subfolder `granted`. Returns how the step ended.
 fn outcome(folder: &Folder, parameters: &Value, wall: &str) -> String {
@@ -75,11 +75,12 @@ fn no_drive_backslash_or_device_leads_out_of_a_granted_folder() {
     ] {
         assert_eq!(access("read-file", path), "failed", "{path}");
     }
-    assert_eq!(access("write-file", r"..\secret.txt"), "failed");
+    for path in [r"..\secret.txt", "./C:secret.txt"] {
+        assert_eq!(access("write-file", path), "failed", "{path}");
+    }
     assert_eq!(fs::read(folder.path().join("secret.txt")).unwrap(), b"secret");
 }
 
-/// Wine translates between access lists and the modes of Linux.
 #[test]
 #[ignore = "slow: runs under Wine"]
 fn a_saved_key_is_private_and_an_open_one_gets_a_warning() {
@@ -88,7 +89,7 @@ fn a_saved_key_is_private_and_an_open_one_gets_a_warning() {
     folder.write("config.toml", "api-key = 'inq_secret'\n");
     let config = folder.path().join("config.toml");
     folder.run("--config config.toml context set lab --server http://127.0.0.1:1", 0);
-    assert_eq!(config.metadata().unwrap().permissions().mode() & 0o077, 0);
+    assert!(is_private(&config));
     assert_eq!(folder.run("--config config.toml context list", 0).stderr, "");
 
     fs::set_permissions(&config, fs::Permissions::from_mode(0o644)).unwrap();

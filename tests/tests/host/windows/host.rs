@@ -1,12 +1,11 @@
 //! A single host and its client.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 
 use inquisitor_tests::{Need, Server, needs, plugin, repository};
 use serde_json::{Value, json};
 
-use super::wine::{Folder, windows};
+use super::wine::{Folder, is_private, windows};
 
 const WATCH: &str = "{ id: room, instruments: [{ type: thermal-probe, probeInterval: 1s }] }";
 
@@ -47,7 +46,7 @@ fn a_host_takes_an_upload_serves_its_metric_and_loses_nothing_in_a_kill() {
     client(&server, &["submit", server.file("room.yaml", WATCH).to_str().unwrap()]);
     until_measured(&server);
     for name in ["data", "data/ledger.key"] {
-        assert_eq!(server.folder().join(name).metadata().unwrap().permissions().mode() & 0o077, 0, "{name}");
+        assert!(is_private(&server.folder().join(name)), "{name}");
     }
 
     let manifest = fs::read(repository().join("examples/hello-world/inquiry.yaml")).unwrap();
@@ -62,7 +61,14 @@ fn a_host_takes_an_upload_serves_its_metric_and_loses_nothing_in_a_kill() {
         server.until("the finding", || server.ask("GET", path, b""));
     }
     until_measured(&server);
-    client(&server, &["ledger", "verify"]);
+    // Save the ledger as Windows PowerShell does for `>`.
+    let [checkpoint, export] = ["checkpoint", "export"].map(|what| {
+        let text = format!("\u{feff}{}", server.run(["ledger", what]).stdout.replace('\n', "\r\n"));
+        let file = server.folder().join(what);
+        fs::write(&file, Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes))).unwrap();
+        file.display().to_string()
+    });
+    client(&server, &["ledger", "verify", &export, "--checkpoint", &checkpoint]);
     let backup = server.folder().join("backup.tar");
     client(&server, &["backup", "create", backup.to_str().unwrap()]);
     server.signal("INT");

@@ -1,6 +1,7 @@
 //! One installation of Wine in the target folder, and a folder on its drive `C:` for each test.
 
 use std::fs::{self, File};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Once;
@@ -96,4 +97,9 @@ impl Folder {
         assert_eq!(ended.code, code, "{arguments}\n{}{}", ended.stdout, ended.stderr);
         ended
     }
+}
+
+/// Wine stores an access list as a mode, in which the bits for others stand for "Everyone".
+pub(super) fn is_private(path: &Path) -> bool {
+    path.metadata().unwrap().permissions().mode() & 0o007 == 0
 }

@@ -13,7 +13,7 @@ use wasmtime_wasi::sockets::WasiSocketsView as _;
 use wasmtime_wasi_http::WasiHttpView as _;
 use wasmtime_wasi_http::p2::bindings::http;
 
-use super::{connect, datagrams, serial};
+use super::{connect, datagrams, paths, serial};
 use crate::guest::Guest;
 use crate::linking::{Interface, async_functions, functions};
 
@@ -137,12 +137,9 @@ fn files(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     async_functions! { types, "[method]descriptor.", HostDescriptor, |guest| &mut guest.filesystem(),
         advise(this, offset, length, advice), sync_data(this), get_flags(this), get_type(this), set_size(this, size),
         set_times(this, accessed, modified), read(this, length, offset), write(this, bytes, offset),
-        read_directory(this), sync(this), create_directory_at(this, path), stat(this), stat_at(this, flags, path),
-        set_times_at(this, flags, path, accessed, modified), link_at(this, flags, path, folder, link),
-        open_at(this, flags, path, how, access), readlink_at(this, path), remove_directory_at(this, path),
-        rename_at(this, path, folder, name), symlink_at(this, path, link), unlink_file_at(this, path),
-        is_same_object(this, other), metadata_hash(this), metadata_hash_at(this, flags, path),
+        read_directory(this), sync(this), stat(this), is_same_object(this, other), metadata_hash(this),
     }
+    paths::link(&mut types)?;
     types.resource("directory-entry-stream", |guest, this| Entries::drop(&mut guest.filesystem(), this))?;
     async_functions! { types, "[method]directory-entry-stream.", Entries, |guest| &mut guest.filesystem(),
         read_directory_entry(this),
