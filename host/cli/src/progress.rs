@@ -65,7 +65,7 @@ impl Display {
     pub(crate) fn announce(&self, line: &str) {
         let line = printable(line);
         match self.0.as_ref() {
-            Kind::Bars(bars) => bars.all.suspend(|| print::note(&line)),
+            Kind::Bars(bars) => bars.note(&line),
             Kind::Silent | Kind::Lines(_) => print::note(&line),
         }
     }
@@ -229,9 +229,19 @@ impl Bars {
         }
     }
 
+    /// Prints a line above the bars. `MultiProgress::suspend` would panic once the terminal is closed, and so
+    /// prevent a procedure's cleanup.
+    fn note(&self, line: &str) {
+        if self.all.is_hidden() {
+            print::note(line);
+        } else {
+            let _ = self.all.println(line);
+        }
+    }
+
     fn say(&self, progress: &Progress) {
         if let Some(line) = line(progress) {
-            self.all.suspend(|| print::note(&line));
+            self.note(&line);
         }
     }
 }

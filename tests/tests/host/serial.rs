@@ -23,7 +23,8 @@ pub(crate) struct Cable {
     _near_end: OwnedFd,
 }
 
-pub(crate) fn cable(device: impl FnOnce(&File) -> Result<()> + Send + 'static) -> Cable {
+/// Returns the far end, the near end, and the path of the near end.
+pub(crate) fn pseudo_terminal() -> (OwnedFd, OwnedFd, String) {
     let far_end = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
     rustix::io::fcntl_setfd(&far_end, rustix::io::FdFlags::CLOEXEC).unwrap();
     grantpt(&far_end).unwrap();
@@ -31,6 +32,11 @@ pub(crate) fn cable(device: impl FnOnce(&File) -> Result<()> + Send + 'static) -
     let path = ptsname(&far_end, Vec::new()).unwrap().into_string().unwrap();
     let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;
     let near_end = rustix::fs::open(path.as_str(), flags, Mode::empty()).unwrap();
+    (far_end, near_end, path)
+}
+
+pub(crate) fn cable(device: impl FnOnce(&File) -> Result<()> + Send + 'static) -> Cable {
+    let (far_end, near_end, path) = pseudo_terminal();
     thread::spawn(move || device(&File::from(far_end)));
     Cable { path, _near_end: near_end }
 }

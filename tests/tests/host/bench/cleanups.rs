@@ -238,3 +238,22 @@ fn an_operator_who_does_not_confirm_stops_the_procedure() {
     );
     assert_eq!(bench.with(|state| state.commands.clone()), [&SWEEP[..5], &["OUTP OFF"]].concat());
 }
+
+#[test]
+fn closing_a_terminal_with_progress_bars_runs_the_cleanup() {
+    let bench = Bench::new();
+    let desk = Desk::new();
+    let file = desk.0.path().join("sweep.yaml");
+    std::fs::write(&file, manifest(&bench, Some(Ending::Hangup))).unwrap();
+    connect(&bench, 0.0, Some(2));
+    bench.with(|state| state.is_stall_final = true);
+    let (window, terminal, _) = crate::serial::pseudo_terminal();
+    let mut command = inquisitor();
+    command.arg("run").arg(file).args(["--set", "serial=A"]).env("TERM", "xterm").env_remove("NO_COLOR");
+    let mut child = command.stdout(Stdio::null()).stderr(terminal).spawn().unwrap();
+    bench.until("the first reading", |state| state.commands.len() > 2);
+    drop(window);
+    signal(&child, "HUP");
+    let status = child.wait().unwrap();
+    assert!(bench.with(|state| has_cleaned_up(state)), "{status}");
+}
