@@ -58,6 +58,16 @@ pub(crate) fn text(path: &Path) -> anyhow::Result<Text> {
     Ok(Text { name, text, folder })
 }
 
+/// Like [`text`], for a file that Inquisitor has printed. Drops the byte order mark and the carriage returns that a shell
+/// on Windows adds.
+///
+/// # Errors
+/// As for [`text`].
+pub(crate) fn printed_text(path: &Path) -> anyhow::Result<Text> {
+    let saved = text(path)?;
+    Ok(Text { text: saved.text.trim_start_matches(BYTE_ORDER_MARK).replace("\r\n", "\n"), ..saved })
+}
+
 /// Reads a file as it is, or standard input for `-`.
 ///
 /// # Errors

@@ -33,11 +33,23 @@ pub fn name_of(path: &str) -> &str {
 pub(crate) fn matching(pattern: &str, names: &[String]) -> Vec<String> {
     let (folder, pattern) = (folder_of(pattern), name_of(pattern));
     let wildcards = WildMatch::new(pattern);
-    let fits = |name: &&String| wildcards.matches(name) && name.starts_with('.') == pattern.starts_with('.');
+    // Loggers write `.CSV` as well as `.csv`, and a file that is left out could hide an excursion.
+    let any_case = WildMatch::new(&with_lower_case_extension(pattern));
+    let fits = |name: &&String| {
+        (wildcards.matches(name) || any_case.matches(&with_lower_case_extension(name)))
+            && name.starts_with('.') == pattern.starts_with('.')
+    };
     let mut names: Vec<&String> = names.iter().filter(fits).collect();
     names.sort_unstable();
     // Escape the name, so that it is not mistaken for a secret reference.
     names.into_iter().take(MAX_FILES + 1).map(|name| format!("{folder}{}", secret::escape(name))).collect()
+}
+
+fn with_lower_case_extension(name: &str) -> String {
+    match name.rsplit_once('.') {
+        Some((stem, extension)) => format!("{stem}.{}", extension.to_ascii_lowercase()),
+        None => name.to_owned(),
+    }
 }
 
 /// Returns the id for an instrument that reads this file, which is the file name without its extension.
@@ -74,6 +86,15 @@ mod tests {
         let names = ["b.csv", "a.csv", "._a.csv", "a.txt", "${KEY}.csv"].map(str::to_owned);
         assert_eq!(matching("data/*.csv", &names), ["data/$${KEY}.csv", "data/a.csv", "data/b.csv"]);
         assert_eq!(matching("?.txt", &names), ["a.txt"]);
+    }
+
+    #[test]
+    fn the_case_of_an_extension_does_not_matter() {
+        let names = ["a.csv", "B.CSV"].map(str::to_owned);
+        for pattern in ["*.csv", "*.CSV"] {
+            assert_eq!(matching(pattern, &names), ["B.CSV", "a.csv"]);
+        }
+        assert_eq!(matching("*V", &names), ["B.CSV"]);
     }
 
     #[test]

@@ -425,7 +425,14 @@ fn written(tag: &Tag) -> String {
 
 /// The parser's message, in a form that fits after "error:".
 fn syntax_message(info: &str) -> String {
-    format!("this is not valid YAML: {info}")
+    // The parser's errors have no types.
+    let is_bad_escape = info.ends_with("unknown escape character") || info.ends_with("hexadecimal number");
+    let hint = if is_bad_escape {
+        "; in double quotes, `\\` begins an escape, so write a path with `/`"
+    } else {
+        ""
+    };
+    format!("this is not valid YAML: {info}{hint}")
 }
 
 #[cfg(test)]
@@ -441,6 +448,18 @@ mod tests {
         let tree = read(&source, &mut diagnostics);
         let value = tree.and_then(|tree| Some(Document { source: &source, tree: &tree }.root()?.json()));
         (value, diagnostics.iter().map(|found| found.code).collect())
+    }
+
+    #[test]
+    fn a_windows_path_in_double_quotes_gets_a_hint() {
+        for text in [r#"path: "C:\Users\a.csv""#, r#"path: "C:\data\a.csv""#] {
+            let mut diagnostics = Diagnostics::default();
+            read(&Source::new("f", text), &mut diagnostics);
+            assert!(
+                diagnostics.iter().any(|found| found.message.ends_with("write a path with `/`")),
+                "{text}"
+            );
+        }
     }
 
     #[test]

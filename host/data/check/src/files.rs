@@ -55,6 +55,8 @@ impl Input {
             }
             () if all.len() == 1 => None,
             () if NO_EXPORTS.contains(&ending.as_str())
+                // A spreadsheet program keeps this lock file beside an open workbook.
+                || self.names()[1].starts_with("~$")
                 || self.names()[1].eq_ignore_ascii_case("thumbs.db") =>
             {
                 Some("no export")

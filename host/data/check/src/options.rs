@@ -311,8 +311,8 @@ impl<T> Each<T> {
 
 /// Returns whether `wanted`, a name or a pattern from an option, matches any of `names`.
 pub(crate) fn selects(wanted: &str, names: &[&str]) -> bool {
-    let pattern = WildMatch::new_case_insensitive(wanted.trim());
-    names.iter().any(|name| pattern.matches(name))
+    let pattern = WildMatch::new_case_insensitive(&wanted.trim().replace('\\', "/"));
+    names.iter().any(|name| pattern.matches(&name.replace('\\', "/")))
 }
 
 const ALLOWANCE: &str = "Permitted excursions";

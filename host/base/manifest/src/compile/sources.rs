@@ -97,6 +97,7 @@ impl Compiler<'_> {
                     paths.extend(files);
                     continue;
                 }
+                Some(_) if path.contains('\\') => (format!("no file matches {}", quote(path)), "write `/` between folders, on Windows too".to_owned()),
                 Some(_) => (
                     format!("no file matches {}", quote(path)),
                     "a relative path starts at the manifest's folder; `*` and `?` match within the file's name"

@@ -159,9 +159,15 @@ impl FromStr for SerialPort {
             return Err(SerialPortError::Name(name.to_owned()));
         }
         let mut parts = rest.split(',').map(str::trim);
-        let device = parts.next().unwrap_or_default();
-        if !is_device(device) {
-            return Err(SerialPortError::Device(device.to_owned()));
+        let written = parts.next().unwrap_or_default();
+        // Windows has several spellings of a port, and commands must agree on one to take turns at it.
+        let device = if written.starts_with('/') {
+            written.to_owned()
+        } else {
+            written.trim_start_matches(r"\\.\").trim_end_matches(':').to_ascii_uppercase()
+        };
+        if !is_device(&device) {
+            return Err(SerialPortError::Device(written.to_owned()));
         }
         let baud = match parts.next() {
             None => DEFAULT_BAUD,
@@ -185,7 +191,7 @@ impl FromStr for SerialPort {
         if let Some(part) = parts.next() {
             return Err(SerialPortError::Surplus(part.to_owned()));
         }
-        Ok(Self { name: name.to_owned(), device: device.to_owned(), baud, format, flow_control })
+        Ok(Self { name: name.to_owned(), device, baud, format, flow_control })
     }
 }
 
@@ -217,6 +223,13 @@ impl From<SerialPort> for String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_spelling_of_a_windows_port_is_the_same_device() {
+        for text in ["a=COM12", "a=com12:", r"a=\\.\COM12,9600"] {
+            assert_eq!(text.parse::<SerialPort>().unwrap().device, "COM12");
+        }
+    }
 
     #[test]
     fn a_port_is_written_with_its_defaults() {

@@ -14,6 +14,9 @@ const MAX_FILES: usize = 10_000;
 pub(super) fn expand(paths: &[PathBuf]) -> anyhow::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for path in paths {
+        if !path.exists() && path.to_string_lossy().contains(['*', '?']) {
+            bail!("no file matches {}", shown(path));
+        }
         let before = files.len();
         add(path, &mut Vec::new(), &mut files)?;
         if files.len() == before {

@@ -29,12 +29,16 @@ pub(super) fn export(conductor: &Conductor) -> anyhow::Result<ExitCode> {
 }
 
 pub(super) fn verify(global: &Global, file: &Path, noted: Option<&Checkpoint>) -> anyhow::Result<ExitCode> {
-    let mut reader: Box<dyn BufRead> = if file == Path::new("-") {
+    let saved: Box<dyn std::io::Read> = if file == Path::new("-") {
         Box::new(std::io::stdin().lock())
     } else {
         let opened = std::fs::File::open(file).with_context(|| format!("cannot read {}", file.display()))?;
-        Box::new(std::io::BufReader::new(opened))
+        Box::new(opened)
     };
+    // Windows PowerShell saves an export as UTF-16. Without a byte order mark, the bytes stay as they are.
+    let mut reader = std::io::BufReader::new(
+        encoding_rs_io::DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(saved),
+    );
     let mut failure = None;
     let lines =
         std::iter::from_fn(|| line(&mut reader).map_err(|error| failure = Some(error)).ok().flatten());
@@ -60,6 +64,7 @@ fn line(reader: &mut dyn BufRead) -> std::io::Result<Option<Vec<u8>>> {
     }
     if line.last() == Some(&b'\n') {
         line.pop();
+        line.pop_if(|byte| *byte == b'\r');
     }
     Ok(Some(line))
 }

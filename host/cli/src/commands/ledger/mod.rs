@@ -73,9 +73,9 @@ pub(crate) fn run(
 }
 
 fn verify(global: &Global, args: &Verify) -> anyhow::Result<ExitCode> {
-    let noted = args.checkpoint.as_deref().map(input::text).transpose()?;
+    let noted = args.checkpoint.as_deref().map(input::printed_text).transpose()?;
     let signer = args.signer.as_ref();
-    let text = args.proof.as_deref().map(input::text).transpose()?.map(|proof| proof.text);
+    let text = args.proof.as_deref().map(input::printed_text).transpose()?.map(|proof| proof.text);
     let tlog: Option<TlogProof> = text.as_ref().and_then(|text| text.parse().ok());
     if signer.is_some()
         && tlog.is_none()
@@ -91,7 +91,7 @@ fn verify(global: &Global, args: &Verify) -> anyhow::Result<ExitCode> {
         (None, Some(tlog), ..) => verdict(global, proof::signed(&tlog, signer, noted.as_ref())),
         (None, None, Some(text), _) => verdict(global, proof::inclusion(&text, noted.as_ref())),
         (None, None, None, Some(file)) => {
-            verdict(global, proof::consistency(&input::text(file)?.text, noted.as_ref()))
+            verdict(global, proof::consistency(&input::printed_text(file)?.text, noted.as_ref()))
         }
         (None, None, None, None) => bail!("name an export, a proof or a proof of consistency"),
     }

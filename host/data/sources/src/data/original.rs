@@ -95,7 +95,7 @@ mod tests {
     fn a_file_that_changed_has_no_digest() {
         let mut file = tempfile::NamedTempFile::new().unwrap();
         file.write_all(b"abc").unwrap();
-        let version = Version::of(file.as_file()).unwrap();
+        let version = file::version(file.as_file()).unwrap();
         assert_eq!(
             digest(&file.reopen().unwrap(), version, &mut io::sink()),
             Some(inquisitor_manifest::digest(b"abc"))

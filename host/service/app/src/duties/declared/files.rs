@@ -67,9 +67,9 @@ pub(super) fn names(directory: &Path) -> Result<Names, String> {
 /// Returns whether a file with this name counts as a manifest.
 pub(super) fn is_manifest(name: &str) -> bool {
     !name.starts_with('.')
-        && Path::new(name)
-            .extension()
-            .is_some_and(|extension| extension == "yaml" || extension == "yml" || extension == "json")
+        && Path::new(name).extension().is_some_and(|extension| {
+            ["yaml", "yml", "json"].iter().any(|known| extension.eq_ignore_ascii_case(known))
+        })
 }
 
 /// Reads a file of the directory. Reads at most one byte more than the size limit of a manifest, so that an

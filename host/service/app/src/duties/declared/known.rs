@@ -107,7 +107,9 @@ mod tests {
     use super::*;
 
     fn names(inode: u64, files: &[&str]) -> Names {
-        Names { identity: (1, inode), files: files.iter().map(ToString::to_string).collect(), beyond: 0 }
+        // This is the form in which every release stores an identity.
+        let identity = serde_json::from_value(serde_json::json!([1, inode])).unwrap();
+        Names { identity, files: files.iter().map(ToString::to_string).collect(), beyond: 0 }
     }
 
     /// Returns the folder of a member that had `b.yaml` in the directory `manifests`, whose inode is 1.
