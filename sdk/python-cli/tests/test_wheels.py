@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import sys
 import time
+import urllib.error
 import urllib.request
 import venv
 from pathlib import Path
@@ -95,11 +96,23 @@ def wait_for(find, host):
     return found
 
 
-def reading_metrics(url):
-    request = urllib.request.Request(f"{url}/v1/metrics", headers={"Authorization": f"Bearer {API_KEY}"})
+def get(url):
+    request = urllib.request.Request(url, headers={"Authorization": f"Bearer {API_KEY}"})
     without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     with without_proxy.open(request, timeout=PATIENCE_SECONDS) as response:
-        return [line for line in response.read().decode().splitlines() if line.startswith("inquisitor_reading{")]
+        return response.read().decode()
+
+
+def is_ready(url):
+    try:
+        get(f"{url}/ready")
+    except urllib.error.HTTPError:
+        return False
+    return True
+
+
+def reading_metrics(url):
+    return [line for line in get(f"{url}/v1/metrics").splitlines() if line.startswith("inquisitor_reading{")]
 
 
 def test_pytest_finds_the_sdk_the_fixture_the_binary_and_the_python_plugin(tmp_path):
@@ -125,6 +138,7 @@ def test_a_new_plugin_gives_a_metric(monkeypatch):
         meter = simulator.stdout.readline().split()[-1]
         wait_for(Path("address").exists, host)
         url = Path("address").read_text().strip()
+        wait_for(lambda: is_ready(url), host)
         monkeypatch.setenv("INQUISITOR_SERVER", url)
         Path("supply.yaml").write_text(WATCH.replace("ADDRESS", meter))
         call("inquisitor plugin push voltmeter/target/voltmeter.wasm")

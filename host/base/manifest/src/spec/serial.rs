@@ -247,7 +247,7 @@ mod tests {
         for (given, part) in [
             ("/dev/ttyS0", "has no name"),
             ("Balance=/dev/ttyS0", "`Balance`"),
-            ("a=COM1", "`COM1`"),
+            ("a=ttyS0", "`ttyS0`"),
             ("a=/dev/ttyS0,0", "`0`"),
             ("a=/dev/ttyS0,9600,9N1", "`9N1`"),
             ("a=/dev/ttyS0,9600,8N1,dtr", "`dtr`"),
