@@ -54,7 +54,7 @@ fn a_host_takes_an_upload_serves_its_metric_and_loses_nothing_in_a_kill() {
     for _ in 0..20 {
         let inquiry: Value =
             serde_json::from_slice(&server.ask("POST", "/v1/inquiries", &manifest).unwrap()).unwrap();
-        acknowledged.push(format!("/v1/inquiries/{}/finding", inquiry["id"].as_str().unwrap()));
+        acknowledged.push(format!("/v1/inquiries/{}/findings", inquiry["id"].as_str().unwrap()));
     }
     let server = start(server.stop("KILL"), &[]);
     for path in &acknowledged {
