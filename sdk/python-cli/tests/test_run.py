@@ -1,6 +1,7 @@
 """The module and the fixture with the real binary, which INQUISITOR_BINARY names. These tests run on every system."""
 
 import _thread
+import signal
 import socketserver
 import subprocess
 import threading
@@ -103,9 +104,17 @@ def test_a_failed_cleanup_is_an_error_even_for_a_good_unit(supply):
     assert failure.value.output["finding"]["verdict"] == "VERIFIED"
 
 
-def test_ctrl_c_waits_for_the_cleanup(supply):
+@pytest.fixture
+def ctrl_c():
+    """Lets Ctrl-C interrupt the test. Python ignores it if a script has started the tests in the background."""
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)
+    yield _thread.interrupt_main
+    signal.signal(signal.SIGINT, before)
+
+
+def test_ctrl_c_waits_for_the_cleanup(supply, ctrl_c):
     # The second Ctrl-C arrives during the cleanup.
-    supply.on_switch = _thread.interrupt_main
+    supply.on_switch = ctrl_c
     with pytest.raises(KeyboardInterrupt, match="wait for the cleanup"):
         run(supply.manifest(wait="2m"))
     assert supply.switched == ["ON", "OFF"]
