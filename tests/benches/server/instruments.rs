@@ -15,7 +15,7 @@ const INSTRUMENTS: usize = 100;
 
 /// With `is_monitored`, each inquiry also has a requirement, alarms and daily periods.
 pub(crate) fn observe(folder: &Path, seconds: u64, is_monitored: bool) {
-    let meters = Meters { delay: Duration::ZERO, readings: Default::default() };
+    let meters = Meters::default();
     let server = Server::release(folder, &[]);
     let allowed = server.run(["tenant", "set", "default", "--allow-tcp", "127.0.0.1:*"]);
     assert_eq!(allowed.code, 0, "{}", allowed.stderr);

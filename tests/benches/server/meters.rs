@@ -9,10 +9,12 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 /// The meters of a benchmark. Each has an address of its own, so that they take no turns.
+#[derive(Default)]
 pub(crate) struct Meters {
     /// The time after which a meter answers with a number.
     pub(crate) delay: Duration,
     pub(crate) readings: Arc<AtomicU64>,
+    pub(crate) connections: Arc<AtomicU64>,
 }
 
 fn start_meter(meters: &Meters) -> SocketAddr {
@@ -20,8 +22,10 @@ fn start_meter(meters: &Meters) -> SocketAddr {
     let address = listener.local_addr().unwrap();
     let delay = meters.delay;
     let counted = meters.readings.clone();
+    let connections = meters.connections.clone();
     std::thread::spawn(move || {
         for stream in listener.incoming().flatten() {
+            connections.fetch_add(1, Ordering::Relaxed);
             let (meter, counted) = (std::thread::Builder::new().stack_size(64 << 10), counted.clone());
             let answers = move || {
                 let mut answers = stream.try_clone()?;

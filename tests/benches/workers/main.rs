@@ -12,7 +12,6 @@ mod meters;
 #[path = "../server/wrk.rs"]
 mod wrk;
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::thread::sleep;
 use std::time::Duration;
@@ -50,7 +49,7 @@ struct Plant {
 impl Plant {
     fn new(delay: Duration) -> Self {
         let cluster = Cluster::release(3, &[WORKER_SECRET, "--max-steps=0"]);
-        let meters = Meters { delay, readings: Arc::default() };
+        let meters = Meters { delay, ..Meters::default() };
         let allowed = cluster.run(0, ["tenant", "set", "default", "--allow-tcp", "127.0.0.1:*"]);
         assert_eq!(allowed.code, 0, "{}", allowed.stderr);
         Self { cluster, workers: Vec::new(), meters, inquiries: Vec::new() }
@@ -129,11 +128,18 @@ fn costs(seconds: u64) {
                 .map(|(_, hosts)| hosts.iter().map(|(process, _)| processor_time(*process)).sum::<f64>())
         };
         let written = || bytes_written(cluster.process(leader).unwrap());
+        let connections = || plant.meters.connections.load(Ordering::Relaxed) as f64;
+        let connections_before = connections();
         let (before, written_before, rate) = (used(), written(), plant.rate(seconds));
         let readings = rate * seconds as f64;
         println!(
             "  {instruments} instruments: {rate:.0} readings/s; the leader writes {:.1} KiB for each",
             (written() - written_before) / readings / 1024.0
+        );
+        // A new connection also takes a new sandbox, so this share explains much of the workers' cost.
+        println!(
+            "    {:.0} % of the readings connect anew",
+            (connections() - connections_before) / readings * 100.0
         );
         for (((name, hosts), before), after) in groups.iter().zip(before).zip(used()) {
             let memory: f64 = hosts

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use inquisitor_journal::execution::is_worker;
 
-/// An executor that has a free slot.
+/// An executor that runs steps.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Candidate<'a> {
     /// The executor's name, or `None` for this host.
@@ -27,31 +27,42 @@ pub(crate) enum Affinity {
     /// rounds.
     NewHome,
     /// The step is continuous, and ran its last round on the named executor. `None` means this host.
-    Home(Option<String>),
+    Home(Option<String>, WhenFull),
 }
 
-/// Chooses an executor by the first rule that applies:
+/// What a step does while its home has no free slot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum WhenFull {
+    Wait,
+    Move,
+}
+
+/// Chooses an executor with a free slot by the first rule that applies:
 /// 1. A continuous step stays at its home executor, unless that home is an overloaded worker. A worker is
 ///    overloaded if it is home to at least twice as many steps as another worker would have after taking this
-///    step.
+///    step. If the home is full, [`WhenFull`] decides.
 /// 2. A continuous step goes to the worker that is home to the fewest steps.
 /// 3. Any step goes to the executor with the most free slots. In a tie this host wins, because it needs no
 ///    network. After that, the executor that has waited longest wins.
 pub(super) fn choose<'a>(candidates: &[Candidate<'a>], affinity: &Affinity) -> Option<Candidate<'a>> {
+    let with_room = candidates.iter().filter(|one| one.free > 0);
     let is_of_worker = |candidate: &&Candidate<'_>| candidate.name.is_some_and(is_worker);
-    let emptiest = candidates.iter().filter(is_of_worker).min_by_key(|one| (one.homes, one.chosen_at));
+    let emptiest = with_room.clone().filter(is_of_worker).min_by_key(|one| (one.homes, one.chosen_at));
     let is_crowded = |home: &&Candidate<'_>| {
         is_of_worker(home) && emptiest.is_some_and(|other| home.homes >= 2 * (other.homes + 1))
     };
     let home = match affinity {
         Affinity::Any => None,
         Affinity::NewHome => emptiest,
-        Affinity::Home(name) => {
-            candidates.iter().find(|one| one.name == name.as_deref() && !is_crowded(one)).or(emptiest)
+        Affinity::Home(name, when_full) => {
+            match candidates.iter().find(|one| one.name == name.as_deref() && !is_crowded(one)) {
+                Some(home) if home.free > 0 => Some(home),
+                Some(_) if *when_full == WhenFull::Wait => return None,
+                _ => emptiest,
+            }
         }
     };
-    let freest =
-        || candidates.iter().min_by_key(|one| (Reverse(one.free), one.name.is_some(), one.chosen_at));
+    let freest = || with_room.min_by_key(|one| (Reverse(one.free), one.name.is_some(), one.chosen_at));
     home.or_else(freest).copied()
 }
 
@@ -80,8 +91,19 @@ mod tests {
         let all =
             [candidate("member", 9, 0, 0), candidate("worker/a", 9, 2, 0), candidate("worker/b", 1, 1, 0)];
         assert_eq!(chosen(&all, &Affinity::NewHome), "worker/b");
-        assert_eq!(chosen(&all, &Affinity::Home(Some("worker/gone".into()))), "worker/b");
-        assert_eq!(chosen(&all, &Affinity::Home(Some("member".into()))), "member");
+        assert_eq!(chosen(&all, &Affinity::Home(Some("worker/gone".into()), WhenFull::Wait)), "worker/b");
+        assert_eq!(chosen(&all, &Affinity::Home(Some("member".into()), WhenFull::Wait)), "member");
+    }
+
+    #[test]
+    fn a_step_waits_for_a_full_home_unless_that_is_overloaded() {
+        let choice = |homes, when_full| {
+            let both = [candidate("worker/home", 0, homes, 0), candidate("worker/other", 9, 10, 0)];
+            choose(&both, &Affinity::Home(Some("worker/home".into()), when_full))?.name
+        };
+        assert_eq!(choice(10, WhenFull::Wait), None);
+        assert_eq!(choice(10, WhenFull::Move), Some("worker/other"));
+        assert_eq!(choice(22, WhenFull::Wait), Some("worker/other"));
     }
 
     #[test]
@@ -91,7 +113,7 @@ mod tests {
         {
             let both = [candidate("worker/old", 9, old, 0), candidate("worker/new", 9, new, 0)];
             assert_eq!(
-                chosen(&both, &Affinity::Home(Some("worker/old".into()))),
+                chosen(&both, &Affinity::Home(Some("worker/old".into()), WhenFull::Wait)),
                 expected,
                 "{old} and {new}"
             );

@@ -349,18 +349,20 @@ impl State {
         {
             return None;
         }
-        let free = own.slots.saturating_sub(self.here.max(own.in_flight));
-        let here = Candidate { name: None, free, homes: 0, chosen_at: 0 };
-        let elsewhere = self.offers.iter().map(|(name, (_, offer))| {
+        let mut candidates = Vec::new();
+        if own.slots > 0 {
+            let free = own.slots.saturating_sub(self.here.max(own.in_flight));
+            candidates.push(Candidate { name: None, free, homes: 0, chosen_at: 0 });
+        }
+        for (name, (_, offer)) in self.offers.iter().filter(|(_, (_, offer))| offer.slots > 0) {
             let taken = offer.busy as usize + self.given.get(name).copied().unwrap_or(0);
-            Candidate {
+            candidates.push(Candidate {
                 name: Some(name),
                 free: (offer.slots as usize).saturating_sub(taken),
                 homes: self.homes.get(name).copied().unwrap_or(0),
                 chosen_at: self.chosen_at.get(name).copied().unwrap_or(0),
-            }
-        });
-        let candidates: Vec<_> = std::iter::once(here).chain(elsewhere).filter(|one| one.free > 0).collect();
+            });
+        }
         Some(choose(&candidates, affinity)?.name.map(str::to_owned))
     }
 }

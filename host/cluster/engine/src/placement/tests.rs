@@ -261,6 +261,36 @@ async fn a_record_that_comes_after_the_lease_was_given_to_another_is_refused() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_connected_instrument_waits_for_its_full_worker_for_half_an_interval() {
+    let cache = tempfile::tempdir().unwrap();
+    let (journal, engine) = engine(cache.path());
+    journal.submit("it", "default", plan(", probeInterval: 10s, capabilities: { tcp: ['meter:5025'] }", ""));
+    let home = Remote::that(well());
+    let other = Remote::that(well());
+    let set_busy = |busy| engine.pool().offer("worker/home", home.clone(), Offer { slots: 200, busy });
+    let pass = |seconds| tokio::time::sleep(Duration::from_secs(seconds));
+    set_busy(0);
+    let drive = Drive::continuous();
+    let play = async {
+        pass(15).await;
+        offer(&engine, "worker/other", &other, 200);
+        let calls = home.calls();
+        // The next rounds are due after 20 and 30 seconds.
+        set_busy(200);
+        pass(9).await;
+        set_busy(0);
+        pass(1).await;
+        assert_eq!((home.calls() - calls, other.calls()), (1, 0));
+        set_busy(200);
+        pass(11).await;
+        assert_eq!((home.calls() - calls, other.calls()), (1, 1));
+        drive.end.cancel();
+    };
+    let (ended, ()) = tokio::join!(engine.drive(&IT, Arc::new(Silent), drive.clone()), play);
+    ended.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_round_whose_executor_is_lost_when_its_time_is_over_is_recorded_as_failed() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());

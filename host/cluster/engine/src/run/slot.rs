@@ -1,6 +1,8 @@
 //! Finds the slot in which the next attempt at a step runs.
 
-use inquisitor_executor::{Device, Devices, Work};
+use std::time::Duration;
+
+use inquisitor_executor::{Device, Devices, LONGEST_IDLE, Work};
 use inquisitor_journal::execution::is_worker;
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_sources::keeps_listening;
@@ -8,7 +10,7 @@ use inquisitor_values::Failure;
 
 use super::context::Run;
 use super::holds::Holder;
-use crate::placement::{Affinity, DeviceWork, OwnSlots, Slot};
+use crate::placement::{Affinity, DeviceWork, OwnSlots, Slot, WhenFull};
 
 /// After this many consecutive attempts were lost with their executors, the next attempt runs on this host.
 const MAX_LOST: u32 = 3;
@@ -65,14 +67,15 @@ impl Run<'_> {
             && granted.exclusive.is_empty()
             && !must_run_here
         {
-            let work = if step.is_cleanup || self.holds_devices {
-                DeviceWork::Procedure
-            } else if self.continuous {
-                DeviceWork::Watch
-            } else {
-                DeviceWork::Other
-            };
-            return self.pool.at_device(tenant, &Device::at(&named.address), work, || self.own_slots()).await;
+            let device = Device::at(&named.address);
+            let at_device = |work| self.pool.at_device(tenant, &device, work, || self.own_slots());
+            if step.is_cleanup || self.holds_devices {
+                return at_device(DeviceWork::Procedure).await;
+            }
+            if !self.continuous {
+                return at_device(DeviceWork::Other).await;
+            }
+            return self.preferring_home(step, |when_full| at_device(DeviceWork::Watch(when_full))).await;
         }
         // The other steps of a procedure stay on one host, so that its cleanup can tell when their calls have ended.
         if !granted.exclusive.is_empty() || step.is_cleanup || (self.holds_devices && granted.may_connect()) {
@@ -88,12 +91,12 @@ impl Run<'_> {
         if self.inquiry.plan.probe_interval(step).is_none() {
             return self.pool.slot(tenant, || self.own_slots(), &Affinity::Any).await;
         }
-        let affinity = self
-            .homes
-            .lock()
-            .get(&position)
-            .map_or(Affinity::NewHome, |home| Affinity::Home(home.executor.clone()));
-        let slot = self.pool.slot(tenant, || self.own_slots(), &affinity).await;
+        let home = self.homes.lock().get(&position).map(|home| home.executor.clone());
+        let find_slot = |when_full| {
+            let affinity = home.clone().map_or(Affinity::NewHome, |home| Affinity::Home(home, when_full));
+            async move { self.pool.slot(tenant, || self.own_slots(), &affinity).await }
+        };
+        let slot = self.preferring_home(step, find_slot).await;
         // Decide whether later rounds of the step should return to this executor. They do if the executor is
         // a worker. If it is a member, they do only if the instrument may still have a connection open there.
         let stays = granted.may_connect() || slot.elsewhere.as_ref().is_some_and(|(name, _)| is_worker(name));
@@ -103,6 +106,26 @@ impl Run<'_> {
             false => homes.remove(&position),
         };
         slot
+    }
+
+    /// Lets a step that may still be connected wait for a slot at its home. Elsewhere it would need a new sandbox and a
+    /// second connection, which many devices refuse. After half of its interval the step moves, because its home is then
+    /// short of slots and not just busy with rounds that are due at the same time.
+    async fn preferring_home<F: Future<Output = Slot>>(
+        &self,
+        step: &PlannedStep,
+        find_slot: impl Fn(WhenFull) -> F,
+    ) -> Slot {
+        let plan = &self.inquiry.plan;
+        if let Some(interval) = plan.probe_interval(step)
+            && interval <= LONGEST_IDLE
+            && plan.capabilities_of_step(step).may_connect()
+            && let Ok(slot) =
+                tokio::time::timeout(Duration::from(interval) / 2, find_slot(WhenFull::Wait)).await
+        {
+            return slot;
+        }
+        find_slot(WhenFull::Move).await
     }
 
     fn own_slots(&self) -> OwnSlots {

@@ -9,6 +9,7 @@ use inquisitor_values::TenantName;
 use tokio::time::Instant;
 
 use super::{Affinity, OwnSlots, Pool, Slot, count_down};
+use crate::placement::choice::WhenFull;
 
 /// How long a device keeps its home after its last attempt has begun. No idle connection lasts as long.
 const MEMORY: Duration = Duration::from_secs(300);
@@ -27,7 +28,7 @@ pub(super) struct DeviceHome {
 /// What an attempt at a device is a part of.
 #[derive(Clone, Copy)]
 pub(crate) enum DeviceWork {
-    Watch,
+    Watch(WhenFull),
     /// A procedure or a cleanup, which waits for no free slot.
     Procedure,
     Other,
@@ -71,8 +72,13 @@ impl Pool {
         }
         let slot = Arc::new(match (work, home) {
             (DeviceWork::Procedure, _) => at_home.or_else(|| self.try_in_turn(own))?,
-            (_, Some(home)) => self.try_slot(tenant, own, &Affinity::Home(home.executor.clone()))?,
-            (DeviceWork::Watch, None) => self.try_slot(tenant, own, &Affinity::NewHome)?,
+            (DeviceWork::Watch(when_full), Some(home)) => {
+                self.try_slot(tenant, own, &Affinity::Home(home.executor.clone(), when_full))?
+            }
+            (DeviceWork::Other, Some(home)) => {
+                self.try_slot(tenant, own, &Affinity::Home(home.executor.clone(), WhenFull::Move))?
+            }
+            (DeviceWork::Watch(_), None) => self.try_slot(tenant, own, &Affinity::NewHome)?,
             (DeviceWork::Other, None) => self.try_slot(tenant, own, &Affinity::Any)?,
         });
         let executor = slot.elsewhere.as_ref().map(|(name, _)| name.clone());

@@ -7,6 +7,7 @@ use inquisitor_journal::StepRecord;
 use inquisitor_journal::execution::{Assignment, Lost, OnMessage};
 
 use super::*;
+use crate::placement::choice::WhenFull;
 
 static TENANT: LazyLock<TenantName> = LazyLock::new(|| TenantName::new("a"));
 
@@ -50,7 +51,7 @@ fn an_instrument_stays_where_it_is_connected() {
     offer(&pool, "b", 2, 0);
     offer(&pool, "c", 9, 0);
     let at = |home: &str| {
-        let affinity = Affinity::Home((home != "here").then(|| home.to_owned()));
+        let affinity = Affinity::Home((home != "here").then(|| home.to_owned()), WhenFull::Move);
         pool.try_slot(&TENANT, own(1), &affinity).unwrap()
     };
     let taken = [at("b"), at("b"), at("b"), at("here"), at("here")];
@@ -157,15 +158,16 @@ fn the_attempts_at_a_device_share_one_slot_and_move_only_together() {
     offer(&pool, "worker/b", 1, 0);
     let own = || OwnSlots { is_only_tenant: true, ..own(0) };
     let at = |address: &str, work| pool.at_device(&TENANT, &Device::at(address), work, own).now_or_never();
-    let polls = ["x:1", "y:1", "x:1", "y:1"].map(|address| at(address, DeviceWork::Watch).unwrap());
+    let polls =
+        ["x:1", "y:1", "x:1", "y:1"].map(|address| at(address, DeviceWork::Watch(WhenFull::Move)).unwrap());
     assert_eq!(polls.each_ref().map(name), ["worker/a", "worker/b", "worker/a", "worker/b"]);
-    assert!(at("z:1", DeviceWork::Watch).is_none(), "every slot is taken");
+    assert!(at("z:1", DeviceWork::Watch(WhenFull::Move)).is_none(), "every slot is taken");
     drop(polls);
 
     let cleanup = at("y:1", DeviceWork::Procedure).unwrap();
     assert_eq!(name(&cleanup), "worker/b", "the watch is still connected there");
     pool.withdraw("worker/b");
-    assert!(at("y:1", DeviceWork::Watch).is_none());
+    assert!(at("y:1", DeviceWork::Watch(WhenFull::Move)).is_none());
     drop(cleanup);
-    assert_eq!(name(&at("y:1", DeviceWork::Watch).unwrap()), "worker/a");
+    assert_eq!(name(&at("y:1", DeviceWork::Watch(WhenFull::Move)).unwrap()), "worker/a");
 }
