@@ -7,6 +7,7 @@ use anyhow::{Context as _, bail};
 use inquisitor_folder::Folder;
 use inquisitor_manifest::spec::{Calibration, Parameters};
 use inquisitor_manifest::{CertificateError, Parsed};
+use inquisitor_os::text::{decode, normalize, without_byte_order_mark};
 use inquisitor_report::certificate;
 
 /// The maximum number of bytes to read from a file or from standard input.
@@ -38,13 +39,10 @@ impl Text {
     }
 }
 
-/// Some programs on Windows begin each text file with this character.
-pub(crate) const BYTE_ORDER_MARK: char = '\u{feff}';
-
 /// Read a text file, or standard input for `-`.
 ///
 /// # Errors
-/// If it cannot be read, is too large, or is not UTF-8.
+/// If it cannot be read, is too large, or is neither UTF-8 nor UTF-16.
 pub(crate) fn text(path: &Path) -> anyhow::Result<Text> {
     let current = std::env::current_dir().context("the current folder is gone")?;
     if path == Path::new("-") {
@@ -65,7 +63,7 @@ pub(crate) fn text(path: &Path) -> anyhow::Result<Text> {
 /// As for [`text`].
 pub(crate) fn printed_text(path: &Path) -> anyhow::Result<Text> {
     let saved = text(path)?;
-    Ok(Text { text: saved.text.trim_start_matches(BYTE_ORDER_MARK).replace("\r\n", "\n"), ..saved })
+    Ok(Text { text: normalize(&saved.text), ..saved })
 }
 
 /// Reads a file as it is, or standard input for `-`.
@@ -90,24 +88,7 @@ fn read_bytes(reader: impl Read) -> anyhow::Result<Vec<u8>> {
 }
 
 fn read(reader: impl Read) -> anyhow::Result<String> {
-    decode(read_bytes(reader)?)
-}
-
-/// Decodes UTF-8, or the UTF-16 that Windows PowerShell writes for `>`.
-///
-/// # Errors
-/// If the bytes are neither.
-pub(crate) fn decode(bytes: Vec<u8>) -> anyhow::Result<String> {
-    if let [0xff, 0xfe, rest @ ..] = &bytes[..]
-        && let (pairs, []) = rest.as_chunks()
-        && let Ok(text) = char::decode_utf16(pairs.iter().copied().map(u16::from_le_bytes)).collect()
-    {
-        return Ok(text);
-    }
-    match String::from_utf8(bytes) {
-        Ok(text) => Ok(text),
-        Err(error) => bail!("it is not UTF-8 text: byte {} is not valid", error.utf8_error().valid_up_to()),
-    }
+    Ok(decode(read_bytes(reader)?)?)
 }
 
 /// Parses parameters that are given as JSON, or as `@FILE` for a file with JSON.
@@ -119,7 +100,7 @@ pub(crate) fn parameters(option: &str, given: &str) -> anyhow::Result<Parameters
         Some(path) => text(Path::new(path))?.text,
         None => given.to_owned(),
     };
-    match serde_json::from_str(text.trim_start_matches(BYTE_ORDER_MARK)) {
+    match serde_json::from_str(without_byte_order_mark(&text)) {
         Ok(serde_json::Value::Object(parameters)) => Ok(parameters),
         Ok(other) => bail!("{option}: a JSON object is meant, as {{\"name\": 1}}; this is {other}"),
         Err(error) => bail!("{option}: not valid JSON: {error}"),
@@ -142,11 +123,5 @@ mod tests {
     fn files_are_read_as_powershell_saves_them() {
         assert_eq!(read(&b"\xff\xfe\xb0\0C\0"[..]).unwrap(), "°C");
         assert_eq!(parameters("--params", "\u{feff}{\"a\": 1}\r\n").unwrap()["a"], 1);
-    }
-
-    #[test]
-    fn text_that_is_not_utf8_says_where() {
-        let error = read(&b"ab\xff"[..]).unwrap_err().to_string();
-        assert!(error.contains("byte 2"), "{error}");
     }
 }

@@ -6,9 +6,8 @@ use std::path::Path;
 use std::str::FromStr;
 
 use anyhow::{Context as _, bail};
+use inquisitor_os::text::{decode, without_byte_order_mark};
 use serde::{Deserialize, Serialize, Serializer};
-
-use crate::input;
 
 /// Shown in place of a secret.
 const STRUCK_OUT: &str = "[secret]";
@@ -56,8 +55,8 @@ impl Secret {
         if bytes.len() as u64 > MAX_BYTES {
             bail!("{} is larger than {MAX_BYTES} bytes; one key is meant", named());
         }
-        let text = input::decode(bytes).with_context(|| format!("cannot read {}", named()))?;
-        match text.trim_start_matches(input::BYTE_ORDER_MARK).trim() {
+        let text = decode(bytes).with_context(|| format!("cannot read {}", named()))?;
+        match without_byte_order_mark(&text).trim() {
             "" => bail!("{} is empty", named()),
             key => Ok(Self(key.to_owned())),
         }

@@ -119,7 +119,7 @@ pub(crate) fn load(asked: Option<&Path>) -> anyhow::Result<Settings> {
             _ => return Ok(Settings::default()),
         },
     };
-    let text = std::fs::read_to_string(&path)
+    let text = inquisitor_os::text::read(&path)
         .with_context(|| format!("cannot read the configuration {}", path.display()))?;
     let settings =
         parse(&text).with_context(|| format!("the configuration {} is not valid", path.display()))?;

@@ -1,5 +1,8 @@
 //! Checks that a checkout has the same files and bytes on every system, whatever Git's settings are.
 
+#[path = "../../../host/base/os/src/windows_names.rs"]
+mod windows_names;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Command;
@@ -92,13 +95,8 @@ fn may_be_converted(line_ends: &str) -> bool {
 }
 
 fn windows_refuses(name: &str) -> bool {
-    let stem = name.split('.').next().unwrap_or_default().trim_end().to_ascii_uppercase();
-    let is_device = match stem.strip_suffix(char::is_numeric) {
-        Some(port) => ["COM", "LPT"].contains(&port),
-        None => ["AUX", "CON", "CONIN$", "CONOUT$", "NUL", "PRN"].contains(&stem.as_str()),
-    };
-    let is_reserved = |character: char| character.is_ascii_control() || r#"<>:"\|?*"#.contains(character);
-    is_device || name.contains(is_reserved) || name.ends_with(['.', ' '])
+    let is_forbidden = |character: char| character.is_ascii_control() || r#"<>"\|?*"#.contains(character);
+    name.contains(is_forbidden) || windows_names::is_reserved(name)
 }
 
 #[cfg(test)]

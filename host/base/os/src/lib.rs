@@ -15,8 +15,10 @@ pub mod serial;
 pub mod service;
 pub mod signals;
 mod system;
+pub mod text;
 pub mod user;
 #[cfg(windows)]
 mod win32;
+mod windows_names;
 
 pub use self::system::{SYSTEM, System, machine_name};

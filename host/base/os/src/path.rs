@@ -4,6 +4,8 @@ use std::ffi::OsStr;
 use std::io;
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
+use crate::windows_names;
+
 /// The character between the paths of a list, as in `PATH`.
 pub const LIST_SEPARATOR: char = if cfg!(windows) { ';' } else { ':' };
 
@@ -26,20 +28,7 @@ pub fn with_slashes(path: &str) -> String {
 
 /// Returns whether the system would take this name for something other than an entry of its folder.
 pub fn is_reserved(name: &OsStr) -> bool {
-    cfg!(windows) && is_reserved_on_windows(&name.to_string_lossy())
-}
-
-fn is_reserved_on_windows(name: &str) -> bool {
-    // A colon marks a drive or a hidden stream. Dots and spaces at the end are dropped, which gives a file a second name.
-    if name.contains(':') || name.ends_with(['.', ' ']) {
-        return true;
-    }
-    // A device keeps its meaning with any extension.
-    let stem = name.split('.').next().unwrap_or_default().trim_end().to_ascii_uppercase();
-    match stem.strip_prefix("COM").or_else(|| stem.strip_prefix("LPT")) {
-        Some(number) => matches!(number.parse(), Ok('0'..='9' | '¹' | '²' | '³')),
-        None => ["CON", "CONIN$", "CONOUT$", "PRN", "AUX", "NUL"].contains(&stem.as_str()),
-    }
+    cfg!(windows) && windows_names::is_reserved(&name.to_string_lossy())
 }
 
 /// Expands `*` and `?` in paths from the command line, on systems whose shells leave that to each program. A pattern that
@@ -81,10 +70,10 @@ mod tests {
         for name in
             ["C:", "C:a.csv", "a.csv:hidden", "nul", "NUL .txt", "com3.tar.gz", "LPT¹", "CONIN$", ".. ", "a."]
         {
-            assert!(is_reserved_on_windows(name), "{name}");
+            assert!(windows_names::is_reserved(name), "{name}");
         }
         for name in ["com", "COM10", "compressor.csv", "null.csv", "a.con", "..data", "Kühlraum 2.csv"] {
-            assert!(!is_reserved_on_windows(name), "{name}");
+            assert!(!windows_names::is_reserved(name), "{name}");
         }
     }
 

@@ -39,6 +39,23 @@ impl System {
         }
     }
 
+    /// Returns a typical name of a serial device, for messages.
+    pub fn usual_serial_device(self) -> &'static str {
+        match self {
+            Self::Linux => "/dev/ttyUSB0",
+            Self::MacOs => "/dev/cu.usbserial-110",
+            Self::Windows => "COM3",
+        }
+    }
+
+    /// Returns the command with which users start Python.
+    pub fn python_command(self) -> &'static str {
+        match self {
+            Self::Linux | Self::MacOs => "python3",
+            Self::Windows => "python",
+        }
+    }
+
     /// Returns the name by which compilers know this system on the present architecture.
     pub fn target_triple(self) -> String {
         let system = match self {

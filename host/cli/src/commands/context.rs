@@ -17,9 +17,6 @@ use crate::settings::{self, Settings};
 use crate::table::Table;
 use crate::{connection, print};
 
-/// The maximum number of bytes to read when a key comes from standard input.
-const MAX_KEY: u64 = 4096;
-
 pub(crate) fn run(
     global: &Global,
     settings: &Settings,
@@ -84,7 +81,7 @@ fn set(global: &Global, args: &ContextSet) -> anyhow::Result<()> {
     if let Some(server) = &args.server {
         connection::address(server)?;
     }
-    let key = args.key_stdin.then(key_from_stdin).transpose()?;
+    let key = if args.key_stdin { Some(Secret::read(Path::new("-"))?) } else { None };
     let absolute = |path: &Path| std::path::absolute(path).with_context(|| path.display().to_string());
     let key_file = args.key_file.as_deref().map(absolute).transpose()?;
     let ca_file = args.ca_file.as_deref().map(absolute).transpose()?;
@@ -128,16 +125,6 @@ fn check_name(name: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn key_from_stdin() -> anyhow::Result<Secret> {
-    use std::io::Read as _;
-    let mut text = String::new();
-    std::io::stdin().lock().take(MAX_KEY).read_to_string(&mut text).context("cannot read standard input")?;
-    match text.trim() {
-        "" => bail!("there is no key on standard input"),
-        key => Ok(key.parse()?),
-    }
-}
-
 /// Returns the TOML table of a context, and creates the table if it is missing.
 fn context_table<'a>(document: &'a mut DocumentMut, name: &str) -> anyhow::Result<&'a mut TomlTable> {
     let contexts = document.entry("contexts").or_insert_with(|| {
@@ -166,7 +153,7 @@ fn edit(global: &Global, change: impl FnOnce(&mut DocumentMut) -> anyhow::Result
     let named = || format!("the configuration {}", path.display());
     // If the file is a symbolic link, write to its target and keep the link.
     let path_of_file = path.canonicalize().unwrap_or_else(|_| path.clone());
-    let text = match std::fs::read_to_string(&path_of_file) {
+    let text = match inquisitor_os::text::read(&path_of_file) {
         Ok(text) => text,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => String::new(),
         Err(error) => return Err(error).with_context(|| format!("cannot read {}", named())),

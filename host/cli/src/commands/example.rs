@@ -41,6 +41,8 @@ macro_rules! example {
 }
 
 const RUN: &str = "inquisitor run inquiry.yaml";
+const RUN_SCRIPT: &str = "./run.sh";
+const SHOW_README: &str = "cat README.md";
 
 /// The examples, with the simplest first.
 const EXAMPLES: &[Example] = &[
@@ -84,23 +86,23 @@ const EXAMPLES: &[Example] = &[
         ["tank.py"]
     ),
     example!("cold-room", "A room that a host watches continuously", RUN, []),
-    example!("price-feeds", "Three feeds of a price, one stale and one wrong", "cat README.md", ["feeds.py"]),
+    example!("price-feeds", "Three feeds of a price, one stale and one wrong", SHOW_README, ["feeds.py"]),
     example!(
         "telegraf",
         "Measurements that Telegraf pushes to a host",
-        "./run.sh",
+        RUN_SCRIPT,
         ["push.py", "run.sh", "telegraf.conf"]
     ),
     example!(
         "dust-sensor",
         "A plugin in Rust that reads a binary stream",
-        "cat README.md",
+        SHOW_README,
         ["lib.rs", "simulator.rs"]
     ),
     example!(
         "lorawan",
         "A device maker's decoder on binary messages",
-        "./run.sh",
+        RUN_SCRIPT,
         ["decoder.js", "probe.ts", "run.sh"]
     ),
 ];
@@ -139,11 +141,14 @@ pub(crate) fn run(global: &Global, args: &args::example::Example) -> anyhow::Res
 
 /// Adapts an example's command to the usual shell of a system.
 fn command_on(system: System, command: &str) -> String {
-    match system {
-        // Python has another name there, and a shell script does not run.
-        System::Windows => command.replace("python3 ", "python ").replace("./run.sh", "cat README.md"),
-        System::Linux | System::MacOs => command.to_owned(),
+    if let Some(arguments) = command.strip_prefix("python3 ") {
+        return format!("{} {arguments}", system.python_command());
     }
+    // A shell script does not run on Windows.
+    if system == System::Windows && command == RUN_SCRIPT {
+        return SHOW_README.to_owned();
+    }
+    command.to_owned()
 }
 
 /// Writes all files of the example. Writes nothing if any of the files already exists.
@@ -174,6 +179,15 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+
+    #[test]
+    fn a_command_suits_the_system() {
+        let simulated = "python3 tank.py inquisitor run inquiry.yaml";
+        assert_eq!(command_on(System::MacOs, simulated), simulated);
+        assert_eq!(command_on(System::Windows, simulated), "python tank.py inquisitor run inquiry.yaml");
+        assert_eq!(command_on(System::Linux, "./run.sh"), "./run.sh");
+        assert_eq!(command_on(System::Windows, "./run.sh"), "cat README.md");
+    }
 
     #[test]
     fn every_file_of_the_examples_is_in_the_program_except_what_tests_expect() {

@@ -55,8 +55,7 @@ impl Input {
             }
             () if all.len() == 1 => None,
             () if NO_EXPORTS.contains(&ending.as_str())
-                // A spreadsheet program keeps this lock file beside an open workbook.
-                || self.names()[1].starts_with("~$")
+                || is_lock_file(self.names()[1])
                 || self.names()[1].eq_ignore_ascii_case("thumbs.db") =>
             {
                 Some("no export")
@@ -68,6 +67,11 @@ impl Input {
             () => None,
         }
     }
+}
+
+/// Returns whether this is the name of the file that a spreadsheet program keeps beside an open workbook.
+pub fn is_lock_file(name: &str) -> bool {
+    name.starts_with("~$")
 }
 
 /// Returns whether a file is a report that Inquisitor wrote.

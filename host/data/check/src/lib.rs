@@ -32,7 +32,7 @@ mod survey;
 
 pub use self::asked::quantity_of;
 pub use self::export::{Export, Files, Record};
-pub use self::files::{Input, is_report};
+pub use self::files::{Input, is_lock_file, is_report};
 pub use self::manifest::{Written, write};
 pub use self::named::NamedLimits;
 pub use self::options::{Each, Loggers, Options, Purpose, Reading, Unit, accuracy};

@@ -32,7 +32,6 @@ use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
 use crate::project::{Language, Project};
-use crate::text_file;
 
 /// The name of the plugin that runs scripts and staged projects. A staged project is a Python project that
 /// runs from a prepared folder, without being built into a component.
@@ -143,7 +142,7 @@ impl Callable {
                 Self::of_project(loader, path).await
             } else if path.extension().is_some_and(|ending| ending == "py") {
                 let python = Self::of_component(loader, Path::new(PYTHON)).await?;
-                let script = text_file::read(path).with_context(|| path.display().to_string())?;
+                let script = inquisitor_os::text::read(path).with_context(|| path.display().to_string())?;
                 Ok(Self { script: Some(script), ..python })
             } else {
                 Self::of_component(loader, path).await
@@ -407,7 +406,7 @@ fn manifest(
     let certificates = options
         .trust
         .as_ref()
-        .map(|file| std::fs::read_to_string(file).with_context(|| format!("--trust: {}", file.display())));
+        .map(|file| inquisitor_os::text::read(file).with_context(|| format!("--trust: {}", file.display())));
     let certificates = certificates.transpose()?;
     let granted = |to: &String, is_tcp: bool| match &certificates {
         Some(trust) if !is_tcp || options.tls => json!({ "to": to, "trust": trust }),

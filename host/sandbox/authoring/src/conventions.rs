@@ -20,7 +20,7 @@ impl Conventions {
     /// Returns the conventions of the projects in this language.
     pub fn of(language: Language, system: System) -> Self {
         let is_windows = matches!(system, System::Windows);
-        let python = if is_windows { "python" } else { "python3" };
+        let python = system.python_command();
         // PowerShell would choose `npm.ps1`, which its default policy forbids.
         let npm = if is_windows { "npm.cmd" } else { "npm" };
         let in_background = |command: &str| {

@@ -12,4 +12,3 @@ pub mod new_project;
 pub mod project;
 pub mod recording;
 pub mod replay;
-mod text_file;

@@ -7,8 +7,6 @@ use inquisitor_component_build::{Python, typescript, write_if_changed};
 use inquisitor_runtime::label;
 use serde::Deserialize;
 
-use crate::text_file;
-
 /// The Cargo profile for building components. The project template optimizes this profile for size.
 const PROFILE: &str = "release";
 
@@ -75,7 +73,7 @@ impl Project {
     }
 
     pub(crate) fn package(&self) -> anyhow::Result<Package> {
-        let text = text_file::read(&self.file)?;
+        let text = inquisitor_os::text::read(&self.file)?;
         match self.language {
             Language::Typescript => Ok(serde_json::from_str(&text)?),
             _ => toml::from_str::<ProjectFile>(&text)?.package.context("it names no package"),

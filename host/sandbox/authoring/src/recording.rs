@@ -11,7 +11,6 @@ use inquisitor_runtime::request::Report;
 use inquisitor_values::Timestamp;
 
 use crate::callable::{CallOptions, CallParameters, Callable};
-use crate::text_file;
 
 /// Fails if writing to `file` would overwrite anything other than a recording or an empty file.
 pub fn check_place(file: &Path) -> anyhow::Result<()> {
@@ -58,7 +57,7 @@ impl<'a> RecordedCall<'a> {
 }
 
 pub(crate) fn read(file: &Path) -> anyhow::Result<Recording> {
-    let text = text_file::read(file).with_context(|| format!("cannot read {}", file.display()))?;
+    let text = inquisitor_os::text::read(file).with_context(|| format!("cannot read {}", file.display()))?;
     serde_saphyr::from_str(&text).with_context(|| format!("{} is not a recording", file.display()))
 }
 

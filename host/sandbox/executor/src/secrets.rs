@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use inquisitor_model::reading::{Observation, Value};
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::{MAX_SECRET_BYTES, MIN_SECRET_BYTES, ResolveError, Secrets};
+use inquisitor_os::text::{decode, without_byte_order_mark};
 use inquisitor_runtime::request::Report;
 
 /// Looks up secrets in a directory, with one file per secret, and in the environment. Only allowed names are
@@ -50,8 +51,9 @@ impl AllowedSecrets {
                 if too_large {
                     return Err(ResolveError::TooLarge(name.to_owned()));
                 }
-                return std::fs::read_to_string(&path)
-                    .map(|text| text.trim_end_matches(['\n', '\r']).to_owned())
+                return std::fs::read(&path)
+                    .and_then(decode)
+                    .map(|text| without_byte_order_mark(&text).trim_end_matches(['\n', '\r']).to_owned())
                     .map_err(|error| ResolveError::Unreadable(name.to_owned(), error.to_string()));
             }
         }
@@ -177,12 +179,16 @@ mod tests {
     #[test]
     fn a_file_comes_before_the_environment_and_loses_its_newline() {
         let directory = tempfile::tempdir().unwrap();
-        std::fs::write(directory.path().join("PATH"), "from-file\n").unwrap();
         let secrets = AllowedSecrets {
             allowed: ["PATH".to_owned()].into(),
             directory: Some(directory.path().to_owned()),
             taken: BTreeMap::new(),
         };
-        assert_eq!(secrets.get("PATH"), Ok("from-file".to_owned()));
+        let from_windows = "\u{feff}from-file\r\n";
+        let from_powershell = from_windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for saved in [Vec::from("from-file\n"), Vec::from(from_windows), from_powershell] {
+            std::fs::write(directory.path().join("PATH"), saved).unwrap();
+            assert_eq!(secrets.get("PATH"), Ok("from-file".to_owned()));
+        }
     }
 }

@@ -13,6 +13,7 @@ pub use serial2::{CharSize, FlowControl, Parity, StopBits};
 use self::unix as sys;
 #[cfg(windows)]
 use self::windows as sys;
+use crate::SYSTEM;
 
 /// The settings of a line.
 #[derive(Debug, Clone, Copy)]
@@ -47,7 +48,7 @@ pub enum OpenError {
     #[error("does not exist; is the device plugged in?")]
     Missing,
     /// The name is that of a device on another system.
-    #[error("does not exist; devices on this system have names such as `{}`", sys::EXAMPLE)]
+    #[error("does not exist; devices on this system have names such as `{}`", SYSTEM.usual_serial_device())]
     OfOtherSystem,
     /// The user lacks the permission.
     #[error("may not be opened by the host's user; add the user to the device's group, usually `dialout`")]

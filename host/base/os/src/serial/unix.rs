@@ -9,9 +9,6 @@ use tokio::io::unix::AsyncFd;
 
 use super::{OpenError, Settings};
 
-pub(super) const EXAMPLE: &str =
-    if cfg!(target_os = "macos") { "/dev/cu.usbserial-110" } else { "/dev/ttyUSB0" };
-
 #[derive(Debug)]
 pub(super) struct Device(AsyncFd<SerialPort>);
 

@@ -18,8 +18,6 @@ use windows_sys::Win32::System::IO::CancelIoEx;
 use super::{OpenError, Settings};
 use crate::win32::check;
 
-pub(super) const EXAMPLE: &str = "COM3";
-
 /// The reader pauses while this many bytes are unread. The driver's own buffer and flow control then take over.
 const MAX_UNREAD: usize = 4096;
 

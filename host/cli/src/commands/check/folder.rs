@@ -3,14 +3,15 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
+use inquisitor_check::is_lock_file;
 use inquisitor_report::printable;
 
 /// The maximum number of files in one check. A larger number probably means that the user named the wrong
 /// folder.
 const MAX_FILES: usize = 10_000;
 
-/// Returns these paths, with each folder replaced by the files in it and in its subfolders. Hidden files are
-/// left out.
+/// Returns these paths, with each folder replaced by the files in it and in its subfolders. Hidden files and
+/// lock files are left out.
 pub(super) fn expand(paths: &[PathBuf]) -> anyhow::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for path in paths {
@@ -44,8 +45,10 @@ fn add(path: &Path, above: &mut Vec<PathBuf>, files: &mut Vec<PathBuf>) -> anyho
     }
     let entries = path.read_dir().with_context(unreadable)?.map(|entry| Ok(entry?.file_name()));
     let mut names = entries.collect::<std::io::Result<Vec<_>>>().with_context(unreadable)?;
-    // Skip hidden files, and the `~$` lock file that a spreadsheet program keeps beside an open workbook.
-    names.retain(|name| !matches!(name.as_encoded_bytes(), [b'.', ..] | [b'~', b'$', ..]));
+    names.retain(|name| {
+        let name = name.to_string_lossy();
+        !name.starts_with('.') && !is_lock_file(&name)
+    });
     names.sort();
     above.push(real);
     names.iter().try_for_each(|name| add(&path.join(name), above, files))?;

@@ -111,7 +111,7 @@ fn alarm(global: &Global, state: &Path, latest: &SignedCheckpoint, why: &str) ->
 }
 
 fn read(state: &Path) -> anyhow::Result<Option<SignedCheckpoint>> {
-    match std::fs::read_to_string(state) {
+    match inquisitor_os::text::read(state) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         text => {
             let text = text.with_context(|| format!("cannot read {}", state.display()))?;

@@ -7,7 +7,7 @@ use inquisitor_executor::offers::{self, Offer};
 use inquisitor_model::call::{LogLine, Usage};
 use inquisitor_model::format::{plain, with_unit};
 use inquisitor_model::reading::{Observation, Reading, Series, Value};
-use inquisitor_os::{SYSTEM, System};
+use inquisitor_os::SYSTEM;
 use inquisitor_runtime::request::Report;
 use inquisitor_values::serial_port::is_device;
 use inquisitor_values::{Denial, Failure, Timestamp};
@@ -17,12 +17,6 @@ use crate::args::Global;
 use crate::print;
 use crate::progress::log_line;
 use crate::table::Table;
-
-const USUAL_SERIAL_DEVICE: &str = match SYSTEM {
-    System::Linux => "/dev/ttyUSB0",
-    System::MacOs => "/dev/cu.usbserial",
-    System::Windows => "COM3",
-};
 
 /// The maximum number of readings in text output. `--output json` prints all readings.
 const MAX_SHOWN: usize = 20;
@@ -81,7 +75,8 @@ pub(super) fn with_flag(failure: &Failure) -> String {
             format!("--allow-tcp {name}:PORT, or --allow-udp for datagrams")
         }
         Denial::Lookup(name) => format!(
-            "--allow-tcp {name}:PORT, or --serial-port {name}={USUAL_SERIAL_DEVICE},9600,8N1 if it is a serial port"
+            "--allow-tcp {name}:PORT, or --serial-port {name}={},9600,8N1 if it is a serial port",
+            SYSTEM.usual_serial_device()
         ),
         Denial::Other(_) => return failure.to_string(),
     };

@@ -13,6 +13,7 @@ use std::path::Path;
 use inquisitor_folder::{Error, Folder};
 use inquisitor_manifest::MAX_MANIFEST_BYTES;
 use inquisitor_os::file::{Identity, identity};
+use inquisitor_os::text::to_utf8;
 
 /// The maximum number of files that are examined. Further files are only counted.
 pub(super) const MAX_FILES: usize = 1000;
@@ -72,8 +73,8 @@ pub(super) fn is_manifest(name: &str) -> bool {
         })
 }
 
-/// Reads a file of the directory. Reads at most one byte more than the size limit of a manifest, so that an
-/// oversized file can be detected.
+/// Reads a file of the directory, and converts UTF-16. Reads at most one byte more than the size limit of a manifest, so
+/// that an oversized file can be detected.
 pub(super) fn read(directory: &Path, name: &str) -> Content {
     let file = match Folder::open(directory).and_then(|folder| folder.file(Path::new(name))) {
         Ok(file) => file,
@@ -87,7 +88,9 @@ pub(super) fn read(directory: &Path, name: &str) -> Content {
     };
     let mut bytes = Vec::new();
     match file.take(MAX_MANIFEST_BYTES as u64 + 1).read_to_end(&mut bytes) {
-        Ok(_) => Content::Bytes(bytes),
+        // Converting would shrink a file that was cut off, and hide that it is too large.
+        Ok(length) if length > MAX_MANIFEST_BYTES => Content::Bytes(bytes),
+        Ok(_) => Content::Bytes(to_utf8(bytes)),
         Err(error) => Content::Unusable(format!("it cannot be read: {error}")),
     }
 }
