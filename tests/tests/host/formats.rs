@@ -6,6 +6,7 @@ use inquisitor_tests::{fixture, run};
 use serde_json::Value;
 use tempfile::TempDir;
 
+use crate::fridge::succeeded;
 use crate::proof::support::{export, verify};
 
 /// A folder with `data`, `backup.tar` and `expected.json`.
@@ -61,6 +62,19 @@ fn assert_comes_back(server: &Server, person: &Value) {
     assert_eq!(ask(address, &request, PATIENCE).unwrap().status, 303);
 }
 
+/// Checks that a late row from before a swap of probes raises the alarm of the probe's earlier place.
+fn assert_remembers_swap(server: &Server, swap: &Value) {
+    let inquiry = swap["inquiry"].as_str().unwrap();
+    let id = inquiry.rsplit('/').next().unwrap();
+    let row = server.file("late.jsonl", &swap["late_row"].to_string());
+    succeeded(server.run(["inquiry", "push", id, row.to_str().unwrap()]));
+    let alarm = server.until("the alarm of the late row", || {
+        let alarms = document(server, &format!("/v1/alarms?all=true&inquiry={id}"));
+        alarms["items"].as_array()?.iter().find(|alarm| alarm["kind"] != "no_data").cloned()
+    });
+    assert_eq!(alarm["subject"], "top", "{alarm}");
+}
+
 /// Starts a host on the folder, and checks that everything is there and that work goes on.
 fn assert_whole(folder: TempDir, format: u16) {
     let expected = std::fs::read(folder.path().join("expected.json")).unwrap();
@@ -108,6 +122,9 @@ fn assert_whole(folder: TempDir, format: u16) {
 
     if format >= 10 {
         assert_comes_back(&server, &expected["person"]);
+    }
+    if format >= 11 {
+        assert_remembers_swap(&server, &expected["swap"]);
     }
 
     let running = text("running");
