@@ -46,6 +46,7 @@ mod relay;
 mod reports;
 mod rule;
 mod run;
+mod saved_on_windows;
 mod serial;
 mod series;
 mod sources;

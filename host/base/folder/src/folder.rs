@@ -19,6 +19,9 @@ pub enum Error {
     /// There is nothing at the path.
     #[error("is not there")]
     NotFound,
+    /// There is nothing at a path that was written with backslashes.
+    #[error("is not there; write `/` between folders, on Windows too")]
+    Backslash,
     /// The path escapes the folder, because it is absolute or goes through `..` or a symbolic link.
     #[error("leads out of the folder that it is confined to")]
     Outside,
@@ -34,6 +37,23 @@ pub enum Error {
     /// The operating system returned an error.
     #[error("cannot be used: {0}")]
     Io(io::Error),
+}
+
+impl Error {
+    /// Points out the backslashes in a missing file's path, as a manifest has `written` it.
+    #[must_use]
+    pub fn for_path(self, written: &str) -> Self {
+        let is_missing = match &self {
+            Self::NotFound => true,
+            Self::Io(error) => error.kind() == ErrorKind::InvalidFilename,
+            _ => false,
+        };
+        // In double quotes, YAML turns the `\t` of `"logs\temp.csv"` into a tab.
+        if is_missing && (written.contains('\\') || written.contains(char::is_control)) {
+            return Self::Backslash;
+        }
+        self
+    }
 }
 
 impl From<io::Error> for Error {

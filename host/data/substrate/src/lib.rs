@@ -76,7 +76,7 @@ pub fn find(path: &str, base_dir: Option<&Path>) -> Result<(File, String), OpenE
         None => return Err(OpenError::NoBaseDirectory { path: path.to_owned() }),
     };
     let shown = resolved.display().to_string();
-    match inquisitor_folder::file(&resolved) {
+    match inquisitor_folder::file(&resolved).map_err(|error| error.for_path(path)) {
         Ok(file) => Ok((file, shown)),
         Err(inquisitor_folder::Error::NotFound) => Err(OpenError::NotFound { path: shown }),
         Err(inquisitor_folder::Error::NotAFile(what)) => Err(OpenError::NotAFile { path: shown, what }),

@@ -61,7 +61,9 @@ impl Refusal {
         let message = format!("`{path}` {error}");
         match error {
             Error::Outside | Error::Link(_) | Error::Reserved(_) => Self::Denied(message, AllowedBy::Nobody),
-            Error::NotFound | Error::NotAFile(_) | Error::Io(_) => Self::Unavailable(message),
+            Error::NotFound | Error::Backslash | Error::NotAFile(_) | Error::Io(_) => {
+                Self::Unavailable(message)
+            }
         }
     }
 }
@@ -139,7 +141,7 @@ pub fn substrate_file(
             AllowedBy::Operator("--substrate-dir", "DIR".to_owned()),
         ));
     };
-    let refused = |error| Refusal::of(path, &error);
+    let refused = |error: Error| Refusal::of(path, &error.for_path(path));
     let relative = plain(&relative_to(base_dir, Path::new(path))).map_err(refused)?;
     let root = Folder::open(base_dir).map_err(refused)?;
     let Some(allowed) = allowed.filter(|allowed| !allowed.contains(".")) else {
