@@ -112,6 +112,18 @@ pub(crate) fn environment(repository: &Path, folder: &str, list: &str) -> anyhow
     Ok(folder.join(PYTHON_PROGRAMS))
 }
 
+/// Install the packages for Node.js that the slow Rust tests use. Does nothing if those tests are left out.
+///
+/// # Errors
+/// When a package cannot be installed.
+pub(crate) fn node_packages_of_slow_tests(repository: &Path) -> anyhow::Result<()> {
+    if Need::Node.obstacle().is_none() {
+        node_packages(repository, "typescript")?;
+        node_packages(repository, "javascript")?;
+    }
+    Ok(())
+}
+
 /// Install the packages of `tests/NAME/package.json` into the folder `NAME` of the target folder. Installs them again
 /// if that list has changed.
 ///

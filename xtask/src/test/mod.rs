@@ -281,10 +281,7 @@ fn all_attacks_at_once(repository: &Path, seconds: u64) -> anyhow::Result<()> {
 
 fn slow_tier(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
     let options = rust::tier_options(repository, Tier::Slow, left_out)?;
-    if Need::Node.obstacle().is_none() {
-        peers::node_packages(repository, "typescript")?;
-        peers::node_packages(repository, "javascript")?;
-    }
+    peers::node_packages_of_slow_tests(repository)?;
     part("slow tests", || rust::tests(repository, &options))?;
     if worlds::obstacle().is_none() {
         part("more worlds", || worlds::simulate(repository, Some(worlds::SLOW_SEEDS), left_out))?;

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::ensure;
+use inquisitor_needs::Need;
 
 use super::left_out::LeftOut;
 use super::members::{self, BINARY};
 use super::needs::{self, Tier};
 use super::rust::{linted, runner};
-use crate::plugins;
 use crate::process::run;
+use crate::{peers, plugins};
 
 /// The crate whose tests start the binary.
 const END_TO_END: &str = "tests";
@@ -53,6 +54,9 @@ pub(super) fn run_only(repository: &Path, arguments: &Arguments, left_out: &Left
     tests.retain(|test| arguments.all || test.tier == Tier::Usual);
     tests.retain(|test| names.is_empty() || names.iter().any(|name| test.path.contains(*name)));
     let skipped = needs::skip_options(&tests, left_out)?;
+    if tests.iter().any(|test| test.tier == Tier::Slow && test.needs.contains(&Need::Node)) {
+        peers::node_packages_of_slow_tests(repository)?;
+    }
 
     let packages = members::selection(&chosen);
     let targets: BTreeSet<&String> = chosen.iter().flat_map(|member| &member.targets).collect();
