@@ -91,10 +91,11 @@ fn no_alarm_opens_during_a_pause_and_the_report_shows_both() {
     assert!(pause(&[]).stderr.contains("<--until <TIME>|--for <DURATION>>"));
     let planned = succeeded(pause(&["--for", "1h"])).json()["id"].to_string();
     read(&server, &id, 14.0);
-    assert_eq!(json(&server, "alarm list --all"), json!([]));
-    succeeded(server.run(["pause", "end", &id, &planned]));
     read(&server, &id, 13.0);
-    let alarm = json(&server, "alarm list")[0]["id"].to_string();
+    assert_eq!(json(&server, "alarm list --all"), json!([]));
+    // The last reading stands, so it raises the alarm when the pause ends.
+    succeeded(server.run(["pause", "end", &id, &planned]));
+    let alarm = server.until("the alarm", || json(&server, "alarm list")[0]["id"].as_u64()).to_string();
     succeeded(server.run(["alarm", "ack", &alarm, "--reason", "Still cooling down"]));
 
     succeeded(server.run(["inquiry", "cancel", &id]));
