@@ -8,11 +8,10 @@ use std::time::Instant;
 
 use inquisitor_journal::recording::{COMPRESSION_LEVEL, MAX_TAPE_BYTES};
 use inquisitor_net::Grants;
-use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
-use inquisitor_runtime::{CompilerCommand, Entropy, Runtime, RuntimeConfig, Tape};
+use inquisitor_runtime::request::SessionRequest;
+use inquisitor_runtime::{CompilerCommand, Runtime, RuntimeConfig, Tape};
 use inquisitor_tests::plugin;
 use serde_json::{Map, Value, json};
-use tokio_util::sync::CancellationToken;
 
 use crate::median;
 
@@ -55,17 +54,10 @@ fn request((parameters, address): &(Value, String), tape: &Tape) -> SessionReque
     let granted = || vec![address.clone()];
     SessionRequest {
         parameters: parameters.as_object().unwrap().clone(),
-        facts: Facts::default(),
-        limits: Limits::default(),
         grants: Grants { http: granted(), tcp: granted(), named: granted(), ..Grants::default() },
-        substrate: None,
-        state: None,
-        seed: None,
-        entropy: Entropy::FromSeed,
         tape: tape.clone(),
         tapes_rows: true,
-        cancel: CancellationToken::new(),
-        listener: None,
+        ..SessionRequest::default()
     }
 }
 

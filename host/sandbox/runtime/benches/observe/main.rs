@@ -17,15 +17,11 @@ use std::time::{Duration, Instant};
 
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput};
 use inquisitor_manifest::spec::Parameters;
-use inquisitor_net::Grants;
-use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
-use inquisitor_runtime::{
-    CompilerCommand, Entropy, Runtime, RuntimeConfig, Tape, compile_child_if_requested,
-};
+use inquisitor_runtime::request::{Facts, SessionRequest};
+use inquisitor_runtime::{CompilerCommand, Runtime, RuntimeConfig, compile_child_if_requested};
 use inquisitor_substrate::batch::{
     Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
 };
-use tokio_util::sync::CancellationToken;
 
 mod bare;
 
@@ -119,16 +115,8 @@ fn request(source: Option<Arc<dyn Source>>) -> SessionRequest {
     SessionRequest {
         parameters: parameters(r#"{"gain":2.0}"#),
         facts: Facts { step: "step".to_owned(), attempt: 1, ..Facts::default() },
-        limits: Limits::default(),
-        grants: Grants::default(),
         substrate: source,
-        state: None,
-        seed: None,
-        entropy: Entropy::FromSeed,
-        tape: Tape::default(),
-        tapes_rows: false,
-        cancel: CancellationToken::new(),
-        listener: None,
+        ..SessionRequest::default()
     }
 }
 
