@@ -12,7 +12,7 @@ use inquisitor_tests::devices::{
 use inquisitor_tests::peers::{free_port, start, wait_for};
 use inquisitor_tests::server::Server;
 use inquisitor_tests::usage::{bytes_written, processor_time};
-use inquisitor_tests::{Need, needs, repository, target};
+use inquisitor_tests::{Need, needs, python_program, repository, target};
 use serde_json::{Value, json};
 
 use crate::{SENSORS, SETTLING, submit};
@@ -24,7 +24,7 @@ pub(crate) fn run(seconds: u64) {
         "1 and {SENSORS} sensors at one device of each protocol, each polled up to {POLLS_PER_SECOND} times a second, for {seconds} s"
     );
     let ports = [free_port(), free_port(), free_port()];
-    let mut pymodbus = Command::new(target().join("python/tests/bin/python"));
+    let mut pymodbus = Command::new(python_program("python"));
     pymodbus
         .arg(repository().join("tests/devices/devices.py"))
         .args(ports.map(|port| port.to_string()))

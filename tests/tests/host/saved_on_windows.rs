@@ -59,7 +59,7 @@ fn a_path_with_backslashes_in_a_manifest_gets_a_hint() {
     fs::write(folder.path().join("logs/temp.csv"), EXPORT).unwrap();
     let server = Server::with(&["--substrate-dir", folder.path().to_str().unwrap()]);
     succeeded(server.run(["tenant", "set", "default", "--substrate-files", "."]));
-    for path in [r"logs\temp.csv", r#""logs\temp.csv""#, r"logs\*.csv"] {
+    for path in [r"logs\temp.csv", r#""logs\temp.csv""#, r"logs\*.csv", r#""logs\t*.csv""#] {
         let manifest = format!("instruments:\n  - type: thermal\n    id: logger\n    source: {path}\n");
         fs::write(folder.path().join("inquiry.yaml"), manifest).unwrap();
         let manifest = folder.path().join("inquiry.yaml");

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use cap_fs_ext::OpenOptionsSyncExt as _;
 use cap_std::ambient_authority;
 use cap_std::fs::{Dir, OpenOptions};
+use inquisitor_manifest::pattern::backslash_help;
 use inquisitor_os::file::{open_subfolder, open_without_waiting};
 use inquisitor_os::path::is_reserved;
 
@@ -20,8 +21,11 @@ pub enum Error {
     #[error("is not there")]
     NotFound,
     /// There is nothing at a path that was written with backslashes.
-    #[error("is not there; write `/` between folders, on Windows too")]
-    Backslash,
+    #[error("is not there; {help}")]
+    Backslash {
+        /// How to write the path.
+        help: &'static str,
+    },
     /// The path escapes the folder, because it is absolute or goes through `..` or a symbolic link.
     #[error("leads out of the folder that it is confined to")]
     Outside,
@@ -48,11 +52,10 @@ impl Error {
             Self::Io(error) => error.kind() == ErrorKind::InvalidFilename,
             _ => false,
         };
-        // In double quotes, YAML turns the `\t` of `"logs\temp.csv"` into a tab.
-        if is_missing && (written.contains('\\') || written.contains(char::is_control)) {
-            return Self::Backslash;
+        match backslash_help(written) {
+            Some(help) if is_missing => Self::Backslash { help },
+            _ => self,
         }
-        self
     }
 }
 

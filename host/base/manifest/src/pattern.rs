@@ -27,6 +27,13 @@ pub fn name_of(path: &str) -> &str {
     &path[folder_of(path).len()..]
 }
 
+/// Returns the advice for a path that was not found, if it was written with backslashes between its folders.
+pub fn backslash_help(path: &str) -> Option<&'static str> {
+    // In double quotes, YAML turns the `\t` of `"logs\temp.csv"` into a tab.
+    let had_backslash = path.contains('\\') || path.contains(char::is_control);
+    had_backslash.then_some("write `/` between folders, on Windows too")
+}
+
 /// Returns the sorted paths of the files that match `pattern`. `names` lists the files in the pattern's
 /// folder. As in a shell, a wildcard does not match a leading dot. The result is truncated to `MAX_FILES + 1`
 /// paths, one more than a source may have.

@@ -676,7 +676,7 @@ Examples:
 /// key that was given by mistake never leaves this machine.
 fn signer(text: &str) -> Result<(String, String), String> {
     let (name, file) = text.split_once('=').ok_or("name the signer and the file, as lab=cosign.pub")?;
-    let pem = std::fs::read_to_string(file).map_err(|error| format!("cannot read {file}: {error}"))?;
+    let pem = inquisitor_os::text::read(file).map_err(|error| format!("cannot read {file}: {error}"))?;
     pem.parse::<inquisitor_registry::PublicKey>().map_err(|error| error.to_string())?;
     Ok((name.to_owned(), pem))
 }

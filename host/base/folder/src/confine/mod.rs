@@ -61,7 +61,7 @@ impl Refusal {
         let message = format!("`{path}` {error}");
         match error {
             Error::Outside | Error::Link(_) | Error::Reserved(_) => Self::Denied(message, AllowedBy::Nobody),
-            Error::NotFound | Error::Backslash | Error::NotAFile(_) | Error::Io(_) => {
+            Error::NotFound | Error::Backslash { .. } | Error::NotAFile(_) | Error::Io(_) => {
                 Self::Unavailable(message)
             }
         }

@@ -10,6 +10,9 @@ use crate::spec::{
     FileSource, Instrument, MAX_FILES, MAX_INSTRUMENTS, Manifest, NamedFile, Substrate, WrittenSubstrate,
 };
 
+const PATTERN_HELP: &str =
+    "a relative path starts at the manifest's folder; `*` and `?` match within the file's name";
+
 /// A source after its file patterns have been expanded.
 #[derive(Clone)]
 enum Expanded {
@@ -97,11 +100,9 @@ impl Compiler<'_> {
                     paths.extend(files);
                     continue;
                 }
-                Some(_) if path.contains('\\') => (format!("no file matches {}", quote(path)), "write `/` between folders, on Windows too".to_owned()),
                 Some(_) => (
                     format!("no file matches {}", quote(path)),
-                    "a relative path starts at the manifest's folder; `*` and `?` match within the file's name"
-                        .to_owned(),
+                    pattern::backslash_help(path).unwrap_or(PATTERN_HELP).to_owned(),
                 ),
                 None => (
                     format!("the pattern {} cannot be looked up", quote(path)),

@@ -5,6 +5,7 @@ use std::time::Duration;
 use inquisitor_executor::{Device, Devices, LONGEST_IDLE, Work};
 use inquisitor_journal::execution::is_worker;
 use inquisitor_manifest::plan::PlannedStep;
+use inquisitor_manifest::spec::Capabilities;
 use inquisitor_sources::keeps_listening;
 use inquisitor_values::Failure;
 
@@ -75,7 +76,9 @@ impl Run<'_> {
             if !self.continuous {
                 return at_device(DeviceWork::Other).await;
             }
-            return self.preferring_home(step, |when_full| at_device(DeviceWork::Watch(when_full))).await;
+            return self
+                .preferring_home(step, &granted, |when_full| at_device(DeviceWork::Watch(when_full)))
+                .await;
         }
         // The other steps of a procedure stay on one host, so that its cleanup can tell when their calls have ended.
         if !granted.exclusive.is_empty() || step.is_cleanup || (self.holds_devices && granted.may_connect()) {
@@ -96,7 +99,7 @@ impl Run<'_> {
             let affinity = home.clone().map_or(Affinity::NewHome, |home| Affinity::Home(home, when_full));
             async move { self.pool.slot(tenant, || self.own_slots(), &affinity).await }
         };
-        let slot = self.preferring_home(step, find_slot).await;
+        let slot = self.preferring_home(step, &granted, find_slot).await;
         // Decide whether later rounds of the step should return to this executor. They do if the executor is
         // a worker. If it is a member, they do only if the instrument may still have a connection open there.
         let stays = granted.may_connect() || slot.elsewhere.as_ref().is_some_and(|(name, _)| is_worker(name));
@@ -114,12 +117,12 @@ impl Run<'_> {
     async fn preferring_home<F: Future<Output = Slot>>(
         &self,
         step: &PlannedStep,
+        granted: &Capabilities,
         find_slot: impl Fn(WhenFull) -> F,
     ) -> Slot {
-        let plan = &self.inquiry.plan;
-        if let Some(interval) = plan.probe_interval(step)
+        if let Some(interval) = self.inquiry.plan.probe_interval(step)
             && interval <= LONGEST_IDLE
-            && plan.capabilities_of_step(step).may_connect()
+            && granted.may_connect()
             && let Ok(slot) =
                 tokio::time::timeout(Duration::from(interval) / 2, find_slot(WhenFull::Wait)).await
         {
