@@ -13,6 +13,8 @@ pub(super) struct Candidate<'a> {
     /// The number of continuous steps whose home is this executor. A step's home is the executor that it
     /// prefers for all its rounds.
     pub(super) homes: usize,
+    /// Whether steps of the same tenant have their home here and wait for a slot.
+    pub(super) is_awaited: bool,
     /// The sequence number of the last attempt that this executor was chosen for. Later choices have greater
     /// numbers.
     pub(super) chosen_at: u64,
@@ -34,6 +36,8 @@ pub(crate) enum Affinity {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum WhenFull {
     Wait,
+    /// The step moves to an executor whose own steps do not wait for a slot. Otherwise the steps of overloaded
+    /// executors would only swap places, and the new connections would add to the load.
     Move,
 }
 
@@ -58,7 +62,12 @@ pub(super) fn choose<'a>(candidates: &[Candidate<'a>], affinity: &Affinity) -> O
             match candidates.iter().find(|one| one.name == name.as_deref() && !is_crowded(one)) {
                 Some(home) if home.free > 0 => Some(home),
                 Some(_) if *when_full == WhenFull::Wait => return None,
-                _ => emptiest,
+                Some(_) => {
+                    let with_spare_slots: Vec<Candidate<'a>> =
+                        candidates.iter().filter(|one| !one.is_awaited).copied().collect();
+                    return choose(&with_spare_slots, &Affinity::NewHome);
+                }
+                None => emptiest,
             }
         }
     };
@@ -71,7 +80,7 @@ mod tests {
     use super::*;
 
     fn candidate(name: &str, free: usize, homes: usize, chosen_at: u64) -> Candidate<'_> {
-        Candidate { name: Some(name), free, homes, chosen_at }
+        Candidate { name: Some(name), free, homes, is_awaited: false, chosen_at }
     }
 
     fn chosen<'a>(candidates: &[Candidate<'a>], affinity: &Affinity) -> &'a str {

@@ -1,8 +1,8 @@
 //! Tracks the executors and their slots, and lets attempts wait for a free slot.
 
+mod awaited;
 mod devices;
 
-use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::Arc;
@@ -15,6 +15,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
 
+use self::awaited::AwaitedHome;
 use self::devices::DeviceHomes;
 pub(crate) use self::devices::DeviceWork;
 use super::choice::{Affinity, Candidate, choose};
@@ -53,6 +54,8 @@ struct State {
     tenants: BTreeMap<TenantName, usize>,
     /// For each executor, the number of continuous steps and devices whose home it is.
     homes: BTreeMap<String, usize>,
+    /// For each tenant and executor, the number of steps that have their home there and wait for a slot.
+    awaited: BTreeMap<AwaitedHome, usize>,
     /// For each executor, the sequence number of the last choice that selected it.
     chosen_at: BTreeMap<String, u64>,
     choices: u64,
@@ -275,7 +278,11 @@ impl Pool {
         own: impl Fn() -> OwnSlots,
         affinity: &Affinity,
     ) -> Slot {
-        self.wait_for(|| self.try_slot(tenant, own(), affinity)).await
+        let attempt = || self.try_slot(tenant, own(), affinity);
+        match affinity {
+            Affinity::Home(home, _) => self.wait_at_home(tenant, home.as_deref(), attempt).await,
+            Affinity::Any | Affinity::NewHome => self.wait_for(attempt).await,
+        }
     }
 
     /// Waits until the named executor announces its slots, and returns a slot there even if none is free.
@@ -349,10 +356,19 @@ impl State {
         {
             return None;
         }
+        let is_awaited = |name: Option<&str>| {
+            self.awaited.keys().any(|(owner, home)| owner == tenant && home.as_deref() == name)
+        };
         let mut candidates = Vec::new();
         if own.slots > 0 {
             let free = own.slots.saturating_sub(self.here.max(own.in_flight));
-            candidates.push(Candidate { name: None, free, homes: 0, chosen_at: 0 });
+            candidates.push(Candidate {
+                name: None,
+                free,
+                homes: 0,
+                is_awaited: is_awaited(None),
+                chosen_at: 0,
+            });
         }
         for (name, (_, offer)) in self.offers.iter().filter(|(_, (_, offer))| offer.slots > 0) {
             let taken = offer.busy as usize + self.given.get(name).copied().unwrap_or(0);
@@ -360,6 +376,7 @@ impl State {
                 name: Some(name),
                 free: (offer.slots as usize).saturating_sub(taken),
                 homes: self.homes.get(name).copied().unwrap_or(0),
+                is_awaited: is_awaited(Some(name)),
                 chosen_at: self.chosen_at.get(name).copied().unwrap_or(0),
             });
         }
@@ -367,11 +384,11 @@ impl State {
     }
 }
 
-/// Decrements the count for `name`, and removes the entry when it reaches 0.
-fn count_down<K: Borrow<str> + Ord>(counts: &mut BTreeMap<K, usize>, name: &str) {
-    match counts.get_mut(name) {
+/// Decrements the count for `key`, and removes the entry when it reaches 0.
+fn count_down<K: Ord>(counts: &mut BTreeMap<K, usize>, key: &K) {
+    match counts.get_mut(key) {
         Some(count) if *count > 1 => *count -= 1,
-        _ => drop(counts.remove(name)),
+        _ => drop(counts.remove(key)),
     }
 }
 

@@ -43,7 +43,13 @@ impl Pool {
         work: DeviceWork,
         own: impl Fn() -> OwnSlots,
     ) -> Slot {
-        let shared = self.wait_for(|| self.try_at_device(tenant, device, work, own())).await;
+        let attempt = || self.try_at_device(tenant, device, work, own());
+        let key = (tenant.clone(), device.clone());
+        let home = self.device_homes.lock().get(&key).map(|home| home.executor.clone());
+        let shared = match home {
+            Some(home) => self.wait_at_home(tenant, home.as_deref(), attempt).await,
+            None => self.wait_for(attempt).await,
+        };
         let mut slot = self.uncounted(shared.elsewhere.clone(), None);
         slot.shared = Some(shared);
         slot

@@ -171,3 +171,45 @@ fn the_attempts_at_a_device_share_one_slot_and_move_only_together() {
     drop(cleanup);
     assert_eq!(name(&at("y:1", DeviceWork::Watch(WhenFull::Move)).unwrap()), "worker/a");
 }
+
+#[test]
+fn a_step_moves_only_to_a_slot_that_no_step_of_its_tenant_waits_for() {
+    let pool = Arc::new(Pool::default());
+    offer(&pool, "worker/a", 9, 9);
+    offer(&pool, "worker/b", 9, 9);
+    let at_a = Affinity::Home(Some("worker/a".into()), WhenFull::Move);
+    let at_b = Affinity::Home(Some("worker/b".into()), WhenFull::Move);
+    let mut of_a = Box::pin(pool.slot(&TENANT, || own(0), &at_a));
+    let mut of_b = Box::pin(pool.slot(&TENANT, || own(0), &at_b));
+    assert!(of_a.as_mut().now_or_never().is_none() && of_b.as_mut().now_or_never().is_none());
+
+    offer(&pool, "worker/b", 9, 7);
+    assert!(of_a.as_mut().now_or_never().is_none());
+    assert_eq!(name(&pool.try_slot(&TenantName::new("other"), own(0), &at_a).unwrap()), "worker/b");
+    assert_eq!(name(&pool.try_slot(&TENANT, own(0), &Affinity::Any).unwrap()), "worker/b");
+
+    assert!(of_a.as_mut().now_or_never().is_none());
+    drop(of_b);
+    assert_eq!(name(&of_a.now_or_never().unwrap()), "worker/b");
+}
+
+#[test]
+fn devices_do_not_swap_places_while_all_workers_are_full() {
+    let pool = Arc::new(Pool::default());
+    offer(&pool, "worker/a", 1, 0);
+    offer(&pool, "worker/b", 1, 0);
+    let own = || OwnSlots { is_only_tenant: true, ..own(0) };
+    let devices = ["x:1", "y:1"].map(Device::at);
+    let poll = |device| Box::pin(pool.at_device(&TENANT, device, DeviceWork::Watch(WhenFull::Move), own));
+    let first_round = devices.each_ref().map(|device| poll(device).now_or_never().unwrap());
+    assert_eq!(first_round.each_ref().map(name), ["worker/a", "worker/b"]);
+    drop(first_round);
+
+    offer(&pool, "worker/a", 1, 1);
+    offer(&pool, "worker/b", 1, 1);
+    let [mut x, mut y] = devices.each_ref().map(poll);
+    assert!(x.as_mut().now_or_never().is_none() && y.as_mut().now_or_never().is_none());
+    offer(&pool, "worker/b", 1, 0);
+    assert!(x.as_mut().now_or_never().is_none());
+    assert_eq!(name(&y.now_or_never().unwrap()), "worker/b");
+}
