@@ -89,7 +89,7 @@ pub(crate) fn measure(rounds: usize) {
         );
         let (bytes, compressed) = runs[0].1.1.unwrap();
         println!(
-            "{what}: {without:.0?} without a tape, {with:.0?} with one ({:+.1} %); {bytes} bytes, {compressed} compressed",
+            "{what}: {without:.2?} without a tape, {with:.2?} with one ({:+.1} %); {bytes} bytes, {compressed} compressed",
             100.0 * (with.div_duration_f64(without) - 1.0)
         );
     }
