@@ -146,6 +146,8 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
         let mut bench = cargo(repository);
         bench.args(["bench", "--workspace", "--bench", target, "--profile", arguments.profile.name()]);
         bench.env("INQUISITOR_TEST_OPTIMIZED", arguments.profile.binary(repository));
+        // Client commands would otherwise need the debug binary, which a fresh checkout lacks.
+        bench.env("INQUISITOR_TEST_BINARY", arguments.profile.binary(repository));
         if arguments.smoke {
             bench.args(["--", "--test"]);
         }
