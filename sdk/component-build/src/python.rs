@@ -90,7 +90,11 @@ impl Python {
         }
         let requirements = python.folder.join("sdk/inquisitor/build-requirements.txt");
         let done = python.folder.join("installed.txt");
-        let wanted = read(&requirements)?;
+        // The programs of a virtual environment contain its path, so a moved or copied project needs a new one.
+        let location = dunce::canonicalize(&python.folder)
+            .map_err(|source| Error::io("find", &python.folder, source))?;
+        let mut wanted = read(&requirements)?;
+        wanted.extend(location.as_os_str().as_encoded_bytes());
         // The interpreter is gone if an upgrade has moved Python, or if the folder was made on another system.
         if python.program().is_file() && std::fs::read(&done).is_ok_and(|installed| installed == wanted) {
             return Ok(python);

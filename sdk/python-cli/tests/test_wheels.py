@@ -123,6 +123,15 @@ def test_pytest_finds_the_sdk_the_fixture_the_binary_and_the_python_plugin(tmp_p
     assert '<property name="verdict" value="MEASURED"' in Path("junit.xml").read_text()
 
 
+def test_a_project_builds_again_after_it_was_moved():
+    call("inquisitor plugin new voltmeter --language python")
+    with contextlib.chdir("voltmeter"):
+        call("inquisitor plugin build")
+    Path("voltmeter").rename("moved")
+    with contextlib.chdir("moved"):
+        call("inquisitor plugin build")
+
+
 def test_a_new_plugin_gives_a_metric(monkeypatch):
     call("inquisitor plugin new voltmeter --language python")
     with contextlib.chdir("voltmeter"):
