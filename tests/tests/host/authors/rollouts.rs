@@ -54,13 +54,17 @@ fn a_replay_stops_a_broken_version_and_an_edit_stays_on_the_version_that_was_rol
     desk.says("inquisitor plugin rollout bench-thermal@1.1.0 --dry-run", "a: the same readings in");
     desk.fails("inquisitor plugin rollout bench-thermal", "1.2.0 fails in a replay of `a`");
     desk.says("inquisitor plugin list", "1.2.0 (withdrawn)");
+    desk.fails(
+        "inquisitor plugin rollout bench-thermal",
+        "inquiries that ran 1.2.0 before this rollout stay",
+    );
     assert_all_on(&desk, "1.0.0");
     for version in ["1.1.0", "1.0.0", "1.1.0"] {
         desk.says(&format!("inquisitor plugin rollout bench-thermal@{version}"), "north has moved");
         desk.ok("inquisitor submit north --replace");
         assert_all_on(&desk, version);
     }
-    desk.ok("inquisitor plugin rollout bench-thermal --force");
+    desk.says("inquisitor plugin rollout bench-thermal --force 2>&1", "bench-thermal 1.2.0 is withdrawn");
     assert_all_on(&desk, "1.2.0");
 }
 

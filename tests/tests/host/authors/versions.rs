@@ -23,7 +23,7 @@ fn a_rollout_moves_the_inquiries_that_name_no_version() {
         "inquisitor plugin push 1.1.0.wasm",
         "still runs 1.0.0\nTo move them: inquisitor plugin rollout bench-thermal@1.1.0",
     );
-    desk.fails("inquisitor plugin rollout bench-thermal", "free has moved from 1.0.0");
+    desk.fails("inquisitor plugin rollout bench-thermal", "free has moved from 1.0.0 to 1.1.0");
     desk.says("inquisitor inquiry show free --output json", "instruments.a.version: 1.0.0 → 1.1.0");
     desk.fails(
         "inquisitor plugin rollout bench-thermal",

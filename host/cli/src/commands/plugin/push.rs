@@ -91,7 +91,7 @@ pub(crate) async fn push(
             let tenant = args.tenant.as_ref().map(|tenant| format!(" --tenant {tenant}")).unwrap_or_default();
             text += &format!(
                 "\n{}\nTo move them: inquisitor plugin rollout {}@{}{tenant}",
-                rollout::listed(&plugin.outdated),
+                rollout::listed(&plugin.outdated, &plugin.version),
                 plugin.name,
                 plugin.version
             );

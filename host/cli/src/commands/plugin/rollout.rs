@@ -3,7 +3,9 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
+use inquisitor_api_types::plugins::Plugin;
 use inquisitor_api_types::rollouts::{Outdated, Rollout};
+use inquisitor_client::Client;
 use inquisitor_report::printable;
 use reqwest::Method;
 
@@ -26,7 +28,14 @@ pub(crate) async fn run(
     let client = connect(remote, settings)?;
     let mut query = Vec::from_iter(args.tenant.clone().map(|tenant| ("tenant", tenant)));
     // The rollout itself is not retried. This request is, until the host is ready.
-    client.get(&["v1", "plugins", &args.reference], &query).await?;
+    let plugin: Plugin = client.get(&["v1", "plugins", &args.reference], &query).await?.typed()?;
+    if is_withdrawn(&client, &plugin, &query).await? {
+        print::note(&format!(
+            "note: {} {} is withdrawn, and a successful rollout brings it back",
+            printable(&plugin.name),
+            printable(&plugin.version)
+        ));
+    }
     query.extend(args.wait.map(|seconds| ("wait", seconds.to_string())));
     for (option, is_set) in [("dry_run", args.dry_run), ("force", args.force)] {
         if is_set {
@@ -38,17 +47,32 @@ pub(crate) async fn run(
         host::noting_if_slow("note: the host tries the version", client.upload(request, "".into(), PATIENCE))
             .await?;
     let rollout: Rollout = answer.typed()?;
-    print::result(global.output, &answer.value, || Ok(text(&rollout)))?;
+    print::result(global.output, &answer.value, || Ok(text(&rollout, &plugin.version)))?;
     if let Some(failure) = &rollout.failure {
         print::note(&format!("error: {}", printable(failure)));
         print::note("help: to move all inquiries anyway, use --force");
+        if !rollout.withdrawn.is_empty() {
+            print::note(&format!(
+                "help: inquiries that ran {} before this rollout stay on it; to move them, use `inquisitor plugin rollout {}@VERSION`",
+                printable(&plugin.version),
+                printable(&plugin.name)
+            ));
+        }
     }
     let is_complete = rollout.failure.is_none() && rollout.items.iter().all(|one| one.error.is_none());
     Ok(if is_complete { ExitCode::SUCCESS } else { ExitCode::from(exit::ERROR) })
 }
 
-fn text(rollout: &Rollout) -> String {
-    let mut text = listed(&rollout.items);
+/// Only the list of plugins says which versions are withdrawn.
+async fn is_withdrawn(client: &Client, plugin: &Plugin, tenant: &[(&str, String)]) -> anyhow::Result<bool> {
+    let mut query = tenant.to_vec();
+    query.push(("name", plugin.name.clone()));
+    let versions: Vec<Plugin> = client.items(&["v1", "plugins"], &query, None).await?.typed()?;
+    Ok(versions.iter().any(|one| one.digest == plugin.digest && one.withdrawn))
+}
+
+fn text(rollout: &Rollout, target: &str) -> String {
+    let mut text = listed(&rollout.items, target);
     if rollout.items.is_empty() {
         text += "no running inquiry uses another version";
     }
@@ -61,17 +85,17 @@ fn text(rollout: &Rollout) -> String {
     text
 }
 
-/// Says for each inquiry which version it runs.
-pub(super) fn listed(all: &[Outdated]) -> String {
+/// Says for each inquiry which version it runs. `target` is the version that a rollout moves them to.
+pub(super) fn listed(all: &[Outdated], target: &str) -> String {
     let mut lines = Vec::new();
     for one in all {
         let Outdated { inquiry, name, version, .. } = one;
         lines.push(match (&one.successor, &one.error) {
             (Some(successor), None) => {
-                format!("{name} has moved from {version}, and goes on as inquiry {successor}")
+                format!("{name} has moved from {version} to {target}, and goes on as inquiry {successor}")
             }
             (Some(successor), Some(why)) => {
-                format!("{name} ({successor}) has moved from {version}, and {why}")
+                format!("{name} ({successor}) has moved from {version} to {target}, and {why}")
             }
             (None, Some(why)) => format!("{name} ({inquiry}) stays on {version}: {why}"),
             (None, None) => format!("{name} ({inquiry}) still runs {version}"),
