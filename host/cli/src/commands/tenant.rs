@@ -9,6 +9,7 @@ use inquisitor_api_types::policy::{FileGrant, Policy};
 use inquisitor_api_types::tenants::{NewTenant, Stored, Tenant, TenantChange};
 use inquisitor_client::Client;
 use inquisitor_policy::Recordings;
+use inquisitor_values::Timestamp;
 use reqwest::Method;
 use serde_json::Value;
 
@@ -48,7 +49,7 @@ async fn list(global: &Global, client: &Client) -> anyhow::Result<()> {
     print::result(global.output, &list.items, || {
         let mut table = Table::new(&["name", "created", "description"]);
         for tenant in list.typed::<Tenant>()? {
-            table.row([tenant.name, time(&tenant.created), tenant.description]);
+            table.row([tenant.name.clone(), created(&tenant), tenant.description]);
         }
         Ok(table.text("no tenants"))
     })
@@ -167,13 +168,18 @@ fn stored(stored: &Stored) -> String {
     format!("{} inquiries, {}", stored.inquiries, print::bytes(stored.bytes))
 }
 
+/// Nobody creates the default tenant, so the host gives the epoch as its time.
+fn created(tenant: &Tenant) -> String {
+    if tenant.created.0 == Timestamp::EPOCH { "with the host".to_owned() } else { time(&tenant.created) }
+}
+
 /// Formats a tenant as text. The policy is shown as it would be written in a file.
 fn shown(tenant: &Tenant) -> anyhow::Result<String> {
     let head = fields(&[
         ("name", tenant.name.clone()),
         ("description", tenant.description.clone()),
         ("stored", stored(&tenant.stored)),
-        ("created", time(&tenant.created)),
+        ("created", created(tenant)),
     ]);
     let policy = serde_json::to_value(&tenant.policy).context("encoding the policy")?;
     let policy = serde_saphyr::to_string(&what_is_said(policy)).context("encoding the policy")?;
