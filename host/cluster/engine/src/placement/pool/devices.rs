@@ -43,8 +43,8 @@ impl Pool {
         work: DeviceWork,
         own: impl Fn() -> OwnSlots,
     ) -> Slot {
-        let attempt = || self.try_at_device(tenant, device, work, own());
         let key = (tenant.clone(), device.clone());
+        let attempt = || self.try_at_device(&key, work, own());
         let home = self.device_homes.lock().get(&key).map(|home| home.executor.clone());
         let shared = match home {
             Some(home) => self.wait_at_home(tenant, home.as_deref(), attempt).await,
@@ -57,21 +57,20 @@ impl Pool {
 
     fn try_at_device(
         self: &Arc<Self>,
-        tenant: &TenantName,
-        device: &Device,
+        key: &(TenantName, Device),
         work: DeviceWork,
         own: OwnSlots,
     ) -> Option<Arc<Slot>> {
+        let (tenant, _) = key;
         let mut homes = self.device_homes.lock();
-        let key = (tenant.clone(), device.clone());
-        if !homes.contains_key(&key) {
+        if !homes.contains_key(key) {
             let is_unused =
                 |home: &DeviceHome| home.last_used.elapsed() > MEMORY && home.slot.strong_count() == 0;
             for (_, unused) in homes.extract_if(|_, home| is_unused(home)) {
                 self.leave(&unused);
             }
         }
-        let home = homes.get(&key);
+        let home = homes.get(key);
         let at_home = home.and_then(|home| self.slot_at_home(home));
         if let Some(shared) = home.and_then(|home| home.slot.upgrade()) {
             return at_home.map(|_| shared);
@@ -92,7 +91,7 @@ impl Pool {
             *self.state().homes.entry(name.clone()).or_default() += 1;
         }
         let home = DeviceHome { executor, slot: Arc::downgrade(&slot), last_used: Instant::now() };
-        if let Some(former) = homes.insert(key, home) {
+        if let Some(former) = homes.insert(key.clone(), home) {
             self.leave(&former);
         }
         Some(slot)
