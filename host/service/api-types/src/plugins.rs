@@ -60,8 +60,7 @@ pub struct Plugin {
     /// upload.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub outdated: Vec<Outdated>,
-    /// Whether a rollout has taken this version back, so that only a manifest that names it gets it. Present only in the
-    /// list and in the response to an upload.
+    /// Whether a rollout has taken this version back, so that only a manifest that names it gets it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub withdrawn: bool,
 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use inquisitor_api_types::plugins::Plugin;
 use inquisitor_api_types::rollouts::{Outdated, Rollout};
-use inquisitor_client::Client;
 use inquisitor_report::printable;
 use reqwest::Method;
 
@@ -29,7 +28,7 @@ pub(crate) async fn run(
     let mut query = Vec::from_iter(args.tenant.clone().map(|tenant| ("tenant", tenant)));
     // The rollout itself is not retried. This request is, until the host is ready.
     let plugin: Plugin = client.get(&["v1", "plugins", &args.reference], &query).await?.typed()?;
-    if is_withdrawn(&client, &plugin, &query).await? {
+    if plugin.withdrawn {
         print::note(&format!(
             "note: {} {} is withdrawn, and a successful rollout brings it back",
             printable(&plugin.name),
@@ -61,14 +60,6 @@ pub(crate) async fn run(
     }
     let is_complete = rollout.failure.is_none() && rollout.items.iter().all(|one| one.error.is_none());
     Ok(if is_complete { ExitCode::SUCCESS } else { ExitCode::from(exit::ERROR) })
-}
-
-/// Only the list of plugins says which versions are withdrawn.
-async fn is_withdrawn(client: &Client, plugin: &Plugin, tenant: &[(&str, String)]) -> anyhow::Result<bool> {
-    let mut query = tenant.to_vec();
-    query.push(("name", plugin.name.clone()));
-    let versions: Vec<Plugin> = client.items(&["v1", "plugins"], &query, None).await?.typed()?;
-    Ok(versions.iter().any(|one| one.digest == plugin.digest && one.withdrawn))
 }
 
 fn text(rollout: &Rollout, target: &str) -> String {

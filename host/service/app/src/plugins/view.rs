@@ -1,17 +1,24 @@
 //! Describes installed plugins for clients.
 
+use std::collections::BTreeSet;
+
 use inquisitor_access::gate::signers;
 use inquisitor_api_types::plugins::{Plugin, PluginCapability, PluginQuantity, PluginSource};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::Registry;
 use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_runtime::{Capability, Quantity};
-use inquisitor_values::TenantName;
+use inquisitor_values::{Digest, TenantName};
 
 /// Describes an installed plugin. For a plugin that ships with the host, this function may read the file's
 /// size from disk, so do not call it on an async thread. `sees` is the tenant whose policy provides the names
-/// of the signers.
-pub fn describe(installed: &Installed, registry: &Registry, sees: Option<&TenantName>) -> Plugin {
+/// of the signers. `withdrawn` holds the components that a rollout has taken back.
+pub fn describe(
+    installed: &Installed,
+    registry: &Registry,
+    sees: Option<&TenantName>,
+    withdrawn: &BTreeSet<Digest>,
+) -> Plugin {
     let description = installed.plugin.description();
     let (source, tenant, size, uploaded, by) = match &installed.source {
         Source::BuiltIn(built_in) => {
@@ -37,7 +44,7 @@ pub fn describe(installed: &Installed, registry: &Registry, sees: Option<&Tenant
             .map(|pulled| signers::known(registry, sees.or(tenant.as_ref()), pulled))
             .unwrap_or_default(),
         outdated: Vec::new(),
-        withdrawn: false,
+        withdrawn: withdrawn.contains(&installed.info.digest),
         name: description.name.clone(),
         version: description.version.clone(),
         digest: installed.plugin.digest().to_owned(),

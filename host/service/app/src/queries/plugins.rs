@@ -44,10 +44,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         let Page { items, next } = page::of(
             &found,
             limit,
-            |(_, one)| Plugin {
-                withdrawn: withdrawn.contains(&one.info.digest),
-                ..describe(one, &registry, sees.as_ref())
-            },
+            |(_, one)| describe(one, &registry, sees.as_ref(), &withdrawn),
             |(position, _)| cursor_of(position),
         );
         PluginPage { items, next, loading }
@@ -66,11 +63,11 @@ pub async fn all(app: &App, principal: &Principal) -> Result<(Vec<Plugin>, Vec<S
     installed.retain(|one| is_visible(one, principal.sees()));
     let registry = app.conductor.registry();
     let sees = principal.tenant.clone();
-    Ok((
-        off_thread(move || installed.iter().map(|one| describe(one, &registry, sees.as_ref())).collect())
-            .await?,
-        loading,
-    ))
+    let withdrawn = withdrawn(app, sees.as_ref())?;
+    let plugins = off_thread(move || {
+        installed.iter().map(|one| describe(one, &registry, sees.as_ref(), &withdrawn)).collect()
+    });
+    Ok((plugins.await?, loading))
 }
 
 /// Returns the tenant that a request names, or else the principal's own tenant. `None` means all tenants.
@@ -81,10 +78,18 @@ pub fn scope(app: &App, principal: &Principal, asked: Option<&str>) -> Result<Op
     }
 }
 
-fn is_visible(installed: &Installed, sees: Option<&TenantName>) -> bool {
+/// The tenant for which a plugin was uploaded. `None` means that all tenants have the plugin.
+fn owner(installed: &Installed) -> Option<&TenantName> {
     match &installed.source {
-        Source::BuiltIn(_) | Source::File(_) | Source::Uploaded { tenant: None, .. } => true,
-        Source::Uploaded { tenant: Some(owner), .. } => sees.is_none_or(|sees| sees == owner),
+        Source::BuiltIn(_) | Source::File(_) => None,
+        Source::Uploaded { tenant, .. } => tenant.as_ref(),
+    }
+}
+
+fn is_visible(installed: &Installed, sees: Option<&TenantName>) -> bool {
+    match (owner(installed), sees) {
+        (Some(owner), Some(sees)) => owner == sees,
+        _ => true,
     }
 }
 
@@ -99,10 +104,7 @@ type Position = (String, String, String, Option<TenantName>);
 
 fn position(installed: &Installed) -> Position {
     let description = installed.plugin.description();
-    let tenant = match &installed.source {
-        Source::BuiltIn(_) | Source::File(_) => None,
-        Source::Uploaded { tenant, .. } => tenant.clone(),
-    };
+    let tenant = owner(installed).cloned();
     (description.name.clone(), description.version.clone(), installed.plugin.digest().to_owned(), tenant)
 }
 
@@ -124,11 +126,12 @@ pub async fn details(
 ) -> Result<PluginDetails> {
     let installed = readable(app, principal, reference, tenant).await?;
     let registry = app.conductor.registry();
-    let sees = principal.tenant.clone();
+    let sees = scope(app, principal, tenant)?;
+    let withdrawn = withdrawn(app, sees.as_ref())?;
     let details = off_thread(move || {
         let description = installed.plugin.description();
         PluginDetails {
-            plugin: describe(&installed, &registry, sees.as_ref()),
+            plugin: describe(&installed, &registry, sees.as_ref(), &withdrawn),
             parameters: description.parameters_schema.clone(),
             step_parameters: description.step_parameters_schema.clone(),
             calibrates: description.lifecycle.calibrate,
@@ -221,18 +224,16 @@ pub fn newly_installed<'a>(
     Box::pin(async move {
         let registry = app.conductor.registry();
         let sees = principal.tenant.clone();
-        let plugin = off_thread(move || describe(&installed, &registry, sees.as_ref())).await?;
+        let withdrawn = withdrawn(app, principal.sees().or(owner(&installed)))?;
+        let plugin = off_thread(move || describe(&installed, &registry, sees.as_ref(), &withdrawn)).await?;
         let mut outdated = plugin_use::on_other_versions(app, principal, &plugin).await?;
         outdated.retain(|one| plugin_use::is_older(&one.version, &plugin.version));
-        let owner = plugin.tenant.as_deref().map(TenantName::from);
-        let withdrawn =
-            withdrawn(app, principal.sees().or(owner.as_ref()))?.contains(&Digest::from_hex(&plugin.digest));
-        Ok(Plugin { outdated, withdrawn, ..plugin })
+        Ok(Plugin { outdated, ..plugin })
     })
 }
 
 /// Returns the components that a rollout has withdrawn for this tenant, or for any tenant.
-pub fn withdrawn(app: &App, tenant: Option<&TenantName>) -> Result<BTreeSet<Digest>> {
+pub(crate) fn withdrawn(app: &App, tenant: Option<&TenantName>) -> Result<BTreeSet<Digest>> {
     let saved = app.conductor.all_saved::<WithdrawnVersion>(tenant)?;
     Ok(saved.into_iter().map(|version| Digest::from_hex(version.name)).collect())
 }

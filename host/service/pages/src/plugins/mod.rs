@@ -3,7 +3,7 @@
 pub(super) mod upload;
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use askama::Template;
@@ -20,7 +20,6 @@ use inquisitor_conductor::SummaryStage;
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::api::extract::Path;
 use inquisitor_server::problem::Result;
-use inquisitor_values::Digest;
 use semver::Version;
 
 use crate::badge::Badge;
@@ -59,7 +58,6 @@ struct One {
     rollout: Rollout,
     may_move: bool,
     failures: Arc<Vec<ShownFailure>>,
-    withdrawn: BTreeSet<Digest>,
 }
 
 pub(super) async fn list(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
@@ -89,7 +87,6 @@ pub(super) async fn one(
         }
     };
     let failures = captures::of_plugin(&app, &principal, &details.plugin.digest).await?;
-    let withdrawn = plugins::withdrawn(&app, principal.sees())?;
     let (mut versions, _) = plugins::all(&app, &principal).await?;
     versions.retain(|one| one.name == details.plugin.name);
     sort(&mut versions);
@@ -103,7 +100,6 @@ pub(super) async fn one(
         rollout,
         may_move,
         failures,
-        withdrawn,
         is_new: form.all("installed").next().is_some(),
     })
 }
@@ -132,10 +128,6 @@ fn percentile(used: &PluginUse, percent: usize) -> String {
 }
 
 impl One {
-    fn is_withdrawn(&self, plugin: &Plugin) -> bool {
-        self.withdrawn.contains(&Digest::from_hex(&plugin.digest))
-    }
-
     /// The parameters of the instrument and those of a step, each with its heading.
     fn parameters(&self) -> [(&'static str, Vec<Parameter>); 2] {
         [
