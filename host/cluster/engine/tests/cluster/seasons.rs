@@ -28,7 +28,7 @@ use tokio::runtime::Handle;
 use tokio::time::Instant;
 
 use crate::bridge::{Bridge, on};
-use crate::harness::Cluster;
+use crate::harness::{Cluster, until};
 use crate::support::submit;
 
 /// Midnight in Berlin on 27 March 2026. Summer time begins two days later.
@@ -139,7 +139,11 @@ impl Executor for Loggers {
 async fn leader(real: &Handle, cluster: Cluster) -> (Cluster, String) {
     on(real, async move {
         let leader = cluster.leader().await;
-        cluster.member(&leader).linearize().await.unwrap();
+        // On a busy machine, a new leader may need longer to apply its log than one read waits.
+        until("the leader has applied its log", || async {
+            cluster.member(&leader).linearize().await.is_ok()
+        })
+        .await;
         (cluster, leader)
     })
     .await
