@@ -36,6 +36,8 @@ pub(crate) const START: Timestamp = Timestamp::from_secs(1_774_566_000);
 const LOGGERS: [&str; 4] = ["probe", "b", "c", "d"];
 /// The time after which the incidents repeat, in minutes.
 const CYCLE: i64 = 4 * 1440;
+/// The minutes of each day in which the loggers record a defrost cycle.
+const DEFROST: std::ops::Range<i64> = 800..820;
 /// The simulated incidents. Each has a logger index, a cause, a first minute and a length in minutes.
 const INCIDENTS: [(usize, AlarmCause, i64, i64); 5] = [
     // This incident spans midnight. Its part on each day is shorter than the excursion time that the
@@ -85,7 +87,7 @@ fn value(logger: usize, minute: i64) -> Option<f64> {
         Some((_, AlarmCause::Below, ..)) => -20 + noise,
         Some((2, _, first, _)) if minute % CYCLE >= first + 40 => 79 + 2 * (minute % 2),
         Some(_) => 120 + noise,
-        None if (800..820).contains(&(minute % 1440)) => 100 + noise,
+        None if DEFROST.contains(&(minute % 1440)) => 100 + noise,
         None => 40 + (minute % 40 - 20).abs() + noise,
     };
     Some(tenths as f64 / 10.0)
@@ -115,6 +117,36 @@ pub(crate) fn drawn(seed: u64, occasion: i64, end: i64) -> i64 {
     ((mixed ^ mixed >> 29).wrapping_mul(0xbf58_476d_1ce4_e5b9) >> 33) as i64 % end
 }
 
+/// Returns the minute of the last row in the upload at this minute.
+fn last_sent(seed: Option<u64>, minute: i64) -> i64 {
+    minute - seed.map_or(0, |seed| 1 + drawn(seed, minute, 45))
+}
+
+/// Returns the alarms that open before the minute `end`. Each has its first minute, its logger and its cause.
+fn expected_alarms(seed: Option<u64>, end: i64) -> Vec<(i64, &'static str, AlarmCause)> {
+    let mut alarms = Vec::new();
+    for cycle in (0..end).step_by(CYCLE as usize) {
+        alarms.extend(INCIDENTS.map(|(logger, cause, first, _)| (cycle + first, LOGGERS[logger], cause)));
+    }
+    // The last reading stands until the next. So if an upload ends within a defrost cycle, the allowed time runs
+    // out before the next upload can show that the cycle has ended.
+    for upload in (0..end).step_by(60) {
+        let last = last_sent(seed, upload);
+        if !DEFROST.contains(&(last % 1440)) {
+            continue;
+        }
+        let first = last - last % 1440 + DEFROST.start;
+        for (logger, name) in LOGGERS.into_iter().enumerate() {
+            if value(logger, last).is_some() {
+                alarms.push((first, name, AlarmCause::Above));
+            }
+        }
+    }
+    alarms.retain(|(first, ..)| *first <= end);
+    alarms.sort_unstable();
+    alarms
+}
+
 /// Simulated loggers. They derive the simulated time from the inquiry's id and the round. This works because
 /// the id of an inquiry that an edit created is the hour of its first round.
 struct Loggers(Plan, Option<u64>);
@@ -123,11 +155,10 @@ struct Loggers(Plan, Option<u64>);
 impl Executor for Loggers {
     async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
         let minute = 60 * (assignment.inquiry.parse().unwrap_or(0) + i64::from(assignment.round));
-        let sent = |minute: i64| minute - self.1.map_or(0, |seed| 1 + drawn(seed, minute, 45));
         let observation = match &self.0.steps[assignment.step].action {
             Action::Observe { instrument, .. } => readings(
                 LOGGERS.iter().position(|id| instrument == id).unwrap(),
-                (sent(minute - 60) + 1).max(0)..=sent(minute),
+                (last_sent(self.1, minute - 60) + 1).max(0)..=last_sent(self.1, minute),
             ),
             _ => Observation::default(),
         };
@@ -278,7 +309,7 @@ async fn check_range(engine: &Engine, id: &InquiryId, hour: i64) {
     );
 }
 
-async fn check(journal: &Bridge, days: i64) -> Vec<Period> {
+async fn check(journal: &Bridge, days: i64, seed: Option<u64>) -> Vec<Period> {
     let mut periods =
         journal.periods(&InquiryId::new("it"), Timestamp::EPOCH..Timestamp::MAX, usize::MAX).await.unwrap();
     periods.reverse();
@@ -320,20 +351,16 @@ async fn check(journal: &Bridge, days: i64) -> Vec<Period> {
     println!("{count} readings in {stored} bytes; {reports} bytes of findings and reports");
 
     let (alarms, _) = journal.log(&InquiryId::new("it"), START, time_at(minutes)).await.unwrap();
+    // Each takeover moves the rounds a few milliseconds before the full hour, but the loggers still date them at the
+    // full hour. The engine allows no round to lie in the future, so an alarm may begin earlier by that lead.
+    let lead = TimeSpan::from_millis(days as u64 * 24);
     let mut found: Vec<_> = alarms
         .iter()
         .map(|alarm| &alarm.incident)
-        .map(|one| (minute_of(one.since) + 1, one.topic.subject.as_str(), one.topic.cause))
+        .map(|one| (minute_of(one.since + lead) + 1, one.topic.subject.as_str(), one.topic.cause))
         .collect();
     found.sort_unstable();
-    let cycles = (0..minutes).step_by(CYCLE as usize);
-    let all = cycles
-        .flat_map(|cycle| INCIDENTS.map(|(logger, cause, first, _)| (cycle + first, LOGGERS[logger], cause)));
-    assert_eq!(
-        found,
-        all.filter(|(first, ..)| *first <= minutes).collect::<Vec<_>>(),
-        "one alarm for each incident"
-    );
+    assert_eq!(found, expected_alarms(seed, minutes), "one alarm for each incident");
     periods
 }
 
@@ -343,7 +370,7 @@ fn simulate(days: i64, seed: Option<u64>) -> Vec<Period> {
         tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
     paused.block_on(async {
         let (cluster, journal) = live(real.handle(), days, seed).await;
-        let periods = check(&journal, days).await;
+        let periods = check(&journal, days, seed).await;
         on(real.handle(), async move { cluster.agree().await }).await;
         periods
     })
@@ -355,6 +382,12 @@ fn five_days_have_five_findings_and_one_alarm_for_each_incident() {
     use Verdict::{Falsified, Verified};
     let verdicts: Vec<Verdict> = simulate(5, None).iter().map(|period| period.verdict).collect();
     assert_eq!(verdicts[..4], [Verified, Falsified, Falsified, Falsified]);
+}
+
+#[test]
+#[ignore = "slow: simulates five days on a cluster"]
+fn five_days_with_late_rows_and_edits_have_the_expected_alarms() {
+    assert_eq!(simulate(5, Some(1)).len(), 5);
 }
 
 #[test]
