@@ -3,21 +3,26 @@
 
 pub(crate) mod backup;
 pub(crate) mod check;
-pub(crate) mod client;
 pub(crate) mod context;
 pub(crate) mod controller;
 pub(crate) mod example;
 pub(crate) mod import;
 pub(crate) mod inputs;
+pub(crate) mod inquiry;
+pub(crate) mod key;
 pub(crate) mod ledger;
 pub(crate) mod monitoring;
 pub(crate) mod plugin;
 pub(crate) mod plugin_sources;
+pub(crate) mod policy;
 pub(crate) mod proof;
+pub(crate) mod raft;
 pub(crate) mod remote;
 pub(crate) mod results;
 pub(crate) mod serve;
 pub(crate) mod storage;
+pub(crate) mod submit;
+pub(crate) mod tenant;
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -27,20 +32,25 @@ use inquisitor_manifest::spec::SerialPort;
 
 use backup::BackupCommand;
 use check::Check;
-use client::{InquiryArgs, KeyArgs, PolicyCommand, RaftArgs, Submit, TenantArgs};
 use context::ContextCommand;
 use example::Example;
 use import::Import;
 pub(crate) use inputs::Inputs;
+use inquiry::InquiryArgs;
+use key::KeyArgs;
 use ledger::Ledger;
 use monitoring::{AlarmCommand, PauseCommand, PeriodCommand, ReceiverArgs, Report};
 use plugin::Plugin;
 use plugin_sources::PluginSources;
+use policy::PolicyCommand;
 use proof::{Export, Verify};
+use raft::RaftArgs;
 use remote::Remote;
 pub(crate) use results::ResultFiles;
 use serve::Serve;
 use storage::StorageCommand;
+use submit::Submit;
+use tenant::TenantArgs;
 
 /// Ask instruments that you don't trust; get an answer that anyone can check.
 #[derive(Debug, Parser)]

@@ -20,7 +20,7 @@ use reqwest::Method;
 use reqwest::header::ACCEPT;
 use serde_json::{Value, json};
 
-use crate::args::client::{InquiryArgs, InquiryCommand, InquiryList, InquiryRemoval, Readings};
+use crate::args::inquiry::{InquiryArgs, InquiryCommand, InquiryList, InquiryRemoval, Readings};
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
 use crate::commands::{alarm, download, logs, units, watch};

@@ -8,7 +8,7 @@ use inquisitor_client::Client;
 use inquisitor_policy::Role;
 use reqwest::Method;
 
-use crate::args::client::{KeyArgs, KeyCommand, RoleName};
+use crate::args::key::{KeyArgs, KeyCommand, RoleName};
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
 use crate::connection::connect;

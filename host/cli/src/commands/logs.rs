@@ -12,7 +12,7 @@ use inquisitor_report::printable;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::args::client::InquiryLogs;
+use crate::args::inquiry::InquiryLogs;
 use crate::args::{Global, Output};
 use crate::print;
 use crate::table::time;

@@ -7,7 +7,7 @@ use inquisitor_client::{ClientError, explained};
 use serde_json::json;
 
 use crate::args::Global;
-use crate::args::client::PolicyCommand;
+use crate::args::policy::PolicyCommand;
 use crate::args::remote::Remote;
 use crate::commands::submit;
 use crate::connection::connect;

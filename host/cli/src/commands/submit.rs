@@ -20,8 +20,8 @@ use reqwest::Method;
 use reqwest::header::{CONTENT_TYPE, HeaderName};
 use serde_json::{Value, json};
 
-use crate::args::client::Submit;
 use crate::args::remote::Remote;
+use crate::args::submit::Submit;
 use crate::args::{Global, Output};
 use crate::commands::earlier_results::EarlierResults;
 use crate::commands::{results, watch};

@@ -14,8 +14,8 @@ use reqwest::Method;
 use serde_json::Value;
 
 use crate::args::Global;
-use crate::args::client::{self, PolicyOptions, TenantArgs, TenantChange as Change, TenantCommand};
 use crate::args::remote::Remote;
+use crate::args::tenant::{self as args, PolicyOptions, TenantArgs, TenantChange as Change, TenantCommand};
 use crate::connection::connect;
 use crate::settings::Settings;
 use crate::table::{Table, fields, time};
@@ -154,8 +154,8 @@ fn changed(mut policy: Policy, options: &PolicyOptions) -> Policy {
     retention.keep = options.keep_newest.or(retention.keep);
     policy.recordings = match options.recordings {
         None => policy.recordings,
-        Some(client::Recordings::Whole) => Recordings::Whole,
-        Some(client::Recordings::Digests) => Recordings::Digests,
+        Some(args::Recordings::Whole) => Recordings::Whole,
+        Some(args::Recordings::Digests) => Recordings::Digests,
     };
     policy.requires_reasons = options.require_reasons.unwrap_or(policy.requires_reasons);
     let quota = &mut policy.quota;

@@ -6,7 +6,7 @@ use inquisitor_model::format::{significant, unit};
 use reqwest::Method;
 
 use crate::args::Global;
-use crate::args::client::Units;
+use crate::args::inquiry::Units;
 use crate::print;
 use crate::table::{Table, fields};
 

@@ -10,7 +10,7 @@ use inquisitor_client::Client;
 use reqwest::Method;
 
 use crate::args::Global;
-use crate::args::client::{Address, RaftArgs, RaftCommand};
+use crate::args::raft::{Address, RaftArgs, RaftCommand};
 use crate::args::remote::Remote;
 use crate::connection::connect;
 use crate::print;

@@ -1,0 +1,67 @@
+//! Options of `inquisitor submit`.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueHint};
+
+use super::Inputs;
+
+/// Submit an inquiry to a host.
+///
+/// Without `--watch`, the command prints the inquiry's id and exits as soon as the host has stored the
+/// inquiry durably. Every submission carries an idempotency key, so the command's retries never create a
+/// second inquiry.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  inquisitor submit inquiry.yaml
+  inquisitor submit inquiry.yaml --watch                     # until it has ended, with its finding
+  inquisitor submit supply.yaml --set serial=SN13 --watch --junit result.xml
+  inquisitor submit nightly.yaml --idempotency-key nightly-2026-11-24
+  inquisitor submit fridge.yaml --replace                    # a changed limit, or a newer plugin
+  inquisitor submit inquiry.yaml --dry-run                   # would the host take it?
+
+Exit codes: 0 accepted, or verified with --watch; 1 error or failed cleanup, 2 usage, 3 inconclusive, 4 falsified.")]
+pub(crate) struct Submit {
+    /// The manifest; `-` reads standard input.
+    #[arg(value_hint = ValueHint::FilePath)]
+    pub(crate) manifest: PathBuf,
+
+    #[command(flatten)]
+    pub(crate) inputs: Inputs,
+
+    /// Follow the inquiry until it ends, and print its finding.
+    #[arg(long, short, alias = "wait", conflicts_with = "dry_run")]
+    pub(crate) watch: bool,
+
+    /// With --watch, also write the result as JUnit XML, for a pipeline.
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, requires = "watch")]
+    pub(crate) junit: Option<PathBuf>,
+
+    /// Show no progress.
+    #[arg(long, short)]
+    pub(crate) quiet: bool,
+
+    /// A repeated submission with the same key returns the first inquiry instead of creating another.
+    /// [default: a new key for each call]
+    #[arg(long, value_name = "KEY", conflicts_with = "dry_run")]
+    pub(crate) idempotency_key: Option<String>,
+
+    /// Take over from the running continuous inquiry with the same manifest id. Its alarms and periods
+    /// continue in the new inquiry.
+    #[arg(long, conflicts_with = "dry_run")]
+    pub(crate) replace: bool,
+
+    /// Check the manifest as the host would, and submit nothing.
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+
+    /// Why the change is made, for the audit trail.
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) reason: Option<String>,
+
+    /// Send only the manifest, so that the host reads the data files from its own folder. [default: data
+    /// files in or below the manifest's folder are sent too]
+    #[arg(long)]
+    pub(crate) no_file: bool,
+}
