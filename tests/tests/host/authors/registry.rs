@@ -129,6 +129,13 @@ fn assert_only_signed_plugins_run(format: &str, ending: &str) {
         "inquisitor tenant create b --signer b=other.pub; inquisitor plugin push oci://$good --tenant b",
         "signed by b",
     );
+    for (tenant, signer) in [("default", "lab (key"), ("b", "b (key")] {
+        let answer = server.ask("GET", &format!("/v1/plugins/bench-thermal@1.0.0?tenant={tenant}"), b"");
+        let plugin: serde_json::Value = serde_json::from_slice(&answer.unwrap()).unwrap();
+        let signers = plugin["signers"].as_array().unwrap();
+        assert_eq!(signers.len(), 1, "{plugin}");
+        assert!(signers[0].as_str().unwrap().starts_with(signer), "{plugin}");
+    }
 
     server.signal("TERM");
     let server = Server::on(server.ended().1, &[]);
