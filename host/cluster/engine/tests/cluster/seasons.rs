@@ -147,22 +147,27 @@ fn expected_alarms(seed: Option<u64>, end: i64) -> Vec<(i64, &'static str, Alarm
     alarms
 }
 
-/// Simulated loggers. They derive the simulated time from the inquiry's id and the round. This works because
+/// Simulated loggers. They derive the rows of an upload from the inquiry's id and the round. This works because
 /// the id of an inquiry that an edit created is the hour of its first round.
-struct Loggers(Plan, Option<u64>);
+struct Loggers {
+    plan: Plan,
+    seed: Option<u64>,
+    /// The instant at which the simulated clock showed `START`.
+    start: Instant,
+}
 
 #[async_trait]
 impl Executor for Loggers {
     async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
         let minute = 60 * (assignment.inquiry.parse().unwrap_or(0) + i64::from(assignment.round));
-        let observation = match &self.0.steps[assignment.step].action {
+        let observation = match &self.plan.steps[assignment.step].action {
             Action::Observe { instrument, .. } => readings(
                 LOGGERS.iter().position(|id| instrument == id).unwrap(),
-                (last_sent(self.1, minute - 60) + 1).max(0)..=last_sent(self.1, minute),
+                (last_sent(self.seed, minute - 60) + 1).max(0)..=last_sent(self.seed, minute),
             ),
             _ => Observation::default(),
         };
-        let time = time_at(minute);
+        let time = START + self.start.elapsed().into();
         Ok(StepRecord::without_call(StepResult::Inline(observation), time, time))
     }
 }
@@ -211,7 +216,8 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
         let executor = LocalExecutor::new(journal.clone(), runtime.clone(), Arc::default(), config);
         let engine =
             Engine::simulated(journal.clone(), Arc::new(executor), move || START + start.elapsed().into());
-        engine.pool().offer("loggers", Arc::new(Loggers(plan.clone(), seed)), Offer { slots: 100, busy: 0 });
+        let loggers = Loggers { plan: plan.clone(), seed, start };
+        engine.pool().offer("loggers", Arc::new(loggers), Offer { slots: 100, busy: 0 });
         let hours = start.elapsed().as_secs() / 3600;
         let edit = seed.map(|seed| hours + 2 + drawn(seed, hours as i64, 24) as u64);
         if let Some(hour) = edit.filter(|hour| *hour < days as u64 * 24) {
@@ -351,13 +357,10 @@ async fn check(journal: &Bridge, days: i64, seed: Option<u64>) -> Vec<Period> {
     println!("{count} readings in {stored} bytes; {reports} bytes of findings and reports");
 
     let (alarms, _) = journal.log(&InquiryId::new("it"), START, time_at(minutes)).await.unwrap();
-    // Each takeover moves the rounds a few milliseconds before the full hour, but the loggers still date them at the
-    // full hour. The engine allows no round to lie in the future, so an alarm may begin earlier by that lead.
-    let lead = TimeSpan::from_millis(days as u64 * 24);
     let mut found: Vec<_> = alarms
         .iter()
         .map(|alarm| &alarm.incident)
-        .map(|one| (minute_of(one.since + lead) + 1, one.topic.subject.as_str(), one.topic.cause))
+        .map(|one| (minute_of(one.since) + 1, one.topic.subject.as_str(), one.topic.cause))
         .collect();
     found.sort_unstable();
     assert_eq!(found, expected_alarms(seed, minutes), "one alarm for each incident");
