@@ -214,18 +214,35 @@ async fn a_leader_that_was_replaced_amid_a_command_can_lead_again() {
     cluster.submit(&old, "again").await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_command_larger_than_a_heartbeat_carries_is_replicated() {
-    // On a busy machine, each election would make the leader begin again.
-    let cluster = Cluster::steady(&THREE).await;
-    let follower = cluster.follower().await;
-    let member = cluster.member(&follower);
+/// Submits a plan with this many tags of 64 KiB through a follower, and waits until all members have it. The
+/// command holds each tag twice, but its ledger entry is small.
+async fn replicate_large_plan(cluster: &Cluster, tags: usize) {
+    let member = cluster.member(&cluster.follower().await);
     let manifest = member.put_blob(b"manifest".to_vec()).await.unwrap();
     let mut large = plan("large", 1);
-    large.tags = (0..64).map(|number| format!("{number}").repeat(64 << 10)).collect();
-    // The plan has several megabytes, but its ledger entry is small.
+    large.tags = (0..tags).map(|number| format!("{number:04}").repeat(16 << 10)).collect();
     accepted(member, submit("large", &manifest, large)).await;
     cluster.agree().await;
+    for name in THREE {
+        assert!(cluster.has(name, "large").await, "{name}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_command_that_takes_longer_than_a_heartbeat_to_send_is_replicated() {
+    // On a busy machine, each election would make the leader begin again.
+    let cluster = Cluster::steady(&THREE).await;
+    // The command has more than a mebibyte, so sending it takes more than two heartbeats on any machine.
+    cluster.net.slow_down(&THREE, 1 << 20);
+    replicate_large_plan(&cluster, 9).await;
+}
+
+// Without optimization, each member computes for about a second on this command. If that takes several times as
+// long, the members miss their heartbeats, because they share the test's threads.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: needs an idle machine"]
+async fn on_an_idle_machine_a_command_of_fifteen_mebibytes_is_replicated() {
+    replicate_large_plan(&Cluster::steady(&THREE).await, 120).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

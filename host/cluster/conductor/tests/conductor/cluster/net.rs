@@ -1,21 +1,25 @@
-//! A network between members that can be cut: each member reaches each other member through a separate proxy.
+//! A network between members that can be cut or slowed down: each member reaches each other member through a
+//! separate proxy.
 
 use std::collections::HashMap;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use inquisitor_conductor::{Address, Resolver, Resolving};
-use tokio::io::copy_bidirectional;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-/// The state of the route from one member to another: whether it is open, and how often its connections were
-/// broken.
+/// The state of the route from one member to another: whether it is open, how often its connections were
+/// broken, and how fast each of them is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Way {
     is_open: bool,
     breaks: u64,
+    bytes_per_second: Option<u32>,
 }
 
 #[derive(Default)]
@@ -60,6 +64,15 @@ impl Net {
         }
     }
 
+    /// Limits the speed of each connection between these members. Existing connections break off.
+    pub(crate) fn slow_down(&self, members: &[&str], bytes_per_second: u32) {
+        for from in members {
+            for to in members.iter().filter(|to| *to != from) {
+                self.way(from, to).send_modify(|way| way.bytes_per_second = Some(bytes_per_second));
+            }
+        }
+    }
+
     /// Returns the address of the proxy through which `from` reaches `to`.
     pub(crate) fn address(&self, from: &str, to: &str) -> SocketAddr {
         self.proxy(from, to).0
@@ -78,7 +91,7 @@ impl Net {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let address = listener.local_addr().unwrap();
-        let way = watch::Sender::new(Way { is_open: true, breaks: 0 });
+        let way = watch::Sender::new(Way { is_open: true, breaks: 0, bytes_per_second: None });
         state.proxies.insert(key, (address, way.clone()));
         let (net, to, ways) = (self.clone(), to.to_owned(), way.clone());
         tokio::spawn(async move {
@@ -100,9 +113,33 @@ async fn carry(mut from: TcpStream, member: SocketAddr, mut way: watch::Receiver
     let begun = *way.borrow_and_update();
     let Ok(mut to) = TcpStream::connect(member).await else { return };
     let _ = (from.set_nodelay(true), to.set_nodelay(true));
+    let (requests, to_caller) = from.split();
+    let (replies, to_member) = to.split();
+    let copied = futures::future::try_join(
+        copy(requests, to_member, begun.bytes_per_second),
+        copy(replies, to_caller, begun.bytes_per_second),
+    );
     tokio::select! {
-        _ = copy_bidirectional(&mut from, &mut to) => {}
+        _ = copied => {}
         _ = way.wait_for(|way| *way != begun) => {}
+    }
+}
+
+async fn copy(
+    mut from: ReadHalf<'_>,
+    mut to: WriteHalf<'_>,
+    bytes_per_second: Option<u32>,
+) -> io::Result<()> {
+    let mut buffer = vec![0; 64 << 10];
+    loop {
+        let count = from.read(&mut buffer).await?;
+        if count == 0 {
+            return to.shutdown().await;
+        }
+        if let Some(bytes_per_second) = bytes_per_second {
+            tokio::time::sleep(Duration::from_secs(count as u64) / bytes_per_second).await;
+        }
+        to.write_all(&buffer[..count]).await?;
     }
 }
 
