@@ -34,4 +34,4 @@ instruments:
     capabilities: { http: ["127.0.0.1:15022"] }
 
 requirements:
-  - { id: reserve, quantity: level, unit: m, min: 1.5, of: consensus, max_gap: 5s, instruments: [controller, lid, pump] }
+  - { id: reserve, quantity: level, unit: m, min: 1.5, of: consensus, max_gap: 1min, instruments: [controller, lid, pump] }
