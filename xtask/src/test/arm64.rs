@@ -36,6 +36,8 @@ fn examples(repository: &Path, running: &Path, verifying: &Path) -> anyhow::Resu
             None => command.env_remove(name),
         };
     }
+    // The examples have their own time limits, which several emulated programs at once exceed.
+    command.env("NEXTEST_TEST_THREADS", "1").env("RUST_TEST_THREADS", "1");
     run(command
         .current_dir(repository)
         .env("INQUISITOR_TEST_BINARY", running)
