@@ -23,4 +23,7 @@ elif [[ "${OS:-}" == Windows_NT ]]; then
 else
     python3 push.py "$seconds"
 fi
+# A cancelled inquiry still reads the rows that it has received. Its log ends when it has judged them.
+"$inquisitor" inquiry cancel "$id"
+"$inquisitor" inquiry logs "$id" --follow >"$folder/rounds"
 "$inquisitor" inquiry findings "$id"
