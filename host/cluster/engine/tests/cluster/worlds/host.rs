@@ -3,6 +3,8 @@
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, Weak};
 
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
 use inquisitor_engine::{Drive, Engine, ImportedChunk, Revisions, SeriesReader, imported_chunk};
 use inquisitor_executor::{ExecutorConfig, LocalExecutor};
 use inquisitor_journal::execution::{Executors as _, Offer};
@@ -151,27 +153,32 @@ impl Host {
         id: &mut InquiryId,
         events: &mut impl Iterator<Item = (i64, Event)>,
     ) -> (i64, Event) {
-        for (time, event) in events {
+        // As under the real dispatcher, a replaced inquiry runs beside its successor until it has handed over.
+        let mut driven = FuturesUnordered::new();
+        loop {
             let drive = Drive::continuous();
-            let driven = engine.drive(id, self.surroundings.clone(), drive.clone());
-            let happen = self.happen(id, &drive, time, event);
-            *id = if matches!(event, Event::Crash { .. } | Event::LostLeader { .. }) {
-                tokio::select! {
-                    ended = driven => panic!("the watch has ended: {ended:?}"),
-                    next = happen => next,
-                }
-            } else {
-                let (ended, next) = tokio::join!(driven, happen);
-                ended.unwrap();
-                next
+            driven.push(self.drive(engine, id.clone(), drive.clone()));
+            let all_ended = driven.by_ref().collect::<()>();
+            let Some((time, event)) = events.next() else {
+                all_ended.await;
+                panic!("the watch has ended after the last event");
             };
-            *self.surroundings.answers_left.lock().unwrap() = None;
-            if event != Event::Edit {
-                return (time, event);
+            *id = tokio::select! {
+                () = all_ended => panic!("the watch has ended before {event:?}"),
+                next = self.happen(id, &drive, time, event) => next,
+            };
+            match event {
+                Event::Edit => continue,
+                Event::Restart { .. } => driven.collect::<()>().await,
+                Event::Crash { .. } | Event::LostLeader { .. } => drop(driven),
             }
+            *self.surroundings.answers_left.lock().unwrap() = None;
+            return (time, event);
         }
-        let ended = engine.drive(id, self.surroundings.clone(), Drive::continuous()).await;
-        panic!("the watch has ended: {ended:?}");
+    }
+
+    async fn drive(&self, engine: &Engine, id: InquiryId, drive: Drive) {
+        engine.drive(&id, self.surroundings.clone(), drive).await.unwrap();
     }
 
     /// Waits for an event and lets it happen. Returns the inquiry that is to be driven next.

@@ -31,8 +31,8 @@ const TOGETHER: usize = 25;
 const FOUND_FAULTS: [u64; 11] = [700, 1067, 1084, 1400, 1567, 1661, 2132, 2949, 3000, 3530, 4082];
 /// The same with people: an edit while the disk is full, and a refused message about two alarms.
 const FOUND_FAULTS_WITH_PEOPLE: [u64; 2] = [346, 557];
-/// A world in which fine readings arrive among edits, and the alarms close only after the last edit.
-const CLOSED_AFTER_EDITS: u64 = 649;
+/// A world in which the readings that close an alarm arrive among edits.
+const CLOSES_AMONG_EDITS: u64 = 649;
 
 /// Returns the story of each world in which the engine broke a rule.
 fn breaches(worlds: &[Arc<World>], sandbox: &Runtime) -> Vec<String> {
@@ -93,7 +93,7 @@ fn hunt(usual_seeds: impl Iterator<Item = u64>, world: fn(u64) -> World, togethe
 
 #[test]
 fn no_world_hides_an_excursion_or_a_silence() {
-    hunt((0..10).chain(FOUND_FAULTS).chain([CLOSED_AFTER_EDITS]), World::new, TOGETHER);
+    hunt((0..10).chain(FOUND_FAULTS).chain([CLOSES_AMONG_EDITS]), World::new, TOGETHER);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::ops::{Range, RangeInclusive};
+use std::ops::RangeInclusive;
 
 use super::promise::Heard;
 use super::world::{
@@ -138,10 +138,6 @@ impl Oracle<'_> {
         let touches =
             |(at, event): &&(i64, Event)| *at <= *times.end() && at + event.downtime() >= *times.start();
         self.world.events.iter().filter(touches).map(|(_, event)| event.downtime()).sum()
-    }
-
-    fn is_edited(&self, times: Range<i64>) -> bool {
-        self.world.events.iter().any(|(at, event)| *event == Event::Edit && times.contains(at))
     }
 
     fn is_paused(&self, times: RangeInclusive<i64>) -> bool {
@@ -353,13 +349,7 @@ impl Oracle<'_> {
     /// An alarm about the present ends only by a fresh reading that is fine.
     fn only_a_fine_reading_ends_an_excursion(&self, before: &Look, look: &Look) -> Checked {
         let has_ended = before.excursions.is_open && !look.excursions.is_open;
-        let mut from = before.time - self.downtime(before.time..=look.time);
-        // A replaced inquiry closes no alarm. So if a fine reading arrives among edits, the last of them does that.
-        let is_fine = self.newest(look.time).is_some_and(|newest| !newest.is_warm);
-        if is_fine && self.is_edited(before.time - REACTION..look.time) {
-            from -= MINUTE;
-        }
-        let mut recent = self.arrived_in(from..=look.time);
+        let mut recent = self.arrived_in(before.time - self.downtime(before.time..=look.time)..=look.time);
         let has_good_news = recent.any(|one| !one.is_warm && one.arrived - one.counts_at <= MAX_GAP);
         demand(!has_ended || has_good_news, "an alarm has ended without a fresh and fine reading")
     }
@@ -374,7 +364,11 @@ impl Oracle<'_> {
             return Ok(());
         }
         // An edit begins a consensus anew if a clock is wrong, so its state waits for the next readings.
-        let is_edited = self.is_edited(look.time - REACTION..look.time);
+        let is_edited = self
+            .world
+            .events
+            .iter()
+            .any(|(at, event)| *event == Event::Edit && (look.time - REACTION..look.time).contains(at));
         let is_waiting = is_edited && self.world.probes == Probes::ThreeWithLiar && self.clock_steps() > 0;
         demand(look.shows_ok || is_waiting, "the state is not OK although all is well")?;
         demand(!look.excursions.is_open && !look.silences.is_open, "an alarm is open although all is well")
