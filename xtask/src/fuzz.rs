@@ -107,7 +107,9 @@ fn guided(repository: &Path, name: &str, seeds: &[&str], seconds: u64) -> anyhow
 fn against_a_host(repository: &Path, test: &str, seconds: u64) -> anyhow::Result<()> {
     plugins::run(repository, &plugins::Arguments::default())?;
     rust::build(repository)?;
-    run(rust::shown(repository, test)?.arg("--exact").env("FUZZ_SECONDS", seconds.to_string()))
+    run(rust::shown(repository, &format!("fuzz::{test}"))?
+        .arg("--exact")
+        .env("FUZZ_SECONDS", seconds.to_string()))
 }
 
 /// The manifests, exports and messages in a folder and the folders in it.

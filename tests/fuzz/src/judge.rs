@@ -8,7 +8,7 @@ use inquisitor_model::reading::{Observation, Observed, Reading, Series, Value};
 use inquisitor_values::Timestamp;
 use serde_json::json;
 
-use crate::one_plugin::OnePlugin;
+use super::one_plugin::OnePlugin;
 
 /// Evaluate the text over the readings. Returns whether it is a valid axiom or formula.
 ///

@@ -3,9 +3,9 @@
 use inquisitor_tests::server::API_KEY;
 use serde_json::json;
 
-use crate::Attack;
-use crate::By::{Author, Submitter};
-use crate::host::{Host, SECRET, files, inquiry};
+use super::Attack;
+use super::By::{Author, Submitter};
+use super::host::{Host, SECRET, files, inquiry};
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Author, "a granted folder is a link out of what the policy grants", granted_through_a_link),

@@ -9,10 +9,10 @@ use inquisitor_tests::stranger::{greeted, told};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::version::{TLS12, TLS13};
 
-use crate::Attack;
-use crate::By::Peer;
-use crate::host::Host;
-use crate::requests::held;
+use super::Attack;
+use super::By::Peer;
+use super::host::Host;
+use super::requests::held;
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Peer, "members' port answers requests in the clear", |host| {

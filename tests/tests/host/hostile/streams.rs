@@ -3,10 +3,10 @@
 use std::io::Write as _;
 use std::time::{Duration, Instant};
 
-use crate::Attack;
-use crate::By::Stranger;
-use crate::host::Host;
-use crate::requests::{from_elsewhere, held_while_neighbour_works};
+use super::Attack;
+use super::By::Stranger;
+use super::host::Host;
+use super::requests::{from_elsewhere, held_while_neighbour_works};
 
 pub(crate) const ATTACKS: &[Attack] =
     &[

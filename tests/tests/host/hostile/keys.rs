@@ -3,9 +3,9 @@
 use inquisitor_tests::server::API_KEY;
 use serde_json::json;
 
-use crate::Attack;
-use crate::By::{Stranger, Submitter};
-use crate::host::{Host, inquiry};
+use super::Attack;
+use super::By::{Stranger, Submitter};
+use super::host::{Host, inquiry};
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Submitter, "a submitter reads another tenant's inquiry", |host| {

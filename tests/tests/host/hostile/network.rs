@@ -5,9 +5,9 @@
 
 use serde_json::json;
 
-use crate::Attack;
-use crate::By::Author;
-use crate::host::{Host, REACHED, inquiry};
+use super::Attack;
+use super::By::Author;
+use super::host::{Host, REACHED, inquiry};
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Author, "any host is this host's loopback address", |host| {

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::Attack;
-use crate::By::{Author, Submitter};
-use crate::host::{Host, REACHED, TOKEN, inquiry};
+use super::Attack;
+use super::By::{Author, Submitter};
+use super::host::{Host, REACHED, TOKEN, inquiry};
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Submitter, "a plugin is given a secret that only the host may use", |host| {

@@ -9,9 +9,9 @@ use inquisitor_tests::server::PATIENCE;
 use serde_json::Value;
 use socket2::{Domain, Socket, Type};
 
-use crate::Attack;
-use crate::By::Stranger;
-use crate::host::Host;
+use super::Attack;
+use super::By::Stranger;
+use super::host::Host;
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Stranger, "heads that never end hold all connections", |host| {
@@ -95,7 +95,7 @@ pub(crate) const ATTACKS: &[Attack] = &[
         let id = host
             .submit(
                 &host.pharma,
-                &crate::host::inquiry("echo", &serde_json::json!({}), &serde_json::json!({})),
+                &super::host::inquiry("echo", &serde_json::json!({}), &serde_json::json!({})),
             )
             .unwrap();
         for (there, never) in [

@@ -1,7 +1,5 @@
 //! Tests of the private network for tests with real processes.
 
-#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
-
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::UdpSocket;
 use std::process::{Child, Command, Stdio};
@@ -36,7 +34,7 @@ fn datagram_process() {
 }
 
 fn as_helper<'command>(command: &'command mut Command, role: &str) -> &'command mut Command {
-    command.args(["datagram_process", "--exact", "--ignored", "--nocapture"]).env(ROLE, role)
+    command.args(["netns::datagram_process", "--exact", "--ignored", "--nocapture"]).env(ROLE, role)
 }
 
 /// A listener at a place, and the datagrams that it receives.
@@ -81,7 +79,7 @@ fn send(network: &Network, from: &str, to: &str, text: &str) {
 #[test]
 fn places_know_each_other_by_name_and_are_kept_apart_and_joined() {
     needs(&[Need::Namespaces]);
-    netns::isolated("places_know_each_other_by_name_and_are_kept_apart_and_joined", || {
+    netns::isolated("netns::places_know_each_other_by_name_and_are_kept_apart_and_joined", || {
         let mut network = Network::new();
         let (one, two) = (network.add("one"), network.add("two"));
         for name in ["one", "two"] {
@@ -130,7 +128,7 @@ fn places_know_each_other_by_name_and_are_kept_apart_and_joined() {
 #[test]
 fn the_hosts_file_is_seen_at_its_place_alone_and_may_change() {
     needs(&[Need::Namespaces]);
-    netns::isolated("the_hosts_file_is_seen_at_its_place_alone_and_may_change", || {
+    netns::isolated("netns::the_hosts_file_is_seen_at_its_place_alone_and_may_change", || {
         let before = std::fs::read_to_string("/etc/hosts").unwrap();
         let mut network = Network::new();
         network.add("one");

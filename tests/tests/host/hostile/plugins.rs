@@ -4,9 +4,9 @@ use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::PATIENCE;
 use serde_json::{Value, json};
 
-use crate::Attack;
-use crate::By::Author;
-use crate::host::{at_once, files, inquiry};
+use super::Attack;
+use super::By::Author;
+use super::host::{at_once, files, inquiry};
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Author, "plugins that compute keep all processors", |host| {

@@ -3,46 +3,30 @@
 //! All attacks go to the same host, one after the other. Each has a name that says what must not happen. It ends with
 //! an inquiry of `pharma`, which must reach its usual finding within its usual time.
 
-#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
-
-#[path = "hostile/data.rs"]
 mod data;
-#[path = "hostile/files.rs"]
 mod files;
-#[path = "hostile/host.rs"]
 mod host;
-#[path = "hostile/keys.rs"]
 mod keys;
-#[path = "hostile/manifests.rs"]
 mod manifests;
-#[path = "hostile/mix.rs"]
 mod mix;
-#[path = "hostile/network.rs"]
 mod network;
-#[path = "hostile/peers.rs"]
 mod peers;
-#[path = "hostile/plugins.rs"]
 mod plugins;
-#[path = "hostile/requests.rs"]
 mod requests;
-#[path = "hostile/secrets.rs"]
 mod secrets;
-#[path = "hostile/sharing.rs"]
 mod sharing;
-#[path = "hostile/streams.rs"]
 mod streams;
-#[path = "hostile/uploads.rs"]
 mod uploads;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
-use host::Host;
+use self::host::Host;
 
 /// The attacker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum By {
+pub(crate) enum By {
     /// The author of a plugin.
     Author,
     /// A submitter with a key of one tenant.

@@ -7,10 +7,10 @@ use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::PATIENCE;
 use serde_json::{Value, json};
 
-use crate::Attack;
-use crate::By::Submitter;
-use crate::host::{Host, at_once, inquiry};
-use crate::requests::held_while_neighbour_works;
+use super::Attack;
+use super::By::Submitter;
+use super::host::{Host, at_once, inquiry};
+use super::requests::held_while_neighbour_works;
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Submitter, "names in a document stand for more and more", |host| {

@@ -5,9 +5,9 @@ use std::time::Duration;
 use inquisitor_tests::{plugin, test_component};
 use serde_json::json;
 
-use crate::Attack;
-use crate::By::Author;
-use crate::host::{Host, TOKEN, inquiry};
+use super::Attack;
+use super::By::Author;
+use super::host::{Host, TOKEN, inquiry};
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Author, "ten thousand imports are almost known", |host| {
@@ -268,7 +268,7 @@ fn slow_to_compile(seed: u32) -> Vec<u8> {
 
 fn compiled_for_ever(host: &Host) {
     let (acme, pharma) = (host.key("author", Some("acme")), host.key("author", Some("pharma")));
-    let hoard = crate::host::at_once(
+    let hoard = super::host::at_once(
         inquiry("hostile", &json!({}), &json!({ "behaviour": "sleep", "count": 20_000 })),
         10,
     );

@@ -2,11 +2,9 @@
 //! members, and requests that schemathesis makes from the host's own description of its API. Also tests expressions,
 //! which need no host. Runs are short here; `cargo xtask fuzz TARGET --seconds N` runs one for longer.
 
-#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
-
-#[path = "../fuzz/src/judge.rs"]
+#[path = "../../fuzz/src/judge.rs"]
 mod judge;
-#[path = "../fuzz/src/one_plugin.rs"]
+#[path = "../../fuzz/src/one_plugin.rs"]
 mod one_plugin;
 
 use std::io::{Read as _, Write as _};

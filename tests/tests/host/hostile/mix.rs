@@ -5,8 +5,8 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::host::Host;
-use crate::{Attack, LISTS};
+use super::host::Host;
+use super::{Attack, LISTS};
 
 /// Memory that the host may use.
 const MEMORY_MIB: u64 = 512;

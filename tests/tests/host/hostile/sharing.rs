@@ -4,9 +4,9 @@ use inquisitor_tests::plugin;
 use inquisitor_tests::server::API_KEY;
 use serde_json::json;
 
-use crate::Attack;
-use crate::By::{Author, Submitter};
-use crate::host::{Host, SECRET, files, inquiry};
+use super::Attack;
+use super::By::{Author, Submitter};
+use super::host::{Host, SECRET, files, inquiry};
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Submitter, "an administrator above tenants grants the whole host", grants_the_whole_host),

@@ -10,9 +10,9 @@ use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::PATIENCE;
 use serde_json::{Value, json};
 
-use crate::Attack;
-use crate::By::Submitter;
-use crate::host::{Host, TOKEN, at_once, inquiry};
+use super::Attack;
+use super::By::Submitter;
+use super::host::{Host, TOKEN, at_once, inquiry};
 
 pub(crate) const ATTACKS: &[Attack] = &[
     (Submitter, "a service tells a secret character by character", |host| {

@@ -1,8 +1,6 @@
 //! Tenants who take more than their share, against the real binary. After each attack, another tenant's inquiry must
 //! reach its usual result. The attacks outlast a test's patience, so an inquiry that waited for one would fail the test.
 
-#![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
-
 use std::io::Write as _;
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
