@@ -8,6 +8,9 @@ use crate::process::{cargo, run};
 use crate::profile::Profile;
 use crate::{peers, plugins};
 
+/// The option without which cargo leaves out the benchmarks that use criterion.
+pub(crate) const FEATURE: &str = "--features=benchmarks";
+
 /// Run benchmarks. Each compares with a baseline in the same run; figures of different runs do not compare.
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
@@ -134,7 +137,7 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
     let targets: Vec<&str> = parts.iter().flat_map(|part| part.targets()).copied().collect();
     // The binary alone would select other features than the benchmarks, and most crates would be compiled twice.
     let mut build = cargo(repository);
-    build.args(["build", "--workspace", "--profile", arguments.profile.name()]);
+    build.args(["build", "--workspace", FEATURE, "--profile", arguments.profile.name()]);
     if needs_host {
         build.args(["--bin", "inquisitor"]);
     }
@@ -144,7 +147,15 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
     run(&mut build)?;
     for target in targets {
         let mut bench = cargo(repository);
-        bench.args(["bench", "--workspace", "--bench", target, "--profile", arguments.profile.name()]);
+        bench.args([
+            "bench",
+            "--workspace",
+            FEATURE,
+            "--bench",
+            target,
+            "--profile",
+            arguments.profile.name(),
+        ]);
         bench.env("INQUISITOR_TEST_OPTIMIZED", arguments.profile.binary(repository));
         // Client commands would otherwise need the debug binary, which a fresh checkout lacks.
         bench.env("INQUISITOR_TEST_BINARY", arguments.profile.binary(repository));

@@ -36,7 +36,7 @@ use crate::committed::{COMPILER, compiler};
 use crate::dist::Platform;
 use crate::process::{cargo, part, run, succeeds};
 use crate::profile::{self, Profile};
-use crate::{drivers, peers, plugins};
+use crate::{bench, drivers, peers, plugins};
 
 /// The tests use the shell, signals, pseudo-terminals and `/proc` of Linux.
 const IS_LINUX: bool = cfg!(target_os = "linux");
@@ -296,7 +296,7 @@ fn slow_tier(repository: &Path, left_out: &LeftOut) -> anyhow::Result<()> {
     }
     if left_out.can_run("lints of benchmarks", no_clippy(repository)?)? {
         part("lints of benchmarks", || {
-            run(rust::linted(repository, &["build"])?.args(SELECTION).arg("--benches"))
+            run(rust::linted(repository, &["build"])?.args(SELECTION).args(["--benches", bench::FEATURE]))
         })?;
     }
     part("documentation", || {
