@@ -72,6 +72,7 @@ pub fn greeted(
     Some(StreamOwned::new(tls, tcp))
 }
 
+#[expect(deprecated, reason = "ring lacks post-quantum key exchange, but needs no C build tools")]
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

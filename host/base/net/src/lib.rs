@@ -30,4 +30,4 @@ pub use self::grants::{Grants, HostHeaders, InvalidHeader};
 pub use self::http::StreamedResponse;
 pub use self::lookup::LookupError;
 pub use self::stream::Stream;
-pub use self::trust::{Trust, TrustError, explain_tls_error};
+pub use self::trust::{Trust, TrustError, crypto_provider, explain_tls_error};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::ring::default_provider;
+use rustls::crypto::CryptoProvider;
 use rustls::crypto::ring::sign::any_supported_type;
 use rustls::crypto::verify_tls13_signature_with_raw_key;
 use rustls::pki_types::pem::PemObject;
@@ -202,7 +202,7 @@ impl ServerCertVerifier for Verifier {
         let key = public_key(certificate)?;
         let key = webpki::RawPublicKeyEntity::try_from(&key).map_err(|_| CertificateError::BadEncoding)?;
         // In TLS 1.2, one scheme stands for several algorithms.
-        let supported = default_provider().signature_verification_algorithms.mapping.iter();
+        let supported = crypto_provider().signature_verification_algorithms.mapping.iter();
         let mut algorithms =
             supported.filter(|(scheme, _)| *scheme == signature.scheme).flat_map(|(_, own)| *own);
         if algorithms
@@ -220,13 +220,19 @@ impl ServerCertVerifier for Verifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let algorithms = default_provider().signature_verification_algorithms;
+        let algorithms = crypto_provider().signature_verification_algorithms;
         verify_tls13_signature_with_raw_key(message, &public_key(certificate)?, signature, &algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.authorities.supported_verify_schemes()
     }
+}
+
+/// Returns the cryptography for TLS.
+#[expect(deprecated, reason = "ring lacks post-quantum key exchange, but needs no C build tools")]
+pub fn crypto_provider() -> CryptoProvider {
+    rustls::crypto::ring::default_provider()
 }
 
 #[cfg(test)]

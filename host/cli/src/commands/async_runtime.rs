@@ -13,7 +13,7 @@ pub(super) fn block_on<F: Future>(future: F) -> anyhow::Result<F::Output> {
         .context("cannot start the threads of this program")?;
     // Install the process-wide crypto provider. The call fails if a provider is already installed, which is
     // harmless.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = inquisitor_net::crypto_provider().install_default();
     let output = runtime.block_on(future);
     // Limit the wait for background tasks, so that they cannot keep the program alive.
     runtime.shutdown_timeout(Duration::from_secs(5));

@@ -51,7 +51,7 @@ impl Traces {
         let url = url(endpoint)?;
         // The HTTP client uses the process-wide crypto provider. This call fails if a provider is already
         // installed, which is harmless.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = inquisitor_net::crypto_provider().install_default();
         let mut exporter = SpanExporter::builder().with_http();
         if let Some(trust) = crate::transport::extended_trust() {
             let client =

@@ -96,6 +96,7 @@ pub(crate) fn anybody(
         .map_err(|error| refused(format!("no TLS: {error}")))
 }
 
+#[expect(deprecated, reason = "ring lacks post-quantum key exchange, but needs no C build tools")]
 pub(crate) fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

@@ -536,6 +536,7 @@ fn strange(url: &Url, status: StatusCode, body: &[u8]) -> ClientError {
 mod tests {
     use super::*;
 
+    #[expect(deprecated, reason = "ring lacks post-quantum key exchange, but needs no C build tools")]
     fn client(server: &str) -> Client {
         // Building a TLS client needs a process-wide crypto provider. The first test installs the provider.
         // Later calls fail, which is harmless.

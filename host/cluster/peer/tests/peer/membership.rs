@@ -51,6 +51,7 @@ impl ServerCertVerifier for Careless {
     }
 }
 
+#[expect(deprecated, reason = "ring lacks post-quantum key exchange, but needs no C build tools")]
 fn provider() -> Arc<rustls::crypto::CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

@@ -47,7 +47,7 @@ impl Tls {
     /// If a file cannot be read or does not contain the expected PEM data, or if the key does not match the
     /// certificate.
     pub(crate) async fn load(files: TlsFiles) -> Result<Self, ServerError> {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(inquisitor_net::crypto_provider());
         let pem = read(&files).await?;
         let certified = certify(&pem, &files, &provider)?;
         let current = Arc::new(Current { certified: RwLock::new(Arc::new(certified)) });
@@ -73,7 +73,7 @@ impl Tls {
     /// Reloads the files whenever they change. If the new files are invalid, the error is logged once, and
     /// the previous certificate stays in use.
     pub(crate) async fn follow(&self, metrics: &Metrics) {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(inquisitor_net::crypto_provider());
         let mut seen = self.loaded.clone();
         let mut told = String::new();
         loop {

@@ -172,7 +172,7 @@ pub(crate) fn client() -> reqwest::Client {
 
 pub(crate) fn client_builder() -> reqwest::ClientBuilder {
     // Ignore the error, which means that an earlier test in this process has already installed the provider.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    let _ = inquisitor_net::crypto_provider().install_default();
     reqwest::Client::builder().no_proxy().timeout(PATIENCE)
 }
 
