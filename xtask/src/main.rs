@@ -4,6 +4,7 @@
 
 #![allow(clippy::print_stdout, clippy::print_stderr)]
 
+mod advisories;
 mod bench;
 mod book;
 mod committed;
@@ -12,6 +13,7 @@ mod dist;
 mod drivers;
 mod files;
 mod fuzz;
+mod parts;
 mod peers;
 mod plugins;
 mod process;
@@ -37,6 +39,8 @@ enum Command {
     Demo(demo::Arguments),
     /// Run every check that this machine can run, and name the others.
     Test(test::Arguments),
+    /// Look for security advisories against the dependencies, with cargo-deny.
+    Advisories,
     /// Build the release archive, the wheels and the Debian package.
     Dist(dist::Arguments),
     /// Run the benchmarks.
@@ -55,6 +59,7 @@ fn main() -> anyhow::Result<()> {
     match Arguments::parse().command {
         Command::Demo(arguments) => demo::run_demo(&repository(), &arguments),
         Command::Test(arguments) => test::run_tests(&repository(), &arguments),
+        Command::Advisories => advisories::check(&repository()),
         Command::Dist(arguments) => dist::run_dist(&repository(), &arguments),
         Command::Bench(arguments) => bench::run_benches(&repository(), &arguments),
         Command::Fuzz(arguments) => fuzz::run_fuzz(&repository(), &arguments),

@@ -1,11 +1,12 @@
-//! Runs other programs. Their output is passed through, and their failure becomes an error.
+//! Runs other programs. Their output goes to the terminal or the log of the current part, and their failure becomes an error.
 
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::Instant;
 
 use anyhow::{Context as _, ensure};
+
+use crate::parts;
 
 /// A command for the same cargo that started this program.
 pub(crate) fn cargo(repository: &Path) -> Command {
@@ -37,6 +38,9 @@ pub(crate) fn path_with(mut folders: Vec<PathBuf>) -> anyhow::Result<OsString> {
 /// If it cannot be started or fails.
 pub(crate) fn run(command: &mut Command) -> anyhow::Result<()> {
     let shown = shown(command);
+    if let Some(log) = parts::log()? {
+        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
+    }
     let status = command.status().with_context(|| format!("cannot run `{shown}`"))?;
     ensure!(status.success(), "`{shown}` failed ({status})");
     Ok(())
@@ -48,7 +52,8 @@ pub(crate) fn run(command: &mut Command) -> anyhow::Result<()> {
 /// If it cannot be started or fails.
 pub(crate) fn output(command: &mut Command) -> anyhow::Result<String> {
     let shown = shown(command);
-    let ended = command.stderr(Stdio::inherit()).output().with_context(|| format!("cannot run `{shown}`"))?;
+    let errors = parts::log()?.map_or_else(Stdio::inherit, Stdio::from);
+    let ended = command.stderr(errors).output().with_context(|| format!("cannot run `{shown}`"))?;
     let said = String::from_utf8_lossy(&ended.stdout).into_owned();
     ensure!(ended.status.success(), "`{shown}` failed ({})\n{said}", ended.status);
     Ok(said)
@@ -57,18 +62,6 @@ pub(crate) fn output(command: &mut Command) -> anyhow::Result<String> {
 /// Whether a program runs and succeeds. Its output is discarded.
 pub(crate) fn succeeds(command: &mut Command) -> bool {
     command.output().is_ok_and(|ended| ended.status.success())
-}
-
-/// Run one part of a longer job, and print how long it took.
-///
-/// # Errors
-/// The error of the part, with its name.
-pub(crate) fn part(name: &str, work: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<()> {
-    println!("\n== {name}");
-    let start = Instant::now();
-    work().with_context(|| name.to_owned())?;
-    println!("== {name}: {:.1} s", start.elapsed().as_secs_f64());
-    Ok(())
 }
 
 fn shown(command: &Command) -> String {

@@ -3,7 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::process::{part, run};
+use crate::parts::part;
+use crate::process::run;
 use crate::{peers, plugins, test};
 
 pub(crate) fn run_screenshot(repository: &Path) -> anyhow::Result<()> {

@@ -7,8 +7,9 @@ use std::process::Command;
 
 use super::rust::{SELECTION, runner};
 use crate::dist::{self, Platform};
+use crate::parts::part;
 use crate::plugins::target_dir;
-use crate::process::{part, run};
+use crate::process::run;
 use crate::profile::Profile;
 
 pub(super) fn run_arm64(repository: &Path, profile: Profile) -> anyhow::Result<()> {

@@ -5,8 +5,9 @@ use std::process::Command;
 
 use inquisitor_needs::{Need, no_root};
 
+use super::junit;
 use super::left_out::LeftOut;
-use crate::process::{path_with, run};
+use crate::process::path_with;
 use crate::{peers, plugins};
 
 /// The folder in which `.ci/install` puts the programs of `tests/deployment/programs.txt`.
@@ -53,9 +54,11 @@ pub(super) fn controller(repository: &Path, left_out: &LeftOut) -> anyhow::Resul
 
 /// Install the Debian package in a container.
 pub(super) fn package(repository: &Path, file: &Path) -> anyhow::Result<()> {
-    run(command(repository, "python")?
-        .args(["-m", "pytest", "test_package.py"])
-        .env("INQUISITOR_TEST_PACKAGE", file))
+    junit::run_pytest(
+        command(repository, "python")?
+            .args(["-m", "pytest", "test_package.py"])
+            .env("INQUISITOR_TEST_PACKAGE", file),
+    )
 }
 
 /// Build the image and install the chart. `short` leaves out the tests that take a minute or more.

@@ -6,11 +6,12 @@ use std::process::Command;
 use anyhow::{Context as _, ensure};
 
 use super::left_out::LeftOut;
-use super::{deployment, python};
+use super::{deployment, junit, python};
 use crate::dist::{self, Platform, Release};
 use crate::files::{copy, read};
+use crate::parts::part;
 use crate::plugins::target_dir;
-use crate::process::{cargo, output, part, run};
+use crate::process::{cargo, output, run};
 use crate::profile::Profile;
 
 const READINGS: &str = "\
@@ -40,6 +41,14 @@ pub(super) fn run_install(repository: &Path, profile: Profile, left_out: &LeftOu
     if left_out.can_run("install from a git URL", no_history(repository))? {
         part("install from a git URL", || from_git(repository, profile))?;
     }
+    from_checkout_and_packages(repository, profile, left_out)
+}
+
+pub(super) fn from_checkout_and_packages(
+    repository: &Path,
+    profile: Profile,
+    left_out: &LeftOut,
+) -> anyhow::Result<()> {
     part("install from the checkout", || from_checkout(repository, profile))?;
     let release = dist::build(repository, profile, &Platform::new(repository, None)?)?;
     part("install from the archive", || from_archive(&release.archive))?;
@@ -51,7 +60,7 @@ pub(super) fn run_install(repository: &Path, profile: Profile, left_out: &LeftOu
     Ok(())
 }
 
-fn no_history(repository: &Path) -> Option<String> {
+pub(super) fn no_history(repository: &Path) -> Option<String> {
     if repository.join(".git").exists() {
         return None;
     }
@@ -59,7 +68,7 @@ fn no_history(repository: &Path) -> Option<String> {
 }
 
 /// Installs the last commit, and so fails if the build needs a file that was not committed.
-fn from_git(repository: &Path, profile: Profile) -> anyhow::Result<()> {
+pub(super) fn from_git(repository: &Path, profile: Profile) -> anyhow::Result<()> {
     let user = User::new()?;
     let url = format!("file://{}", repository.display());
     let mut install = cargo(repository);
@@ -108,9 +117,11 @@ fn from_wheels(repository: &Path, release: &Release) -> anyhow::Result<()> {
     for wheel in [cli_wheel, &release.sdk_wheel] {
         copy(wheel, &wheels.path().join(wheel.file_name().unwrap_or_default()))?;
     }
-    run(python::program(repository, "pytest")?
-        .args(["-q", "-p", "no:cacheprovider", "sdk/python-cli/tests/test_wheels.py", "-m", "slow"])
-        .env("INQUISITOR_TEST_WHEELS", wheels.path()))
+    junit::run_pytest(
+        python::program(repository, "pytest")?
+            .args(["-q", "-p", "no:cacheprovider", "sdk/python-cli/tests/test_wheels.py", "-m", "slow"])
+            .env("INQUISITOR_TEST_WHEELS", wheels.path()),
+    )
 }
 
 /// A user's folder outside the checkout. The installation is in its subfolder `prefix`.

@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
+use std::time::Instant;
 
 use anyhow::ensure;
 
-use crate::process::run;
+use super::junit;
+use crate::parts;
 
 /// Collects the parts that a run leaves out.
 pub(crate) struct LeftOut {
@@ -41,7 +43,7 @@ impl LeftOut {
     /// Run pytest, and note the tests that it skips. `tests/needs/left_out.py` lists them.
     pub(crate) fn run_pytest(&self, pytest: &mut Command) -> anyhow::Result<()> {
         let list = tempfile::NamedTempFile::new()?;
-        let result = run(pytest.env("INQUISITOR_LEFT_OUT", list.path()));
+        let result = junit::run_pytest(pytest.env("INQUISITOR_LEFT_OUT", list.path()));
         for line in std::fs::read_to_string(list.path())?.lines() {
             let (test, obstacle): (String, String) = serde_json::from_str(line)?;
             self.can_run(&test, Some(obstacle))?;
@@ -49,9 +51,13 @@ impl LeftOut {
         result
     }
 
-    /// Run a job, and print the summary even if the job fails.
+    /// Run a job. Print the times of its parts and the summary, even if the job fails.
     pub(crate) fn summarize(self, job: impl FnOnce(&Self) -> anyhow::Result<()>) -> anyhow::Result<()> {
+        let start = Instant::now();
         let result = job(&self);
+        if let Some(times) = parts::summary(start) {
+            println!("\n{times}");
+        }
         let is_empty = self.names.lock().unwrap_or_else(PoisonError::into_inner).is_empty();
         // After a failure, "nothing was left out" would mislead.
         if result.is_ok() || !is_empty {

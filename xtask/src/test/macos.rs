@@ -8,9 +8,10 @@ use std::process::Command;
 use inquisitor_needs::no_target;
 
 use super::rust::no_clippy;
+use crate::parts::part;
 use crate::peers;
 use crate::plugins::target_dir;
-use crate::process::{forget_own_package, part, path_with, run};
+use crate::process::{forget_own_package, path_with, run};
 
 const TARGET: &str = "aarch64-apple-darwin";
 

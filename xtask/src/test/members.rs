@@ -18,6 +18,8 @@ pub(super) struct Member {
     pub(super) roots: Vec<PathBuf>,
     /// Cargo's option for each target that has tests, such as `--lib` and `--test=host`.
     pub(super) targets: Vec<String>,
+    /// The source folders of the targets that say `test = false`.
+    pub(super) untested: Vec<PathBuf>,
 }
 
 impl Member {
@@ -55,6 +57,7 @@ pub(super) fn all(repository: &Path) -> anyhow::Result<Vec<Member>> {
             package: package["name"].as_str()?.to_owned(),
             folder: Path::new(package["manifest_path"].as_str()?).parent()?.to_owned(),
             roots: roots(package)?,
+            untested: untested(package)?,
             targets: tested.map(option).collect::<Option<_>>()?,
         })
     };
@@ -70,6 +73,18 @@ fn roots(package: &Value) -> Option<Vec<PathBuf>> {
         }
     }
     Some(roots)
+}
+
+fn untested(package: &Value) -> Option<Vec<PathBuf>> {
+    let mut folders = Vec::new();
+    for target in package["targets"].as_array()? {
+        if target["test"] == false
+            && !matches!(target["kind"][0].as_str()?, "bench" | "example" | "custom-build")
+        {
+            folders.push(Path::new(target["src_path"].as_str()?).parent()?.to_owned());
+        }
+    }
+    Some(folders)
 }
 
 /// Cargo's options that select these members, and the package of the binary too. That package gives the dependencies the

@@ -41,7 +41,7 @@ pub(super) fn all_tests(repository: &Path) -> anyhow::Result<Vec<Test>> {
 /// The tests of these crates.
 ///
 /// # Errors
-/// If a test could pass without running, or could not be left out by its name.
+/// If a test would never run, could pass without running, or could not be left out by its name.
 pub(super) fn tests_of(members: &[&Member]) -> anyhow::Result<Vec<Test>> {
     // The folder of one crate may contain another crate.
     let mut files = BTreeSet::<PathBuf>::new();
@@ -51,7 +51,13 @@ pub(super) fn tests_of(members: &[&Member]) -> anyhow::Result<Vec<Test>> {
             if files.insert(file.clone()) {
                 let modules = modules_of(&slashed(file.strip_prefix(&member.folder)?));
                 let source = String::from_utf8(read(&file)?)?;
-                tests.extend(parse(&source, &modules).with_context(|| file.display().to_string())?);
+                let found = parse(&source, &modules).with_context(|| file.display().to_string())?;
+                ensure!(
+                    found.is_empty() || !member.untested.iter().any(|folder| file.starts_with(folder)),
+                    "the tests in {} would never run; remove `test = false` from the crate's Cargo.toml",
+                    file.display()
+                );
+                tests.extend(found);
             }
         }
     }
@@ -243,6 +249,18 @@ mod tests {
             let error = parse(&sample("fetches", body), "").unwrap_err();
             assert!(format!("{error:#}").contains(expected), "{body}: {error:#}");
         }
+    }
+
+    #[test]
+    fn a_test_in_a_target_without_a_test_executable_is_refused() {
+        let mut xtask = members::all(&crate::repository())
+            .unwrap()
+            .into_iter()
+            .find(|member| member.is_called("xtask"))
+            .unwrap();
+        xtask.untested.push(xtask.folder.join("src"));
+        let error = tests_of(&[&xtask]).unwrap_err();
+        assert!(error.to_string().contains("remove `test = false`"), "{error}");
     }
 
     #[test]

@@ -16,9 +16,14 @@ pub(super) fn no_browser() -> Option<String> {
         .or_else(|| Need::OpenSsl.obstacle())
 }
 
-/// Install axe-core, and run the tests of `tests/browser` that match an expression of pytest's markers.
+/// Install axe-core and the other packages that the tests need.
+pub(super) fn install(repository: &Path) -> anyhow::Result<()> {
+    peers::node_packages(repository, "browser")
+}
+
+/// Run the tests of `tests/browser` that match an expression of pytest's markers.
 pub(super) fn in_browser(repository: &Path, markers: &str, left_out: &LeftOut) -> anyhow::Result<()> {
-    peers::node_packages(repository, "browser")?;
+    install(repository)?;
     let mut pytest = python::program(repository, "pytest")?;
     pytest.args(["-q", "-p", "no:cacheprovider", "tests/browser", "-m", markers]);
     // Some calls to the browser have no time limit. A test that hangs in one ends the run with its stack.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 
+use super::junit;
 use crate::process::{output, run};
 use crate::profile::Profile;
 use crate::{peers, plugins};
@@ -21,17 +22,21 @@ pub(super) fn program(repository: &Path, name: &str) -> anyhow::Result<Command> 
 /// Test and type-check the SDK.
 pub(super) fn sdk(repository: &Path) -> anyhow::Result<()> {
     let sdk = repository.join("sdk/python");
-    run(program(repository, "pytest")?.args(["-q", "-p", "no:cacheprovider"]).current_dir(&sdk))?;
+    junit::run_pytest(
+        program(repository, "pytest")?.args(["-q", "-p", "no:cacheprovider"]).current_dir(&sdk),
+    )?;
     run(program(repository, "mypy")?.current_dir(&sdk))
 }
 
 /// Test the package that runs manifests from Python, with the real binary.
 pub(super) fn cli(repository: &Path) -> anyhow::Result<()> {
-    run(program(repository, "pytest")?
-        .args(["-q", "-p", "no:cacheprovider"])
-        .current_dir(repository.join("sdk/python-cli"))
-        .env("INQUISITOR_BINARY", Profile::Dev.binary(repository))
-        .env("XDG_CACHE_HOME", plugins::target_dir(repository).join("test-home/cache")))
+    junit::run_pytest(
+        program(repository, "pytest")?
+            .args(["-q", "-p", "no:cacheprovider"])
+            .current_dir(repository.join("sdk/python-cli"))
+            .env("INQUISITOR_BINARY", Profile::Dev.binary(repository))
+            .env("XDG_CACHE_HOME", plugins::target_dir(repository).join("test-home/cache")),
+    )
 }
 
 /// Run ruff on every file that `ruff.toml` does not exclude, and mypy on those that are not tests.

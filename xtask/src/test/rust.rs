@@ -6,22 +6,52 @@ use std::process::Command;
 use inquisitor_needs::Need;
 
 use super::left_out::LeftOut;
-use super::members;
 use super::needs::{self, Tier};
+use super::{junit, members};
 use crate::committed::DRIVERS;
+use crate::parts::{self, TestTimes};
 use crate::plugins;
 use crate::process::{cargo, output, run, succeeds};
 
 /// Everything that is tested. Cargo merges the features of the selected packages, so most other selections would rebuild
-/// the dependencies.
-pub(super) const SELECTION: [&str; 4] = ["--workspace", "--lib", "--bins", "--tests"];
+/// the dependencies. With `--lib` or `--bins`, cargo would also build the tests of targets that say `test = false`.
+pub(super) const SELECTION: [&str; 2] = ["--workspace", "--tests"];
 
-/// Build and lint everything that is tested.
+const NO_TIMES: &str = "`cargo test` gives no times of single tests";
+
+/// Selects tests by parts of their names, as both test runners do.
+#[derive(Debug, Default)]
+pub(super) struct Filter {
+    /// `None` selects all tests that are not skipped.
+    pub(super) name: Option<&'static str>,
+    pub(super) skipped: Vec<&'static str>,
+}
+
+impl Filter {
+    pub(super) fn named(name: &'static str) -> Self {
+        Self { name: Some(name), skipped: Vec::new() }
+    }
+
+    pub(super) fn matches(&self, path: &str) -> bool {
+        self.name.is_none_or(|name| path.contains(name))
+            && !self.skipped.iter().any(|name| path.contains(name))
+    }
+
+    fn options(&self) -> Vec<String> {
+        let mut options = Vec::from_iter(self.name.map(str::to_owned));
+        for name in &self.skipped {
+            options.extend(["--skip", name].map(str::to_owned));
+        }
+        options
+    }
+}
+
+/// Build and lint the binary and everything that is tested.
 ///
 /// # Errors
 /// If something does not compile, or a lint fails.
 pub(crate) fn build(repository: &Path) -> anyhow::Result<()> {
-    run(linted(repository, &["build"])?.args(SELECTION))
+    run(linted(repository, &["build"])?.args(SELECTION).args(["--bin", members::BINARY]))
 }
 
 /// Lint the drivers and run their native tests. They are a workspace of their own.
@@ -32,12 +62,18 @@ pub(super) fn test_drivers(repository: &Path, with_peers: bool) -> anyhow::Resul
     if with_peers {
         tests.arg("--all-features");
     }
+    parts::note_tests(TestTimes::Unknown(NO_TIMES));
     run(tests.args(workspace).arg("--target-dir").arg(plugins::target_dir(repository).join("drivers-native")))
 }
 
-/// The options of the test runner that select those tests of a tier that this machine can run.
-pub(super) fn tier_options(repository: &Path, tier: Tier, left_out: &LeftOut) -> anyhow::Result<Vec<String>> {
-    let mut options = Vec::new();
+/// The options of the test runner that select those tests of a tier that match the filter, and that this machine can run.
+pub(super) fn tier_options(
+    repository: &Path,
+    tier: Tier,
+    filter: &Filter,
+    left_out: &LeftOut,
+) -> anyhow::Result<Vec<String>> {
+    let mut options = filter.options();
     if tier == Tier::Slow {
         options.push("--ignored".to_owned());
     }
@@ -46,7 +82,7 @@ pub(super) fn tier_options(repository: &Path, tier: Tier, left_out: &LeftOut) ->
         if test.needs.contains(&Need::WindowsBinary) {
             // The part for Windows runs this test, or is named as left out.
             options.extend(test.skip_option());
-        } else if test.tier == tier || test.tier == Tier::ChildProcess {
+        } else if (test.tier == tier && filter.matches(&test.path)) || test.tier == Tier::ChildProcess {
             tests.push(test);
         }
     }
@@ -54,9 +90,22 @@ pub(super) fn tier_options(repository: &Path, tier: Tier, left_out: &LeftOut) ->
     Ok(options)
 }
 
-/// Run the tests of all crates, with the options from [`tier_options`].
-pub(super) fn tests(repository: &Path, options: &[String]) -> anyhow::Result<()> {
-    run(runner(repository)?.args(SELECTION).arg("--").args(options))
+/// Run the tests of all crates, with the options from [`tier_options`]. `seeds` replaces the seeds of simulations.
+pub(super) fn tests(repository: &Path, options: &[String], seeds: Option<&str>) -> anyhow::Result<()> {
+    let mut runner = runner(repository)?;
+    runner.args(SELECTION);
+    if let Some(seeds) = seeds {
+        runner.env("INQUISITOR_SEEDS", seeds);
+    }
+    if has_nextest(repository) {
+        // This machine may lack the needs of all selected tests. The summary names them.
+        junit::run_nextest(runner.arg("--no-tests=warn"), options)
+    } else {
+        parts::note_tests(TestTimes::Unknown(
+            "`cargo test` gives no times of single tests; install nextest to get them",
+        ));
+        run(runner.arg("--").args(options))
+    }
 }
 
 /// Run the examples in comments. Cargo would read every library again to look for some, so only those with one are selected.
@@ -69,16 +118,21 @@ pub(super) fn documentation_tests(repository: &Path) -> anyhow::Result<()> {
             |line: &str| ["/// ```", "//! ```"].iter().any(|fence| line.trim_start().starts_with(fence));
         chosen.extend(source.lines().any(is_fence).then_some(member));
     }
+    parts::note_tests(TestTimes::Unknown(NO_TIMES));
     run(linted(repository, &["test"])?.args(["--quiet", "--doc"]).args(members::selection(&chosen)))
 }
 
 /// A command that runs tests, with nextest if it is installed. `cargo test` runs only one executable at a time. Both take
 /// the same arguments.
 pub(super) fn runner(repository: &Path) -> anyhow::Result<Command> {
-    let has_nextest = succeeds(cargo(repository).args(["nextest", "--version"]));
-    let mut runner = linted(repository, if has_nextest { &["nextest", "run"] } else { &["test"] })?;
+    let mut runner =
+        linted(repository, if has_nextest(repository) { &["nextest", "run"] } else { &["test"] })?;
     runner.arg("--no-fail-fast");
     Ok(runner)
+}
+
+fn has_nextest(repository: &Path) -> bool {
+    succeeds(cargo(repository).args(["nextest", "--version"]))
 }
 
 /// Run one test of either tier, and show what it prints.

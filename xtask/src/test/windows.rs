@@ -8,9 +8,10 @@ use super::left_out::LeftOut;
 use super::needs;
 use super::rust::{SELECTION, linted, runner};
 use crate::dist::Platform;
+use crate::parts::part;
 use crate::peers;
 use crate::plugins::target_dir;
-use crate::process::{part, run};
+use crate::process::run;
 use crate::profile::Profile;
 
 /// Why the binary for Windows cannot be built or run here.

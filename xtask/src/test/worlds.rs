@@ -8,9 +8,6 @@ use super::left_out::LeftOut;
 use super::python;
 use crate::peers;
 
-/// The worlds that the slow tier adds to the usual ones.
-pub(super) const SLOW_SEEDS: &str = "100..120";
-
 /// Why the worlds cannot run here.
 pub(super) fn obstacle() -> Option<String> {
     peers::FAKETIME.obstacle().or_else(|| Need::Mosquitto.obstacle())
