@@ -8,6 +8,8 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::{ClientConfig, RootCertStore};
 
+use crate::crypto::client_builder;
+
 static ADDED: LazyLock<Result<Vec<CertificateDer<'static>>, String>> =
     LazyLock::new(|| match std::env::var_os("SSL_CERT_FILE") {
         Some(file) if !file.is_empty() => read(Path::new(&file))
@@ -16,7 +18,7 @@ static ADDED: LazyLock<Result<Vec<CertificateDer<'static>>, String>> =
     });
 
 static CONFIG: LazyLock<Arc<ClientConfig>> =
-    LazyLock::new(|| Arc::new(ClientConfig::builder().with_root_certificates(roots()).with_no_client_auth()));
+    LazyLock::new(|| Arc::new(client_builder().with_root_certificates(roots()).with_no_client_auth()));
 
 fn read(file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
     let pem = std::fs::read(file).map_err(|error| error.to_string())?;

@@ -9,6 +9,7 @@
 pub mod authorities;
 mod connect;
 pub mod conversation;
+mod crypto;
 mod egress;
 mod gate;
 mod grants;
@@ -24,10 +25,11 @@ mod stream;
 mod trust;
 
 pub use self::connect::{Encryption, HANDOVER, TlsRequest, connect, encrypt};
+pub use self::crypto::crypto_provider;
 pub use self::egress::{Egress, Guarded};
 pub use self::gate::{Gate, Secured};
 pub use self::grants::{Grants, HostHeaders, InvalidHeader};
 pub use self::http::StreamedResponse;
 pub use self::lookup::LookupError;
 pub use self::stream::Stream;
-pub use self::trust::{Trust, TrustError, crypto_provider, explain_tls_error};
+pub use self::trust::{Trust, TrustError, explain_tls_error};

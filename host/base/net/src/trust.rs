@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::CryptoProvider;
 use rustls::crypto::ring::sign::any_supported_type;
 use rustls::crypto::verify_tls13_signature_with_raw_key;
 use rustls::pki_types::pem::PemObject;
@@ -16,6 +15,7 @@ use rustls::{
 };
 
 use crate::authorities::{default_trust, roots};
+use crate::crypto::{client_builder, crypto_provider};
 
 /// The TLS settings with which this host and the server at `to` (`host:port`) authenticate each other.
 #[derive(Debug, Clone)]
@@ -56,8 +56,8 @@ impl Trust {
         }
         let wrong = |why: String| TrustError::Certificates(to.clone(), why);
         let config = match certificates {
-            "" => ClientConfig::builder().with_root_certificates(roots()),
-            pem => ClientConfig::builder()
+            "" => client_builder().with_root_certificates(roots()),
+            pem => client_builder()
                 .dangerous()
                 .with_custom_certificate_verifier(Arc::new(Verifier::new(pem).map_err(wrong)?)),
         };
@@ -170,7 +170,8 @@ impl Verifier {
         for certificate in &certificates {
             roots.add(certificate.clone()).map_err(|error| error.to_string())?;
         }
-        let authorities = WebPkiServerVerifier::builder(Arc::new(roots)).build();
+        let authorities =
+            WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::new(crypto_provider())).build();
         Ok(Self { certificates, authorities: authorities.map_err(|error| error.to_string())? })
     }
 }
@@ -227,12 +228,6 @@ impl ServerCertVerifier for Verifier {
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.authorities.supported_verify_schemes()
     }
-}
-
-/// Returns the cryptography for TLS.
-#[expect(deprecated, reason = "ring lacks post-quantum key exchange, but needs no C build tools")]
-pub fn crypto_provider() -> CryptoProvider {
-    rustls::crypto::ring::default_provider()
 }
 
 #[cfg(test)]

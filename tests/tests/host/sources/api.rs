@@ -391,7 +391,10 @@ fn a_file_in_an_object_store_is_asked_for_with_a_signature() {
 fn an_instrument_speaks_https_only_with_a_server_that_it_was_told_to_trust() {
     let own = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     let key = own.signing_key.serialize_der().try_into().unwrap();
-    let tls = rustls::ServerConfig::builder().with_no_client_auth();
+    let tls = rustls::ServerConfig::builder_with_provider(inquisitor_net::crypto_provider().into())
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth();
     let tls = Arc::new(tls.with_single_cert(vec![own.cert.der().clone()], key).unwrap());
     let address = device(move |stream| {
         let mut connection = rustls::ServerConnection::new(tls.clone()).unwrap();

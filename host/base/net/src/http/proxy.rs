@@ -66,7 +66,7 @@ mod tests {
     /// Describes the way to `chat.test`, which resolves to `address`. Nothing is connected to.
     fn way(proxy: ProxyUse, address: Option<&str>) -> String {
         let gate = Gate::new(Grants { proxy, ..Grants::default() });
-        let matcher = Matcher::builder().https("http://proxy.test:3128").build();
+        let matcher = Matcher::builder().https("http://proxy.test:3128").build_strict().unwrap();
         let intercept = matcher.intercept(&"https://chat.test/".parse().unwrap());
         let resolved = address.map(|address| vec![address.parse().unwrap()]).ok_or(LookupError::Timeout);
         match choose_way(&gate, intercept, ("chat.test", 443), resolved) {
