@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use inquisitor_attempts::{Abort, Route, StepRecord, Token};
 use inquisitor_codec::MAX_JSON_READINGS;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::finding::Finding;
@@ -9,9 +10,7 @@ use inquisitor_policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, T
 use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
-use crate::inquiry::{Abort, Token};
 use crate::lineage::{LineageChange, Succession};
-use crate::record::StepRecord;
 use crate::reports::InlineReports;
 use crate::saved::{ReceiverChange, Savable, SavedKind};
 
@@ -289,15 +288,6 @@ pub enum Command {
         /// When the command was proposed.
         at: Timestamp,
     },
-}
-
-/// Some rows of a push, and the steps that get them. A step has at most one route.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Route {
-    /// The positions of the steps in the plan.
-    pub steps: Vec<u32>,
-    /// The numbers of the lines, counted from 0, in ascending order.
-    pub lines: Vec<u32>,
 }
 
 impl Command {

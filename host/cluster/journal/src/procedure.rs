@@ -1,5 +1,6 @@
-//! The state of a procedure: whether it has begun, and which question it asks its operator.
+//! The questions that a procedure asks its operator, and the commands that record the answers.
 
+use inquisitor_attempts::{Inquiry, Status, StepRecord, StepResult, Token};
 use inquisitor_manifest::InputError;
 use inquisitor_manifest::plan::Action;
 use inquisitor_manifest::spec::{ANSWER, Input, InputKind};
@@ -7,8 +8,6 @@ use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_values::{Failure, Timestamp};
 
 use crate::command::Command;
-use crate::inquiry::{Inquiry, Status, Token};
-use crate::record::{StepRecord, StepResult};
 
 /// A question that waits for the operator's answer.
 ///
@@ -55,51 +54,46 @@ pub enum AnswerError {
     Invalid(InputError),
 }
 
-impl Inquiry {
-    /// Returns whether a step has been leased, so that a device may have been changed.
-    pub fn has_begun(&self) -> bool {
-        !self.steps.is_empty()
+/// Returns the questions that wait for an answer, in the order of the plan.
+pub fn open_questions(inquiry: &Inquiry) -> Vec<OpenQuestion<'_>> {
+    let mut open = Vec::new();
+    if inquiry.status != Status::Running || inquiry.cancel_requested.is_some() {
+        return open;
     }
-
-    /// Returns the questions that wait for an answer, in the order of the plan.
-    pub fn open_questions(&self) -> Vec<OpenQuestion<'_>> {
-        let mut open = Vec::new();
-        if self.status != Status::Running || self.cancel_requested.is_some() {
-            return open;
+    for (&position, state) in inquiry.steps.iter().filter(|(_, state)| state.record.is_none()) {
+        let Some(step) = inquiry.plan.steps.get(position) else { continue };
+        if let Action::Ask { question } = &step.action {
+            let since = state.leased.unwrap_or(inquiry.submitted);
+            open.push(OpenQuestion {
+                step: &step.name,
+                question,
+                answer: step.answer.as_ref(),
+                since,
+                position,
+                token: state.token,
+            });
         }
-        for (&position, state) in self.steps.iter().filter(|(_, state)| state.record.is_none()) {
-            let Some(step) = self.plan.steps.get(position) else { continue };
-            if let Action::Ask { question } = &step.action {
-                let since = state.leased.unwrap_or(self.submitted);
-                open.push(OpenQuestion {
-                    step: &step.name,
-                    question,
-                    answer: step.answer.as_ref(),
-                    since,
-                    position,
-                    token: state.token,
-                });
-            }
-        }
-        open
     }
+    open
+}
 
+impl Command {
     /// Returns the command that records the answer to one of the open questions. The journal refuses the command
     /// if somebody else has answered first.
     ///
     /// # Errors
     /// If the answer does not fit the question.
     pub fn answer(
-        &self,
+        inquiry: &Inquiry,
         question: &OpenQuestion<'_>,
         answer: OperatorAnswer,
-    ) -> Result<Command, AnswerError> {
+    ) -> Result<Self, AnswerError> {
         let OperatorAnswer { is_done, value, by } = answer;
         let result = if is_done {
             let mut readings = vec![question.reading("confirmed_by", Value::Text(by), None)];
             match (question.answer, value) {
                 (Some(asked), Some(text)) => {
-                    let value = typed_value(asked, text.trim(), self.sends_answer(question))?;
+                    let value = typed_value(asked, text.trim(), sends_answer(inquiry, question))?;
                     readings.push(question.reading(ANSWER, value, asked.unit.as_deref()));
                 }
                 (Some(_), None) => return Err(AnswerError::MissingValue),
@@ -114,8 +108,8 @@ impl Inquiry {
                 message: format!("{by} did not confirm: {}", question.question),
             })
         };
-        Ok(Command::Record {
-            inquiry: self.id.clone(),
+        Ok(Self::Record {
+            inquiry: inquiry.id.clone(),
             step: question.position,
             round: 0,
             token: question.token,
@@ -123,13 +117,13 @@ impl Inquiry {
             is_final: true,
         })
     }
+}
 
-    /// Returns whether a later step writes the answer into its parameters.
-    fn sends_answer(&self, question: &OpenQuestion<'_>) -> bool {
-        let steps = &self.plan.steps;
-        let name = format!("{}.{ANSWER}", steps[question.position].written_name());
-        steps.iter().flat_map(|step| step.sends.values()).any(|names| names.contains(&name))
-    }
+/// Returns whether a later step writes the answer into its parameters.
+fn sends_answer(inquiry: &Inquiry, question: &OpenQuestion<'_>) -> bool {
+    let steps = &inquiry.plan.steps;
+    let name = format!("{}.{ANSWER}", steps[question.position].written_name());
+    steps.iter().flat_map(|step| step.sends.values()).any(|names| names.contains(&name))
 }
 
 impl OpenQuestion<'_> {

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use inquisitor_attempts::{AttemptStore, Inquiry};
 use inquisitor_folder::confine::substrate_file;
-use inquisitor_journal::{AttemptStore, Inquiry};
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::secrets::Resolver;
 use inquisitor_net::{Egress, Encryption, Grants, Stream, Trust};

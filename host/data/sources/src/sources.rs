@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use inquisitor_attempts::Inquiry;
 use inquisitor_folder::Folder;
-use inquisitor_journal::Inquiry;
 use inquisitor_model::files::FileRead;
 use inquisitor_model::reading::Observation;
 use inquisitor_net::secrets::Resolver;

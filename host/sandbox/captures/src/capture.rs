@@ -6,10 +6,10 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use inquisitor_attempts::recording::{Recording as Stored, SessionUse};
+use inquisitor_attempts::{Attached, Attempted, StepRecord, StepResult};
 use inquisitor_codec::{decode_readings, decompress};
 use inquisitor_executor::Replay;
-use inquisitor_journal::recording::{Recording as Stored, SessionUse};
-use inquisitor_journal::{Attached, Attempted, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Parameters;

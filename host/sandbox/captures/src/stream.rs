@@ -3,8 +3,8 @@
 //! Leaving out rounds would join the halves of two frames into one that the device never sent. So the recording lets
 //! the plugin connect later instead. Every plugin for such a device must cope with that.
 
-use inquisitor_journal::Attempted;
-use inquisitor_journal::recording::SessionUse;
+use inquisitor_attempts::Attempted;
+use inquisitor_attempts::recording::SessionUse;
 use inquisitor_net::conversation::{Conversation, Data, Turn};
 
 /// A slow device needs several rounds to send the first whole frame.

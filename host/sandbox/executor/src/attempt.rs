@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::events::Observer;
-use inquisitor_journal::{Inquiry, JournalError, KeptState};
+use inquisitor_attempts::events::Observer;
+use inquisitor_attempts::{Inquiry, JournalError, KeptState};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::secret::names_in;
 use tokio_util::sync::CancellationToken;

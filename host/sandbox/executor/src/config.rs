@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use inquisitor_journal::execution::{Propagation, Untraced};
+use inquisitor_attempts::execution::{Propagation, Untraced};
 use inquisitor_manifest::spec::FileGrant;
 use inquisitor_net::networks::Networks;
 use inquisitor_net::secrets::Secrets;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_journal::Inquiry;
+use inquisitor_attempts::Inquiry;
 use inquisitor_values::TenantName;
 
 /// How often the disk is checked while a caller waits for it to fill up or to have room again.

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
+use inquisitor_attempts::events::Event;
+use inquisitor_attempts::execution::Propagation;
+use inquisitor_attempts::{AttemptStore, Inquiry, KeptState, StepRecord, StepResult};
 use inquisitor_folder::confine::{FolderGrant, Refusal};
-use inquisitor_journal::events::Event;
-use inquisitor_journal::execution::Propagation;
-use inquisitor_journal::{AttemptStore, Inquiry, KeptState, StepRecord, StepResult};
 use inquisitor_manifest::line_and_rest;
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::{FileGrant, Substrate};

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::execution::Lost;
-use inquisitor_journal::{AttemptStore, Inquiry};
+use inquisitor_attempts::execution::Lost;
+use inquisitor_attempts::{AttemptStore, Inquiry};
 use inquisitor_manifest::plan::memory_of;
 use inquisitor_values::InquiryId;
 use inquisitor_values::json::Json as _;

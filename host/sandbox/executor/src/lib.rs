@@ -1,7 +1,7 @@
 //! Runs one attempt at a step: it reads the source, calls the instrument in the sandbox, and builds the record.
 //!
 //! The executor schedules nothing and proposes no command to the journal. It needs only an
-//! [`AttemptStore`](inquisitor_journal::AttemptStore), so it can run where there is no Raft.
+//! [`AttemptStore`](inquisitor_attempts::AttemptStore), so it can run where there is no Raft.
 //!
 //! Start at [`LocalExecutor::run`]. [`LeaseWorker`] runs the attempts that the driver of another host leases to this one.
 //! [`Replay`] runs a recorded attempt again.

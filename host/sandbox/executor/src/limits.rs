@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use inquisitor_journal::Inquiry;
+use inquisitor_attempts::Inquiry;
 use inquisitor_manifest::spec;
 use inquisitor_runtime::request::Limits;
 use inquisitor_values::{Failure, TimeSpan};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::num::NonZero;
 use std::sync::Arc;
 
-use inquisitor_journal::Inquiry;
+use inquisitor_attempts::Inquiry;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::Resolver;
 use inquisitor_values::InquiryId;

@@ -1,10 +1,10 @@
 //! Turns the report of a call into the record of an attempt. Small data are stored inline in the record, and
 //! large data in blobs.
 
-use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, encode_readings};
-use inquisitor_journal::{
+use inquisitor_attempts::{
     Attached, AttemptStore, Inquiry, JournalError, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult,
 };
+use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, encode_readings};
 use inquisitor_model::reading::Observation;
 use inquisitor_runtime::request::Report;
 use inquisitor_values::text::bounded;

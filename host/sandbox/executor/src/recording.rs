@@ -3,11 +3,11 @@
 
 use std::cell::RefCell;
 
-use inquisitor_codec::MAX_INLINE_READINGS_BYTES;
-use inquisitor_journal::recording::{
+use inquisitor_attempts::recording::{
     COMPRESSION_LEVEL, EarlierCalls, KeptFile, MAX_TAPE_BYTES, Recording, SessionUse, StoredTape,
 };
-use inquisitor_journal::{AttemptStore, Inquiry, JournalError};
+use inquisitor_attempts::{AttemptStore, Inquiry, JournalError};
+use inquisitor_codec::MAX_INLINE_READINGS_BYTES;
 use inquisitor_net::redact::Redactor;
 use inquisitor_policy::Recordings;
 use inquisitor_runtime::Tape;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_journal::recording::{EarlierCalls, SessionUse};
+use inquisitor_attempts::recording::{EarlierCalls, SessionUse};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::secret;
 use inquisitor_manifest::spec::Parameters;

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
+use inquisitor_attempts::events::{Event, Observer};
 use inquisitor_folder::confine::{FolderGrant, Refusal, open_grant};
-use inquisitor_journal::events::{Event, Observer};
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{self, FileGrant, Parameters};
 use inquisitor_model::call::LogLine;

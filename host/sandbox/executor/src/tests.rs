@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::events::Silent;
-use inquisitor_journal::{AttemptStore, StepResult};
+use inquisitor_attempts::events::Silent;
+use inquisitor_attempts::{AttemptStore, StepResult};
 use inquisitor_testing::{MemoryJournal, component};
 use tokio_util::sync::CancellationToken;
 

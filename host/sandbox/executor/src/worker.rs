@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use inquisitor_journal::StepRecord;
-use inquisitor_journal::events::{Event, Observer};
-use inquisitor_journal::execution::{
+use inquisitor_attempts::StepRecord;
+use inquisitor_attempts::events::{Event, Observer};
+use inquisitor_attempts::execution::{
     Assignment, Declined, Executor, InstrumentMessage, Lost, Offer, OnMessage, Worker,
 };
 use inquisitor_values::InquiryId;
@@ -215,8 +215,8 @@ impl Observer for Split {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::Token;
-    use inquisitor_journal::events::Silent;
+    use inquisitor_attempts::Token;
+    use inquisitor_attempts::events::Silent;
     use inquisitor_testing::{MemoryJournal, plan};
 
     use super::*;

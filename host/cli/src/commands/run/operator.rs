@@ -6,7 +6,9 @@ use std::sync::mpsc;
 use anyhow::Context as _;
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::events::{Event, Observer};
-use inquisitor_journal::{AttemptStore as _, Command, Inquiry, Journal as _, OpenQuestion, OperatorAnswer};
+use inquisitor_journal::{
+    AttemptStore as _, Command, Inquiry, Journal as _, OpenQuestion, OperatorAnswer, open_questions,
+};
 use inquisitor_manifest::spec::{Input, InputKind};
 use inquisitor_report::wording::input::accepted;
 use inquisitor_values::InquiryId;
@@ -77,7 +79,7 @@ impl Operator {
 
     async fn ask_open_questions(&self, conductor: &Conductor, id: &InquiryId) -> anyhow::Result<()> {
         let inquiry = conductor.inquiry(id).await?.with_context(|| format!("there is no inquiry {id}"))?;
-        for question in inquiry.open_questions() {
+        for question in open_questions(&inquiry) {
             let answer = self.ask(&inquiry, &question).await?;
             // The journal refuses the answer only if the inquiry has ended, and then it no longer matters.
             conductor.propose(answer).await?;
@@ -106,7 +108,8 @@ impl Operator {
                 (None, "n" | "no") => break,
                 (None, _) => continue,
             };
-            match inquiry.answer(question, OperatorAnswer { is_done: true, value, by: by.clone() }) {
+            match Command::answer(inquiry, question, OperatorAnswer { is_done: true, value, by: by.clone() })
+            {
                 Ok(command) => return Ok(command),
                 Err(error) => self.announce(&error.to_string()),
             }
@@ -115,7 +118,7 @@ impl Operator {
                 break;
             }
         }
-        Ok(inquiry.answer(question, OperatorAnswer { is_done: false, value: None, by })?)
+        Ok(Command::answer(inquiry, question, OperatorAnswer { is_done: false, value: None, by })?)
     }
 }
 

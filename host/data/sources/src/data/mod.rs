@@ -6,8 +6,8 @@ mod original;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use inquisitor_journal::Inquiry;
-use inquisitor_journal::recording::MAX_KEPT_FILE_BYTES;
+use inquisitor_attempts::Inquiry;
+use inquisitor_attempts::recording::MAX_KEPT_FILE_BYTES;
 use inquisitor_model::files::FileRead;
 use inquisitor_model::loss::Loss;
 use inquisitor_model::reading::Observation;
@@ -71,7 +71,7 @@ impl DataFile {
 }
 
 /// A copy of a file on the host's file system, to be stored as a
-/// [`KeptFile`](inquisitor_journal::recording::KeptFile).
+/// [`KeptFile`](inquisitor_attempts::recording::KeptFile).
 pub struct FileCopy {
     /// The path as written in the manifest.
     pub path: String,

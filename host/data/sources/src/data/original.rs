@@ -8,8 +8,8 @@
 use std::fs::File;
 use std::io::{self, Read as _, Write};
 
-use inquisitor_journal::Inquiry;
-use inquisitor_journal::recording::COMPRESSION_LEVEL;
+use inquisitor_attempts::Inquiry;
+use inquisitor_attempts::recording::COMPRESSION_LEVEL;
 use inquisitor_os::file::{self, Version};
 use sha2::{Digest as _, Sha256};
 

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use inquisitor_journal::Route;
+use inquisitor_attempts::Route;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_substrate::batch::ColumnType;

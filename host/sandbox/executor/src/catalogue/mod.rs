@@ -24,7 +24,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
-use inquisitor_journal::AttemptStore;
+use inquisitor_attempts::AttemptStore;
 use inquisitor_manifest::spec::{Derived, Manifest};
 use inquisitor_manifest::{
     ParameterOwner, ParameterProblem, PluginInfo, PluginReference, ResolveError, Validated,

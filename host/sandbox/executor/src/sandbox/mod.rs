@@ -9,9 +9,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use inquisitor_journal::Listening;
-use inquisitor_journal::recording::SessionUse;
-use inquisitor_journal::rounds::Rounds;
+use inquisitor_attempts::Listening;
+use inquisitor_attempts::recording::SessionUse;
+use inquisitor_attempts::rounds::Rounds;
 use inquisitor_model::call::Usage;
 use inquisitor_net::HANDOVER;
 use inquisitor_resources::shares::{Share, Shares};

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use inquisitor_journal::recording::{EarlierCalls, SessionUse};
+use inquisitor_attempts::recording::{EarlierCalls, SessionUse};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_runtime::{Plugin, Session, Tape};
 

@@ -8,7 +8,7 @@ use inquisitor_access::error::{AppError, Result, shortened};
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::inquiries::NewAnswer;
 use inquisitor_journal::saved::{FailedCleanup, SavedKind};
-use inquisitor_journal::{AttemptStore as _, Command, Inquiry, OperatorAnswer};
+use inquisitor_journal::{AttemptStore as _, Command, Inquiry, OperatorAnswer, open_questions};
 use inquisitor_manifest::spec::{ANSWER, InputValue};
 use inquisitor_policy::Origin;
 use inquisitor_sources::without_tenant;
@@ -81,9 +81,10 @@ pub async fn answer(app: &App, principal: &Principal, id: &InquiryId, new: NewAn
     let value = new.value.map(|value| InputValue::new(ANSWER, value).text());
     let answer = OperatorAnswer { is_done: new.done, value, by: app.gate.key_name(principal) };
     let command = move |inquiry: Inquiry| {
-        let open = inquiry.open_questions();
+        let open = open_questions(&inquiry);
         if let Some(question) = open.iter().find(|question| question.step == new.step) {
-            return inquiry.answer(question, answer).map_err(|error| AppError::invalid(error.to_string()));
+            return Command::answer(&inquiry, question, answer)
+                .map_err(|error| AppError::invalid(error.to_string()));
         }
         let instead = match open.first() {
             Some(question) => format!("the step `{}` does", question.step),

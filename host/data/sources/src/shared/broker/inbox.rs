@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::{StepRecord, StepState};
+use inquisitor_attempts::{StepRecord, StepState};
 use inquisitor_model::cause::Cause;
 use inquisitor_model::loss::{Loss, Part};
 use inquisitor_resources::shares::{Share, Shares};
@@ -212,7 +212,7 @@ impl Inbox {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::{StepResult, Token};
+    use inquisitor_attempts::{StepResult, Token};
 
     use super::super::decode::Rows;
     use super::*;

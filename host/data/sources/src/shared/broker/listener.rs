@@ -9,7 +9,7 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::sync::Arc;
 
-use inquisitor_journal::Inquiry;
+use inquisitor_attempts::Inquiry;
 use inquisitor_model::legacy::losses::of_failure;
 use inquisitor_model::loss::Loss;
 use inquisitor_values::{Failure, InquiryId, Timestamp};

@@ -11,7 +11,7 @@ use inquisitor_conductor::{Removed, Summary, SummaryStage};
 use inquisitor_engine::{Engine, next_attempt, outcomes};
 use inquisitor_executor::Work;
 use inquisitor_executor::catalogue::View;
-use inquisitor_journal::{Inquiry, Status, StepRecord, StepResult, StepState};
+use inquisitor_journal::{Inquiry, Status, StepRecord, StepResult, StepState, open_questions};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_manifest::spec::Calendar;
 use inquisitor_report::certificate;
@@ -202,7 +202,7 @@ pub(super) fn details(
 }
 
 fn questions(inquiry: &Inquiry) -> Vec<Question> {
-    let open = inquiry.open_questions().into_iter().map(|open| Question {
+    let open = open_questions(inquiry).into_iter().map(|open| Question {
         step: open.step.to_owned(),
         question: open.question.to_owned(),
         answer: open.answer.cloned(),

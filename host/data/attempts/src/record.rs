@@ -245,8 +245,8 @@ impl<T> Attached<T> {
 pub enum StepResult {
     /// A small set of readings, stored in the record itself.
     Inline(Observation),
-    /// The readings are stored in a blob ([`encode_readings`](inquisitor_codec::encode_readings)). This
-    /// variant is used if their JSON is larger than [`inquisitor_codec::MAX_INLINE_READINGS_BYTES`].
+    /// The readings are stored in a blob (`encode_readings` in the `codec` crate). This
+    /// variant is used if their JSON is larger than `MAX_INLINE_READINGS_BYTES`.
     Blob {
         /// The blob.
         digest: Digest,

@@ -63,6 +63,11 @@ impl Inquiry {
         state.record.iter().chain(state.history.iter().map(|(_, record)| record)).next()?.subscription.clone()
     }
 
+    /// Returns whether a step has been leased, so that a device may have been changed.
+    pub fn has_begun(&self) -> bool {
+        !self.steps.is_empty()
+    }
+
     /// Returns the identity of the watch that the inquiry belongs to.
     pub fn watch(&self) -> WatchId {
         WatchId::new(&self.bounds.tenant, &self.plan.manifest_id)

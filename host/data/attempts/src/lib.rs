@@ -1,0 +1,23 @@
+//! Attempts at the steps of an inquiry: the data that an attempt starts from, and the record that it leaves.
+//!
+//! Sources and executors use these types, and the journal stores them. This crate does no I/O, and has no command that
+//! changes the journal. Most of its types are stored or sent to other hosts, so their serialized form belongs to a
+//! [`DataFormat`](inquisitor_values::DataFormat).
+//!
+//! Start with [`Inquiry`] and [`StepRecord`]. [`execution`] describes how an attempt reaches the executor that runs it.
+
+pub mod events;
+pub mod execution;
+mod inquiry;
+mod record;
+pub mod recording;
+pub mod rounds;
+mod route;
+mod store;
+
+pub use self::inquiry::{Abort, INTERRUPTED, Inquiry, Interim, Outline, Status, StepState, Token};
+pub use self::record::{
+    Attached, Attempted, KeptState, Listening, MAX_ATTACHED_BYTES, StepRecord, StepResult,
+};
+pub use self::route::Route;
+pub use self::store::{AttemptStore, JournalError};

@@ -1,0 +1,82 @@
+//! The store from which an attempt reads its inputs, and in which it leaves large results.
+
+use async_trait::async_trait;
+use inquisitor_values::{DataFormat, Digest, InquiryId};
+
+use crate::inquiry::{Inquiry, Outline};
+
+/// Why a request to the journal failed.
+#[derive(Debug, thiserror::Error)]
+pub enum JournalError {
+    /// There is no leader or no quorum now; the command may or may not be applied later.
+    #[error("the cluster cannot commit now: {0}")]
+    Unavailable(String),
+    /// The store failed.
+    #[error("the store failed: {0}")]
+    Storage(String),
+    /// The command is too large or cannot be serialized. A retry would fail in the same way.
+    #[error("{0}")]
+    Invalid(String),
+    /// The operation needs a data format that some member of the cluster is not known to read. Nothing was
+    /// changed. The text names the member and explains what to do. Until that is done, a retry fails in the
+    /// same way.
+    #[error("{0}")]
+    TooEarly(String),
+    /// The state refers to a blob of which no member has a sound copy. A retry fails in the same way, until the
+    /// blob is taken from a backup.
+    #[error(
+        "stored data are damaged or missing (blob {digest}); `inquisitor storage repair BACKUP` takes them from a backup"
+    )]
+    Damaged {
+        /// The blob's digest.
+        digest: Digest,
+    },
+    /// A blob is unknown, or cannot be read or written now.
+    #[error("blob {digest}: {message}")]
+    Blob {
+        /// The digest asked for.
+        digest: Digest,
+        /// What is wrong.
+        message: String,
+    },
+}
+
+/// The part of the journal that an executor needs to read the inputs of an attempt and store the blobs of its
+/// result. It has no method to propose a command, so it can be implemented on a host without Raft. Only
+/// [`AttemptStore::use_format`] changes the cluster's state.
+#[async_trait]
+pub trait AttemptStore: Send + Sync {
+    /// Ensures that commands of this format can be committed from now on. A cluster with an earlier format is
+    /// upgraded permanently, which rules out a rollback, so call this only when the format is needed.
+    /// `Journal::propose` upgrades the format automatically. Use this method directly only if the caller
+    /// can fall back to an earlier encoding.
+    ///
+    /// # Errors
+    /// [`JournalError::TooEarly`] if a member is not known to read the format.
+    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError>;
+
+    /// Returns the cluster's data format, as far as this member knows. The format never decreases.
+    fn format(&self) -> DataFormat;
+
+    /// Returns the current state of the inquiry.
+    async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError>;
+
+    /// Returns the outline of an inquiry. A journal that stores outlines separately can override this method
+    /// to avoid reading the whole inquiry.
+    async fn outline(&self, id: &InquiryId) -> Result<Option<Outline>, JournalError> {
+        Ok(self.inquiry(id).await?.map(Outline::from))
+    }
+
+    /// Stores a blob and returns its digest. The blob is durable when this method returns.
+    async fn put_blob(&self, bytes: Vec<u8>) -> Result<Digest, JournalError>;
+
+    /// Read a blob, checked against its digest.
+    async fn blob(&self, digest: &Digest) -> Result<Vec<u8>, JournalError>;
+
+    /// Returns the pushed rows that the current round of a step must read. They are JSON Lines, in the order
+    /// in which they were committed. The result is empty if the journal does not support pushed rows.
+    async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+        let _ = (inquiry, step);
+        Ok(Vec::new())
+    }
+}
