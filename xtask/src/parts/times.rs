@@ -40,6 +40,9 @@ pub(super) fn table(parts: &[PartTime], total_seconds: f64) -> String {
 }
 
 fn slowest(tests: &[TestTime]) -> String {
+    if tests.is_empty() {
+        return format!("{:13}(no test ran)\n", "");
+    }
     let mut sorted = Vec::from_iter(tests);
     sorted.sort_by(|one, other| other.seconds.total_cmp(&one.seconds));
     let mut lines = String::new();
