@@ -51,6 +51,7 @@ mod serial;
 mod sources;
 mod sweep;
 mod term;
+mod time_zone;
 
 use serde_json::{Map, Value};
 
@@ -74,6 +75,7 @@ pub use self::serial::*;
 pub use self::sources::*;
 pub use self::sweep::*;
 pub use self::term::*;
+pub use self::time_zone::*;
 
 /// The maximum number of steps in a plan. A step that runs on every instrument counts once for each.
 pub const MAX_STEPS: usize = 20_000;

@@ -3,11 +3,11 @@
 use inquisitor_values::{TimeSpan, Timestamp};
 use jiff::ToSpan as _;
 use jiff::civil::Date;
-use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
 use super::receivers::{Route, WrittenRoute};
+use super::time_zone::time_zone_named;
 use crate::declare::{Declared, TextRule, converted, duration_at_least, list_of, not_negative};
 
 const MAX_RECEIVERS: usize = 8;
@@ -107,11 +107,6 @@ pub enum PeriodLength {
     Week,
     /// From the first of a month to the first of the next.
     Month,
-}
-
-/// Returns the time zone for `name`, which is an IANA name or an offset such as `+02:00`.
-pub fn time_zone_named(name: &str) -> Option<TimeZone> {
-    DateTimeParser::new().parse_time_zone(name).ok()
 }
 
 impl Calendar {

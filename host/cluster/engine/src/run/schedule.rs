@@ -5,8 +5,7 @@ use std::pin::Pin;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use inquisitor_journal::{StepRecord, StepResult};
-use inquisitor_manifest::plan::{Action, PlannedStep};
+use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_model::cause::SkipReason;
 
 use super::context::Run;
@@ -115,18 +114,6 @@ impl Run<'_> {
     }
 }
 
-/// Returns the reason to stop the inquiry because of this record, or `None` if the inquiry continues.
-pub(crate) fn broken(step: &PlannedStep, record: &StepRecord) -> Option<Stop> {
-    match &record.result {
-        // An operator who does not confirm wants the procedure to stop.
-        StepResult::Failed(_) if matches!(step.action, Action::Ask { .. }) => Some(Stop::Asked),
-        StepResult::Failed(failure) if step.break_on_failure => {
-            Some(Stop::Broken { step: step.name.clone(), message: failure.to_string() })
-        }
-        _ => None,
-    }
-}
-
 /// Tracks which steps are ready to start, and how many predecessors each other step still waits for.
 pub(crate) struct ReadySteps {
     /// For each waiting step, the number of its predecessors that are not done.
@@ -189,6 +176,8 @@ impl ReadySteps {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_manifest::plan::Action;
+
     use super::*;
 
     fn step(name: &str, after: &[usize], needs: &[usize]) -> PlannedStep {

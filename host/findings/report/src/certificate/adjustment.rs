@@ -7,10 +7,9 @@ use std::collections::BTreeSet;
 
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 
-use super::comparison::Compared;
-use super::corrections::level;
 use super::obstacle::Obstacle;
 use super::options::Options;
+use super::point::{Compared, level};
 
 /// Returns the number of leading points that describe the item as it was found. At least one point remains.
 pub(super) fn count_as_found(points: &[Compared], options: &Options, plan: &Plan) -> Result<usize, Obstacle> {

@@ -5,11 +5,10 @@
 
 use inquisitor_manifest::spec::CalibrationPoint;
 use inquisitor_model::format;
-use inquisitor_model::units::convert;
 use inquisitor_statistics::coverage::Uncertainty;
 use serde_json::Value;
 
-use super::comparison::Compared;
+use super::point::{Compared, level};
 
 /// Returns the corrections in ascending order of the indication. `unit` is the unit of the points.
 pub(super) fn corrections(points: &[Compared], unit: &str) -> Vec<CalibrationPoint> {
@@ -26,18 +25,6 @@ pub(super) fn corrections(points: &[Compared], unit: &str) -> Vec<CalibrationPoi
     // A coarse or stuck display shows the same value at different levels.
     let alike = groups.chunk_by(|a, b| mean_indication(a) == mean_indication(b));
     alike.map(|groups| merged(&groups.concat())).collect()
-}
-
-/// Returns the values that are equal for points at the same nominal value. This is the first variable in a
-/// unit of the quantity, or else all variables.
-pub(super) fn level(point: &Compared, unit: &str) -> Vec<Value> {
-    match point.variables.iter().find_map(|variable| convert(variable.value, &variable.unit, unit).ok()) {
-        Some(nominal) => vec![nominal.into()],
-        None => {
-            let numbers = point.variables.iter().map(|variable| variable.value.into());
-            point.texts.iter().map(|text| text.value.clone()).chain(numbers).collect()
-        }
-    }
 }
 
 fn mean_indication(points: &[&Compared]) -> f64 {

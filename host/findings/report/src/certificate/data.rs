@@ -21,8 +21,8 @@ use memchr::memmem::{find, find_iter, rfind};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::comparison::Compared;
-use super::pages::Certificate;
+use super::content::Certificate;
+use super::point::Compared;
 use crate::ReportError;
 use crate::document::Attachment;
 use crate::text::printable;

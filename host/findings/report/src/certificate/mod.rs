@@ -1,18 +1,20 @@
 //! The calibration certificate, which compares an instrument (the item) with a reference at each point of a
 //! sweep.
 //!
-//! `options` reads the artifact's parameters. `comparison` computes the errors and their uncertainties, or
-//! finds the `obstacle`s to a certificate. `pages` lays out the result. `data` is the attachment from which
-//! [`read`] gets the calibration back, and `corrections` computes the numbers for it from the points after the
-//! last `adjustment`.
+//! `options` reads the artifact's parameters. `comparison` computes the error and its uncertainty at each `point`,
+//! or finds the `obstacle`s to a certificate. `content` collects what the certificate says, and `pages` lays it
+//! out. `data` is the attachment from which [`read`] gets the calibration back, and `corrections` computes the
+//! numbers for it from the points after the last `adjustment`.
 
 mod adjustment;
 mod comparison;
+mod content;
 mod corrections;
 mod data;
 mod obstacle;
 mod options;
 mod pages;
+mod point;
 #[cfg(test)]
 mod tests;
 
@@ -23,9 +25,9 @@ use inquisitor_manifest::spec::{Artifact, ArtifactKind, Manifest};
 use inquisitor_model::finding::Finding;
 
 use self::comparison::Comparison;
+use self::content::Certificate;
 pub use self::data::read;
 use self::options::Options;
-use self::pages::Certificate;
 use crate::document::{Block, Properties};
 use crate::times::Times;
 use crate::{ReportError, ReportInput, StepOutcome, failed_cleanups};

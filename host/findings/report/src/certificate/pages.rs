@@ -1,24 +1,20 @@
-//! The content of a certificate, as ISO/IEC 17025:2017 lists it in 7.8.2 and 7.8.4.
+//! The pages of a certificate, with the items that ISO/IEC 17025:2017 lists in 7.8.2 and 7.8.4.
 
-use inquisitor_decision::numbers::Numbers;
-use inquisitor_manifest::ReferenceStandard;
-use inquisitor_manifest::spec::{Calibration, CalibrationPoint};
+use inquisitor_manifest::spec::CalibrationPoint;
 use inquisitor_model::format::{self, counted, whole_second};
-use inquisitor_model::reading::Observed;
 use inquisitor_model::units::convert;
 use inquisitor_statistics::coverage::Uncertainty;
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::InquiryId;
 
-use super::comparison::{Compared, Comparison};
-use super::corrections::corrections;
+use super::content::Certificate;
 use super::data;
-use super::options::{Options, SERIAL};
-use crate::changes::changes;
+use super::options::SERIAL;
+use super::point::Compared;
+use crate::SOFTWARE;
 use crate::document::{Block, Cell, Document, Table};
 use crate::text::{column_name, sentence};
-use crate::times::{self, Times};
+use crate::times;
 use crate::wording::{self, difference_unit};
-use crate::{ReportInput, SOFTWARE};
 
 /// The maximum number of reasons that are listed if no certificate is issued.
 const MAX_REASONS: usize = 20;
@@ -27,60 +23,7 @@ const MAX_REASONS: usize = 20;
 /// without a remark.
 const END_MARGIN: f64 = 0.01;
 
-/// A certificate that is issued.
-pub(super) struct Certificate<'a> {
-    pub(super) options: &'a Options,
-    pub(super) comparison: &'a Comparison<'a>,
-    pub(super) input: &'a ReportInput<'a>,
-    times: &'a Times,
-    pub(super) number: String,
-    /// The times of the item's first and last reading.
-    from: Timestamp,
-    pub(super) until: Timestamp,
-    /// The start of the last step that measured. The certificate is written when that step has ended.
-    issued: Timestamp,
-    /// The chain of references, beginning with the one of this comparison.
-    pub(super) references: Vec<ReferenceStandard>,
-    pub(super) corrections: Vec<CalibrationPoint>,
-    /// The unit of the figures in the reference's calibration.
-    unit_of_reference: String,
-    /// Everything that changed, created or omitted a reading of the item or the reference.
-    changes: Vec<String>,
-}
-
-impl<'a> Certificate<'a> {
-    pub(super) fn new(
-        options: &'a Options,
-        comparison: &'a Comparison<'a>,
-        input: &'a ReportInput<'a>,
-        numbers: &Numbers<'_>,
-        times: &'a Times,
-    ) -> Self {
-        let read = || numbers.of(&options.quantity).filter(|one| one.instrument == options.instrument);
-        let observed = numbers.observed();
-        let shown = || shown_unit(observed, &options.reference, &options.quantity);
-        // Leave out the changes that do not matter here, such as readings that no requirement judged. The
-        // reference's correction has its own section.
-        let mut plan = input.plan.clone();
-        plan.requirements.clear();
-        plan.instruments.retain(|id, _| *id == options.instrument || *id == options.reference);
-        plan.instruments.values_mut().for_each(|instrument| instrument.calibrations.clear());
-        Self {
-            options,
-            comparison,
-            input,
-            times,
-            number: options.particulars.number.clone().unwrap_or_else(|| input.inquiry.to_string()),
-            from: read().map(|one| one.time).min().unwrap_or(input.submitted),
-            until: read().map(|one| one.time).max().unwrap_or(input.submitted),
-            issued: observed.iter().map(|one| one.time).fold(input.submitted, Timestamp::max),
-            references: references(options, comparison.reference),
-            corrections: corrections(comparison.as_left(), &options.unit),
-            unit_of_reference: comparison.reference.unit.as_deref().or_else(shown).unwrap_or("1").to_owned(),
-            changes: changes(&plan, input.edits, input.finding, numbers, input.steps, times),
-        }
-    }
-
+impl Certificate<'_> {
     pub(super) fn document(&self) -> Document {
         let particulars = &self.options.particulars;
         let sections = [
@@ -395,30 +338,6 @@ pub(super) fn not_issued(reasons: &[String], inquiry: &InquiryId) -> Document {
         reference: format!("Inquiry {inquiry}"),
         blocks: vec![Block::Paragraph(explanation.to_owned()), Block::List(listed)],
     }
-}
-
-fn references(options: &Options, calibration: &Calibration) -> Vec<ReferenceStandard> {
-    let origin = calibration.origin.as_ref();
-    let name = options.particulars.reference_name.as_ref().or(origin.map(|origin| &origin.item));
-    let mut references = vec![ReferenceStandard {
-        name: name.unwrap_or(&options.reference).clone(),
-        serial: calibration.serial.clone(),
-        certificate: calibration.certificate.clone().unwrap_or_default(),
-        date: calibration.date.map(format::date).unwrap_or_default(),
-        laboratory: origin.map(|origin| origin.laboratory.clone()),
-        sha256: origin.map(|origin| origin.sha256.clone()),
-    }];
-    references.extend(origin.into_iter().flat_map(|origin| origin.references.iter().cloned()));
-    references
-}
-
-/// Returns the unit in which an instrument reports a quantity.
-fn shown_unit<'o>(observed: &'o [Observed], id: &str, quantity: &str) -> Option<&'o str> {
-    observed.iter().filter(|one| one.instrument == id).find_map(|one| {
-        let series = one.observation.series.iter().map(|series| (&series.quantity, &series.unit));
-        let single = one.observation.readings.iter().map(|reading| (&reading.quantity, &reading.unit));
-        single.chain(series).find(|(name, _)| *name == quantity).map(|(_, unit)| unit.as_str())
-    })
 }
 
 fn setting(point: &Compared) -> String {

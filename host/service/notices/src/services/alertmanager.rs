@@ -8,7 +8,8 @@ use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
-use super::channel::{Channel, SendResult};
+use super::channel::Channel;
+use super::undelivered::SendResult;
 use crate::alarms::Item;
 use crate::bulletins::Bulletin;
 use crate::message::Message;

@@ -17,34 +17,15 @@ use inquisitor_values::text::cut;
 use serde_json::Value;
 use tokio::time::timeout;
 
-use super::smtp::MailSessions;
+use super::mail_sessions::MailSessions;
+use super::undelivered::{AFTER_REFUSAL, SendResult, Undelivered};
 
-/// The wait after a refusal that will not pass by itself, such as that of a password. Servers lock an account after
-/// many such attempts.
-pub(super) const AFTER_REFUSAL: Duration = Duration::from_secs(120);
 /// The timeout for each stage of a request.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(15);
 /// The maximum number of bytes that are read from a response. `MAX_WHY` is the maximum length in bytes of a
 /// failure's reason.
 const MAX_ANSWER: usize = 256 << 10;
 const MAX_WHY: usize = 400;
-
-pub(crate) type SendResult<T = ()> = Result<T, Undelivered>;
-
-/// Why a notice was not delivered.
-#[derive(Clone)]
-pub(crate) struct Undelivered {
-    pub(crate) why: String,
-    /// Whether the failure is specific to this notice, so that the receiver may still accept other notices.
-    pub(crate) is_of_notice: bool,
-    pub(crate) retry_after: Duration,
-}
-
-impl<E: std::fmt::Display> From<E> for Undelivered {
-    fn from(error: E) -> Self {
-        Self { why: error.to_string(), is_of_notice: false, retry_after: Duration::ZERO }
-    }
-}
 
 pub(crate) struct Channel {
     /// The receiver, with its secrets resolved.

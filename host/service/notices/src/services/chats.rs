@@ -4,7 +4,8 @@
 use inquisitor_values::text::cut;
 use serde_json::json;
 
-use super::channel::{Channel, SendResult};
+use super::channel::Channel;
+use super::undelivered::SendResult;
 use crate::message::{Message, Status};
 
 /// The maximum sizes in bytes of a subject and of a text. A Slack section allows 3,000 characters, an ntfy

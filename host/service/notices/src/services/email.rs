@@ -4,8 +4,9 @@ use inquisitor_manifest::spec::mailbox;
 use lettre::message::Mailbox;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue, MIME_VERSION_1_0};
 
-use super::channel::{Channel, SendResult};
+use super::channel::Channel;
 use super::smtp;
+use super::undelivered::SendResult;
 use crate::message::Message;
 
 pub(super) async fn send(channel: &Channel, message: &Message) -> SendResult {

@@ -5,18 +5,22 @@ pub(super) mod alertmanager;
 mod channel;
 mod chats;
 mod email;
+mod mail_sessions;
 mod oauth;
 pub(super) mod pagerduty;
 mod signature;
 mod smtp;
+mod undelivered;
 pub(super) mod webhook;
 
 use inquisitor_manifest::spec::ReceiverKind;
 
 use crate::message::Message;
 
-pub(super) use self::channel::{Channel, SendResult, Undelivered};
-pub(super) use self::smtp::{GREETING_TIMEOUT, MailSessions};
+pub(super) use self::channel::Channel;
+pub(super) use self::mail_sessions::MailSessions;
+pub(super) use self::smtp::GREETING_TIMEOUT;
+pub(super) use self::undelivered::{SendResult, Undelivered};
 
 /// Sends a text message to a receiver. For a service that normally gets alarms as structured data, the
 /// message is sent as a test notice.

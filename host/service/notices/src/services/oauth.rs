@@ -5,7 +5,8 @@ use http::header::CONTENT_TYPE;
 use inquisitor_net::http::describe_error;
 use serde_json::Value;
 
-use super::channel::{AFTER_REFUSAL, Channel, SendResult, Undelivered, is_loopback};
+use super::channel::{Channel, is_loopback};
+use super::undelivered::{AFTER_REFUSAL, SendResult, Undelivered};
 
 /// The scope with which Microsoft 365 issues tokens for SMTP.
 const DEFAULT_SCOPE: &str = "https://outlook.office365.com/.default";

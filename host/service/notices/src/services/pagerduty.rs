@@ -4,7 +4,8 @@ use inquisitor_journal::lineage::Notice;
 use inquisitor_values::text::cut;
 use serde_json::json;
 
-use super::channel::{Channel, SendResult};
+use super::channel::Channel;
+use super::undelivered::SendResult;
 use crate::alarms::Item;
 use crate::bulletins::Bulletin;
 use crate::message::Message;

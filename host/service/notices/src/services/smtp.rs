@@ -1,17 +1,13 @@
 //! Sends e-mail over SMTP. lettre implements the protocol, but the host opens and encrypts the connection
 //! under its own rules.
-//!
-//! Servers limit the connections of one account. So the e-mails that are due at the same time share one connection.
 
-use std::collections::HashMap;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use inquisitor_manifest::spec::Receiver;
 use inquisitor_net::{Encryption, Gate, Stream, connect, encrypt};
 use lettre::transport::smtp::Error;
 use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS, Mechanism};
@@ -22,36 +18,18 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::time::timeout;
 
-use super::channel::{AFTER_REFUSAL, Channel, SendResult, TIMEOUT, Undelivered, is_loopback};
+use super::channel::{Channel, TIMEOUT, is_loopback};
 use super::oauth;
+use super::undelivered::{AFTER_REFUSAL, SendResult, Undelivered};
 
 /// How long a server may take to greet (RFC 5321, 4.5.3.2.1). Some servers wait on purpose, against spam.
 pub(crate) const GREETING_TIMEOUT: Duration = Duration::from_secs(300);
 /// How long a server may take for the login, and for one message.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The connections to mail servers, by the settings of the login. One lasts as long as an e-mail waits for it.
-#[derive(Default)]
-pub(crate) struct MailSessions(Mutex<HashMap<String, Weak<tokio::sync::Mutex<Session>>>>);
-
-/// `None` before the login. A failed login fails all e-mails that have waited for it.
-type Session = Option<SendResult<AsyncSmtpConnection>>;
-
-impl MailSessions {
-    fn join(&self, channel: &Channel) -> Arc<tokio::sync::Mutex<Session>> {
-        let settings = Receiver { to: Vec::new(), ..channel.receiver.clone() };
-        let key = serde_json::json!([settings, channel.grants.named]).to_string();
-        let mut all = self.0.lock();
-        all.retain(|_, session| session.strong_count() > 0);
-        let session = all.get(&key).and_then(Weak::upgrade).unwrap_or_default();
-        all.insert(key, Arc::downgrade(&session));
-        session
-    }
-}
-
 /// Sends an e-mail. The host greets the server as `domain`.
 pub(super) async fn send(channel: &Channel, domain: String, mail: &lettre::Message) -> SendResult {
-    let shared = channel.mail.join(channel);
+    let shared = channel.mail.join(&channel.receiver, &channel.grants);
     let mut session = shared.lock().await;
     let opened = match session.take() {
         Some(opened) => opened,

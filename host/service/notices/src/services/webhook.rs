@@ -11,8 +11,9 @@ use inquisitor_values::Timestamp;
 use inquisitor_values::text::shorten;
 use serde_json::{Value, json};
 
-use super::channel::{Channel, SendResult};
+use super::channel::Channel;
 use super::signature::signature;
+use super::undelivered::SendResult;
 use crate::alarms::Item;
 use crate::bulletins::{Bulletin, Urgency};
 use crate::message::Message;
