@@ -1,6 +1,6 @@
 //! Reads a crate by following its `mod` items, and collects its paths and its conditions of compilation.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow, ensure};
@@ -12,6 +12,9 @@ use crate::files::{read, slashed};
 
 /// The folders whose crates are linted.
 const COVERED: [&str; 4] = ["host", "plugins", "sdk", "xtask"];
+
+/// The segments of a module's path, from the crate's root.
+pub(super) type ModulePath = Vec<String>;
 
 /// A library or a binary of the main workspace.
 pub(super) struct Crate {
@@ -40,18 +43,19 @@ pub(super) fn read_crates(repository: &Path) -> anyhow::Result<Vec<Crate>> {
     Ok(crates)
 }
 
-/// What the files of a crate say about its top-level modules, without test code.
+/// What the files of a crate say about its modules, without test code.
 #[derive(Default)]
 pub(super) struct Sources {
-    /// The names of the top-level modules.
-    pub(super) modules: BTreeSet<String>,
+    pub(super) modules: BTreeSet<ModulePath>,
     pub(super) mentions: Vec<Mention>,
-    pub(super) reexports: Vec<Reexport>,
+    /// The names that each module imports.
+    pub(super) reexports: BTreeMap<ModulePath, Vec<Reexport>>,
     /// The paths that do not begin with `crate` or `super`, and their tails.
     pub(super) other_paths: Vec<Occurrence>,
     /// The words in the conditions of `cfg` and its relatives.
     pub(super) conditions: Vec<Occurrence>,
-    declarations: Vec<Declaration>,
+    /// The modules that declare an item of each name. A glob may re-export such an item.
+    declarations: BTreeMap<String, Vec<ModulePath>>,
 }
 
 /// A piece of code, and the file that contains it.
@@ -60,32 +64,24 @@ pub(super) struct Occurrence {
     pub(super) text: String,
 }
 
-/// A path that is written in a top-level module, or in a module below it.
+/// A path that begins with `crate` or `super`.
 pub(super) struct Mention {
-    /// The top-level module.
-    pub(super) from: String,
+    /// The module in which the path is written.
+    pub(super) from: ModulePath,
     pub(super) file: PathBuf,
     /// The segments of the path, from the crate's root.
     pub(super) path: Vec<String>,
 }
 
-/// A name that a `use` item brings into the crate's root. Even a private one is visible to all modules.
+/// A name that a `use` item brings into a module. Even a private one is visible to all modules below that one.
 pub(super) struct Reexport {
     pub(super) name: String,
-    /// The first segment of the item's path, which is a top-level module or another crate.
-    pub(super) module: String,
-}
-
-/// The name of an item, which a glob may re-export.
-struct Declaration {
-    /// The top-level module that contains the item, or `None` for an item of the root.
-    module: Option<String>,
-    name: String,
+    /// The item's path, from the crate's root. The name of another crate appears as if it were a submodule.
+    pub(super) path: Vec<String>,
 }
 
 struct Module {
-    /// The segments of the module's path, from the crate's root.
-    path: Vec<String>,
+    path: ModulePath,
     file: PathBuf,
     /// The folder with the files of its submodules.
     folder: PathBuf,
@@ -108,9 +104,9 @@ impl Sources {
         Ok(sources)
     }
 
-    /// Whether a top-level module has an item of this name at any depth. `None` stands for the root alone.
-    pub(super) fn declares(&self, module: Option<&str>, name: &str) -> bool {
-        self.declarations.iter().any(|item| item.name == name && item.module.as_deref() == module)
+    /// The modules that declare an item of this name.
+    pub(super) fn declaring(&self, name: &str) -> &[ModulePath] {
+        self.declarations.get(name).map_or(&[], Vec::as_slice)
     }
 
     fn read_file(&mut self, module: &Module) -> anyhow::Result<()> {
@@ -154,7 +150,12 @@ impl Sources {
                     "crate" | "super" => self.note_mentions(rest, module),
                     "use" if level == Level::Items && module.path.is_empty() => {
                         self.note_other_paths(after, module);
-                        self.note_reexports(after)
+                        self.note_reexports(after, module)
+                    }
+                    "use" if level == Level::Items => {
+                        self.note_reexports(after, module);
+                        // The tree is scanned too, because its paths are mentions.
+                        after
                     }
                     "cfg" | "cfg_select" => {
                         if let [TokenTree::Punct(bang), TokenTree::Group(condition), ..] = after
@@ -193,12 +194,10 @@ impl Sources {
         let [TokenTree::Ident(name), body, rest @ ..] = tokens else { return Ok(tokens) };
         self.note_declaration(tokens, parent);
         let name = syntax::name_of(name);
-        if parent.path.is_empty() {
-            self.modules.insert(name.clone());
-        }
         let folder = parent.folder.join(&name);
         let mut path = parent.path.clone();
         path.push(name);
+        self.modules.insert(path.clone());
         if let TokenTree::Group(body) = body
             && body.delimiter() == Delimiter::Brace
         {
@@ -220,11 +219,9 @@ impl Sources {
     fn note_mentions<'t>(&mut self, tokens: &'t [TokenTree], module: &Module) -> &'t [TokenTree] {
         let mut leaves = Vec::new();
         let rest = syntax::parse_tree(tokens, &[], &mut leaves);
-        // The root may use every module.
-        let Some(from) = module.path.first() else { return rest };
         for leaf in leaves {
             let path = absolute(&module.path, &leaf.segments);
-            self.mentions.push(Mention { from: from.clone(), file: module.file.clone(), path });
+            self.mentions.push(Mention { from: module.path.clone(), file: module.file.clone(), path });
         }
         rest
     }
@@ -252,16 +249,14 @@ impl Sources {
         }
     }
 
-    /// Note the names of the root's `use` tree at the start of `tokens`. Returns the tokens after it.
-    fn note_reexports<'t>(&mut self, tokens: &'t [TokenTree]) -> &'t [TokenTree] {
+    /// Note the names of the `use` tree at the start of `tokens`. Returns the tokens after it.
+    fn note_reexports<'t>(&mut self, tokens: &'t [TokenTree], module: &Module) -> &'t [TokenTree] {
         let mut leaves = Vec::new();
         let rest = syntax::parse_tree(tokens, &[], &mut leaves);
         for leaf in leaves {
-            let path = absolute(&[], &leaf.segments);
-            if let Some(module) = path.first()
-                && let Some(name) = leaf.alias.or_else(|| path.last().cloned())
-            {
-                self.reexports.push(Reexport { name, module: module.clone() });
+            let path = absolute(&module.path, &leaf.segments);
+            if let Some(name) = leaf.alias.or_else(|| path.last().cloned()) {
+                self.reexports.entry(module.path.clone()).or_default().push(Reexport { name, path });
             }
         }
         rest
@@ -270,8 +265,7 @@ impl Sources {
     /// Note the item whose name is the first of `tokens`.
     fn note_declaration(&mut self, tokens: &[TokenTree], module: &Module) {
         if let Some(TokenTree::Ident(name)) = tokens.first() {
-            let module = module.path.first().cloned();
-            self.declarations.push(Declaration { module, name: syntax::name_of(name) });
+            self.declarations.entry(syntax::name_of(name)).or_default().push(module.path.clone());
         }
     }
 }

@@ -1,12 +1,12 @@
-//! The imports between the top-level modules of one crate.
+//! The imports between the sibling modules of one crate, at every depth.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 
-use crate::test::sources::Sources;
+use crate::test::sources::{ModulePath, Sources};
 use crate::test::syntax::GLOB;
 
-/// One place at which a top-level module uses another.
+/// One place at which a module, or a module below it, uses one of its siblings. Both are named by their paths.
 pub(super) struct Import {
     pub(super) from: String,
     pub(super) to: String,
@@ -15,22 +15,20 @@ pub(super) struct Import {
     pub(super) name: String,
 }
 
-/// The imports of each module, with one import for each module that it uses.
+/// The imports of each module, with one import for each sibling that it uses.
 pub(super) struct Graph(BTreeMap<String, Vec<Import>>);
 
 impl Graph {
     pub(super) fn of(sources: &Sources) -> Self {
         let mut graph: BTreeMap<String, Vec<Import>> = BTreeMap::new();
         for mention in &sources.mentions {
-            let imports = graph.entry(mention.from.clone()).or_default();
-            for to in modules_of(sources, &mention.path) {
-                if *to != mention.from && imports.iter().all(|import| import.to != *to) {
-                    imports.push(Import {
-                        from: mention.from.clone(),
-                        to: to.clone(),
-                        file: mention.file.clone(),
-                        name: format!("crate::{}", mention.path.join("::")),
-                    });
+            for sibling in siblings_used(sources, &mention.from, 0, &mention.path) {
+                let from = mention.from[..sibling.len()].join("::");
+                let to = sibling.join("::");
+                let imports = graph.entry(from.clone()).or_default();
+                if imports.iter().all(|import| import.to != to) {
+                    let name = format!("crate::{}", mention.path.join("::"));
+                    imports.push(Import { from, to, file: mention.file.clone(), name });
                 }
             }
         }
@@ -63,25 +61,66 @@ impl Graph {
     }
 }
 
-/// The top-level modules that a path from the crate's root leads to. An item of the root itself has none.
-fn modules_of<'a>(sources: &'a Sources, path: &[String]) -> Vec<&'a String> {
-    let Some(name) = path.first() else { return Vec::new() };
-    if name == GLOB {
-        return sources.modules.iter().collect();
+/// The modules that `path` leads into, among the siblings of `user` and of its ancestors. `user` and `path` share their
+/// first `depth` segments.
+fn siblings_used(sources: &Sources, user: &[String], depth: usize, path: &[String]) -> Vec<ModulePath> {
+    let mut siblings = Vec::new();
+    // The path leads into the module itself, or it names an ancestor, as in `pub(super)`.
+    if depth == user.len() || user.starts_with(path) {
+        return siblings;
     }
-    let mut modules = Vec::from_iter(sources.modules.get(name));
-    // A function may have the name of a module. Only a path that goes on certainly means the module.
-    if !modules.is_empty() && path.len() > 1 {
-        return modules;
-    }
-    for reexport in &sources.reexports {
-        // An item of the root hides an item of the same name that a glob would bring.
-        let is_in_glob = reexport.name == GLOB
-            && !sources.declares(None, name)
-            && sources.declares(Some(&reexport.module), name);
-        if reexport.name == *name || is_in_glob {
-            modules.extend(sources.modules.get(&reexport.module));
+    for target in paths_into_children(sources, &user[..depth], &path[depth..]) {
+        if target[depth] == user[depth] {
+            siblings.extend(siblings_used(sources, user, depth + 1, &target));
+        } else {
+            siblings.push(target[..=depth].to_vec());
         }
     }
-    modules
+    siblings
+}
+
+/// Resolve a path that begins in `parent` to paths from the crate's root, each of which leads into a child of `parent`. An
+/// item of `parent` itself has none.
+fn paths_into_children(sources: &Sources, parent: &[String], path: &[String]) -> Vec<Vec<String>> {
+    let Some((name, rest)) = path.split_first() else { return Vec::new() };
+    let mut targets = Vec::new();
+    if name == GLOB {
+        for module in &sources.modules {
+            if child_of(sources, parent, module) == Some(module.as_slice()) {
+                targets.push(module.clone());
+            }
+        }
+        return targets;
+    }
+    let written = [parent, path].concat();
+    if child_of(sources, parent, &written).is_some() {
+        targets.push(written);
+        // A function may have the name of a module. Only a path that goes on certainly means the module.
+        if !rest.is_empty() {
+            return targets;
+        }
+    }
+    for reexport in sources.reexports.get(parent).into_iter().flatten() {
+        let Some(child) = child_of(sources, parent, &reexport.path) else { continue };
+        if reexport.name == *name {
+            targets.push([reexport.path.as_slice(), rest].concat());
+        } else if reexport.name == GLOB && glob_brings(sources, parent, child, name) {
+            let before_glob = &reexport.path[..reexport.path.len() - 1];
+            targets.push([before_glob, path].concat());
+        }
+    }
+    targets
+}
+
+/// The child module of `parent` with which a path from the crate's root begins.
+fn child_of<'p>(sources: &Sources, parent: &[String], path: &'p [String]) -> Option<&'p [String]> {
+    let child = path.get(..=parent.len())?;
+    if child.starts_with(parent) && sources.modules.contains(child) { Some(child) } else { None }
+}
+
+/// Whether a glob from `child` may bring this name into `parent`. An item of `parent` itself hides the glob's item.
+fn glob_brings(sources: &Sources, parent: &[String], child: &[String], name: &str) -> bool {
+    let declaring = sources.declaring(name);
+    declaring.iter().all(|module| module != parent)
+        && declaring.iter().any(|module| module.starts_with(child))
 }

@@ -1,10 +1,21 @@
-//! Refuses import circles between the top-level modules of a crate.
+//! Refuses import circles between the groups of the host's crates, and between the modules of a crate.
 //!
 //! The lint covers the libraries and binaries of the main workspace. Test code does not count.
 //!
-//! `graph` turns the paths in a crate's [`Sources`] into imports between modules, and finds the shortest circle.
+//! Modules with the same parent must not import each other in a circle, at any depth:
+//!
+//! - A module includes all modules below it. If `a::x` uses `b::y`, then `a` imports `b`.
+//! - A parent and its children are one unit, and may use each other. So a child may hold an `impl` block for a type of
+//!   its parent.
+//! - A name that the parent only imports from a child belongs to that child, so a re-export hides no circle.
+//!
+//! Only paths count. A call of a method names no module, so it is no import.
+//!
+//! `groups` checks the dependencies between crates. `graph` turns the paths in a crate's [`Sources`] into imports between
+//! modules, and finds the shortest circle.
 
 mod graph;
+mod groups;
 #[cfg(test)]
 mod tests;
 
@@ -18,8 +29,9 @@ use super::sources::{Crate, Sources};
 /// Check every crate.
 ///
 /// # Errors
-/// If a crate has a circle.
+/// If a crate depends on a higher group, or has a circle.
 pub(super) fn check(repository: &Path, crates: &[Crate]) -> anyhow::Result<()> {
+    groups::check(repository)?;
     let mut circles = Vec::new();
     for Crate { package, sources, .. } in crates {
         circles.extend(describe_circle(repository, package, sources));

@@ -14,6 +14,15 @@ impl Sample {
             .with("low.rs", "pub struct Low;")
     }
 
+    /// The same two modules, as children of `outer`.
+    fn nested() -> Self {
+        Self(TempDir::new().unwrap())
+            .with("lib.rs", "mod outer;")
+            .with("outer/mod.rs", "mod high; mod low;")
+            .with("outer/high.rs", "use super::low::Low; pub struct High;")
+            .with("outer/low.rs", "pub struct Low;")
+    }
+
     fn with(self, file: &str, text: &str) -> Self {
         let file = self.0.path().join("src").join(file);
         std::fs::create_dir_all(file.parent().unwrap()).unwrap();
@@ -33,6 +42,7 @@ impl Sample {
 #[test]
 fn imports_in_one_direction_are_no_circle() {
     assert!(!Sample::new().has_circle());
+    assert!(!Sample::nested().has_circle());
 }
 
 #[test]
@@ -101,6 +111,63 @@ fn the_files_of_submodules_count_for_their_top_level_module() {
 fn a_submodule_with_the_name_of_a_top_level_module_is_another_module() {
     let low = "mod high {} mod inner { use super::high::High; }";
     assert!(!Sample::new().with("low.rs", low).has_circle());
+}
+
+#[test]
+fn a_circle_of_nested_modules_is_found() {
+    for low in [
+        "use super::high::High;",
+        "use crate::outer::high::High;",
+        "use super::*;",
+        "fn f() { super::high::make(); }",
+        "mod inner { use super::super::high::High; }",
+    ] {
+        assert!(Sample::nested().with("outer/low.rs", low).has_circle(), "{low}");
+    }
+}
+
+#[test]
+fn the_error_names_nested_modules_by_their_paths() {
+    let low = "mod a { use super::b::B; } mod b { use super::a::A; }";
+    let expected = "\
+the modules of `sample` import each other in a circle: outer::low::a -> outer::low::b -> outer::low::a
+  outer::low::a -> outer::low::b: src/outer/low.rs imports `crate::outer::low::b::B`
+  outer::low::b -> outer::low::a: src/outer/low.rs imports `crate::outer::low::a::A`";
+    assert_eq!(Sample::nested().with("outer/low.rs", low).check().unwrap().unwrap(), expected);
+}
+
+#[test]
+fn a_name_that_an_ancestor_reexports_belongs_to_its_module() {
+    for (in_root, in_outer, low) in [
+        ("", "pub use high::High;", "use super::High;"),
+        ("", "use self::high::*;", "use super::High;"),
+        ("", "use crate::outer::high::High as Other;", "use crate::outer::Other;"),
+        ("pub use outer::High;", "pub use high::High;", "use crate::High;"),
+        ("pub use outer::*;", "pub use high::*;", "use crate::High;"),
+        ("pub use outer::high::High;", "", "use crate::High;"),
+    ] {
+        let sample = Sample::nested()
+            .with("lib.rs", &format!("mod outer; {in_root}"))
+            .with("outer/mod.rs", &format!("mod high; mod low; {in_outer}"))
+            .with("outer/low.rs", low);
+        assert!(sample.has_circle(), "{in_root} {in_outer} {low}");
+    }
+}
+
+#[test]
+fn a_parent_and_its_children_may_use_each_other() {
+    let sample = Sample::nested()
+        .with("outer/mod.rs", "mod high; mod low; use self::high::High; pub struct Outer(High, low::Low);")
+        .with("outer/low.rs", "use super::Outer; pub struct Low; impl Outer {}");
+    assert!(!sample.has_circle());
+}
+
+#[test]
+fn a_visibility_is_no_import_of_a_function_with_the_name_of_the_parent() {
+    let sample = Sample::nested()
+        .with("lib.rs", "mod outer; pub use outer::high::outer;")
+        .with("outer/low.rs", "pub(super) struct Low;");
+    assert!(!sample.has_circle());
 }
 
 #[test]
