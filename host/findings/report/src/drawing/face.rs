@@ -1,7 +1,12 @@
 //! One font file, and its glyphs.
 
+use std::sync::OnceLock;
+
 use rustybuzz::{Direction, Face, UnicodeBuffer};
 use ttf_parser::GlyphId;
+
+/// The characters below this code have their lookups cached. They are Latin-1, and nearly all of a report's text.
+const CACHED_CHARACTERS: usize = 256;
 
 pub(crate) struct Font {
     /// The font's PostScript name.
@@ -10,6 +15,8 @@ pub(crate) struct Font {
     /// The font's index within a file that contains several fonts.
     pub(crate) index: u32,
     pub(crate) face: Face<'static>,
+    /// The results of [`Font::lookup`], by character. A layout measures each letter several times.
+    cache: Vec<OnceLock<Option<(GlyphId, f64)>>>,
 }
 
 /// A positioned glyph. Its lengths are for a font of size 1.
@@ -24,7 +31,23 @@ pub(crate) struct Glyph {
 
 impl Font {
     pub(super) fn new(name: &str, file: &'static [u8], index: u32) -> Option<Self> {
-        Some(Self { name: name.to_owned(), file, index, face: Face::from_slice(file, index)? })
+        let face = Face::from_slice(file, index)?;
+        Some(Self {
+            name: name.to_owned(),
+            file,
+            index,
+            face,
+            cache: vec![OnceLock::new(); CACHED_CHARACTERS],
+        })
+    }
+
+    /// Returns the glyph of a character and its width at size 1, if the font has the character.
+    pub(super) fn lookup(&self, letter: char) -> Option<(GlyphId, f64)> {
+        let read = || self.face.glyph_index(letter).map(|id| (id, self.advance(id)));
+        match self.cache.get(letter as usize) {
+            Some(cached) => *cached.get_or_init(read),
+            None => read(),
+        }
     }
 
     /// The width of a glyph at size 1.
@@ -39,11 +62,11 @@ impl Font {
     /// Returns the glyph for a single character, without text shaping. A character that the font lacks
     /// becomes U+FFFD.
     pub(super) fn glyph(&self, letter: char) -> Glyph {
-        let drawn = |letter: char| Some((letter, self.face.glyph_index(letter)?));
-        let (letter, id) = drawn(similar(letter))
+        let drawn = |letter: char| Some((letter, self.lookup(letter)?));
+        let (letter, (id, advance)) = drawn(similar(letter))
             .or_else(|| drawn(char::REPLACEMENT_CHARACTER))
-            .unwrap_or((letter, GlyphId(0)));
-        Glyph { id, letter, advance: self.advance(id), offset: (0.0, 0.0) }
+            .unwrap_or_else(|| (letter, (GlyphId(0), self.advance(GlyphId(0)))));
+        Glyph { id, letter, advance, offset: (0.0, 0.0) }
     }
 
     /// Shapes a text in a script whose letters may join or be reordered.

@@ -37,7 +37,7 @@ impl Weight {
     }
 
     fn has(self, letter: char) -> bool {
-        self.font().face.glyph_index(similar(letter)).is_some()
+        self.font().lookup(similar(letter)).is_some()
     }
 
     /// Returns whether the text has a character that no font provides.
