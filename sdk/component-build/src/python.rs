@@ -4,6 +4,7 @@
 //! pinned version of componentize-py, and the SDK itself, which is embedded in this program.
 
 use std::collections::hash_map::DefaultHasher;
+use std::fs::File;
 use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -88,6 +89,10 @@ impl Python {
         for (name, text) in WIT {
             write_if_changed(&python.folder.join("wit").join(name), text.as_bytes())?;
         }
+        // Two builds may share the folder, and neither may clear the environment while the other fills it.
+        let lock_file = python.folder.join("lock");
+        let lock = File::create(&lock_file).map_err(|source| Error::io("create", &lock_file, source))?;
+        lock.lock().map_err(|source| Error::io("lock", &lock_file, source))?;
         let requirements = python.folder.join("sdk/inquisitor/build-requirements.txt");
         let done = python.folder.join("installed.txt");
         // The programs of a virtual environment contain its path, so a moved or copied project needs a new one.
