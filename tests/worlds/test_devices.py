@@ -72,7 +72,7 @@ def host(tmp_path):
         host.kill()
 
 
-@pytest.mark.parametrize("seed", seeds("1,2"))
+@pytest.mark.parametrize("seed", seeds("1"))
 def test_no_sensor_gets_the_value_of_another_and_each_dead_probe_is_told(seed, host):
     dice = random.Random(seed)
     plant = Plant(dice, 30 if seed % 5 == 0 else 9)

@@ -9,9 +9,9 @@ from play import play
 from seeds import seeds
 from world import World
 
-# Together they have probes in turn and in a list, ids that are equal as numbers, a door that stays open, a hot incubator,
-# outages with and without a buffer, and each kind of event.
-USUAL_SEEDS = "14,16"
+# This world has probes in turn and in a list, ids that are equal as numbers, a door that stays open, a hot incubator, an
+# outage whose buffer has only the dated messages, repeated messages, the end of a day, and each kind of event but a new name.
+USUAL_SEEDS = "36853"
 
 
 @pytest.mark.parametrize("seed", seeds(USUAL_SEEDS))

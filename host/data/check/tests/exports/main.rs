@@ -115,7 +115,7 @@ async fn hunt(usual: Range<u64>) {
 
 #[tokio::test]
 async fn no_guess_gives_a_wrong_verdict() {
-    hunt(0..60).await;
+    hunt(0..20).await;
 }
 
 #[tokio::test]

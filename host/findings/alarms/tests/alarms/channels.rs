@@ -72,9 +72,19 @@ fn shown(watch: &Fridge) -> String {
 
 #[test]
 fn channels_give_the_alarms_and_decisions_of_separate_instruments() {
+    compare_with_separate_instruments(6);
+}
+
+#[test]
+#[ignore = "slow: watches three channels for 24 hours"]
+fn channels_are_like_separate_instruments_for_many_seeds() {
+    compare_with_separate_instruments(24);
+}
+
+fn compare_with_separate_instruments(seeds: usize) {
     const SENSORS: [&str; 3] = ["x", "y", "z"];
     let mut alarms = 0;
-    for seed in 0..24 {
+    for seed in 0..seeds as u64 {
         let mut random = noise(seed);
         let mut below = |end: u64| (random.next().unwrap() * end as f64) as u64;
         let allowance = Allowance {
@@ -122,7 +132,7 @@ fn channels_give_the_alarms_and_decisions_of_separate_instruments() {
         }
         alarms += together.incidents.len();
     }
-    assert!(alarms > 50, "{alarms}");
+    assert!(alarms * 24 > 50 * seeds, "{alarms}");
 }
 
 #[test]

@@ -189,11 +189,11 @@ fn compare(seed: u64) {
 
 #[test]
 fn the_judge_opens_and_closes_the_alarms_that_the_manual_describes() {
-    (0..60).for_each(compare);
+    (0..20).for_each(compare);
 }
 
 #[test]
 #[ignore = "slow: compares a thousand cases"]
 fn the_judge_follows_the_manual_in_a_thousand_cases() {
-    (60..1060).for_each(compare);
+    (20..1060).for_each(compare);
 }

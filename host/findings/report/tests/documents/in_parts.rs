@@ -1,5 +1,5 @@
 //! A range that is judged one sensor at a time gets the finding and the report that it gets at once.
-//! `INQUISITOR_RANGES` sets the number of seeds.
+//! `INQUISITOR_RANGES` sets the number of seeds in the slow tier.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;
@@ -212,9 +212,19 @@ fn comparable(finding: &Finding, apart: &[&String]) -> serde_json::Value {
 
 #[test]
 fn a_range_in_parts_has_the_finding_and_the_report_of_the_whole() {
+    compare(20);
+}
+
+#[test]
+#[ignore = "slow: judges sixty ranges twice"]
+fn many_ranges_in_parts_are_judged_as_at_once() {
+    compare(std::env::var("INQUISITOR_RANGES").map_or(60, |count| count.parse().unwrap()));
+}
+
+fn compare(seeds: u64) {
     let case = violated();
     let mut verdicts = BTreeSet::new();
-    for seed in 0..std::env::var("INQUISITOR_RANGES").map_or(60, |count| count.parse().unwrap()) {
+    for seed in 0..seeds {
         let dice = &mut Dice(seed);
         let question = question(dice, case.plan.clone());
         let sensors = sensors(dice, &case.plan);

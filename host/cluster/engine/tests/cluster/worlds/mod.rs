@@ -93,13 +93,13 @@ fn hunt(usual_seeds: impl Iterator<Item = u64>, world: fn(u64) -> World, togethe
 
 #[test]
 fn no_world_hides_an_excursion_or_a_silence() {
-    hunt((0..10).chain(FOUND_FAULTS).chain([CLOSES_AMONG_EDITS]), World::new, TOGETHER);
+    hunt((0..2).chain(FOUND_FAULTS).chain([CLOSES_AMONG_EDITS]), World::new, TOGETHER);
 }
 
 #[test]
 #[ignore = "slow: simulates a thousand worlds"]
 fn no_world_of_a_thousand_hides_an_excursion_or_a_silence() {
-    hunt(10..1010, World::new, TOGETHER);
+    hunt(2..1010, World::new, TOGETHER);
 }
 
 #[test]
@@ -115,11 +115,11 @@ fn a_log_that_has_no_rows_over_many_edits_loses_none() {
 // The notices of a conductor are those of all its watches, so each world with people has a conductor of its own.
 #[test]
 fn no_world_fails_in_silence() {
-    hunt((0..4).chain(FOUND_FAULTS_WITH_PEOPLE), World::with_people, 1);
+    hunt((0..1).chain(FOUND_FAULTS_WITH_PEOPLE), World::with_people, 1);
 }
 
 #[test]
 #[ignore = "slow: simulates a hundred worlds"]
 fn no_world_of_a_hundred_fails_in_silence() {
-    hunt(4..104, World::with_people, 1);
+    hunt(1..104, World::with_people, 1);
 }
