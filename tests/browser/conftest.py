@@ -49,8 +49,12 @@ def new_tenant(host):
 
 @pytest.fixture
 def tenant(host):
-    """An empty tenant, and the key of its operator Ada."""
-    return new_tenant(host)
+    """An empty tenant, and the key of its operator Ada. Its watches end with the test, or they would slow down all later ones."""
+    tenant = new_tenant(host)
+    yield tenant
+    for inquiry in host.api("GET", f"/v1/inquiries?state=running&tenant={tenant.name}")["items"]:
+        # The inquiry may end by itself in the meantime, so any answer will do.
+        host.request("POST", f"/v1/inquiries/{inquiry['id']}/cancel", headers={"authorization": f"Bearer {host.key}"})
 
 
 @pytest.fixture

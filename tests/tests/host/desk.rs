@@ -135,8 +135,10 @@ impl Desk {
     /// Replaces bytes of a file with others of the same length, wherever they occur.
     pub(crate) fn patch(&self, file: &str, old: &[u8], new: &[u8]) {
         let mut bytes = std::fs::read(self.path(file)).unwrap();
-        while let Some(at) = bytes.windows(old.len()).position(|part| part == old) {
-            bytes[at..at + old.len()].copy_from_slice(new);
+        for at in 0..bytes.len() {
+            if bytes[at] == old[0] && bytes[at..].starts_with(old) {
+                bytes[at..at + old.len()].copy_from_slice(new);
+            }
         }
         self.write(file, bytes);
     }

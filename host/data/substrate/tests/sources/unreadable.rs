@@ -3,6 +3,7 @@
 
 use inquisitor_model::legacy::losses::sentence;
 use inquisitor_substrate::batch::{Scalar, Selection, Source};
+use inquisitor_substrate::file::MAX_LINE_BYTES;
 use serde_json::{Value, json};
 
 use crate::common::{log_of, open_text};
@@ -137,8 +138,10 @@ fn json_is_read_in_every_arrangement() {
     ] {
         assert_eq!(read(&text, &json!({}), None), ("4 12".to_owned(), Vec::new()), "{text}");
     }
-    let long = json!(vec![&rows[0]; 100_000]).to_string();
-    assert_eq!(read(&long, &json!({}), None).0.len(), 2 * 100_000 - 1, "a list may be longer than a line");
+    let row = rows[0].to_string();
+    let count = 2 * MAX_LINE_BYTES / row.len();
+    let long = format!("[{}]", vec![row; count].join(","));
+    assert_eq!(read(&long, &json!({}), None).0.len(), 2 * count - 1, "a list may be longer than a line");
 }
 
 #[test]

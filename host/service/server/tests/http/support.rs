@@ -29,11 +29,14 @@ fn compile_child() {
     compile_child_if_requested();
 }
 
+fn target() -> PathBuf {
+    std::env::var_os("CARGO_TARGET_DIR")
+        .map_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../target"), PathBuf::from)
+}
+
 /// Returns the path of a plugin that `cargo xtask plugins` built.
 pub(crate) fn plugin(name: &str) -> PathBuf {
-    let target = std::env::var_os("CARGO_TARGET_DIR")
-        .map_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../target"), PathBuf::from);
-    let path = target.join("plugins").join(name).with_extension("wasm");
+    let path = target().join("plugins").join(name).with_extension("wasm");
     assert!(path.is_file(), "{} is missing; run `cargo xtask plugins` first", path.display());
     path
 }
@@ -70,7 +73,8 @@ impl Setup {
             named: Vec::new(),
             folders: Vec::new(),
             compiler: None,
-            cache: Path::new(env!("CARGO_TARGET_TMPDIR")).join("http-cache"),
+            // The end-to-end tests use this folder too, so each plugin is compiled once for all.
+            cache: target().join("test-home/cache/inquisitor/compiled"),
         }
     }
 
