@@ -7,12 +7,12 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::{Mutex, PoisonError};
-use std::time::Instant;
 
 use serde_json::Value;
 
 use crate::netns::Network;
-use crate::server::{API_KEY, PATIENCE, ended, get};
+use crate::polling::patiently;
+use crate::server::{API_KEY, ended, get};
 use crate::{Ended, binary, inquisitor, plugin, released, settle};
 
 /// The secret with which members authenticate each other.
@@ -213,18 +213,11 @@ impl Cluster {
     ///
     /// # Panics
     /// If it returns nothing in time. The message contains the members' logs.
-    pub fn until<T>(&self, what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
-        let end = Instant::now() + PATIENCE;
-        loop {
-            if let Some(answer) = ask() {
-                return answer;
-            }
-            if Instant::now() >= end {
-                let logs: Vec<String> = (0..self.members.len()).map(|number| self.log(number)).collect();
-                panic!("{what} did not come; the members' logs:\n{}", logs.join("\n\n"));
-            }
-            std::thread::sleep(std::time::Duration::from_millis(50));
-        }
+    pub fn until<T>(&self, what: &str, ask: impl FnMut() -> Option<T>) -> T {
+        patiently(ask).unwrap_or_else(|| {
+            let logs: Vec<String> = (0..self.members.len()).map(|number| self.log(number)).collect();
+            panic!("{what} did not come; the members' logs:\n{}", logs.join("\n\n"))
+        })
     }
 
     /// Kill a member without warning.

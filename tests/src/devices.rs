@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::peers::{Peer, free_port, start};
-use crate::server::{LONG_TIMEOUT, patiently};
+use crate::polling::until;
+use crate::server::LONG_TIMEOUT;
 use crate::{Need, python_program, repository};
 
 /// A running device.
@@ -39,11 +40,6 @@ impl Device {
     pub fn parameters(&self) -> Value {
         json!({ "address": self.address(), "timeout": LONG_TIMEOUT })
     }
-}
-
-/// Waits until a condition holds.
-pub fn until(what: &str, holds: impl Fn() -> bool) {
-    assert!(patiently(|| holds().then_some(())).is_some(), "waited in vain for {what}");
 }
 
 /// A UDP port that was free a moment ago.

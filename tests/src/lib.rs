@@ -10,6 +10,7 @@ pub mod history;
 pub mod http;
 pub mod netns;
 pub mod peers;
+pub mod polling;
 pub mod scope;
 pub mod server;
 pub mod stranger;

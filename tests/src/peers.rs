@@ -8,11 +8,9 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Mutex;
-use std::thread;
-use std::time::{Duration, Instant};
 
 use crate::Need;
-use crate::server::PATIENCE;
+use crate::polling::until;
 
 /// A running program. It ends with the test.
 pub struct Peer(Child);
@@ -62,11 +60,7 @@ pub fn free_port() -> u16 {
 /// # Panics
 /// If none does in time.
 pub fn wait_for(port: u16) {
-    let end = Instant::now() + PATIENCE;
-    while TcpStream::connect(("127.0.0.1", port)).is_err() {
-        assert!(Instant::now() < end, "nothing listens on port {port}");
-        thread::sleep(Duration::from_millis(20));
-    }
+    until(&format!("a listener on port {port}"), || TcpStream::connect(("127.0.0.1", port)).is_ok());
 }
 
 /// Start a PostgreSQL server and run these statements. Its user `reader` has the password `hunter22`.
@@ -105,12 +99,10 @@ pub fn postgres(folder: &Path, statements: &str) -> (Peer, u16) {
     let port = free_port();
     let options = ["-h", "127.0.0.1", "-p", &port.to_string(), "-c", "unix_socket_directories=", "-F", "-D"];
     let server = start(program("postgres").args(options).arg(&data));
-    let end = Instant::now() + PATIENCE;
     let asks = ["-q", "-h", "127.0.0.1", "-p", &port.to_string()];
-    while !Command::new(programs.join("pg_isready")).args(asks).status().unwrap().success() {
-        assert!(Instant::now() < end, "the database does not start");
-        thread::sleep(Duration::from_millis(50));
-    }
+    until("the database", || {
+        Command::new(programs.join("pg_isready")).args(asks).status().unwrap().success()
+    });
     let filled = Command::new(programs.join("psql"))
         .env("PGPASSWORD", "hunter22")
         .args(["-h", "127.0.0.1", "-p", &port.to_string(), "-U", "reader"])

@@ -7,6 +7,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::http::{Request, ask};
+use crate::polling::patiently;
 use crate::{Ended, binary, inquisitor, plugin, released, settle};
 
 /// How long an expected event may take on a busy machine, which may also have to compile the plugins first.
@@ -296,14 +297,8 @@ impl Server {
     /// # Panics
     /// If it does not end in time.
     pub fn ended(mut self) -> (Option<i32>, tempfile::TempDir) {
-        let end = Instant::now() + PATIENCE;
-        let status = loop {
-            match self.child.try_wait() {
-                Ok(Some(status)) => break status,
-                Ok(None) if Instant::now() < end => std::thread::sleep(Duration::from_millis(20)),
-                other => panic!("the host does not end ({other:?}); its log:\n{}", self.log()),
-            }
-        };
+        let status = patiently(|| self.child.try_wait().ok().flatten());
+        let status = status.unwrap_or_else(|| panic!("the host does not end; its log:\n{}", self.log()));
         let empty = tempfile::tempdir().unwrap_or_else(|error| panic!("no temporary folder: {error}"));
         (status.code(), std::mem::replace(&mut self.folder, empty))
     }
@@ -354,17 +349,5 @@ impl Drop for Server {
         // It may have ended by itself.
         let _ = self.child.kill();
         let _ = self.child.wait();
-    }
-}
-
-/// Asks until there is an answer. Returns `None` if there is none within [`PATIENCE`].
-pub(crate) fn patiently<T>(mut ask: impl FnMut() -> Option<T>) -> Option<T> {
-    let end = Instant::now() + PATIENCE;
-    loop {
-        let answer = ask();
-        if answer.is_some() || Instant::now() >= end {
-            return answer;
-        }
-        std::thread::sleep(Duration::from_millis(20));
     }
 }

@@ -12,16 +12,13 @@ use tempfile::{TempDir, tempdir};
 
 use crate::fridge::{FRIDGE, json, read, submit, succeeded};
 use crate::hook::{DOWN, Hook, OK, OPTIONS};
+use crate::proof::support::text;
 
 const KEY: &str = "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
 const OTHER_KEY: &str = "AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=";
 
 /// The fields of a receiver that gets troubles at once, and one by one.
 const PROGRAM: &str = "events: [trouble]";
-
-fn text(path: &Path) -> &str {
-    path.to_str().unwrap()
-}
 
 /// A watch that tells the receiver `team`.
 fn fridge(id: &str) -> String {

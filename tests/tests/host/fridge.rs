@@ -1,6 +1,7 @@
 //! A fridge whose readings a test pushes, for the tests of alarms and periods.
 
 use inquisitor_tests::Ended;
+use inquisitor_tests::history::request;
 use inquisitor_tests::server::Server;
 use serde_json::Value;
 
@@ -29,17 +30,24 @@ pub(crate) fn submit(server: &Server, manifest: &str, options: &[&str]) -> Strin
     succeeded(server.run(["submit", file.to_str().unwrap()].iter().chain(options))).stdout.trim().to_owned()
 }
 
+/// Returns a document of the API. A request costs a fifth of a command, so this suits what a test asks again and again.
+pub(crate) fn document(server: &Server, path: &str) -> Value {
+    let answer = request(server, "GET", path, b"");
+    assert!(answer.is_good(), "{path}: {}", answer.json());
+    answer.json()
+}
+
 pub(crate) fn push(server: &Server, id: &str, row: &Value) {
-    let rows = server.file("rows.jsonl", &format!("{row}\n"));
-    succeeded(server.run(["inquiry", "push", id, rows.to_str().unwrap()]));
+    let answer = request(server, "POST", &format!("/v1/inquiries/{id}/rows"), row.to_string().as_bytes());
+    assert!(answer.is_good() && answer.json()["detail"].is_null(), "{}", answer.json());
 }
 
 /// Pushes a reading, and waits until a finding has it.
 pub(crate) fn read(server: &Server, id: &str, value: f64) {
     push(server, id, &serde_json::json!({ "temperature": value }));
     server.until("the reading", || {
-        let running = json(server, "inquiry list --state running");
-        let shown = json(server, &format!("inquiry show {}", running[0]["id"].as_str()?));
+        let running = document(server, "/v1/inquiries?state=running");
+        let shown = document(server, &format!("/v1/inquiries/{}", running["items"][0]["id"].as_str()?));
         (shown["states"][0]["value"] == value).then_some(())
     });
 }
@@ -48,14 +56,14 @@ pub(crate) fn read(server: &Server, id: &str, value: f64) {
 pub(crate) fn fill_history(server: &Server, id: &str, row: &Value) {
     server.until("more rounds than the history keeps", || {
         push(server, id, row);
-        (json(server, &format!("inquiry show {id}"))["step_details"][0]["round"].as_u64()? > 20).then_some(())
+        (document(server, &format!("/v1/inquiries/{id}"))["step_details"][0]["round"].as_u64()? > 20)
+            .then_some(())
     });
 }
 
 /// The bodies of the ledger entries of this kind.
 pub(crate) fn entries(server: &Server, kind: &str) -> Vec<Value> {
-    let page: Value =
-        serde_json::from_slice(&server.ask("GET", "/v1/ledger/entries?limit=500", b"").unwrap()).unwrap();
+    let page = document(server, "/v1/ledger/entries?limit=500");
     let entries = page["items"].as_array().unwrap().iter().map(|item| item.get("entry").unwrap_or(item));
     entries.filter(|entry| entry["kind"] == kind).map(|entry| entry["body"].clone()).collect()
 }

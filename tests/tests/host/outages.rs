@@ -5,7 +5,7 @@ use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
-use crate::fridge::{json, submit};
+use crate::fridge::{document, json, submit};
 use crate::hook::{DOWN, Hook, OK, OPTIONS, host_that_reaches};
 use crate::series::text;
 
@@ -72,7 +72,9 @@ alarms:
     }
 
     fn send(&self, names: &[&str]) {
-        self.push(&Vec::from_iter(names.iter().map(|name| json!({ "device": name, "temperature": 5 }))));
+        if !names.is_empty() {
+            self.push(&Vec::from_iter(names.iter().map(|name| json!({ "device": name, "temperature": 5 }))));
+        }
     }
 
     fn messages(&self) -> Vec<String> {
@@ -82,17 +84,15 @@ alarms:
     /// Waits for a message with these words, while these sensors keep sending.
     fn message_with(&self, words: &str, sending: &[&str]) -> String {
         self.server.until(words, || {
-            self.alarms_after(sending);
+            self.send(sending);
             self.messages().into_iter().find(|message| message.contains(words))
         })
     }
 
     /// Sends a reading of each of these sensors, and returns all alarms.
     fn alarms_after(&self, sending: &[&str]) -> Vec<Value> {
-        if !sending.is_empty() {
-            self.send(sending);
-        }
-        json(&self.server, "alarm list --all").as_array().unwrap().clone()
+        self.send(sending);
+        document(&self.server, "/v1/alarms?all=true")["items"].as_array().unwrap().clone()
     }
 
     /// Waits until the latest alarm of a sensor has this field.

@@ -8,9 +8,8 @@ use std::collections::VecDeque;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
 use std::process::{Child, ChildStdout, Stdio};
-use std::time::{Duration, Instant};
 
-use inquisitor_tests::server::PATIENCE;
+use inquisitor_tests::polling::patiently;
 use inquisitor_tests::{inquisitor_by, repository};
 use tempfile::TempDir;
 
@@ -84,29 +83,23 @@ impl Walkthrough {
     /// Run a command whose output must contain `shown`, in which `…` stands for any text.
     pub(crate) fn expect(&mut self, command: &str, shown: &str) {
         let is_polled = POLLED.iter().any(|start| command.starts_with(start));
-        let deadline = Instant::now() + PATIENCE;
-        loop {
-            let (output, _) = self.execute(command);
-            if matches(&output, shown) {
-                break;
-            }
-            let may_repeat = is_polled && Instant::now() < deadline;
-            assert!(may_repeat, "$ {command}\n{output}\nbut the page shows:\n{shown}");
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        let mut output = String::new();
+        patiently(|| {
+            (output, _) = self.execute(command);
+            (!is_polled || matches(&output, shown)).then_some(())
+        });
+        assert!(matches(&output, shown), "$ {command}\n{output}\nbut the page shows:\n{shown}");
     }
 
     /// Repeat a command until it succeeds.
     pub(crate) fn wait_until(&mut self, command: &str) {
-        let deadline = Instant::now() + PATIENCE;
-        loop {
-            let (output, code) = self.execute(command);
-            if code == 0 {
-                break;
-            }
-            assert!(Instant::now() < deadline, "$ {command}\n{output}");
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        let mut output = String::new();
+        let succeeded = patiently(|| {
+            let code;
+            (output, code) = self.execute(command);
+            (code == 0).then_some(())
+        });
+        assert!(succeeded.is_some(), "$ {command}\n{output}");
     }
 
     fn position_of(&self, command: &str) -> usize {

@@ -4,8 +4,9 @@
 //! or if the counter has not grown. `INQUISITOR_SEED` and `INQUISITOR_FAULTS` make other and longer runs.
 
 use inquisitor_tests::devices::{
-    bacnet_controller, free_udp_port, instrument, opcua_server, snmp_agent, snmp_login, until, with,
+    bacnet_controller, free_udp_port, instrument, opcua_server, snmp_agent, snmp_login, with,
 };
+use inquisitor_tests::polling::until;
 use inquisitor_tests::{Need, needs};
 use serde_json::{Value, json};
 

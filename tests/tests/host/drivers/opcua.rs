@@ -1,6 +1,7 @@
 //! The plugin `opcua` with a server of asyncua.
 
-use inquisitor_tests::devices::{instrument, opcua_server, until, with};
+use inquisitor_tests::devices::{instrument, opcua_server, with};
+use inquisitor_tests::polling::until;
 use inquisitor_tests::server::{LONG_WALL, Server};
 use inquisitor_tests::{Need, needs, run_manifest};
 use serde_json::{Value, json};
