@@ -27,11 +27,14 @@ T = TypeVar("T")
 def until(what: str, look: Callable[[], T | None], seconds: float = PATIENCE) -> T:
     """Calls `look` until it returns something, and returns that."""
     deadline = time.monotonic() + seconds
-    while not (found := look()):
+    while True:
+        began = time.monotonic()
+        if found := look():
+            return found
         if time.monotonic() > deadline:
             raise TimeoutError(f"waited {seconds} s for {what}")
-        time.sleep(0.05)
-    return found
+        # A test that waits must leave the processors to those that compute.
+        time.sleep(min(max(9 * (time.monotonic() - began), 0.05), 0.5))
 
 
 class Host:
