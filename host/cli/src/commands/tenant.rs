@@ -210,6 +210,24 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_default_tenant_has_no_date_of_creation() {
+        let shown = |time: &str| {
+            let stored = Stored::default();
+            let created_at = serde_json::from_value(time.into()).unwrap();
+            let name = "default".to_owned();
+            created(&Tenant {
+                name,
+                description: String::new(),
+                policy: Policy::default(),
+                created: created_at,
+                stored,
+            })
+        };
+        assert_eq!(shown("1970-01-01T00:00:00Z"), "with the host");
+        assert_eq!(shown("2026-03-02T08:00:00Z"), "2026-03-02 08:00:00Z");
+    }
+
+    #[test]
     fn options_change_what_they_name_and_nothing_else() {
         let policy: Policy = serde_saphyr::from_str(
             "kinds: [audit]\nlimits: {memory: 64MiB, wall: 10s}\n\

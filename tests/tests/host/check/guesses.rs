@@ -41,8 +41,10 @@ fn neither_a_flag_nor_a_second_probe_names_sensors() {
     let flags = [1, 1, 0, 1, 1, 1, 1, 1, 1, 1, 0, 1].map(|flag| format!("5.1,{flag}"));
     let probes = [4, 4, 5, 6, 5, 4, 4, 5, 6, 6, 5, 4].map(|value| format!("5.1,{value}.0"));
     for (header, rows) in [("Temp (°C),Sensor OK", flags), ("Temp (°C),Door probe", probes)] {
+        // A clock that is set back repeats an hour, and only the last column tells those two rows apart.
+        let hours = [0, 1, 2, 2, 3, 4, 5, 6, 7, 8, 9, 10];
         let rows: String =
-            rows.iter().enumerate().map(|(hour, row)| format!("2026-03-02 {hour:02}:00,{row}\n")).collect();
+            hours.iter().zip(rows).map(|(hour, row)| format!("2026-03-02 {hour:02}:00,{row}\n")).collect();
         let desk = Desk::new().file("a.csv", &format!("Time,{header}\n{rows}"));
         let requirement = desk.requirement(&format!("check a.csv {FRIDGE} --column Temp*"));
         assert_eq!(super::decisions(&requirement), [("a", "conforms")], "{header}");

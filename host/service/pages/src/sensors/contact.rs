@@ -81,3 +81,17 @@ pub(super) fn apply(sensor: &mut Sensor, form: &Form) -> Result<Form> {
     sensor.requirement["quantity"] = quantity.into();
     Ok(limits)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn contacts_with_other_words_have_another_quantity() {
+        for (zero, one, expected) in [("closed", "OPEN", "contact"), ("dry", "wet", "contact_dry_wet")] {
+            let mut form = Form::default();
+            suggest(ContactWords { zero, one }, &mut form);
+            assert_eq!(quantity(&form), expected);
+        }
+    }
+}
