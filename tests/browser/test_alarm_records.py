@@ -94,17 +94,15 @@ def test_a_late_note_is_in_the_report_of_the_time_when_it_was_added(host, fridge
     assert "Torn seal" in report(fridge, afterwards)
 
 
-def test_notes_need_format_11_and_outlast_the_watch_and_a_restart(tmp_path):
+def test_notes_outlast_the_watch_and_a_restart(tmp_path):
     with Host(tmp_path, key=secrets.token_hex(32)) as host:
         fridge = Fridge(host)
         path = f"/v1/alarms/{fridge.overheat()}"
         fridge.cancel()
         until("the end of the watch", lambda: fridge.details()["status"] == "concluded")
-        assert host.api("GET", "/raft/status")["data_format"] < 11
         for _ in range(2):
             noted = host.api("POST", f"{path}/notes", {"action_taken": "Scrapped it"})
         assert len(noted["notes"]) == 1 and noted["acknowledgement"] is None
-        assert host.api("GET", "/raft/status")["data_format"] == 11
         host.stop()
         with host.reserve_port():
             host.start()

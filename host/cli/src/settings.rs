@@ -54,6 +54,7 @@ pub(crate) struct Settings {
     pub(crate) previous_worker_secret: Option<Secret>,
     pub(crate) raft_rejoin: Option<bool>,
     pub(crate) strict_readiness: Option<bool>,
+    pub(crate) hold_data_format: Option<bool>,
     pub(crate) ledger_key: Option<Secret>,
     pub(crate) ledger_key_file: Option<PathBuf>,
     pub(crate) secrets_key: Option<Secret>,

@@ -30,8 +30,6 @@ pub struct MemoryJournal {
     pub unanswered_round: Mutex<Option<u32>>,
     /// Whether every blob counts as damaged.
     pub are_blobs_damaged: AtomicBool,
-    /// If set, simulates an old cluster member with this name that can read only data format 2.
-    pub old_member: Mutex<Option<String>>,
 }
 
 impl MemoryJournal {
@@ -40,12 +38,16 @@ impl MemoryJournal {
     }
 
     pub fn submit(&self, id: &str, tenant: &str, plan: Plan) {
+        self.submit_within(id, Bounds { tenant: tenant.into(), ..Bounds::of_host() }, plan);
+    }
+
+    pub fn submit_within(&self, id: &str, bounds: Bounds, plan: Plan) {
         let inquiry = Inquiry {
             id: InquiryId::new(id),
             plan,
             manifest: Digest::default(),
             base_dir: None,
-            bounds: Bounds { tenant: tenant.into(), ..Bounds::of_host() },
+            bounds,
             origin: Origin::Key { key: "k".to_owned() },
             submitted: EPOCH,
             cancel_requested: None,
@@ -191,17 +193,8 @@ impl MemoryJournal {
 
 #[async_trait]
 impl AttemptStore for MemoryJournal {
-    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
-        match &*self.old_member.lock().unwrap() {
-            Some(name) if format > DataFormat::V2 => {
-                Err(JournalError::TooEarly(format!("member `{name}` reads formats up to 2")))
-            }
-            _ => Ok(()),
-        }
-    }
-
     fn format(&self) -> DataFormat {
-        if self.old_member.lock().unwrap().is_some() { DataFormat::V2 } else { DataFormat::NEWEST }
+        DataFormat::NEWEST
     }
 
     async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
@@ -233,7 +226,6 @@ impl Journal for MemoryJournal {
         if down.is_ok() {
             return Err(JournalError::Unavailable("no leader".to_owned()));
         }
-        self.use_format(command.format()).await?;
         let is_unanswered = matches!(command, Command::Record { round, .. } | Command::Round { round, .. } if Some(round) == *self.unanswered_round.lock().unwrap());
         let applied = self.apply(command).unwrap_or_else(Applied::Refused);
         if is_unanswered { std::future::pending().await } else { Ok(applied) }

@@ -42,7 +42,7 @@ pub(crate) async fn fill(data: &Path, like: &str) {
         instruments.iter().for_each(|id| {
             day.add_round(readings(id, at + TimeSpan::from_days(batch)), Provenance::default(), false);
         });
-        let bytes = day.encode(conductor.format()).unwrap();
+        let bytes = day.encode().unwrap();
         let chunk = Chunk {
             readings: day.readings() as u64,
             bytes: bytes.len() as u64,

@@ -38,6 +38,7 @@ service:
   annotations: {example.org/a: b}
   loadBalancerSourceRanges: [192.0.2.0/24]
 externalUrl: https://inquisitor.example.org
+holdDataFormat: true
 oidc: {issuer: "https://login.example.org", clientId: inquisitor, existingSecret: iq-oidc, roles: [it=admin, "@example.org=operator@lab-a"], rolesClaim: roles}
 savedSecrets: {existingSecret: iq-saved}
 ingress:

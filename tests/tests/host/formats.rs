@@ -9,6 +9,10 @@ use tempfile::TempDir;
 use crate::fridge::succeeded;
 use crate::proof::support::{export, verify};
 
+/// The format to which older data are switched at once, and the format of a new cluster.
+const PREVIOUS: u16 = 11;
+const NEWEST: u16 = 12;
+
 /// A folder with `data`, `backup.tar` and `expected.json`.
 fn unpack(format: u16) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
@@ -25,6 +29,20 @@ fn restore(format: u16) -> TempDir {
     let restored = run(["backup", "restore", backup.to_str().unwrap(), "--data-dir", data.to_str().unwrap()]);
     assert_eq!(restored.code, 0, "{}", restored.stderr);
     folder
+}
+
+fn expected(folder: &TempDir) -> Value {
+    serde_json::from_slice(&std::fs::read(folder.path().join("expected.json")).unwrap()).unwrap()
+}
+
+/// Starts a host on the folder, with the key of its secrets.
+fn start(folder: TempDir, options: &[&str]) -> Server {
+    let expected = expected(&folder);
+    let mut options = options.to_vec();
+    if let Some(key) = expected["secrets_key"].as_str() {
+        options.extend(["--secrets-key", key]);
+    }
+    Server::on(folder, &options)
 }
 
 /// Checks that today's answer says all that the release's did. It may have more fields.
@@ -75,14 +93,22 @@ fn assert_remembers_swap(server: &Server, swap: &Value) {
     assert_eq!(alarm["subject"], "top", "{alarm}");
 }
 
-/// Starts a host on the folder, and checks that everything is there and that work goes on.
+/// Checks the format in the host's status and in its data directory.
+fn assert_format(server: &Server, format: u16) {
+    assert_eq!(document(server, "/raft/status")["data_format"], format);
+    let marker = std::fs::read_to_string(server.folder().join("data/inquisitor-data")).unwrap();
+    assert_eq!(marker, format!("inquisitor data directory, format {format}\n"));
+}
+
+/// Starts a host on the folder, and checks that everything is there and that work goes on, also after the switch to the
+/// newest format.
 fn assert_whole(folder: TempDir, format: u16) {
-    let expected = std::fs::read(folder.path().join("expected.json")).unwrap();
-    let expected: Value = serde_json::from_slice(&expected).unwrap();
+    let expected = expected(&folder);
     let text = |name: &str| expected[name].as_str().unwrap();
-    let secrets_key =
-        Vec::from_iter(expected["secrets_key"].as_str().into_iter().flat_map(|key| ["--secrets-key", key]));
-    let server = Server::on(folder, &secrets_key);
+    let server = start(folder, &[]);
+    assert_format(&server, PREVIOUS);
+    succeeded(server.run(["raft", "switch-format"]));
+    assert_format(&server, NEWEST);
 
     for (path, then) in expected["documents"].as_object().unwrap() {
         let now = document(&server, path);
@@ -152,22 +178,44 @@ fn assert_whole(folder: TempDir, format: u16) {
     let export = server.file("ledger.jsonl", &server.run(["ledger", "export"]).stdout);
     let verified = run(["ledger", "verify", export.to_str().unwrap()]);
     assert_eq!(verified.code, 0, "{}", verified.stderr);
+}
 
-    // A watch needs format 9. Nothing here needs a later one.
-    let format = format.max(9);
-    assert_eq!(document(&server, "/raft/status")["data_format"], format);
-    let marker = std::fs::read_to_string(server.folder().join("data/inquisitor-data")).unwrap();
-    assert_eq!(marker, format!("inquisitor data directory, format {format}\n"));
+#[test]
+fn an_upgraded_host_switches_after_a_day_unless_its_operator_holds_that_back() {
+    let switch_of = |server: &Server| {
+        server.until("a pending switch", || {
+            document(server, "/raft/status")["format_switch"].as_object().cloned()
+        })
+    };
+    let server = start(unpack(PREVIOUS), &[]);
+    let remaining = switch_of(&server)["in_seconds"].as_u64().unwrap();
+    assert!((23 * 3600..=24 * 3600).contains(&remaining), "{remaining}");
+    let shown = succeeded(server.run(["raft", "status"])).stdout;
+    assert!(shown.contains("or now with `inquisitor raft switch-format`"), "{shown}");
+
+    // Date the upgrade back by a day.
+    let folder = server.stop("TERM");
+    let note = folder.path().join("data/snapshots/reads-format-12-since");
+    let since: u64 = std::fs::read_to_string(&note).unwrap().trim().parse().unwrap();
+    std::fs::write(&note, (since - 24 * 3600).to_string()).unwrap();
+
+    let server = start(folder, &["--hold-data-format"]);
+    assert_eq!(switch_of(&server)["held_by"].as_array().unwrap().len(), 1);
+    assert_format(&server, PREVIOUS);
+
+    let server = start(server.stop("TERM"), &[]);
+    server.until("the switch", || (document(&server, "/raft/status")["data_format"] == NEWEST).then_some(()));
+    assert_format(&server, NEWEST);
 }
 
 #[test]
 fn a_directory_of_format_1_opens_whole() {
-    assert_whole(unpack(1), 2);
+    assert_whole(unpack(1), 1);
 }
 
 #[test]
 fn a_backup_of_format_1_is_restored_whole() {
-    assert_whole(restore(1), 2);
+    assert_whole(restore(1), 1);
 }
 
 #[test]
@@ -241,31 +289,31 @@ fn a_backup_of_format_8_is_restored_whole() {
 }
 
 #[test]
-fn a_directory_of_format_9_opens_whole_and_keeps_its_format() {
+fn a_directory_of_format_9_opens_whole() {
     assert_whole(unpack(9), 9);
 }
 
 #[test]
-fn a_backup_of_format_9_is_restored_whole_and_keeps_its_format() {
+fn a_backup_of_format_9_is_restored_whole() {
     assert_whole(restore(9), 9);
 }
 
 #[test]
-fn a_directory_of_format_10_opens_whole_and_keeps_its_format() {
+fn a_directory_of_format_10_opens_whole() {
     assert_whole(unpack(10), 10);
 }
 
 #[test]
-fn a_backup_of_format_10_is_restored_whole_and_keeps_its_format() {
+fn a_backup_of_format_10_is_restored_whole() {
     assert_whole(restore(10), 10);
 }
 
 #[test]
-fn a_directory_of_format_11_opens_whole_and_keeps_its_format() {
+fn a_directory_of_format_11_opens_whole() {
     assert_whole(unpack(11), 11);
 }
 
 #[test]
-fn a_backup_of_format_11_is_restored_whole_and_keeps_its_format() {
+fn a_backup_of_format_11_is_restored_whole() {
     assert_whole(restore(11), 11);
 }

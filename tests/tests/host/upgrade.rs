@@ -1,9 +1,12 @@
-//! A rolling upgrade from the last release, whose binary `INQUISITOR_TEST_OLD_BINARY` names.
+//! Rolling upgrades from earlier releases. `tests/README.md` says how their binaries are named.
 
 use std::collections::BTreeMap;
+use std::process::Command;
 
 use inquisitor_tests::cluster::Cluster;
-use inquisitor_tests::{Need, inquisitor, needs, old_release};
+use inquisitor_tests::http::{Request, ask};
+use inquisitor_tests::server::{API_KEY, PATIENCE, get};
+use inquisitor_tests::{Need, inquisitor, needs, old_release, older_release};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -11,9 +14,9 @@ use crate::fridge::succeeded;
 use crate::hook::{Hook, OK};
 
 /// The delay that runs during the upgrade.
-const DELAY: SignedDuration = SignedDuration::from_secs(120);
+const DELAY: SignedDuration = SignedDuration::from_secs(180);
 
-/// The probe `warm` keeps sending 12 °C, and `mute` sends nothing.
+/// The probe `warm` keeps sending about 12 °C, and `mute` sends nothing.
 fn manifest(hook: &str) -> String {
     let delay = DELAY.as_secs();
     format!(
@@ -32,12 +35,15 @@ alarms: {{ notify: [{{ url: 'http://{hook}/' }}, {{ type: ntfy, url: 'http://{ho
     )
 }
 
-fn push(cluster: &Cluster, device: &str, value: f64) {
+/// Pushes a row once, and returns whether the cluster acknowledged it.
+fn try_push(cluster: &Cluster, member: usize, device: &str, value: f64) -> bool {
     let file = cluster.folder().join("rows.jsonl");
     std::fs::write(&file, json!({ "device": device, "temperature": value }).to_string()).unwrap();
-    cluster.until("an accepted push", || {
-        (cluster.run(0, ["inquiry", "push", "store", file.to_str().unwrap()]).code == 0).then_some(())
-    });
+    cluster.run(member, ["--retry-for=0s", "inquiry", "push", "store", file.to_str().unwrap()]).code == 0
+}
+
+fn push(cluster: &Cluster, member: usize, device: &str, value: f64) {
+    cluster.until("an accepted push", || try_push(cluster, member, device, value).then_some(()));
 }
 
 /// Returns the alarms by their requirements, once there are `count` and each has this many receipts.
@@ -55,64 +61,163 @@ fn time(value: &Value) -> Timestamp {
     value.as_str().unwrap().parse().unwrap()
 }
 
-#[test]
-#[ignore = "slow: a delay must outlast three restarts"]
-fn open_alarms_and_running_delays_survive_a_rolling_upgrade() {
-    needs(&[Need::OldRelease]);
-    let hook = Hook::start(OK);
-    let mut cluster = Cluster::prepare(3);
-    cluster.add_option("--allow-network=127.0.0.1");
-    cluster.use_program(old_release);
-    let mut cluster = cluster.started();
-    succeeded(cluster.run(0, ["tenant", "set", "default", "--allow-http", &hook.address]));
-    let file = cluster.folder().join("store.yaml");
-    std::fs::write(&file, manifest(&hook.address)).unwrap();
-    succeeded(cluster.run(0, ["submit", file.to_str().unwrap()]));
-    push(&cluster, "warm", 12.0);
-    let before = cluster.until("the first alarms", || alarms(&cluster, 3, 2));
-    succeeded(
-        cluster.run(0, ["alarm", "ack", &before["acknowledged"]["id"].to_string(), "--reason", "Seen"]),
-    );
+/// A cluster that watches the store, with three open alarms and two running delays.
+struct Store {
+    cluster: Cluster,
+    hook: Hook,
+    /// The alarms that were open before the upgrade.
+    before: BTreeMap<String, Value>,
+    /// The values of `warm` that the cluster has acknowledged. All of them differ.
+    acknowledged: Vec<f64>,
+}
 
-    cluster.use_program(inquisitor);
-    for member in 0..3 {
-        cluster.stop(member);
-        cluster.start_member(member);
-        cluster.until_ready(member);
-        push(&cluster, "warm", 12.0);
+impl Store {
+    fn start(release: fn() -> Command) -> Self {
+        let hook = Hook::start(OK);
+        let mut cluster = Cluster::prepare(3);
+        cluster.add_option("--allow-network=127.0.0.1");
+        cluster.use_program(release);
+        let cluster = cluster.started();
+        succeeded(cluster.run(0, ["tenant", "set", "default", "--allow-http", &hook.address]));
+        let file = cluster.folder().join("store.yaml");
+        std::fs::write(&file, manifest(&hook.address)).unwrap();
+        succeeded(cluster.run(0, ["submit", file.to_str().unwrap()]));
+        push(&cluster, 0, "warm", 12.0);
+        let before = cluster.until("the first alarms", || alarms(&cluster, 3, 2));
+        let id = before["acknowledged"]["id"].to_string();
+        succeeded(cluster.run(0, ["alarm", "ack", &id, "--reason", "Seen"]));
+        Self { cluster, hook, before, acknowledged: Vec::new() }
     }
-    let upgraded = Timestamp::now();
 
-    let after = cluster.until("the delayed alarms", || {
-        push(&cluster, "warm", 12.0);
-        alarms(&cluster, 5, 2)
-    });
-    for (requirement, alarm) in &before {
-        for field in ["id", "since", "until", "told"] {
-            assert_eq!(after[requirement][field], alarm[field], "{field} of {requirement}");
+    fn replace(&mut self, member: usize, release: fn() -> Command) {
+        self.cluster.use_program(release);
+        self.cluster.stop(member);
+        self.cluster.start_member(member);
+        self.cluster.until_ready(member);
+    }
+
+    fn push_warm(&mut self, member: usize) {
+        let value = 12.0 + (self.acknowledged.len() + 1) as f64 / 128.0;
+        push(&self.cluster, member, "warm", value);
+        self.acknowledged.push(value);
+    }
+
+    /// Waits until the watch has stored every acknowledged value.
+    fn until_all_are_stored(&self) {
+        self.cluster.until("all acknowledged readings", || {
+            let path = "/v1/inquiries/store/periods/1h../readings";
+            let request = Request::get(path).with(&[("X-Inquisitor-Key", API_KEY)]);
+            let export =
+                String::from_utf8(ask(self.cluster.address(0), &request, PATIENCE).ok()?.body).ok()?;
+            let is_stored = |value: &f64| export.contains(&format!(",temperature,{value},"));
+            self.acknowledged.iter().all(is_stored).then_some(())
+        });
+    }
+
+    /// Replaces one member at a time, and checks after each that the watch goes on.
+    fn roll(&mut self, release: fn() -> Command) {
+        for member in 0..3 {
+            self.replace(member, release);
+            self.push_warm(member);
+            self.until_all_are_stored();
         }
     }
-    assert_eq!(after["acknowledged"]["acknowledgement"]["reason"], "Seen");
-    for (delayed, at_once) in [("delayed", "open"), ("silent-later", "silent")] {
-        let since = time(&before[at_once]["since"]);
-        assert!(upgraded < since + DELAY, "the upgrade took longer than the delay");
-        assert_eq!(time(&after[delayed]["since"]), since, "{delayed}");
-        // A delay that began anew in the upgrade would end later than this.
-        let latest = time(&before["silent"]["opened"]) + DELAY;
-        assert!((since + DELAY..latest).contains(&time(&after[delayed]["raised"])), "{:#}", after[delayed]);
+
+    fn status(&self, member: usize) -> Value {
+        self.cluster.until("the status", || self.cluster.status(member))
     }
 
-    let ended = cluster.until("the end of all alarms", || {
-        push(&cluster, "warm", 5.0);
-        push(&cluster, "mute", 5.0);
-        alarms(&cluster, 5, 4)
-    });
-    assert!(ended.values().all(|alarm| alarm["closing_value"] == 5.0), "{ended:#?}");
-    assert_eq!(["alarm.opened", "alarm.closed"].map(|kind| hook.of_type(kind).len()), [5, 5]);
-    let messages = hook.bodies("/person/");
-    for alarm in ended.values() {
-        let link = format!("/alarms/{}", alarm["id"]);
-        let lines = messages.iter().flat_map(|one| one["message"].as_str().unwrap().lines());
-        assert_eq!(lines.filter(|line| line.ends_with(&link)).count(), 2, "{link} in {messages:#?}");
+    /// Waits until all members have this format and equal states.
+    fn until_format(&self, format: u16) {
+        self.cluster.until("equal states in the format", || {
+            let all = [0, 1, 2].map(|member| self.status(member));
+            let is_equal = |one: &Value| one["state_hash"] == all[0]["state_hash"];
+            all.iter().all(|one| one["data_format"] == format && is_equal(one)).then_some(())
+        });
     }
+
+    /// Checks that the alarms went on as if there had been no upgrade, and that each was told once.
+    fn assert_missed_nothing(&self) {
+        let Self { cluster, hook, before, .. } = self;
+        let upgraded = Timestamp::now();
+        self.until_all_are_stored();
+        let after = cluster.until("the delayed alarms", || {
+            push(cluster, 0, "warm", 12.0);
+            alarms(cluster, 5, 2)
+        });
+        for (requirement, alarm) in before {
+            for field in ["id", "since", "until", "told"] {
+                assert_eq!(after[requirement][field], alarm[field], "{field} of {requirement}");
+            }
+        }
+        assert_eq!(after["acknowledged"]["acknowledgement"]["reason"], "Seen");
+        for (delayed, at_once) in [("delayed", "open"), ("silent-later", "silent")] {
+            let since = time(&before[at_once]["since"]);
+            assert!(upgraded < since + DELAY, "the upgrade took longer than the delay");
+            assert_eq!(time(&after[delayed]["since"]), since, "{delayed}");
+            // A delay that began anew in the upgrade would end later than this.
+            let latest = time(&before["silent"]["opened"]) + DELAY;
+            assert!(
+                (since + DELAY..latest).contains(&time(&after[delayed]["raised"])),
+                "{:#}",
+                after[delayed]
+            );
+        }
+
+        let ended = cluster.until("the end of all alarms", || {
+            push(cluster, 0, "warm", 5.0);
+            push(cluster, 0, "mute", 5.0);
+            alarms(cluster, 5, 4)
+        });
+        assert!(ended.values().all(|alarm| alarm["closing_value"] == 5.0), "{ended:#?}");
+        assert_eq!(["alarm.opened", "alarm.closed"].map(|kind| hook.of_type(kind).len()), [5, 5]);
+        let messages = hook.bodies("/person/");
+        for alarm in ended.values() {
+            let link = format!("/alarms/{}", alarm["id"]);
+            let lines = messages.iter().flat_map(|one| one["message"].as_str().unwrap().lines());
+            assert_eq!(lines.filter(|line| line.ends_with(&link)).count(), 2, "{link} in {messages:#?}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow: a delay must outlast nine restarts"]
+fn the_last_release_upgrades_rolls_back_upgrades_and_switches_without_missing_anything() {
+    needs(&[Need::OldRelease]);
+    let mut store = Store::start(old_release);
+    store.roll(inquisitor);
+    store.until_format(11);
+    let note = store.cluster.member_folder(0).join("data/snapshots/reads-format-12-since");
+    assert!(note.exists());
+
+    store.roll(old_release);
+    store.until_format(11);
+    assert!(!note.exists(), "a rollback must start the day anew");
+
+    store.roll(inquisitor);
+    store.cluster.until("the announced switch", || store.status(1)["format_switch"]["in_seconds"].as_u64());
+    succeeded(store.cluster.run(1, ["raft", "switch-format"]));
+    store.until_format(12);
+    store.push_warm(2);
+    store.assert_missed_nothing();
+}
+
+#[test]
+#[ignore = "slow: a delay must outlast three restarts"]
+fn an_older_release_waits_until_all_members_are_upgraded_and_loses_nothing() {
+    needs(&[Need::OlderRelease]);
+    let mut store = Store::start(older_release);
+    for member in 0..2 {
+        store.replace(member, inquisitor);
+        assert!(get(store.cluster.address(member), "/ready").is_some());
+        let obstacles = store.status(member)["format_switch"]["obstacles"].to_string();
+        assert!(obstacles.contains("`host-2` reads formats up to 10"), "{obstacles}");
+        assert!(!try_push(&store.cluster, member, "warm", 20.0));
+        // The old member still takes rows, whichever member leads.
+        store.push_warm(2);
+    }
+    store.replace(2, inquisitor);
+    store.until_format(11);
+    store.push_warm(0);
+    store.assert_missed_nothing();
 }

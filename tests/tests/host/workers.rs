@@ -190,7 +190,6 @@ fn a_step_that_is_handed_back_runs_elsewhere_unless_it_must_not_be_repeated() {
         "{steps}"
     );
     assert_eq!([&steps[0]["executor"], &steps[1]["executor"]], ["worker/leaving", "worker/next"]);
-    assert_eq!(cluster.status(0).unwrap()["data_format"], 6);
 }
 
 #[test]

@@ -55,6 +55,10 @@ shrinkHook:
   # -- Before an upgrade or rollback, run a Job that removes surplus members. Without it, run `inquisitor raft keep` yourself.
   enabled: true
 
+# -- After an upgrade, keep the previous data format until you run `inquisitor raft switch-format`.
+# Otherwise the cluster switches after a day, which rules out `helm rollback`.
+holdDataFormat: false
+
 ## Workers
 
 api:

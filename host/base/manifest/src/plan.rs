@@ -11,8 +11,8 @@ use crate::earlier::EarlierVersions;
 use crate::named_device::NamedDevice;
 use crate::released_plugins;
 use crate::spec::{
-    Analysis, Arbitration, ArtifactFormat, Axiom, Belief, Calendar, Calibration, Capabilities, Derived,
-    Execution, Expectation, Falsification, Input, InputValue, Limits, Monitoring, Notice, Parameters, Point,
+    Analysis, Arbitration, Axiom, Belief, Calendar, Calibration, Capabilities, Derived, Execution,
+    Expectation, Falsification, Input, InputValue, Limits, Monitoring, Notice, Parameters, Point,
     PreflightCheck, Reporting, Requirement, Route, SETTLING_ROUNDS, SentContent, Stable, Substrate,
 };
 
@@ -76,7 +76,7 @@ pub struct Plan {
     /// The targets that are notified of the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notify: Vec<Notice>,
-    /// Alarms and periods. A plan with this field needs data format 7.
+    /// Alarms and periods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub monitoring: Option<Monitoring>,
     /// The resource limits for each call of an instrument.
@@ -191,59 +191,6 @@ impl Plan {
     /// The files that came with the manifest, by path.
     pub fn sent_files(&self) -> BTreeMap<String, SentContent> {
         self.sources().flat_map(Substrate::files).filter_map(|file| Some((file.path, file.sent?))).collect()
-    }
-
-    /// Whether the plan has a field that data format 2 lacks. A member that reads only that format would ignore the field.
-    pub fn needs_format_3(&self) -> bool {
-        matches!(self.substrate, Some(Substrate::Files { .. }))
-            || self.instruments.values().any(|instrument| instrument.source.is_some())
-            || self.requirements.iter().any(|asked| !asked.period.is_whole())
-    }
-
-    /// Whether a member that reads only data format 3 would fail on this plan, or ignore a part of it.
-    pub fn needs_format_4(&self) -> bool {
-        let mut allowances = self.requirements.iter().flat_map(|asked| &asked.allow);
-        let mut calibrations = self.instruments.values().flat_map(|instrument| &instrument.calibrations);
-        allowances.any(|one| one.per_excursion.or(one.in_total).is_some())
-            || calibrations.any(|one| one.resolution.is_some())
-            || self.derived.iter().any(|derived| self.is_required(&derived.quantity))
-            || self.reporting.artifacts.iter().any(|artifact| artifact.format == ArtifactFormat::Pdf)
-    }
-
-    /// Returns whether a member that reads only data format 4 would fail on this plan, or ignore a part of
-    /// it.
-    pub fn needs_format_5(&self) -> bool {
-        self.requirements.iter().any(|asked| asked.max_loss.is_some())
-            || self.belief.as_ref().is_some_and(|belief| belief.max_loss.is_some())
-            || self.capabilities.needs_format_5()
-            || self.instruments.values().any(|instrument| instrument.capabilities.needs_format_5())
-    }
-
-    /// Returns whether a member that reads only data format 5 would fail on this plan, or ignore a part of
-    /// it.
-    pub fn needs_format_6(&self) -> bool {
-        self.steps.iter().any(|step| step.at_most_once)
-    }
-
-    /// Whether a member that reads only data format 8 would refuse or misread the plan.
-    pub fn needs_format_9(&self) -> bool {
-        let is_new = |name: &String| !matches!(name.as_str(), "types" | "units");
-        let mut calibrations = self.instruments.values().flat_map(|instrument| &instrument.calibrations);
-        let mut of_reports = self.reporting.artifacts.iter().flat_map(|artifact| artifact.parameters.keys());
-        self.pushed_source().is_some_and(|source| source.parameters().keys().any(is_new))
-            || self.requirements.iter().any(|asked| asked.max_mkt.is_some())
-            || calibrations.any(|one| one.offset.is_some())
-            || of_reports.any(|name| !matches!(name.as_str(), "title" | "time_zone"))
-            || self.receivers().iter().any(Route::needs_format_9)
-            || self.instruments.values().any(|one| one.signer.is_some())
-            || self.sources().any(Substrate::is_of_instrument)
-    }
-
-    /// Whether a member that reads only data format 10 would refuse or misread the plan.
-    pub fn needs_format_11(&self) -> bool {
-        let declared = self.sources().filter_map(|source| source.parameters().get("types")?.as_object());
-        declared.flat_map(|types| types.values()).any(|kind| kind == "bytes")
-            || self.has_procedure_of_format_11()
     }
 
     /// Returns the calendar that divides a continuous inquiry's time into periods, or `None` if the plan has

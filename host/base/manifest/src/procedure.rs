@@ -9,9 +9,7 @@ use serde_json::Value;
 
 use crate::placeholder::{self, InputValue};
 use crate::plan::{ANY_QUANTITY, Action, Plan, PlannedStep};
-use crate::spec::{
-    Capabilities, Derived, FACTOR, OverPoints, Receiver, Route, Term, asked_quantities, named_quantities,
-};
+use crate::spec::{Capabilities, Derived, Term, asked_quantities, named_quantities};
 
 impl Plan {
     /// Returns whether the inquiry runs once, and has inputs, points, checks, a cleanup, a question for the operator
@@ -127,39 +125,6 @@ impl Plan {
             || !self.points.is_empty()
             || self.has_checks()
             || self.steps.iter().any(|step| step.is_cleanup || matches!(step.action, Action::Ask { .. }))
-    }
-
-    pub(crate) fn has_procedure_of_format_11(&self) -> bool {
-        let has_new_term = |derived: &Derived| {
-            let is_followed_by = |word: &str, sign: char| {
-                derived.expression.split(word).skip(1).any(|after| after.trim_start().starts_with(sign))
-            };
-            derived.words().filter(|word| placeholder::is_name(word)).any(|word| {
-                ((word == FACTOR || OverPoints::named(word).is_some()) && is_followed_by(word, '('))
-                    || (is_followed_by(word, '.') && !self.instruments.contains_key(word))
-            })
-        };
-        self.has_checks()
-            || self.steps.iter().any(|step| step.follows_cleanup || step.answer.is_some())
-            || self.points.iter().any(|point| !point.texts.is_empty())
-            || self.inputs.iter().any(|input| input.unit.is_some())
-            || self.inputs_of_formulas().next().is_some()
-            || self.derived.iter().any(has_new_term)
-    }
-
-    /// Returns whether a member that reads only data format 9 would refuse or misread the plan.
-    pub fn needs_format_10(&self) -> bool {
-        self.declares_procedure()
-            || self.steps.iter().any(|step| step.wait.is_some() || step.stable.is_some())
-            || self.derived.iter().any(crate::spec::Derived::needs_format_10)
-            || self.execution.resume.is_some()
-            || self.execution.hold_devices.is_some()
-            || self.uses_certificates()
-            || !self.names.is_empty()
-            || !self.capabilities.udp.is_empty()
-            || self.instruments.values().any(|instrument| !instrument.capabilities.udp.is_empty())
-            || self.receivers().iter().filter_map(Route::inline).any(Receiver::needs_format_10)
-            || self.requirements.iter().any(|asked| asked.agree_within().is_some())
     }
 }
 

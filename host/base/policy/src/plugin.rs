@@ -23,7 +23,7 @@ pub struct PluginRecord {
     pub uploaded_by: String,
     /// When the plugin was uploaded.
     pub uploaded: Timestamp,
-    /// The registry that the plugin was pulled from, if any. Storing this field needs data format 9. Serde
+    /// The registry that the plugin was pulled from, if any. Serde
     /// skips the field, because the log and the state store it separately, after the other fields.
     #[serde(skip)]
     pub pulled: Option<Pulled>,

@@ -101,4 +101,9 @@ Examples:
     },
     /// Make this host take a snapshot and then purge its Raft log.
     Snapshot,
+    /// Switch an upgraded cluster to the newest data format now. This rules out a rollback.
+    ///
+    /// Without this command, the cluster switches by itself a day after all members and workers are upgraded,
+    /// unless a member has HOLD_DATA_FORMAT. `raft status` shows when.
+    SwitchFormat,
 }

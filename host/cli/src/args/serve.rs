@@ -155,6 +155,10 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "BOOL", env = "STRICT_READINESS", num_args = 0..=1, default_missing_value = "true", help_heading = "Cluster")]
     pub(crate) strict_readiness: Option<bool>,
 
+    /// If true, an upgraded cluster keeps its data format until you run `inquisitor raft switch-format`. [default: false]
+    #[arg(long, value_name = "BOOL", env = "HOLD_DATA_FORMAT", num_args = 0..=1, default_missing_value = "true", help_heading = "Cluster")]
+    pub(crate) hold_data_format: Option<bool>,
+
     /// The certificate authorities (PEM) that sign the members' certificates. Use this instead of a cluster
     /// secret.
     #[arg(long, value_name = "FILE", env = "RAFT_TLS_CA", value_hint = ValueHint::FilePath, help_heading = "Cluster")]

@@ -3,6 +3,7 @@
 mod checking;
 mod cluster;
 mod disk;
+mod format;
 mod lineages;
 mod members;
 mod queries;
@@ -395,10 +396,6 @@ fn is_large(command: &Command) -> bool {
 
 #[async_trait]
 impl AttemptStore for Conductor {
-    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
-        self.node.use_format(format).await
-    }
-
     fn format(&self) -> DataFormat {
         self.node.format()
     }
@@ -435,8 +432,8 @@ impl AttemptStore for Conductor {
 impl Journal for Conductor {
     async fn propose(&self, mut command: Command) -> Result<Applied, JournalError> {
         let large = is_large(&command);
-        let is_sealed = crate::state::saved::seal(&self.node.state.vault, &mut command);
-        let format = if is_sealed { DataFormat::V10 } else { command.format() };
+        crate::state::saved::seal(&self.node.state.vault, &mut command);
+        let format = command.format();
         let needs_request_id = logged::needs_request_id(&command);
         let waits_until_applied = logged::waits_until_applied(&command);
         for digest in change::blobs(&command) {
@@ -462,7 +459,7 @@ impl Journal for Conductor {
                 return Err(JournalError::Unavailable(obstacle));
             }
         }
-        self.node.use_format(format).await?;
+        self.require_format(format).await?;
         let committed = self.node.commit(change, needs_request_id).await?;
         if waits_until_applied {
             self.node.applied(&committed).await?;

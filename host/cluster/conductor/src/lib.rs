@@ -11,11 +11,12 @@
 //! - `command`: what is proposed and stored in the log; `raft`: the types that openraft is set up with.
 //! - `state`: what each command changes, the same on every member. Start with `state::apply`.
 //! - `log`: the Raft log on disk; `storage`: file handling that is independent of the content.
+//! - `legacy`: the rules of old data formats.
 //! - `cluster`: a member's identity, and how it works with other members.
 //! - `conductor`: opening, shutting down, and the journal; `backup`: the state with its blobs in one file.
 //!
-//! Each module depends only on those before it in this order: `storage`, `command`, `raft`, `log`, `state`, `cluster`,
-//! `backup`, `conductor`.
+//! Each module depends only on those before it in this order: `legacy`, `storage`, `command`, `raft`, `log`, `state`,
+//! `cluster`, `backup`, `conductor`.
 //!
 //! # Files in the data directory
 //! `inquisitor-data` (marks the directory, with its format), `raft-log.redb`, `state.redb` (applied state, the member's
@@ -28,6 +29,7 @@ mod conductor;
 mod error;
 #[cfg(test)]
 mod kill_tests;
+mod legacy;
 mod log;
 mod raft;
 mod state;
@@ -42,6 +44,8 @@ pub use cluster::config::{ClusterConfig, ConductorConfig};
 pub use cluster::identity::Identity;
 pub use cluster::node::Originals;
 pub use cluster::peers::{MAX_PEERS, PeerList};
+pub use cluster::pending_switch::PendingSwitch;
+pub use cluster::switch::schedule::SwitchPolicy;
 pub use command::change::MAX_COMMAND_BYTES;
 pub use command::check::{MAX_ARTIFACTS, MAX_INQUIRY_ID_BYTES, MAX_PUSH_BYTES};
 pub use command::facts::MAX_IDEMPOTENCY_KEY_BYTES;

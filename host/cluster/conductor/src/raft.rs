@@ -11,17 +11,7 @@ use crate::storage::format::LOG_ENTRY;
 
 /// The format number of log entries that carry commands. It is the same in every data format. An entry with a
 /// higher number switches the cluster to a later data format ([`crate::cluster::switch`]).
-pub(crate) const COMMAND_FORMAT: u16 = LOG_ENTRY.number(DataFormat::V2);
-/// The first log entry format in which a change is refused if the API key that authorized it was revoked
-/// earlier in the log.
-pub(crate) const CHECKS_REVOCATION: u16 = 3;
-/// The first log entry format in which the later rounds of a continuous inquiry share a ledger entry.
-pub(crate) const GATHERS_ROUNDS: u16 = 6;
-/// The first log entry format in which a submission records how much memory its plan needs.
-pub(crate) const WEIGHS_PLANS: u16 = 7;
-/// The first log entry format in which every pushed row is either read or reported as unread. From this
-/// format on, pushes are refused after a cancellation, and failed rounds are recorded.
-pub(crate) const TRACKS_UNREAD_ROWS: u16 = 7;
+pub(crate) const COMMAND_FORMAT: u16 = LOG_ENTRY.number(DataFormat::UNNAMED);
 
 /// Commands that are committed together, as one log entry. openraft 0.9 writes each entry to disk before it
 /// accepts the next one. So commands must be batched before they reach openraft.

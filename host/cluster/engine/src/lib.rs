@@ -58,8 +58,8 @@ pub use self::history::load::outcome as observed_in;
 pub use self::periods::{DrawnPeriod, PeriodWithReport, Purpose, SeriesRange};
 pub use self::run::{Holder, device_holder, next_attempt};
 pub use self::series::{
-    DamagedChunk, Depth, ImportedChunk, LatestReadings, RecordedRounds, Revisions, SERIES_FORMAT,
-    SeriesReader, imported_chunk, observed_for, read_chunk,
+    DamagedChunk, Depth, ImportedChunk, LatestReadings, RecordedRounds, Revisions, SeriesReader,
+    imported_chunk, observed_for, read_chunk,
 };
 pub use self::submit::{Submission, Submitted};
 pub use self::vitals::{Health, InstrumentHealth, STALLED_AFTER, Vitals};

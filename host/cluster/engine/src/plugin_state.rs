@@ -176,6 +176,7 @@ mod tests {
     use inquisitor_executor::catalogue::Catalogue;
     use inquisitor_journal::events::Silent;
     use inquisitor_model::cause::Cause;
+    use inquisitor_policy::{Bounds, Recordings};
     use inquisitor_testing::component;
 
     use super::*;
@@ -201,9 +202,9 @@ protocol:
         let catalogue = Catalogue::of(runtime.load(&component(0)).await.unwrap(), "plain.wasm".into());
         let validated = inquisitor_manifest::validate("it.yaml", manifest, &catalogue);
         let (journal, engine) = engine_of(runtime, Arc::default(), catalogue);
-        journal.submit("it", "default", validated.plan.unwrap());
-        // In the oldest format, even a small state is a blob.
-        *journal.old_member.lock().unwrap() = Some("old".to_owned());
+        // Without a recording, even a small state is a blob.
+        let bounds = Bounds { recordings: Recordings::Digests, ..Bounds::of_host() };
+        journal.submit_within("it", bounds, validated.plan.unwrap());
         journal.are_blobs_damaged.store(true, Ordering::SeqCst);
 
         let ended = engine.drive(&IT, Arc::new(Silent), Drive::once()).await.unwrap();

@@ -12,8 +12,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Access, Bounds, Origin};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_resources::recent::RecentDigests;
-use inquisitor_sources::Router;
-use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use crate::commit::commit;
 use crate::error::EngineError;
@@ -98,14 +97,6 @@ impl Intake {
             text if text.len() <= SMALL_MANIFEST => (Digest::of(&text), Some(text)),
             text => (self.journal.put_blob(text.into_bytes()).await?, None),
         };
-        // Pushed rows go only to the instruments that select them since data format 10. Until every member reads that
-        // format, each instrument gets all rows.
-        if submission.origin != Origin::Local
-            && Router::of(&submission.plan).is_some()
-            && let Err(error) = self.journal.use_format(DataFormat::V10).await
-        {
-            tracing::warn!(%error, "each instrument reads all pushed rows for now");
-        }
         let inquiry = InquiryId::new(uuid::Uuid::now_v7().to_string());
         let at = Timestamp::now();
         let submit = Command::Submit {

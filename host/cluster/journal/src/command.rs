@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use inquisitor_attempts::{Abort, Route, StepRecord, Token};
-use inquisitor_codec::MAX_JSON_READINGS;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::finding::Finding;
 use inquisitor_policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, Tenant};
@@ -314,65 +313,15 @@ impl Command {
         }
     }
 
-    /// Returns the oldest data format that supports this command. A command needs a later format if an older
-    /// member could not read it, or would act differently because it ignores a field.
+    /// Returns the oldest data format in which a cluster may commit this command. A command needs
+    /// [`DataFormat::NEWEST`] if the previous release could not read it, or would act differently because it ignores a
+    /// field.
     pub fn format(&self) -> DataFormat {
         match self {
-            Self::Authorized { change, .. } => change.format(),
-            Self::Submit {
-                succession: Some(Succession::Resumption(_) | Succession::Reversal(_)), ..
-            }
-            | Self::ReplacePlugin { .. } => DataFormat::V11,
-            Self::Submit { plan, .. } if plan.needs_format_11() => DataFormat::V11,
-            Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
-                if !tenant.policy.device_writes.is_empty() =>
-            {
-                DataFormat::V11
-            }
-            Self::Submit { plan, .. } if plan.needs_format_10() => DataFormat::V10,
-            Self::Abort { reason: Abort::Interrupted, .. }
-            | Self::Push { routes: Some(_), .. }
-            | Self::Save { told: Some(_), .. }
-            | Self::UpdateKey { .. } => DataFormat::V10,
-            Self::Save { kind, .. } => kind.format(),
-            Self::CreateKey { key, .. } if !key.watches.is_empty() => DataFormat::V10,
-            Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
-                if tenant.policy.requires_reasons
-                    || tenant.policy.rates.series.is_some()
-                    || !tenant.policy.capabilities.udp.is_empty() =>
-            {
-                DataFormat::V10
-            }
-            Self::CreateKey { key, .. } if key.push_to.is_some() || key.role == Role::Responder => {
-                DataFormat::V9
-            }
-            Self::InstallPlugin { plugin, .. } if plugin.pulled.is_some() => DataFormat::V9,
-            Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
-                if !tenant.policy.signers.is_empty() =>
-            {
-                DataFormat::V9
-            }
-            Self::Submit { plan, .. } if plan.needs_format_9() => DataFormat::V9,
-            Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
-                if !tenant.policy.recordings.is_whole() =>
-            {
-                DataFormat::V8
-            }
-            Self::Lineage { change, .. } => change.format(),
-            Self::Round { .. } => DataFormat::V9,
-            Self::Submit { succession: Some(Succession::Takeover(_)), .. } => DataFormat::V7,
-            Self::Submit { plan, .. } if plan.monitoring.is_some() => DataFormat::V7,
-            Self::Submit { plan, .. } if plan.needs_format_6() => DataFormat::V6,
-            Self::Submit { plan, .. } if plan.needs_format_5() => DataFormat::V5,
-            Self::CreateTenant { tenant, .. } | Self::UpdateTenant { tenant, .. }
-                if tenant.policy.capabilities.needs_format_5() =>
-            {
-                DataFormat::V5
-            }
-            Self::Submit { plan, .. } if plan.needs_format_4() => DataFormat::V4,
-            Self::Submit { plan, .. } if plan.needs_format_3() => DataFormat::V3,
-            Self::Record { record, .. } if record.result.readings() > MAX_JSON_READINGS => DataFormat::V3,
-            _ => DataFormat::V2,
+            // Every release reads a decision. An operator must be able to remove the member that holds up an upgrade, and
+            // that request is recorded first.
+            Self::Decide { .. } => DataFormat::UNNAMED,
+            _ => DataFormat::PREVIOUS,
         }
     }
 }

@@ -12,8 +12,7 @@ use inquisitor_codec::archive::Commitment;
 use inquisitor_model::alarm::{Alarm, Pause, Signature, Transition};
 use inquisitor_model::finding::Verdict;
 use inquisitor_values::{
-    AppendedField, DataFormat, Digest, InquiryId, InstrumentId, TenantName, TimeSpan, Timestamp, WatchId,
-    default_at_end,
+    AppendedField, Digest, InquiryId, InstrumentId, TenantName, TimeSpan, Timestamp, WatchId, default_at_end,
 };
 use serde::de::SeqAccess;
 use serde::de::value::U32Deserializer;
@@ -188,9 +187,9 @@ pub enum ChunkData {
     Inline(Vec<u8>),
     /// The bytes are stored in the blob with this digest.
     Blob(Digest),
-    /// Like `Inline`, with the times of the first and the last entry. This needs data format 9.
+    /// Like `Inline`, with the times of the first and the last entry.
     DatedInline(Vec<u8>, (Timestamp, Timestamp)),
-    /// Like `Blob`, with the times of the first and the last entry. This needs data format 9.
+    /// Like `Blob`, with the times of the first and the last entry.
     DatedBlob(Digest, (Timestamp, Timestamp)),
 }
 
@@ -556,26 +555,5 @@ impl LineageChange {
             _ => Vec::new(),
         };
         reports.into_iter().chain(self.chunks().into_iter().filter_map(Chunk::blob)).collect()
-    }
-
-    /// Returns the oldest data format that supports the change.
-    pub fn format(&self) -> DataFormat {
-        match self {
-            Self::CloseDamagedPeriod { .. } | Self::NoteAlarm(_) | Self::Alarm(Transition::Measure(..)) => {
-                DataFormat::V11
-            }
-            Self::Import { .. }
-            | Self::SignOff(_)
-            | Self::AcknowledgeFor { .. }
-            | Self::Alarm(Transition::Renew(..)) => DataFormat::V10,
-            Self::Alarm(Transition::GoOn(..))
-            | Self::Append { .. }
-            | Self::Seal { .. }
-            | Self::Receipt { .. }
-            | Self::Commit { .. }
-            | Self::ExpireSeries { .. } => DataFormat::V9,
-            _ if self.chunks().iter().any(|chunk| chunk.span().is_some()) => DataFormat::V9,
-            _ => DataFormat::V7,
-        }
     }
 }

@@ -1,9 +1,9 @@
-//! Small values that the cluster keeps for a tenant, by kind and name. They need data format 9.
+//! Small values that the cluster keeps for a tenant, by kind and name.
 //!
 //! The state stores them as JSON. They may hold secrets, so neither they nor their digests enter the ledger.
 
 use inquisitor_model::finding::Verdict;
-use inquisitor_values::{DataFormat, InquiryId, InstrumentId, TenantName, Timestamp};
+use inquisitor_values::{InquiryId, InstrumentId, TenantName, Timestamp};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -33,21 +33,21 @@ pub enum SavedKind {
     Draft,
     /// A sample message from a sensor that is being added.
     Sample,
-    /// See [`FailedCleanup`]. It needs data format 10.
+    /// See [`FailedCleanup`].
     FailedCleanup,
-    /// The troubles and calibrations that a recipient has been told of. It needs data format 10.
+    /// The troubles and calibrations that a recipient has been told of.
     Bulletins,
-    /// The way in which a person signs in. It needs data format 10.
+    /// The way in which a person signs in.
     Account,
-    /// A browser in which a person is signed in. It needs data format 10.
+    /// A browser in which a person is signed in.
     Session,
-    /// The reports that a person is about to sign. It needs data format 10.
+    /// The reports that a person is about to sign.
     Signing,
-    /// A watch whose new version of a plugin has yet to prove that it works. It needs data format 11.
+    /// A watch whose new version of a plugin has yet to prove that it works.
     Trial,
-    /// A version of a plugin that a rollout has taken back. It needs data format 11.
+    /// A version of a plugin that a rollout has taken back.
     WithdrawnVersion,
-    /// A person who may sign in to no tenant. It needs data format 11.
+    /// A person who may sign in to no tenant.
     Bar,
 }
 
@@ -62,17 +62,6 @@ impl SavedKind {
 
     /// The kinds whose values hold passwords or tokens that the host must be able to read back.
     pub const WITH_SECRETS: [Self; 2] = [Self::Secret, Self::Receiver];
-
-    /// Returns the oldest data format that has this kind.
-    pub fn format(self) -> DataFormat {
-        match self {
-            Self::FailedCleanup | Self::Bulletins | Self::Account | Self::Session | Self::Signing => {
-                DataFormat::V10
-            }
-            Self::Trial | Self::WithdrawnVersion | Self::Bar => DataFormat::V11,
-            _ => DataFormat::V9,
-        }
-    }
 
     /// Returns the name of this kind of value, in the plural.
     pub fn name(self) -> &'static str {

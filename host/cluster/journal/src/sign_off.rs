@@ -1,4 +1,4 @@
-//! The electronic signatures that people put on reports. They need data format 10.
+//! The electronic signatures that people put on reports.
 //!
 //! The conductor stores these types in postcard, so any change of their fields needs a new data format.
 

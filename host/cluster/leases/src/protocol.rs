@@ -27,9 +27,6 @@ pub(crate) const BLOB: &str = "/worker/blob";
 pub(crate) const PUSHED: &str = "/worker/pushed";
 /// The path for storing a blob. The request holds the blob's bytes, and the response holds its digest.
 pub(crate) const PUT: &str = "/worker/put";
-/// The path for switching the cluster's data format. The request is the [`DataFormat`] that a result needs.
-/// The response is a [`FormatReply`].
-pub(crate) const FORMAT: &str = "/worker/format";
 
 /// How often a worker asks each member for its status.
 pub const STATUS_EVERY: Duration = Duration::from_millis(500);
@@ -46,7 +43,7 @@ pub(crate) const MAX_LARGE_PUTS: usize = 2;
 /// Returns the size limit for the body of a request to `path`, or `None` if the path is unknown.
 pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
     match path {
-        STATUS | POLL | INQUIRY | SECRETS | BLOB | PUSHED | FORMAT => Some(64 << 10),
+        STATUS | POLL | INQUIRY | SECRETS | BLOB | PUSHED => Some(64 << 10),
         PUT => Some(MAX_BLOB_BYTES as u64),
         // A claim's stream lasts as long as the attempt, so its total size is unlimited. Each frame has its
         // own limit.
@@ -102,7 +99,3 @@ pub(crate) struct Order {
 
 /// An inquiry, and the position of one of its steps.
 pub(crate) type StepOf = (InquiryId, usize);
-
-/// The response to a request to switch the data format. The error names the members that cannot read the
-/// format.
-pub(crate) type FormatReply = Result<(), String>;

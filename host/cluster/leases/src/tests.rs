@@ -14,7 +14,7 @@ use inquisitor_peer::{
     Protocol, Refusal, Request, Response, ServerOptions, Tunnel, WorkerHandler,
 };
 use inquisitor_testing::{MemoryJournal, plan};
-use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp};
 use tokio::sync::{oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
@@ -200,8 +200,6 @@ fn with_state(state: Option<Digest>) -> StepRecord {
 async fn a_worker_reads_the_inputs_of_its_lease_and_nothing_else() {
     let setup = Setup::new().await;
     let journal = &setup.leader.journal;
-    // An old member keeps the cluster in its first data format.
-    *journal.old_member.lock().unwrap() = Some("east".to_owned());
     ["mine", "other"].into_iter().for_each(|id| journal.submit(id, "acme", plan("", "")));
     let own = journal.put_blob(b"own".into()).await.unwrap();
     let foreign = journal.put_blob(b"foreign".into()).await.unwrap();
@@ -214,7 +212,6 @@ async fn a_worker_reads_the_inputs_of_its_lease_and_nothing_else() {
             store.inquiry(&InquiryId::new("other")).await.unwrap_err(),
             store.blob(&foreign).await.unwrap_err(),
             store.pushed(&InquiryId::new("mine"), 1).await.unwrap_err(),
-            store.use_format(DataFormat::NEWEST).await.unwrap_err(),
         ];
         assert!(refusals.iter().all(|error| error.to_string().contains("holds no lease")), "{refusals:?}");
         with_state(Some(store.put_blob(b"state".into()).await.unwrap()))

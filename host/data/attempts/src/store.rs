@@ -17,9 +17,8 @@ pub enum JournalError {
     /// The command is too large or cannot be serialized. A retry would fail in the same way.
     #[error("{0}")]
     Invalid(String),
-    /// The operation needs a data format that some member of the cluster is not known to read. Nothing was
-    /// changed. The text names the member and explains what to do. Until that is done, a retry fails in the
-    /// same way.
+    /// The operation needs a data format to which the cluster has not switched, or cannot switch yet. Nothing was
+    /// changed. The text says what to do. Until that is done, a retry fails in the same way.
     #[error("{0}")]
     TooEarly(String),
     /// The state refers to a blob of which no member has a sound copy. A retry fails in the same way, until the
@@ -42,19 +41,9 @@ pub enum JournalError {
 }
 
 /// The part of the journal that an executor needs to read the inputs of an attempt and store the blobs of its
-/// result. It has no method to propose a command, so it can be implemented on a host without Raft. Only
-/// [`AttemptStore::use_format`] changes the cluster's state.
+/// result. It has no method to propose a command, so it can be implemented on a host without Raft.
 #[async_trait]
 pub trait AttemptStore: Send + Sync {
-    /// Ensures that commands of this format can be committed from now on. A cluster with an earlier format is
-    /// upgraded permanently, which rules out a rollback, so call this only when the format is needed.
-    /// `Journal::propose` upgrades the format automatically. Use this method directly only if the caller
-    /// can fall back to an earlier encoding.
-    ///
-    /// # Errors
-    /// [`JournalError::TooEarly`] if a member is not known to read the format.
-    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError>;
-
     /// Returns the cluster's data format, as far as this member knows. The format never decreases.
     fn format(&self) -> DataFormat;
 

@@ -1,23 +1,22 @@
 //! The readings of an attempt as a blob.
 //!
-//! A blob is either the JSON of its [`Observation`], which every version reads, or a set of columns, which
-//! are far quicker to write and to read. [`Encoding::of`] chooses between the two. In columns, all numbers
-//! are in little-endian order:
+//! A blob is either the JSON of its [`Observation`], or a set of columns, which are far quicker to write and to read.
+//! [`Encoding::of`] chooses between the two. In columns, all numbers are in little-endian order:
 //!
 //! | bytes | content |
 //! |---|---|
-//! | 8 | `INQCOLS1` |
+//! | 8 | `INQCOLS2` |
 //! | 8 | length of the JSON |
 //! | any | JSON of the observation, with empty lists for the times, values and uncertainties of its series |
-//! | any | for each series its times (i64), values (f64) and uncertainties (f64), each list after its length (u64) |
+//! | any | for each series its [packed](crate::packed) times and values (bytes) and its uncertainties (f64), each list after its length (u64) |
 //!
-//! From data format 9 on, a blob begins with `INQCOLS2`, and each list of times or values is a list of bytes: see [`crate::packed`].
+//! A blob of data formats 3 to 8 begins with `INQCOLS1`, and has plain lists of times (i64) and values (f64).
 
 use std::io::{self, Write};
 
 use inquisitor_model::reading::{Observation, Series};
 use inquisitor_values::json::Json as _;
-use inquisitor_values::{DataFormat, MAX_BLOB_BYTES, Timestamp};
+use inquisitor_values::{MAX_BLOB_BYTES, Timestamp};
 
 use crate::packed;
 
@@ -25,36 +24,25 @@ use crate::packed;
 /// are stored in a blob.
 pub const MAX_INLINE_READINGS_BYTES: usize = 16 << 10;
 
-/// The maximum number of readings that are stored as JSON. Releases that cannot read the column encoding
-/// never recorded more readings than this.
+/// The maximum number of readings that any release has stored as JSON.
 pub const MAX_JSON_READINGS: usize = 1_000_000;
 
-const MAGIC: &[u8; 8] = b"INQCOLS1";
-const PACKED_MAGIC: &[u8; 8] = b"INQCOLS2";
+const MAGIC: &[u8; 8] = b"INQCOLS2";
+const UNPACKED_MAGIC: &[u8; 8] = b"INQCOLS1";
 
 /// How readings are stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Encoding {
     /// As JSON.
     Json,
-    /// In columns. This needs [`DataFormat::V3`].
+    /// In columns with packed times and values.
     Columns,
-    /// In columns with packed times and values. This needs [`DataFormat::V9`].
-    Packed,
 }
 
 impl Encoding {
-    /// Chooses the encoding for this many readings in a cluster with the data format `format`. A faster
-    /// encoding is used only if that format already supports it, because upgrading the format would rule out
-    /// a rollback.
-    pub fn of(readings: usize, format: DataFormat) -> Self {
-        match format {
-            // Keep a small number of readings as JSON, because they may fit inline in the record.
-            _ if format >= DataFormat::V9 && readings > MAX_INLINE_READINGS_BYTES / 16 => Self::Packed,
-            _ if format >= DataFormat::V3 && readings > MAX_INLINE_READINGS_BYTES => Self::Columns,
-            _ if readings > MAX_JSON_READINGS => Self::Columns,
-            _ => Self::Json,
-        }
+    /// Chooses the encoding for this many readings. A small number stays JSON, because it may fit inline in the record.
+    pub fn of(readings: usize) -> Self {
+        if readings > MAX_INLINE_READINGS_BYTES / 16 { Self::Columns } else { Self::Json }
     }
 }
 
@@ -62,7 +50,7 @@ impl Encoding {
 pub fn encode_readings(observation: &Observation, encoding: Encoding) -> Option<Vec<u8>> {
     match encoding {
         Encoding::Json => json(observation),
-        Encoding::Columns | Encoding::Packed => columns(observation, encoding == Encoding::Packed),
+        Encoding::Columns => columns(observation),
     }
 }
 
@@ -89,14 +77,14 @@ pub enum DecodeError {
 /// Fails if the blob is malformed.
 pub fn decode_readings(blob: &[u8]) -> Result<Observation, DecodeError> {
     let parse = |json| Observation::from_json(json).map_err(DecodeError::Json);
-    let Some(mut rest) = blob.strip_prefix(MAGIC).or(blob.strip_prefix(PACKED_MAGIC)) else {
+    let Some(mut rest) = blob.strip_prefix(MAGIC).or(blob.strip_prefix(UNPACKED_MAGIC)) else {
         return parse(blob);
     };
     let mut observation = parse(take::<1>(&mut rest)?.as_flattened())?;
     let mut room = MAX_BLOB_BYTES / 8;
     let mut packed_series = Vec::new();
     for series in &mut observation.series {
-        if blob.starts_with(MAGIC) {
+        if blob.starts_with(UNPACKED_MAGIC) {
             series.times =
                 take(&mut rest)?.iter().copied().map(i64::from_le_bytes).map(Timestamp::from_nanos).collect();
             series.values = take(&mut rest)?.iter().copied().map(f64::from_le_bytes).collect();
@@ -119,7 +107,7 @@ fn json(observation: &Observation) -> Option<Vec<u8>> {
     Some(blob.0)
 }
 
-fn columns(observation: &Observation, is_packed: bool) -> Option<Vec<u8>> {
+fn columns(observation: &Observation) -> Option<Vec<u8>> {
     let without_numbers = |series: &Series| Series {
         quantity: series.quantity.clone(),
         unit: series.unit.clone(),
@@ -136,19 +124,12 @@ fn columns(observation: &Observation, is_packed: bool) -> Option<Vec<u8>> {
     if size > MAX_BLOB_BYTES {
         return None;
     }
-    let mut blob = Vec::with_capacity(if is_packed { size / 7 } else { size });
-    blob.extend(if is_packed { PACKED_MAGIC } else { MAGIC });
+    let mut blob = Vec::with_capacity(size / 7);
+    blob.extend(MAGIC);
     put(&mut blob, &head, u8::to_le_bytes);
-    let packed_series = if is_packed { packed::pack_series(&observation.series) } else { Vec::new() };
-    let mut packed_series = packed_series.into_iter();
-    for series in &observation.series {
-        if let Some([times, values]) = packed_series.next() {
-            put(&mut blob, &times, u8::to_le_bytes);
-            put(&mut blob, &values, u8::to_le_bytes);
-        } else {
-            put(&mut blob, &series.times, |time| time.as_nanos().to_le_bytes());
-            put(&mut blob, &series.values, f64::to_le_bytes);
-        }
+    for (series, [times, values]) in observation.series.iter().zip(packed::pack_series(&observation.series)) {
+        put(&mut blob, &times, u8::to_le_bytes);
+        put(&mut blob, &values, u8::to_le_bytes);
         put(&mut blob, &series.uncertainties, f64::to_le_bytes);
     }
     Some(blob).filter(|blob| blob.len() <= MAX_BLOB_BYTES)
@@ -205,24 +186,15 @@ mod tests {
     fn both_encodings_hold_the_same_readings() {
         let observation = decode_readings(JSON.as_bytes()).unwrap();
         assert_eq!(encode_readings(&observation, Encoding::Json).unwrap(), JSON.as_bytes());
-        assert_eq!(encode_readings(&observation, Encoding::Columns).unwrap(), stored_columns());
-        assert_eq!(
-            decode_readings(&encode_readings(&observation, Encoding::Packed).unwrap()).unwrap(),
-            observation
-        );
+        let columns = encode_readings(&observation, Encoding::Columns).unwrap();
+        assert_eq!(decode_readings(&columns).unwrap(), observation);
         assert_eq!(decode_readings(&stored_columns()).unwrap(), observation);
     }
 
     #[test]
-    fn format_2_gets_columns_only_for_more_readings_than_its_versions_took() {
-        assert_eq!(Encoding::of(MAX_JSON_READINGS, DataFormat::V2), Encoding::Json);
-        assert_eq!(Encoding::of(MAX_JSON_READINGS + 1, DataFormat::V2), Encoding::Columns);
-    }
-
-    #[test]
-    fn later_formats_get_columns_for_all_but_few_readings() {
-        assert_eq!(Encoding::of(1_000, DataFormat::V3), Encoding::Json);
-        assert_eq!(Encoding::of(100_000, DataFormat::V3), Encoding::Columns);
+    fn all_but_few_readings_get_columns() {
+        assert_eq!(Encoding::of(1_024), Encoding::Json);
+        assert_eq!(Encoding::of(1_025), Encoding::Columns);
     }
 
     #[test]
@@ -231,6 +203,6 @@ mod tests {
         assert!((0..blob.len()).all(|length| decode_readings(&blob[..length]).is_err()));
         blob.push(0);
         assert!(decode_readings(&blob).is_err());
-        assert!(decode_readings(&[*MAGIC, [0xff; 8]].concat()).is_err());
+        assert!(decode_readings(&[*UNPACKED_MAGIC, [0xff; 8]].concat()).is_err());
     }
 }

@@ -28,7 +28,7 @@ pub enum AlarmCause {
     Below,
     /// There are no usable readings.
     NoData,
-    /// An instrument's readings are far from those of the others. This variant needs data format 10.
+    /// An instrument's readings are far from those of the others.
     Disagrees,
 }
 
@@ -184,11 +184,11 @@ pub enum Transition {
     Open(Incident),
     /// The open alarm of the topic closes.
     Close(Topic, Closing),
-    /// The topic's open alarm has new readings. The string is their unit. This variant needs data format 9.
+    /// The topic's open alarm has new readings. The string is their unit.
     GoOn(Topic, Progress, String),
-    /// The topic's open alarm needs attention again. This variant needs data format 10.
+    /// The topic's open alarm needs attention again.
     Renew(Topic, RenewalCause),
-    /// The excursion of the topic's open alarm is over, and the alarm is about to close. This variant needs data format 11.
+    /// The excursion of the topic's open alarm is over, and the alarm is about to close.
     Measure(Topic, TimeBeyond),
 }
 

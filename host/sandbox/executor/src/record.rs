@@ -2,20 +2,20 @@
 //! large data in blobs.
 
 use inquisitor_attempts::{
-    Attached, AttemptStore, Inquiry, JournalError, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult,
+    Attached, AttemptStore, Inquiry, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult,
 };
-use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, MAX_JSON_READINGS, encode_readings};
+use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, encode_readings};
 use inquisitor_model::reading::Observation;
 use inquisitor_runtime::request::Report;
 use inquisitor_values::text::bounded;
-use inquisitor_values::{DataFormat, Failure, MAX_BLOB_BYTES, Timestamp};
+use inquisitor_values::{Failure, MAX_BLOB_BYTES, Timestamp};
 
 use crate::attempt::AttemptError;
 use crate::disk::{Disk, Work};
 use crate::recording::Captured;
 
 /// Stores the blobs of a report and returns its record. The attempt is recorded as failed if the tenant has
-/// no room left, or if the readings need a data format that some member cannot read.
+/// no room left.
 pub(crate) async fn record(
     store: &dyn AttemptStore,
     disk: &Disk,
@@ -33,7 +33,7 @@ pub(crate) async fn record(
         Ok(StepRecord { usage, denials: denials.clone(), ..record })
     };
     let count = result.as_ref().map_or(0, Observation::len);
-    let encoding = Encoding::of(count, store.format());
+    let encoding = Encoding::of(count);
     let readings = match &result {
         Ok(observation) => encode_readings(observation, encoding),
         Err(_) => Some(Vec::new()),
@@ -52,15 +52,6 @@ pub(crate) async fn record(
     if let Err(no_room) = disk.admit(&inquiry.bounds.tenant, bytes as u64, work) {
         return not_kept(Failure::Unavailable { message: no_room.to_string(), retry_after: None });
     }
-    if encoding == Encoding::Columns {
-        match store.use_format(DataFormat::V3).await {
-            Err(JournalError::TooEarly(why)) => {
-                let message = format!("more than {MAX_JSON_READINGS} readings cannot be stored yet: {why}");
-                return not_kept(Failure::Failed { message });
-            }
-            switched => switched?,
-        }
-    }
     let result = match result {
         Err(mut failure) => {
             // Limit the length of each text, because it may contain a server's response of any size.
@@ -73,12 +64,7 @@ pub(crate) async fn record(
             StepResult::Inline(observation)
         }
         Ok(observation) => {
-            // Use the larger memory estimate for JSON readings, because an older version of the host may
-            // evaluate them, and it needs more memory.
-            let memory = match encoding {
-                Encoding::Columns | Encoding::Packed => observation.memory_under(&inquiry.plan),
-                Encoding::Json => observation.memory(),
-            };
+            let memory = observation.memory_under(&inquiry.plan);
             drop(observation);
             StepResult::Blob { digest: store.put_blob(readings).await?, readings: count, memory }
         }
@@ -94,11 +80,7 @@ pub(crate) async fn record(
         },
         state: match state {
             None => None,
-            Some(state)
-                if is_state_public
-                    && state.len() <= MAX_ATTACHED_BYTES
-                    && store.format() >= DataFormat::V9 =>
-            {
+            Some(state) if is_state_public && state.len() <= MAX_ATTACHED_BYTES => {
                 Some(KeptState::Inline(state))
             }
             Some(state) => Some(KeptState::Blob(store.put_blob(state).await?)),
@@ -137,27 +119,16 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn readings_in_columns_are_stored_only_when_all_members_read_them() {
+    async fn many_readings_are_stored_in_a_blob() {
         let journal = MemoryJournal::default();
         journal.submit("it", "default", plan("", ""));
         let inquiry = journal.inquiry(&InquiryId::new("it")).await.unwrap().unwrap();
         let mut observation =
             decode_readings(br#"{"series":[{"quantity":"t","unit":"K","values":[],"confidence":1}]}"#)
                 .unwrap();
-        observation.series[0].values = vec![4.5; MAX_JSON_READINGS + 1];
+        observation.series[0].values = vec![4.5; 2_000];
         let report = Report { result: Ok(observation.clone()), ..Report::failed(Failure::Cancelled) };
 
-        *journal.old_member.lock().unwrap() = Some("east".to_owned());
-        let refused = record(&journal, &Disk(None), &inquiry, report.clone(), None, false, Timestamp::EPOCH)
-            .await
-            .unwrap()
-            .result;
-        assert!(
-            matches!(&refused, StepResult::Failed(why) if why.to_string().contains("`east`")),
-            "{refused:?}"
-        );
-
-        *journal.old_member.lock().unwrap() = None;
         let kept = record(&journal, &Disk(None), &inquiry, report, None, false, Timestamp::EPOCH)
             .await
             .unwrap()

@@ -58,11 +58,26 @@ pub struct Raft {
     /// The newest data format that this member reads.
     #[serde(default = "unannounced_format")]
     pub newest_format: u16,
+    /// The next switch of the data format; `null` if the cluster has the newest format, and while this member starts.
+    pub format_switch: Option<FormatSwitch>,
+}
+
+/// A switch of the data format that an upgraded cluster has yet to make.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FormatSwitch {
+    /// The format that the cluster will switch to.
+    pub format: u16,
+    /// Seconds until the cluster switches by itself; `null` while there is an obstacle or a member holds the switch back.
+    pub in_seconds: Option<u64>,
+    /// The members and workers that prevent the switch, each with what to do about it.
+    pub obstacles: Vec<String>,
+    /// The members that hold the automatic switch back with `HOLD_DATA_FORMAT`.
+    pub held_by: Vec<String>,
 }
 
 /// Returns the data format to assume for a host whose status does not name one.
 fn unannounced_format() -> u16 {
-    DataFormat::V2.0
+    DataFormat::UNNAMED.0
 }
 
 /// A member of the cluster as another one sees it.

@@ -31,6 +31,8 @@ pub struct ServerConfig {
     /// Whether a member without a leader reports itself as ready while too few of its peers exist. Kubernetes
     /// may wait for this member to be ready before it creates the peers.
     pub is_ready_without_peers: bool,
+    /// Whether this member holds back the automatic switch to the newest data format.
+    pub holds_data_format: bool,
     /// Whether the data directory lies on a container's own file system.
     pub is_data_ephemeral: bool,
     /// The directory of declared manifests.
@@ -96,6 +98,7 @@ impl ServerConfig {
             provider: None,
             worker_credentials: None,
             is_ready_without_peers: false,
+            holds_data_format: false,
             is_data_ephemeral: false,
             manifest_dir: None,
             artifact_dir: None,

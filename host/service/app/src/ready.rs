@@ -128,6 +128,11 @@ impl Readiness {
         {
             reasons.push(reason);
         }
+        // An old cluster can switch only while all members run, so the next member must not be stopped before the first try.
+        // If that try fails, this member is ready although it does no work. Otherwise Kubernetes would upgrade no other.
+        if reasons.is_empty() && !conductor.has_writable_format() && conductor.pending_switch().is_none() {
+            reasons.push("the cluster is switching its data format".to_owned());
+        }
         reasons
     }
 

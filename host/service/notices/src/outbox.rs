@@ -172,10 +172,7 @@ impl Outbox {
         batches.retain(|_, batch| batch.tidy());
         let proposals = changes.into_iter().map(|change| conductor.propose(change));
         for proposed in futures::future::join_all(Vec::from_iter(proposals)).await {
-            // An acknowledgement expires once all members can read that. Until then, other notices must go on.
-            if !matches!(proposed, Err(JournalError::TooEarly(_))) {
-                proposed?;
-            }
+            proposed?;
         }
         tracker.save().await;
         self.tracker = Some(tracker);

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use inquisitor_conductor::Conductor;
-use inquisitor_engine::{Engine, SERIES_FORMAT};
+use inquisitor_engine::Engine;
 use inquisitor_journal::saved::SavedKind;
-use inquisitor_journal::{AttemptStore as _, Command, Journal as _, JournalError};
+use inquisitor_journal::{Command, Journal as _, JournalError};
 use inquisitor_resources::shares::Shares;
 use inquisitor_values::TenantName;
 use prometheus::IntGauge;
@@ -111,10 +111,6 @@ impl LeaderNotices {
 
     async fn round(&mut self) -> Result<(), JournalError> {
         let sender = self.scheduler.sender.clone();
-        // Deliveries cannot be recorded in an older data format. The watches wait for the same switch.
-        if sender.conductor.format() < SERIES_FORMAT {
-            return Ok(());
-        }
         // Collect the finished batches before reading the outbox, so that the outbox reflects every delivery
         // that they recorded.
         self.scheduler.collect(false).await;

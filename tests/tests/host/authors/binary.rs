@@ -59,18 +59,15 @@ fn values(server: &Server, id: &str, count: usize) -> Option<Vec<Value>> {
 }
 
 #[test]
-fn a_binary_push_needs_a_declaration_which_needs_format_11() {
+fn a_binary_push_needs_a_declaration() {
     let mut desk = Desk::new();
     let server = Server::start();
     desk.use_host(&server);
     submit(&server, FRIDGE, &[]);
     assert_answer(&server, "/v1/manifests/fridge/rows", &[BINARY], FRAME, 415, "types: { value: bytes }");
-    assert_ne!(json(&server, "raft status")["data_format"], 11);
 
-    // The instrument reads another column, because a failed round would switch the format too.
     let instrument = json!({ "type": "table", "probeInterval": "1h", "source": push_source(), "parameters": { "value": "level", "unit": "m" } });
     submit(&server, &json!({ "id": "pushed", "instruments": [instrument] }).to_string(), &[]);
-    assert_eq!(json(&server, "raft status")["data_format"], 11);
     assert_answer(&server, ROWS, &[BINARY], FRAME, 200, r#""rows":1"#);
     assert_answer(&server, ROWS, &[BINARY], b"", 200, r#""rows":1"#);
     assert_answer(&server, ROWS, &[BINARY], &vec![0; 50_000], 400, "more than 46080 bytes");

@@ -67,6 +67,7 @@ fn above_its_role(host: &Host) {
         ("POST", "/v1/storage/check", ""),
         ("PUT", "/v1/storage/blobs/00", ""),
         ("POST", "/v1/raft/snapshot", ""),
+        ("POST", "/v1/raft/switch-format", ""),
         ("POST", "/v1/plugins", "\0asm"),
     ] {
         let answer = host.ask(&host.acme, method, path, body.as_bytes());

@@ -2,7 +2,6 @@
 
 use inquisitor_codec::archive::Archive;
 use inquisitor_tests::server::Server;
-use inquisitor_values::DataFormat;
 
 use super::bundles::{concluded, counter};
 use super::members::Members;
@@ -57,7 +56,7 @@ fn a_period_rests_on_what_the_ledger_got_while_its_readings_came() {
     let path = members.find("readings/", "inq9");
     let readings = Archive::decode(&members.0[&path], None).unwrap();
     let hidden = readings.entries().nth(3).unwrap().time;
-    members.rewrite(&path, readings.filtered(|time| time != hidden).encode(DataFormat::V9).unwrap());
+    members.rewrite(&path, readings.filtered(|time| time != hidden).encode().unwrap());
     assert!(members.verified_anew()["gaps"].to_string().contains("commits to, or with other values"));
 
     let mut members = Members::read(&bundle);

@@ -57,6 +57,9 @@ ARTIFACT_DIR: "/app/artifacts"
 RAFT_LISTEN: "0.0.0.0:4321"
 RAFT_REJOIN: "true"
 STRICT_READINESS: "true"
+{{- if .Values.holdDataFormat }}
+HOLD_DATA_FORMAT: "true"
+{{- end }}
 {{- with .Values.externalUrl }}
 EXTERNAL_URL: {{ . | quote }}
 {{- end }}
@@ -90,7 +93,7 @@ RAFT_TLS_KEY: "/app/raft-tls/tls.key"
 
 {{/* Variables that a worker must not have, or has no use for. */}}
 {{- define "inquisitor.memberOnly" -}}
-^((PREVIOUS_)?(API_KEY|CLUSTER_SECRET)(_FILE)?|(LEDGER|SECRETS)_KEY(_FILE)?|OIDC_.*|RAFT_(TLS_.*|LISTEN|NODE_ID|REJOIN|ELECTION_TIMEOUT)|DATA_DIR|ARTIFACT_DIR|INQUISITOR_PLUGIN_DIR|STRICT_READINESS|HOST_ROLE)$
+^((PREVIOUS_)?(API_KEY|CLUSTER_SECRET)(_FILE)?|(LEDGER|SECRETS)_KEY(_FILE)?|OIDC_.*|RAFT_(TLS_.*|LISTEN|NODE_ID|REJOIN|ELECTION_TIMEOUT)|DATA_DIR|ARTIFACT_DIR|INQUISITOR_PLUGIN_DIR|STRICT_READINESS|HOLD_DATA_FORMAT|HOST_ROLE)$
 {{- end -}}
 
 {{/* A list of variables without those that a second list names, and then the second list. Call with both lists. */}}

@@ -168,11 +168,6 @@ impl Capabilities {
         !self.tcp.is_empty() || !self.udp.is_empty() || !self.serial.is_empty()
     }
 
-    /// Whether these capabilities use a field that data format 4 lacks.
-    pub fn needs_format_5(&self) -> bool {
-        !self.serial.is_empty() || !self.exclusive.is_empty()
-    }
-
     /// Returns the union of both sets of capabilities.
     #[must_use]
     pub fn and(&self, others: &Self) -> Self {

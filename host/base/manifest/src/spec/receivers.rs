@@ -82,14 +82,6 @@ impl Route {
     pub fn name(&self) -> Option<&str> {
         if let Target::Named { receiver } = &self.target { Some(receiver) } else { None }
     }
-
-    pub(crate) fn needs_format_9(&self) -> bool {
-        let is_old = |one: &Receiver| {
-            matches!(one.kind, ReceiverKind::Webhook | ReceiverKind::Alertmanager)
-                && one.fields().iter().all(|key| *key == Receiver::SECRET)
-        };
-        self.after.is_some() || !self.inline().is_some_and(is_old)
-    }
 }
 
 // This struct's doc comments also appear in the documentation of the HTTP API.
@@ -328,14 +320,6 @@ impl Receiver {
         self.is_person() || self.kind == ReceiverKind::Pagerduty || !self.duty.is_empty()
     }
 
-    /// Whether a member that reads only data format 9 would refuse the receiver.
-    pub fn needs_format_10(&self) -> bool {
-        !self.duty.is_empty()
-            || !self.events.is_empty()
-            || self.max_length.is_some()
-            || self.token_url.is_some()
-    }
-
     /// Whether this receiver's notices are read directly by a person, rather than processed by a program.
     pub fn is_person(&self) -> bool {
         use ReceiverKind::{Email, Ntfy, Slack, Teams};
@@ -526,18 +510,7 @@ mod tests {
     fn a_route_of_format_7_keeps_its_bytes() {
         let stored = r#"{"type":"alertmanager","url":"http://a","secret":null}"#;
         let route: Route = serde_json::from_str(stored).unwrap();
-        assert_eq!(
-            (serde_json::to_string(&route).unwrap().as_str(), route.needs_format_9()),
-            (stored, false)
-        );
-        for new in [
-            json!({ "receiver": "a" }),
-            json!({ "url": "http://a", "after": 1 }),
-            json!({ "user": "a" }),
-            json!({ "type": "slack" }),
-        ] {
-            assert!(from_value::<Route>(new).unwrap().needs_format_9());
-        }
+        assert_eq!(serde_json::to_string(&route).unwrap(), stored);
     }
 
     #[test]

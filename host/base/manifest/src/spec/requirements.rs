@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 use super::MAX_INSTRUMENTS;
 use super::monitoring::AlarmRule;
-use super::term::WaveformFigure;
 use crate::declare::{
     Declared, TextRule, ValueKind, amount, converted, date, declared, duration, duration_at_least, list,
     list_of, not_negative, number_above,
@@ -298,16 +297,5 @@ impl Derived {
     /// Returns the words of the formula. Each name and each function is among them.
     pub(crate) fn words(&self) -> impl Iterator<Item = &str> {
         self.expression.split(|letter: char| !letter.is_alphanumeric() && letter != '_')
-    }
-
-    /// Returns whether the formula may name an instrument or a figure of a waveform. A member that reads only
-    /// data format 9 would refuse such a formula.
-    pub fn needs_format_10(&self) -> bool {
-        let starts_name = |after: &str| {
-            after.trim_start().starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
-        };
-
-        self.expression.split('.').skip(1).any(starts_name)
-            || WaveformFigure::ALL.iter().any(|figure| figure.is_called_in(&self.expression))
     }
 }

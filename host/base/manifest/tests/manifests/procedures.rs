@@ -53,7 +53,7 @@ fn a_sweep_repeats_its_steps_and_each_reading_needs_its_own_setting() {
     let repeats: Vec<_> = plan.steps.iter().map(|step| step.repeats).collect();
     assert_eq!(repeats, [None, None, Some(0), Some(1), Some(0), Some(1), None]);
     assert_eq!(parameters(&plan, 2), json!({ "commands": ["T 2.5"] }));
-    assert!(plan.steps[6].is_cleanup && plan.holds_devices() && !plan.resumes() && plan.needs_format_10());
+    assert!(plan.steps[6].is_cleanup && plan.holds_devices() && !plan.resumes());
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn a_released_manifest_keeps_its_braces_and_its_format() {
     assert_eq!(messages(&text, &[]), "");
     let plan = plan(&text, &[]);
     assert_eq!(parameters(&plan, 0), json!({ "text": "{{x}}" }));
-    assert!(plan.resumes() && !plan.holds_devices() && !plan.needs_format_10());
+    assert!(plan.resumes() && !plan.holds_devices());
 }
 
 #[test]

@@ -141,33 +141,3 @@ fn secrets_are_found_in_every_form_of_a_source() {
         parse("inquiry.yaml", text).secrets().into_iter().map(|secret| secret.name).collect();
     assert_eq!(names, ["A", "B", "C", "D"]);
 }
-
-#[test]
-fn only_plans_with_a_new_field_need_data_format_3() {
-    assert!(!plan("substrate: { source: a.csv }\ninstruments: [{ type: table }]").needs_format_3());
-    for text in [
-        "instruments: [{ type: table, source: a.csv }]",
-        "substrate: { source: [a.csv, b.csv] }\ninstruments: [{ type: table }]",
-        "instruments: [{ type: table }]\nrequirements: [{ quantity: t, max: 8, period: recorded }]",
-    ] {
-        assert!(plan(text).needs_format_3(), "{text}");
-    }
-}
-
-#[test]
-fn only_plans_with_a_new_field_need_data_format_4() {
-    let with = |rest: &str| plan(&format!("substrate: {{ source: a.csv }}\n{rest}")).needs_format_4();
-    let allowing = |allowance: &str| {
-        with(&format!(
-            "instruments: [{{ type: table }}]\nrequirements: [{{ quantity: t, max: 8, allow: [{allowance}] }}]"
-        ))
-    };
-    assert!(!allowing("{ up_to: 9, for: 1h }"));
-    assert!(allowing("{ per_excursion: 1h }") && allowing("{ up_to: 9, in_total: 1h }"));
-    assert!(with("instruments: [{ type: table, calibration: { resolution: 0.5 } }]"));
-    assert!(with(
-        "instruments: [{ type: table }]\nreporting: { artifacts: [{ type: compliance_report, format: pdf }] }"
-    ));
-    let derived = "instruments: [{ type: table }]\nderived: [{ quantity: d, unit: K, expression: a - b }]";
-    assert!(!with(derived) && with(&format!("{derived}\nrequirements: [{{ quantity: d, max: 1 }}]")));
-}

@@ -5,8 +5,10 @@ mod keep;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use inquisitor_api_types::raft::{Raft, Transfer};
+use inquisitor_api_types::raft::{FormatSwitch, Raft, Transfer};
 use inquisitor_client::Client;
+use inquisitor_model::format::elapsed;
+use inquisitor_values::TimeSpan;
 use reqwest::Method;
 
 use crate::args::Global;
@@ -64,6 +66,15 @@ pub(crate) async fn run(
             let request = client.request(Method::POST, &["v1", "raft", "snapshot"], &[])?.safe_to_repeat();
             client.answer(&request).await?;
             print::note("a snapshot is being made");
+        }
+        RaftCommand::SwitchFormat => {
+            let request =
+                client.request(Method::POST, &["v1", "raft", "switch-format"], &[])?.safe_to_repeat();
+            let answer = client.answer(&request).await?;
+            print::result(global.output, &answer.value, || {
+                let raft: Raft = answer.typed()?;
+                Ok(format!("the cluster has data format {}\n", raft.data_format))
+            })?;
         }
     }
     Ok(ExitCode::SUCCESS)
@@ -209,7 +220,24 @@ fn of_member(raft: &Raft) -> String {
         ("members", raft.members.len().to_string()),
         ("state hash", raft.state_hash.clone()),
         ("data format", format!("{} (this member reads up to {})", raft.data_format, raft.newest_format)),
+        ("next format", raft.format_switch.as_ref().map(next_format).unwrap_or_default()),
     ])
+}
+
+/// Says when the cluster switches its data format, or what it waits for.
+fn next_format(switch: &FormatSwitch) -> String {
+    let format = switch.format;
+    if let Some(seconds) = switch.in_seconds {
+        let remaining = elapsed(TimeSpan::from(Duration::from_secs(seconds)));
+        return format!("{format} in {remaining}, or now with `inquisitor raft switch-format`");
+    }
+    if switch.obstacles.is_empty() {
+        let members = switch.held_by.join(", ");
+        return format!(
+            "{format} with `inquisitor raft switch-format`; HOLD_DATA_FORMAT is set on {members}"
+        );
+    }
+    format!("{format}, but not yet: {}", switch.obstacles.join("; "))
 }
 
 #[cfg(test)]
@@ -251,6 +279,7 @@ mod tests {
             state_hash: String::new(),
             data_format: 2,
             newest_format: 3,
+            format_switch: None,
             members,
             obstacles: Vec::new(),
         }
@@ -272,6 +301,22 @@ mod tests {
         assert_eq!(stands(Some(member("d", "d.test:4321", true))), JoinState::In);
         let alone = join_state(&raft(vec![member("a", "", true)]), &wanted);
         assert!(matches!(&alone, JoinState::Never(why) if why.contains("is alone")), "{alone:?}");
+    }
+
+    #[test]
+    fn the_status_says_when_the_format_switches_or_what_the_switch_waits_for() {
+        let shown = |in_seconds, obstacles: &[&str], held_by: &[&str]| {
+            let obstacles = obstacles.iter().map(ToString::to_string).collect();
+            let held_by = held_by.iter().map(ToString::to_string).collect();
+            next_format(&FormatSwitch { format: 12, in_seconds, obstacles, held_by })
+        };
+        assert_eq!(shown(Some(7200), &[], &[]), "12 in 2 h, or now with `inquisitor raft switch-format`");
+        assert_eq!(
+            shown(None, &[], &["a", "b"]),
+            "12 with `inquisitor raft switch-format`; HOLD_DATA_FORMAT is set on a, b"
+        );
+        assert_eq!(shown(None, &["upgrade `c`"], &["a"]), "12, but not yet: upgrade `c`");
+        assert!(!of_member(&raft(Vec::new())).contains("next format"));
     }
 
     #[test]

@@ -19,7 +19,6 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::ArtifactFormat;
 use inquisitor_policy::Recordings;
 use inquisitor_report::{Audience, StepOutcome};
-use inquisitor_values::DataFormat;
 
 use self::claim::Claim;
 use self::drive::LocalDriver;
@@ -126,11 +125,6 @@ pub(super) async fn execute(
             .to_owned(),
     };
     let host = host::open(&data_dir, runtime, catalogue, job.secrets(), serial_ports.clone(), signer).await?;
-    if temporary.is_some() {
-        // Use the newest data format, which stores readings faster. This is safe, because no earlier release
-        // will ever open a temporary folder.
-        host.conductor.use_format(DataFormat::NEWEST).await?;
-    }
     let mut submission = Submission::local(plan, job.text.clone(), Some(job.folder.clone()));
     if !is_provable {
         submission.bounds.recordings = Recordings::Digests;

@@ -69,6 +69,7 @@ fn only_for_members(effective: &Settings, server: &ServerConfig) -> Vec<&'static
         ("RAFT_ELECTION_TIMEOUT", effective.raft_election_timeout.is_some()),
         ("RAFT_REJOIN", effective.raft_rejoin.is_some()),
         ("STRICT_READINESS", effective.strict_readiness.is_some()),
+        ("HOLD_DATA_FORMAT", effective.hold_data_format.is_some()),
         ("ALLOW_ORIGIN", !server.origins.is_empty()),
         ("MAX_PLUGIN_SIZE", server.max_plugin_bytes != usual.max_plugin_bytes),
         ("MAX_BODY_SIZE", server.max_body_bytes != usual.max_body_bytes),

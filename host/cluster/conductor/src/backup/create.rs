@@ -152,7 +152,7 @@ impl Backup {
             bytes += size;
         }
         // Earlier releases cannot read a backup with missing blobs, and say so if it has a later format.
-        let format = if missing.is_empty() { copied.format } else { copied.format.max(DataFormat::V11) };
+        let format = if missing.is_empty() { copied.format } else { copied.format.max(DataFormat::PREVIOUS) };
         let manifest = BackupManifest {
             format: BACKUP.number(format).into(),
             program: env!("CARGO_PKG_VERSION").to_owned(),

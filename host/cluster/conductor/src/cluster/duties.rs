@@ -1,4 +1,4 @@
-//! The leader's background duties: assigning the cluster id, and finishing a membership change that an
+//! The leader's background duties: founding a new cluster, and finishing a membership change that an
 //! earlier leader left half done.
 
 use std::collections::BTreeSet;
@@ -9,6 +9,7 @@ use tokio::time::sleep;
 
 use crate::cluster::network::links::Links;
 use crate::cluster::node::{Node, Running};
+use crate::cluster::switch;
 use crate::command::change::Proposal;
 
 /// Pause before a failed duty is tried again.
@@ -48,9 +49,14 @@ async fn perform(node: &Node, running: &Running) -> Result<(), String> {
     Ok(())
 }
 
-/// Proposes the random cluster id from this member's identity as the id of the cluster. This has no effect if
-/// an earlier leader has already set the id.
+/// Gives a new cluster the newest data format, and then proposes the random cluster id from this member's identity.
 pub(crate) async fn found(node: &Node, running: &Running) -> Result<(), String> {
+    // A new leader may not have applied the id of an existing cluster yet. That cluster must keep its format.
+    node.linearize().await.map_err(|error| error.to_string())?;
+    if node.published.cluster.borrow().is_some() {
+        return Ok(());
+    }
+    switch::commit_switch(node, running, node.newest_format()).await?;
     let cluster = node.identity().cluster;
     let command = Proposal::SetClusterId(cluster).encode().map_err(|error| error.to_string())?;
     running.proposer.propose(command).await.map(drop)

@@ -20,6 +20,7 @@ use sha2::{Digest as _, Sha256};
 use uuid::Uuid;
 
 use crate::error::{ConductorError, Result};
+use crate::legacy::COUNTS_REFERENCES;
 use crate::storage::database::{Commit, Store};
 use crate::storage::encoding::{decode, encode};
 use crate::storage::format::{MARKER, MARKER_DRAFT, mark, marked, repair_marker};
@@ -168,7 +169,8 @@ impl Layout {
             if !new {
                 check_empty(dir)?;
             }
-            mark(dir, DataFormat::V2)?;
+            // The disk may join a cluster that has not switched yet, and be rolled back with it.
+            mark(dir, DataFormat::PREVIOUS)?;
         }
         let layout = Self::of(dir);
         layout.create_folders(dir)?;
@@ -179,7 +181,7 @@ impl Layout {
     /// references to blobs are counted. After the change, a release that reads only format 1 refuses the
     /// directory.
     pub(crate) fn upgrade(&self, dir: &Path) -> Result<()> {
-        if marked(dir)? >= Some(DataFormat::V2) {
+        if marked(dir)? >= Some(COUNTS_REFERENCES) {
             return Ok(());
         }
         // Check the free space first, because the conversion writes new rows beside the old ones. If it ran
@@ -194,14 +196,14 @@ impl Layout {
             );
             return Err(ConductorError::NotOurs { dir: dir.to_owned(), problem });
         }
-        Self::finish(dir, DataFormat::V2)
+        Self::finish(dir, COUNTS_REFERENCES)
     }
 
     /// Returns the layout of an existing data directory. Fails if the directory still has data format 1.
     pub(crate) fn existing(dir: &Path) -> Result<Self> {
         repair_marker(dir)?;
         let problem = match marked(dir)? {
-            Some(format) if format >= DataFormat::V2 => return Ok(Self::of(dir)),
+            Some(format) if format >= COUNTS_REFERENCES => return Ok(Self::of(dir)),
             Some(_) => {
                 "it is of an earlier version; use that one, or let `inquisitor serve` upgrade it, which cannot be undone"
                     .to_owned()

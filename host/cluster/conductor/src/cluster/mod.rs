@@ -7,7 +7,7 @@
 //! - `election`: when a member starts an election; `duties`: what the leader must do; `transfer`: handing
 //!   leadership over.
 //! - `commit`, `forward`, `propose`: commands, on any member and in batches; `reads`, `read_index`: linearizable reads.
-//! - `switch`: switching to a later data format once all members read it.
+//! - `switch`, `pending_switch`: switching to a later data format once all members read it.
 //! - `fetch`, `transfers`: blobs between members.
 //! - `clocks`: the offsets of the members' clocks; `present`: findings that the leader computes on request.
 //! - `steps`, `worker`: running steps on other members for the leader.
@@ -26,6 +26,7 @@ pub(crate) mod members;
 pub(crate) mod network;
 pub(crate) mod node;
 pub(crate) mod peers;
+pub(crate) mod pending_switch;
 pub(crate) mod present;
 pub(crate) mod propose;
 pub(crate) mod read_index;

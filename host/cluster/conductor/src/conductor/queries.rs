@@ -82,7 +82,7 @@ pub struct RaftStatus {
 
 /// The data format that is assumed for a host whose status reports none.
 fn unannounced_format() -> u16 {
-    DataFormat::V2.0
+    DataFormat::UNNAMED.0
 }
 
 /// How much is stored on this member.

@@ -3,6 +3,7 @@
 use inquisitor_values::DataFormat;
 
 use crate::error::Result;
+use crate::legacy::PACKS_ROUNDS;
 use crate::raft::Entry;
 use crate::storage::compression::{Compressor, decompress};
 use crate::storage::encoding::{decode, encode};
@@ -11,11 +12,11 @@ use crate::storage::encoding::{decode, encode};
 const PAGE_BYTES: usize = 4096;
 
 /// Encodes an entry for the log's file. Returns the bytes and their size before compression. `format` is the cluster's
-/// data format. No release before format 9 reads compressed entries.
+/// data format.
 pub(super) fn encode_entry(entry: &Entry, format: DataFormat) -> Result<(Vec<u8>, usize)> {
     let bytes = encode(entry)?;
     let size = bytes.len();
-    if format < DataFormat::V9 || size < PAGE_BYTES {
+    if format < PACKS_ROUNDS || size < PAGE_BYTES {
         return Ok((bytes, size));
     }
     Ok((Compressor::default().compress(&bytes)?, size))
@@ -39,8 +40,8 @@ mod tests {
         let batch = Batch { format: COMMAND_FORMAT, changes: vec![vec![7; 10_000].into()] };
         let entry = Entry { log_id: LogId::default(), payload: EntryPayload::Normal(batch) };
 
-        assert_eq!(encode_entry(&entry, DataFormat::V8).unwrap().0, encode(&entry).unwrap());
-        let (stored, size) = encode_entry(&entry, DataFormat::V9).unwrap();
+        assert_eq!(encode_entry(&entry, DataFormat(8)).unwrap().0, encode(&entry).unwrap());
+        let (stored, size) = encode_entry(&entry, DataFormat(9)).unwrap();
         assert!(stored.len() < size / 10);
         assert_eq!(decode_entry(&stored).unwrap(), (entry, size));
     }

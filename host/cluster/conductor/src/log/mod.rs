@@ -463,7 +463,7 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
         self.shared.check()?;
         let mut rows = Vec::new();
         let mut at_once = true;
-        let format = self.format.as_ref().map_or(DataFormat::V2, |format| *format.borrow());
+        let format = self.format.as_ref().map_or(DataFormat::UNNAMED, |format| *format.borrow());
         {
             let mut recent = self.shared.recent();
             for entry in entries {

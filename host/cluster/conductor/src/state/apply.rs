@@ -36,7 +36,7 @@ use crate::command::change::{Change, Proposal};
 use crate::command::entry::{Note, access_entry};
 use crate::command::logged::Logged;
 use crate::error::Result;
-use crate::raft::{CHECKS_REVOCATION, GATHERS_ROUNDS};
+use crate::legacy::{CHECKS_REVOCATION, GATHERS_ROUNDS};
 use crate::state::head::CLUSTER;
 use crate::state::keys::{LOWEST_STORED_LEVEL, node_key, numbered_key};
 use crate::state::rows::{ReadRows, RowWriter};

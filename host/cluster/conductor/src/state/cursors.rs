@@ -1,7 +1,7 @@
 //! How far each step has read the rows that were pushed to an inquiry.
 //!
-//! The cursors have one of two layouts. At first, one row lists the cursors of all steps. The first push with routes,
-//! which needs data format 10, gives each cursor a row of its own. From then on, a step that has read everything has
+//! The cursors have one of two layouts. At first, one row lists the cursors of all steps. The first push with routes
+//! gives each cursor a row of its own. From then on, a step that has read everything has
 //! no row, and the cost of a round does not depend on the number of steps.
 
 use std::collections::btree_map::Entry;

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::{Arc, OnceLock};
 
-use inquisitor_values::DataFormat;
 use itertools::Itertools as _;
 use redb::{
     ReadOnlyTable, ReadTransaction, ReadableDatabase as _, ReadableTable as _, ReadableTableMetadata as _,
@@ -17,6 +16,7 @@ use redb::{
 
 use crate::command::parts::RawDigest;
 use crate::error::{ConductorError, Result};
+use crate::legacy::PACKS_ROUNDS;
 use crate::state::keys::FORMAT;
 use crate::state::packs::{PackWriter, Stored, WriteTable};
 use crate::state::references::named_by;
@@ -275,7 +275,7 @@ impl<'txn> FileWriter<'txn> {
                 .get(FORMAT)
                 .map_err(store.error())?
                 .map(|row| decode("the format", row.value()));
-            let open = (format.transpose()? >= Some(DataFormat::V9))
+            let open = (format.transpose()? >= Some(PACKS_ROUNDS))
                 .then(|| self.transaction.open_table(table.definition()));
             self.packed.insert(
                 table,

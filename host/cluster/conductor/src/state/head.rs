@@ -70,7 +70,7 @@ pub(crate) fn read_cluster(rows: &impl ReadRows) -> Result<Option<Uuid>> {
 }
 
 pub(crate) fn read_format(rows: &impl ReadRows) -> Result<DataFormat> {
-    Ok(rows.row(Table::Meta, FORMAT)?.unwrap_or(DataFormat::V2))
+    Ok(rows.row(Table::Meta, FORMAT)?.unwrap_or(DataFormat::UNNAMED))
 }
 
 pub(crate) fn has_applied(store: &StateStore) -> Result<bool> {

@@ -223,7 +223,7 @@ mod tests {
             })
             .unwrap();
             assert_eq!(walked, model);
-            store.write(|rows| rows.put_row(Table::Meta, FORMAT, &DataFormat::V9)).unwrap();
+            store.write(|rows| rows.put_row(Table::Meta, FORMAT, &DataFormat::NEWEST)).unwrap();
         }
         assert_eq!(store.row_bytes().unwrap().all, FORMAT.len() as u64 + 1);
     }

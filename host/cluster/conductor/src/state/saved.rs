@@ -21,20 +21,18 @@ pub(crate) fn place(key: &[u8]) -> (TenantName, String) {
     (parts.next().unwrap_or_default().into(), parts.next().unwrap_or_default())
 }
 
-/// Encrypts the value of a command that saves secrets, if there is a key. Returns whether it did.
-pub(crate) fn seal(vault: &Vault, command: &mut Command) -> bool {
+/// Encrypts the value of a command that saves secrets, if there is a key.
+pub(crate) fn seal(vault: &Vault, command: &mut Command) {
     match command {
         Command::Authorized { change, .. } => seal(vault, change),
         Command::Save { tenant, kind, name, json: Some(json), .. }
             if SavedKind::WITH_SECRETS.contains(kind) =>
         {
-            let Some(sealed) = vault.seal(&text_key(&[kind.name(), tenant, name]), json) else {
-                return false;
-            };
-            *json = sealed;
-            true
+            if let Some(sealed) = vault.seal(&text_key(&[kind.name(), tenant, name]), json) {
+                *json = sealed;
+            }
         }
-        _ => false,
+        _ => {}
     }
 }
 

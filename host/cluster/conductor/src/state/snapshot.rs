@@ -45,6 +45,7 @@ use crate::storage::compression::MAX_ROW_BYTES;
 use crate::storage::encoding::{decode, encode};
 use crate::storage::format::SNAPSHOT;
 use crate::storage::hashing::Hashing;
+use crate::storage::trial;
 
 const MAGIC: &[u8; 8] = b"INQSNAP\0";
 /// Marks the end of the rows; no table has this number.
@@ -120,7 +121,7 @@ impl<R: Read> Reader<R> {
     /// Reads the snapshot's header.
     pub(crate) fn new(input: R) -> Result<(Self, SnapshotMeta)> {
         let input = Hashing::new(BufReader::with_capacity(1 << 20, input));
-        let mut reader = Self { input, rows: 0, format: DataFormat::V2 };
+        let mut reader = Self { input, rows: 0, format: DataFormat::UNNAMED };
         let mut magic = [0; 8];
         reader.input.read_exact(&mut magic).map_err(damaged)?;
         if &magic != MAGIC {
@@ -236,7 +237,17 @@ pub(crate) fn resume_install(store: &StateStore, dir: &Path, purged: Option<LogI
         tracing::info!("a snapshot of another member is installed, which an unclean stop had broken off");
         install_received(store, dir)?;
     }
-    let files = std::fs::read_dir(dir);
-    let cleared = files.and_then(|mut files| files.try_for_each(|file| std::fs::remove_file(file?.path())));
-    cleared.map_err(ConductorError::io("clear", dir))
+    clear(dir).map_err(ConductorError::io("clear", dir))
+}
+
+/// Removes all files from the snapshot folder, except the note of the [trial](crate::storage::trial).
+fn clear(dir: &Path) -> std::io::Result<()> {
+    let kept = trial::note_path(dir, DataFormat::NEWEST);
+    for file in std::fs::read_dir(dir)? {
+        let path = file?.path();
+        if path != kept {
+            std::fs::remove_file(path)?;
+        }
+    }
+    Ok(())
 }

@@ -30,7 +30,7 @@ pub(crate) struct Numbering(u16);
 /// The versions of log entries. Version 2 added the texts of manifests, 3 pushed rows, and 4 the removal of
 /// inquiries. Version 5 added small attachments inside records, the removal of readings, and the count of
 /// inquiries by manifest. Version 6 added one ledger entry for many rounds. Version 7 added small reports
-/// inside the conclusion, and the rules `WEIGHS_PLANS` and `TRACKS_UNREAD_ROWS` in [`crate::raft`].
+/// inside the conclusion, and the rules `WEIGHS_PLANS` and `TRACKS_UNREAD_ROWS` in [`crate::legacy`].
 pub(crate) const LOG_ENTRY: Numbering = Numbering(7);
 /// The versions of snapshots. Version 2 added the table of manifests, and 3 the tables of pushed rows.
 /// Version 4 added the tables of inquiries by manifest and of removed readings, and 5 the tables of gathered
@@ -45,13 +45,13 @@ impl Numbering {
     /// Returns the version number that this part (such as backups or the protocol) has in a data format. The
     /// data format must be 2 or later.
     pub(crate) const fn number(self, format: DataFormat) -> u16 {
-        self.0 + format.0.saturating_sub(DataFormat::V2.0)
+        self.0 + format.0.saturating_sub(DataFormat::UNNAMED.0)
     }
 
     /// Returns the data format of a part with this version number. Older versions count as format 2, because
     /// they are converted to it when they are read.
     pub(crate) const fn format(self, number: u16) -> DataFormat {
-        DataFormat(DataFormat::V2.0.saturating_add(number.saturating_sub(self.0)))
+        DataFormat(DataFormat::UNNAMED.0.saturating_add(number.saturating_sub(self.0)))
     }
 
     /// Like [`Self::format`], but fails if the number is newer than this program reads. `what` names the part
@@ -120,8 +120,8 @@ mod tests {
     #[test]
     fn each_part_has_its_released_number_in_format_2_and_the_next_in_format_3() {
         let parts = [LOG_ENTRY, SNAPSHOT, BACKUP, PROTOCOL];
-        assert_eq!(parts.map(|part| part.number(DataFormat::V2)), [7, 6, 1, 1]);
-        assert_eq!(parts.map(|part| part.number(DataFormat::V3)), [8, 7, 2, 2]);
+        assert_eq!(parts.map(|part| part.number(DataFormat::UNNAMED)), [7, 6, 1, 1]);
+        assert_eq!(parts.map(|part| part.number(DataFormat(3))), [8, 7, 2, 2]);
         assert_eq!([2, 7, 8].map(|number| LOG_ENTRY.format(number).0), [2, 2, 3]);
     }
 

@@ -12,7 +12,7 @@ use inquisitor_journal::{
 };
 use inquisitor_model::alarm::{AlarmCause, Closing, Incident, Progress, Signature, Topic, Transition};
 use inquisitor_model::finding::Verdict;
-use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 use crate::support::*;
 
@@ -107,7 +107,6 @@ fn period(from: Timestamp, chunks_until: u64, readings: ChunkData) -> Command {
 async fn a_transition_that_is_proposed_again_changes_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let conductor = watching(&dir).await;
-    assert_eq!(conductor.format(), DataFormat::V2);
     already(&conductor, closes("q", Timestamp::from_nanos(5))).await;
     done(&conductor, opens("q", Timestamp::from_nanos(10))).await;
     already(&conductor, opens("q", Timestamp::from_nanos(12))).await;
@@ -115,7 +114,7 @@ async fn a_transition_that_is_proposed_again_changes_nothing() {
     already(&conductor, opens("q", Timestamp::from_nanos(10))).await;
     done(&conductor, opens("q", Timestamp::from_nanos(30))).await;
     already(&conductor, closes("q", Timestamp::from_nanos(20))).await;
-    assert_eq!((ids(&conductor, true).await, conductor.format()), (vec![3, 1], DataFormat::V7));
+    assert_eq!(ids(&conductor, true).await, [3, 1]);
 
     done(&conductor, abort("q", Abort::Cancelled)).await;
     let last = entries(&conductor, 4).await;
@@ -256,7 +255,7 @@ async fn an_alarm_keeps_its_peak_without_a_ledger_entry() {
     let alarm = conductor.alarm(1).unwrap().unwrap().alarm;
     assert_eq!((alarm.incident.value, alarm.incident.limit, alarm.closing), (Some(9.5), Some(8.0), None));
     assert_eq!(alarm.progress, Some(Progress { latest: 11.0, peak: 25.0 }));
-    assert_eq!((conductor.ledger_checkpoint().unwrap().size, conductor.format()), (ledger, DataFormat::V9));
+    assert_eq!(conductor.ledger_checkpoint().unwrap().size, ledger);
 }
 
 #[tokio::test]

@@ -366,7 +366,7 @@ async fn a_step_gets_only_the_lines_of_its_route_and_has_no_rows_without_one() {
     assert!(conductor.steps_with_rows(&id).await.unwrap().is_empty());
 }
 
-/// The first pushes have no routes, as before the switch to data format 10, so the cursors change their layout.
+/// The first pushes have no routes, so the cursors change their layout.
 #[tokio::test]
 async fn each_step_reads_its_pushes_once_and_in_order_however_pushes_and_rounds_interleave() {
     const STEPS: u32 = 3;

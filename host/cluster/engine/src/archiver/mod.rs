@@ -225,9 +225,8 @@ impl<'a> Archiver<'a> {
         }
         let journal = self.concluder.journal.as_ref();
         let threads = &self.concluder.executor.host().threads;
-        let format = journal.format();
         threads
-            .spawn_blocking(move || Encoded::of(&archive, format))
+            .spawn_blocking(move || Encoded::of(&archive))
             .await
             .map_err(problem)??
             .store(journal)

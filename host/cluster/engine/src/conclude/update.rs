@@ -233,13 +233,7 @@ impl Concluder {
         for own in transitions.chunk_by(|a, b| a.topic() == b.topic()) {
             topics.push(async move {
                 for one in own {
-                    match self.change(id, "changing an alarm", LineageChange::Alarm(one.clone())).await {
-                        // Only a renewal or a length can be too early. The watch must go on during a rolling upgrade.
-                        Err(EngineError::Journal(JournalError::TooEarly(why))) => {
-                            tracing::warn!(why, "a change of an open alarm cannot be stored yet");
-                        }
-                        changed => changed?,
-                    }
+                    self.change(id, "changing an alarm", LineageChange::Alarm(one.clone())).await?;
                 }
                 Ok(())
             });

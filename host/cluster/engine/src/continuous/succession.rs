@@ -11,7 +11,7 @@ use inquisitor_journal::Inquiry;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{PreflightCheck, Substrate};
 use inquisitor_sources::keeps_listening;
-use inquisitor_values::{DataFormat, InquiryId, InstrumentId};
+use inquisitor_values::{InquiryId, InstrumentId};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -120,7 +120,7 @@ pub(super) async fn pass_on(
         run.listeners.clear();
         return Ok(BTreeSet::new());
     };
-    let mut unchanged = unchanged(run.inquiry, &successor, run.journal.format());
+    let mut unchanged = unchanged(run.inquiry, &successor);
     unchanged.retain(|own, _| {
         !(has_waiting_messages(plan, &plan.steps[*own]) && is_tested(&successor.plan, &plan.steps[*own]))
     });
@@ -171,7 +171,7 @@ fn is_tested(plan: &Plan, step: &PlannedStep) -> bool {
 
 /// Finds the repeated steps that call the same instrument in the same way in both plans. Returns a map from
 /// their old positions to their new ones.
-fn unchanged(before: &Inquiry, after: &Inquiry, format: DataFormat) -> HashMap<usize, usize> {
+fn unchanged(before: &Inquiry, after: &Inquiry) -> HashMap<usize, usize> {
     let call = |Inquiry { plan, .. }: &Inquiry, step: &PlannedStep| {
         plan.probe_interval(step)?;
         let instrument = plan.instruments.get(step.action.instrument()?)?.clone();
@@ -182,10 +182,8 @@ fn unchanged(before: &Inquiry, after: &Inquiry, format: DataFormat) -> HashMap<u
             calibrations: Vec::new(),
             ..instrument
         };
-        // A new version keeps the step's host and its messages. From this format on, every executor closes the
-        // session of the old version.
-        if format >= DataFormat::V11
-            && !has_waiting_messages(plan, step)
+        // A new version keeps the step's host and its messages. The executor closes the session of the old version.
+        if !has_waiting_messages(plan, step)
             && let Some(new) = after.plan.instruments.get(step.action.instrument()?)
         {
             instrument.version.clone_from(&new.version);

@@ -321,19 +321,3 @@ impl Observer for EndAfter {
         }
     }
 }
-
-#[tokio::test(start_paused = true)]
-async fn a_watch_waits_until_every_member_can_store_its_series() {
-    let cache = tempfile::tempdir().unwrap();
-    let (journal, engine) = engine(cache.path());
-    submit(&journal, ", probeInterval: 10s", "");
-    *journal.old_member.lock().unwrap() = Some("old".to_owned());
-    assert!(drive_for(&engine, 65, |drive| drive.hand_back.cancel()).await.steps.is_empty());
-
-    let upgrade = async {
-        tokio::time::sleep(Duration::from_secs(20)).await;
-        *journal.old_member.lock().unwrap() = None;
-    };
-    let (driven, ()) = tokio::join!(drive_for(&engine, 65, |drive| drive.hand_back.cancel()), upgrade);
-    assert!(rounds(&driven).len() >= 4, "{:?}", rounds(&driven));
-}

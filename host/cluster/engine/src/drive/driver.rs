@@ -7,16 +7,15 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_journal::events::{Ending, Event, Observer};
-use inquisitor_journal::{Abort, Command, INTERRUPTED, Inquiry, Journal, JournalError, Status};
+use inquisitor_journal::{Abort, Command, Inquiry, Journal, JournalError, Status};
 use inquisitor_policy::Origin;
 use inquisitor_sources::{Leaving, keeps_listening};
-use inquisitor_values::{DataFormat, InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, Timestamp};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument as _;
 
 use super::ending::{EarlyEnd, TestEnding};
-use super::format::await_series_format;
 use super::preflight::preflight;
 use super::recovery::repeat_failed_cleanups;
 use crate::commit::{commit, load};
@@ -25,9 +24,7 @@ use crate::continuous;
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
 use crate::placement::{Pool, Suspects};
-use crate::run::{
-    FailedSettings, FormatForFailures, Holder, Holds, Listeners, LogLines, Progress, Run, Safeguards,
-};
+use crate::run::{FailedSettings, Holder, Holds, Listeners, LogLines, Progress, Run, Safeguards};
 use crate::signals::{Signals, Stop};
 
 /// How an inquiry is driven, and the tokens that stop it.
@@ -135,13 +132,6 @@ impl Driver {
             end.cancel();
         }
         let mut signals = Signals { end, hand_back: drive.hand_back, ..Signals::default() };
-        if continuous || !inquiry.plan.notify.is_empty() {
-            tokio::select! {
-                biased;
-                switched = await_series_format(self.journal()).boxed() => switched?,
-                () = signals.handed_back() => return load(self.journal(), &id).await,
-            }
-        }
         let holds_devices = inquiry.plan.holds_devices();
         let mut _hold = None;
         if holds_devices {
@@ -201,7 +191,6 @@ impl Driver {
             homes: Mutex::default(),
             inherited: Default::default(),
             inherited_states: Default::default(),
-            format_for_failures: FormatForFailures::default(),
         };
         if let Some(interim) = inquiry.interim.as_ref().filter(|_| continuous) {
             notices.queue(Some((interim.finding.verdict, interim.at))).await?;
@@ -371,13 +360,6 @@ impl Driver {
     }
 
     async fn abort(&self, id: &InquiryId, reason: Abort) -> Result<(), EngineError> {
-        let reason = match reason {
-            // Earlier formats lack this reason, and a restart alone must not rule out a rollback.
-            Abort::Interrupted if self.journal().format() < DataFormat::V10 => {
-                Abort::NoFinding { message: INTERRUPTED.to_owned() }
-            }
-            reason => reason,
-        };
         let command = Command::Abort { inquiry: id.to_owned(), reason, at: self.concluder.clock.now() };
         commit(self.journal(), "ending the inquiry", command).await.map(|_| ())
     }

@@ -2,7 +2,6 @@
 
 mod driver;
 mod ending;
-mod format;
 mod preflight;
 mod recovery;
 

@@ -41,10 +41,9 @@ pub(super) async fn close(
         tokio::join!(draw(concluder, id, drawing, |_| true, rendered), reports::store(journal, reports));
     let (DrawnPeriod { period, finding, readings, damaged, .. }, KeptReports { artifacts, inline, bytes }) =
         (drawn?, kept?);
-    let format = journal.format();
     let encode = move || {
-        let own = Encoded::of(&readings.filtered(|time| !later.contains(&time)), format)?;
-        let rest = Encoded::of(&readings.filtered(|time| later.contains(&time)), format)?;
+        let own = Encoded::of(&readings.filtered(|time| !later.contains(&time)))?;
+        let rest = Encoded::of(&readings.filtered(|time| later.contains(&time)))?;
         let json = String::from_utf8(finding.to_json().map_err(problem)?).map_err(problem)?;
         Ok::<_, EngineError>((own, rest, json))
     };

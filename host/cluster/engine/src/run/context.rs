@@ -11,7 +11,6 @@ use inquisitor_values::{InquiryId, InstrumentId};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use super::failures::FormatForFailures;
 use super::holds::Holds;
 use super::leases::Leases;
 use super::listeners::Listeners;
@@ -55,7 +54,6 @@ pub(crate) struct Run<'a> {
     pub(crate) inherited: BTreeMap<usize, Inherited>,
     /// The state with which each instrument begins, until it stores one in this inquiry.
     pub(crate) inherited_states: BTreeMap<InstrumentId, KeptState>,
-    pub(crate) format_for_failures: FormatForFailures,
 }
 
 /// The predecessor inquiry from which a step took over its connections.

@@ -2,7 +2,6 @@
 
 mod cleanup;
 mod context;
-mod failures;
 mod holds;
 mod leases;
 mod listeners;
@@ -20,7 +19,6 @@ mod waits;
 
 pub(crate) use self::cleanup::call_unrecorded;
 pub(crate) use self::context::{Inherited, Run};
-pub(crate) use self::failures::FormatForFailures;
 pub(crate) use self::holds::Holds;
 pub use self::holds::{Holder, device_holder};
 pub(crate) use self::listeners::Listeners;

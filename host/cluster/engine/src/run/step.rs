@@ -196,9 +196,6 @@ impl Run<'_> {
             let named =
                 record.state.clone().or_else(|| state.clone().filter(|_| round > 0 || inherited.is_some()));
             let stored = StepRecord { state: named, ..record.clone() };
-            if self.continuous {
-                Box::pin(self.format_for_failures.prepare(self.journal, &stored)).await;
-            }
             if renews || self.inquiry.plan.only_reads_pushed_rows(step) {
                 // A round that only reads pushed rows is exempt from its start.
                 let _exemption = renews.then(|| self.leases.exempt());

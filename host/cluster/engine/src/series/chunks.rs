@@ -11,7 +11,7 @@ use inquisitor_model::cause::SkipReason;
 use inquisitor_model::reading::Observed;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::text::bounded;
-use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 use super::predecessors::{EarlierPlace, Predecessors};
 use super::rounds::RecordedRounds;
@@ -241,9 +241,9 @@ pub(crate) struct Encoded {
 
 impl Encoded {
     /// Compresses the archive. The call blocks for up to a second.
-    pub(crate) fn of(archive: &Archive, format: DataFormat) -> Result<Self, EngineError> {
+    pub(crate) fn of(archive: &Archive) -> Result<Self, EngineError> {
         let span = archive.span().unwrap_or_default();
-        Ok(Self { readings: archive.readings(), bytes: archive.encode(format).map_err(problem)?, span })
+        Ok(Self { readings: archive.readings(), bytes: archive.encode().map_err(problem)?, span })
     }
 
     pub(crate) async fn store(self, journal: &dyn Journal) -> Result<Chunk, EngineError> {

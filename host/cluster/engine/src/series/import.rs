@@ -10,7 +10,6 @@ use inquisitor_model::reserved::IMPORTED;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::{InquiryId, Timestamp};
 
-use super::SERIES_FORMAT;
 use super::chunks::{Encoded, problem, unstored};
 use crate::error::EngineError;
 
@@ -57,8 +56,6 @@ pub async fn imported_chunk(
     if let Some(time) = new.times().into_iter().find(|time| imported_before.contains(time)) {
         return Ok(ImportedChunk::Differs(time));
     }
-    let encoded = spawn_blocking(move || Encoded::of(&new.filtered(|_| true), SERIES_FORMAT))
-        .await
-        .map_err(problem)??;
+    let encoded = spawn_blocking(move || Encoded::of(&new.filtered(|_| true))).await.map_err(problem)??;
     encoded.store(journal).await.map(ImportedChunk::New)
 }

@@ -23,8 +23,6 @@ mod revisions;
 mod rounds;
 pub(crate) mod spans;
 
-use inquisitor_values::DataFormat;
-
 pub use self::chunks::read_chunk;
 pub use self::damage::DamagedChunk;
 pub use self::import::{ImportedChunk, imported_chunk};
@@ -32,6 +30,3 @@ pub use self::latest::{Depth, LatestReadings};
 pub use self::reader::{SeriesReader, observed_for};
 pub use self::revisions::Revisions;
 pub use self::rounds::RecordedRounds;
-
-/// The oldest data format that stores series and the queue of notices. A watch runs only in this format or a later one.
-pub const SERIES_FORMAT: DataFormat = DataFormat::V9;

@@ -13,7 +13,6 @@ use inquisitor_model::reading::Observed;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use super::SERIES_FORMAT;
 use super::chunks::{Collected, chunk_bytes, collect, problem, read_chunk};
 use super::damage::{DamagedChunk, check_rounds};
 use super::packed::{Gathering, PackedSeries};
@@ -261,7 +260,7 @@ impl SeriesReader {
             };
             if chunk.span().is_none() {
                 // Before data format 9, a chunk could only be unpacked as a whole.
-                let convert = move || Archive::decode(&bytes, None)?.encode(SERIES_FORMAT);
+                let convert = move || Archive::decode(&bytes, None)?.encode();
                 bytes = spawn_blocking(convert).await.map_err(problem)?.map_err(problem)?;
             }
             chunks.push((imported_for, bytes));

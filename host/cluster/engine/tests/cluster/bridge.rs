@@ -44,11 +44,6 @@ impl AttemptStore for Bridge {
         self.member.format()
     }
 
-    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
-        let member = self.member.clone();
-        on(&self.real, async move { member.use_format(format).await }).await
-    }
-
     async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
         let member = self.member.clone();
         let id = id.to_owned();

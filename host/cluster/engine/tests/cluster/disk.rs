@@ -15,7 +15,7 @@ use inquisitor_journal::{
 };
 use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
-use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio::runtime::Handle;
 
 use crate::bridge::{Bridge, on};
@@ -81,7 +81,7 @@ async fn growth_of_a_day(real: &Handle) -> [u64; 3] {
     if let Command::Submit { at, .. } = &mut submission {
         *at = START;
     }
-    journal.use_format(DataFormat::V9).await.and(journal.propose(submission).await).unwrap();
+    journal.propose(submission).await.unwrap();
 
     let runtime = Runtime::new(RuntimeConfig::new(folder.path().join("cache"))).unwrap();
     let config = ExecutorConfig { takes_steps: false, ..ExecutorConfig::new("a") };

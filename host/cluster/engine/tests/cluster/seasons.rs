@@ -1,8 +1,8 @@
 //! Simulates days and months of readings from four loggers. The clock is simulated, but the cluster is real,
 //! and its leaders stop and crash.
 //!
-//! Each logger reads once a minute, and uploads its readings every hour. If a seed is given, the cluster has
-//! data format 9, each upload holds back its latest rows, and the manifest is edited about once a day.
+//! Each logger reads once a minute, and uploads its readings every hour. If a seed is given,
+//! each upload holds back its latest rows, and the manifest is edited about once a day.
 
 #![allow(clippy::print_stdout, reason = "the long run prints what it measured")]
 
@@ -23,7 +23,7 @@ use inquisitor_model::alarm::AlarmCause;
 use inquisitor_model::finding::{Finding, Verdict};
 use inquisitor_model::reading::{Observation, Observed, Series};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
-use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 
@@ -204,9 +204,6 @@ async fn live(real: &Handle, days: i64, seed: Option<u64>) -> (Cluster, Bridge) 
         *at = START;
     }
     bridge(&cluster, &name).propose(submission).await.unwrap();
-    if seed.is_some() {
-        bridge(&cluster, &name).use_format(DataFormat::V9).await.unwrap();
-    }
     let start = Instant::now();
     let mut id = InquiryId::new("it");
     let end = start + Duration::from_secs(days as u64 * 86_400 + 12 * 3600);

@@ -4,12 +4,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use inquisitor_journal::JournalError;
 use inquisitor_peer::{
     Body, Credentials, Payload, PeerIdentity, Refusal, Request, Response, Tunnel, WorkerHandler,
 };
 use inquisitor_values::json::Json as _;
-use inquisitor_values::{DataFormat, Digest, InquiryId};
+use inquisitor_values::{Digest, InquiryId};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
@@ -18,7 +17,7 @@ use tokio::time::timeout;
 use super::Member;
 use super::remote::RemoteWorker;
 use super::roster::{ConnectedWorker, Roster};
-use crate::protocol::{self, FormatReply, MAX_LARGE_PUTS, POLL_WAIT, Poll, SMALL_PUT_BYTES, StepOf};
+use crate::protocol::{self, MAX_LARGE_PUTS, POLL_WAIT, Poll, SMALL_PUT_BYTES, StepOf};
 use crate::stream::BEAT;
 
 /// Serves the workers of one member.
@@ -99,16 +98,6 @@ impl WorkerService {
             protocol::PUT => {
                 leased(worker.holds(|_| true))?;
                 self.put(&worker, body).await
-            }
-            protocol::FORMAT => {
-                let format: DataFormat = decode(body).await?;
-                // A worker may upgrade the cluster's data format only as far as format 3. That format
-                // supports readings in columns, and nothing else in a record needs an upgrade.
-                let store = leased(format <= DataFormat::V3 && worker.holds(|_| true))?;
-                match store.use_format(format).await {
-                    Err(JournalError::TooEarly(why)) => encode(&FormatReply::Err(why)),
-                    switched => encode(&FormatReply::Ok(switched.map_err(failed)?)),
-                }
             }
             _ => claim(&worker, &path, body),
         }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use inquisitor_journal::execution::{Offer, WORKER_PREFIX, is_worker};
 use inquisitor_peer::PeerIdentity;
+use inquisitor_values::DataFormat;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
@@ -23,6 +24,8 @@ pub struct ConnectedWorker {
     pub slots: u32,
     /// The number of attempts that the worker is running now.
     pub running: usize,
+    /// The newest data format that the worker reads.
+    pub newest_format: DataFormat,
 }
 
 pub(super) struct Roster {
@@ -125,14 +128,13 @@ impl Roster {
 
     pub(super) fn connected(&self) -> Vec<ConnectedWorker> {
         let all = self.workers.lock();
-        let open = all.iter().flat_map(HashMap::values).filter(|entry| entry.worker.is_open());
-        let mut connected: Vec<_> = open
-            .map(|Entry { name, worker, slots, .. }| ConnectedWorker {
-                name: name.clone(),
-                slots: *slots,
-                running: worker.running(),
-            })
-            .collect();
+        let mut connected = Vec::new();
+        for Entry { name, worker, slots, .. } in all.iter().flat_map(HashMap::values) {
+            if let Some(newest_format) = worker.newest_format() {
+                let running = worker.running();
+                connected.push(ConnectedWorker { name: name.clone(), slots: *slots, running, newest_format });
+            }
+        }
         connected.sort();
         connected
     }

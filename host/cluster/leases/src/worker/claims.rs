@@ -18,6 +18,9 @@ use crate::{STEP_LEASE, stream};
 /// The pause after a poll that failed, and while no leader is known.
 const PAUSE: Duration = Duration::from_millis(50);
 
+/// The oldest data format whose members can read the records of this worker.
+const OLDEST_FORMAT: DataFormat = DataFormat(9);
+
 /// Takes attempts from the leader until `stop` is cancelled. Returns when the leader has received the outcome
 /// of every attempt that was started.
 pub async fn take_steps(
@@ -35,6 +38,12 @@ pub async fn take_steps(
         };
         let polling = poll(&leader.channel, worker.as_ref(), Some(offer));
         match stop.run_until_cancelled(polling).await {
+            Some(Ok(orders)) if orders.iter().any(|order| order.format < OLDEST_FORMAT) => {
+                tracing::warn!("this worker takes no steps until the members are upgraded");
+                // A poll without an offer makes the leader take the orders back at once.
+                let _ = poll(&leader.channel, worker.as_ref(), None).await;
+                stop.run_until_cancelled(sleep(STEP_LEASE)).await;
+            }
             Some(Ok(orders)) => {
                 last_refusal = None;
                 for order in orders {

@@ -15,7 +15,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
 
-use crate::protocol::{self, FormatReply, MAX_LARGE_PUTS, SMALL_PUT_BYTES};
+use crate::protocol::{self, MAX_LARGE_PUTS, SMALL_PUT_BYTES};
 
 /// How long a request may take. The leader may have to fetch a large blob from another member, or replicate a
 /// blob to a majority of the members.
@@ -34,7 +34,7 @@ impl Default for LeaderStore {
     fn default() -> Self {
         Self {
             leader: Mutex::default(),
-            format: Mutex::new(DataFormat::V2),
+            format: Mutex::new(DataFormat::UNNAMED),
             large_puts: Semaphore::new(MAX_LARGE_PUTS),
         }
     }
@@ -45,10 +45,6 @@ impl LeaderStore {
     /// known data format of the cluster.
     pub(super) fn ordered_by(&self, leader: &Channel, format: DataFormat) {
         *self.leader.lock() = Some(leader.clone());
-        self.note_format(format);
-    }
-
-    fn note_format(&self, format: DataFormat) {
         let mut known = self.format.lock();
         *known = format.max(*known);
     }
@@ -66,15 +62,6 @@ impl LeaderStore {
 
 #[async_trait]
 impl AttemptStore for LeaderStore {
-    async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
-        if self.format() < format {
-            decode::<FormatReply>(&self.ask(protocol::FORMAT, format).await?)?
-                .map_err(JournalError::TooEarly)?;
-            self.note_format(format);
-        }
-        Ok(())
-    }
-
     fn format(&self) -> DataFormat {
         *self.format.lock()
     }
@@ -83,7 +70,6 @@ impl AttemptStore for LeaderStore {
         let mut inquiry =
             Option::<Inquiry>::from_json(&self.ask(protocol::INQUIRY, id).await?).map_err(unreadable)?;
         if let Some(Inquiry { bounds, .. }) = &mut inquiry
-            && self.format() >= DataFormat::V9
             && bounds.secrets.iter().flatten().any(|name| name.starts_with(SECRET_PREFIX))
         {
             bounds.saved_secrets = decode(&self.ask(protocol::SECRETS, id).await?)?;

@@ -52,7 +52,6 @@ mod tests {
 
     use super::*;
     use crate::archive::Provenance;
-    use inquisitor_values::DataFormat;
 
     fn batch(batch: u32, times: [Timestamp; 3], values: [f64; 3]) -> Archive {
         let series =
@@ -82,8 +81,7 @@ mod tests {
         );
         let committed = [merged.commitment(), late.commitment()];
         merged.extend(late);
-        let stored =
-            Archive::decode(&merged.filtered(|_| true).encode(DataFormat::V9).unwrap(), None).unwrap();
+        let stored = Archive::decode(&merged.filtered(|_| true).encode().unwrap(), None).unwrap();
         assert_eq!(Vec::from_iter(stored.batches().map(|one| one.commitment())), committed);
         assert_ne!(
             batch(

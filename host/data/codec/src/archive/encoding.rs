@@ -1,6 +1,6 @@
 //! The stored form of an archive: lists of columns, encoded with postcard and compressed into Zstandard
-//! frames. Data format 7 has one frame. Format 9 has one frame for each instrument, so that a reader can skip
-//! the other instruments.
+//! frames. There is one frame for each instrument, so that a reader can skip the other instruments. An archive of
+//! data format 7 or 8 is a single frame without provenances.
 //!
 //! Times are stored as second differences, and decimal numbers as differences of integers. For a logger, both
 //! are small numbers that repeat.
@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_model::reading::Value;
-use inquisitor_values::{DataFormat, Timestamp};
+use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{Archive, Column, Provenance, Shape};
@@ -142,17 +142,12 @@ fn unpack((packed, provenances): Traced) -> Result<Column, ArchiveError> {
 }
 
 impl Archive {
-    /// Encodes and compresses the archive so that the members of a cluster with data format `format` can read
-    /// it.
+    /// Encodes and compresses the archive.
     ///
     /// # Errors
     /// Fails only if memory runs out.
-    pub fn encode(&self, format: DataFormat) -> Result<Vec<u8>, ArchiveError> {
+    pub fn encode(&self) -> Result<Vec<u8>, ArchiveError> {
         let mut zstd = zstd::bulk::Compressor::new(LEVEL)?;
-        if format < DataFormat::V9 {
-            let packed: Vec<Packed> = self.columns.iter().map(|column| pack(column).0).collect();
-            return Ok(zstd.compress(&postcard::to_stdvec(&packed)?)?);
-        }
         let mut instruments: BTreeMap<&str, Vec<&Column>> = BTreeMap::new();
         self.columns
             .iter()

@@ -1,5 +1,5 @@
 use inquisitor_model::reading::Observation;
-use inquisitor_values::{DataFormat, TimeSpan};
+use inquisitor_values::TimeSpan;
 use proptest::prelude::*;
 
 use super::*;
@@ -47,7 +47,7 @@ proptest! {
     ) {
         let (times, numbers) = rows.into_iter().unzip();
         let written = archive([round(START, times, numbers)], false);
-        prop_assert_eq!(Archive::decode(&written.encode(DataFormat::V9).unwrap(), None).unwrap().columns, written.columns);
+        prop_assert_eq!(Archive::decode(&written.encode().unwrap(), None).unwrap().columns, written.columns);
     }
 }
 
@@ -67,7 +67,7 @@ fn texts_large_integers_and_failures_come_back() {
     let observed = Observed { observation, ..round(START, Vec::new(), Vec::new()) };
     let mut written = archive([observed.clone()], false);
     written.add_failure("shelf", "execution/shelf", START, "no answer".into());
-    let read = Archive::decode(&written.encode(DataFormat::V9).unwrap(), None).unwrap();
+    let read = Archive::decode(&written.encode().unwrap(), None).unwrap();
     assert_eq!(read.failures().collect::<Vec<_>>(), [("execution/shelf", 1, "no answer")]);
     assert_eq!(read.into_observed(), [observed]);
 }
@@ -85,7 +85,7 @@ fn a_day_of_a_polled_logger_takes_less_than_four_bytes_a_reading() {
             vec![(40 + noise(minute, 2).rem_euclid(20)) as f64 / 10.0],
         )
     });
-    let bytes = archive(rounds, false).encode(DataFormat::V9).unwrap().len();
+    let bytes = archive(rounds, false).encode().unwrap().len();
     assert!(bytes < 4 * 1440, "{bytes}");
 }
 
@@ -130,7 +130,7 @@ fn bytes_that_are_cut_are_refused() {
         [round(Timestamp::EPOCH, vec![Timestamp::from_nanos(1), Timestamp::from_nanos(2)], vec![5.0, 6.0])],
         false,
     )
-    .encode(DataFormat::V9)
+    .encode()
     .unwrap();
     assert!((0..bytes.len()).all(|length| Archive::decode(&bytes[..length], None).is_err()));
 }
@@ -148,13 +148,11 @@ fn one_instrument_is_read_alone_in_both_formats() {
         ],
         false,
     );
-    for (format, round) in [(DataFormat::V7, 0), (DataFormat::V9, 3)] {
-        let read = Archive::decode(&written.encode(format).unwrap(), Some("other")).unwrap();
-        assert_eq!(
-            Vec::from_iter(read.entries().map(|one| (one.time.as_nanos(), one.provenance.round))),
-            [(3, round)]
-        );
-    }
+    let read = Archive::decode(&written.encode().unwrap(), Some("other")).unwrap();
+    assert_eq!(
+        Vec::from_iter(read.entries().map(|one| (one.time.as_nanos(), one.provenance.round))),
+        [(3, 3)]
+    );
 }
 
 #[test]

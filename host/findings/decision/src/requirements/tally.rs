@@ -240,14 +240,7 @@ pub(crate) struct Tally {
     pub(super) kinetic: Vec<Kinetic>,
     /// The instruments with a reading that contradicted the combined value at its moment.
     pub(super) dissenters: Dissenters,
-    /// An unused field that is always empty. It is written only because cluster members that support only
-    /// data format 3 or earlier require it.
-    #[serde(skip_deserializing)]
-    roughness: Empty,
 }
-
-#[derive(Debug, Clone, PartialEq, Default, Serialize)]
-struct Empty {}
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
 fn is_zero(count: &usize) -> bool {

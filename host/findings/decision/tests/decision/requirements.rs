@@ -472,29 +472,3 @@ fn instruments_with_different_intervals_keep_a_complete_summary() {
     }
     assert!(verdicts.iter().all(|verdict| *verdict == Verdict::Verified));
 }
-
-/// Returns a requirement that permits excursions up to 15 °C for `minutes` minutes.
-fn with_excursions(minutes: u64) -> Requirement {
-    let mut asked = storage(Subject::EachInstrument);
-    asked.allow[0].longest = Some(minutes * MINUTE);
-    asked.allow[0].kinetic = None;
-    asked
-}
-
-#[test]
-fn the_memory_has_every_field_that_a_member_of_data_format_3_requires() {
-    let mut plan = plan(&["a"]);
-    plan.requirements = vec![with_excursions(30)];
-    let clock = Clock { since: START, now: START + 9 * MINUTE, has_ended: false };
-    let observed = [of_series("a", temperatures(&[5.0; 10], 0.1))];
-    let memory =
-        serde_json::to_value(conclude_running(&plan, &observed, &[], clock, &Carryover::default()).1)
-            .unwrap();
-    let tally = &memory["courses"]["EachInstrument"]["a"];
-    let required = "until samples accuracy_is_known assessed unassessed gaps contradicting sides kinetic dissenters roughness";
-    assert!(required.split(' ').all(|field| !tally[field].is_null()), "{tally}");
-    assert!(
-        ["out", "excursions", "spells"].iter().all(|field| !tally["sides"][0][field].is_null()),
-        "{tally}"
-    );
-}

@@ -2,9 +2,9 @@
 
 use inquisitor_api_types::keys::NewKey;
 use inquisitor_journal::saved::{Saved, SavedKind};
-use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal as _};
+use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_policy::{Access, KeyRecord};
-use inquisitor_values::{DataFormat, TimeSpan, Timestamp};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::sessions::{self, Visit};
 use super::{USE_LINK, account, password};
@@ -48,8 +48,6 @@ pub async fn renew(gate: &Gate, principal: &Principal, key: &str) -> Result<Stri
 /// Only the hash of the code is stored.
 async fn save(gate: &Gate, permit: Permit, key: KeyRecord, renews: bool) -> Result<String> {
     password::check_name_is_free(gate, &key)?;
-    // An earlier release would accept the invitation without its password and its watches.
-    gate.conductor.use_format(DataFormat::V10).await?;
     let code = draw_secret();
     let invitation =
         Invitation { access: permit.access().clone(), expires: Timestamp::now() + LASTS, key, renews };
@@ -79,7 +77,6 @@ pub async fn accept(gate: &Gate, code: &str, password: &str, visit: &Visit<'_>) 
         "" if !renews => Account::WithoutPassword,
         password => Account::Password(gate.passwords.hash(password).await?),
     };
-    gate.conductor.use_format(DataFormat::V10).await?;
     let at = Timestamp::now();
     let person = KeyRecord { secret_hash: hash_secret(&draw_secret()), created: at, ..key };
     // Each of these changes can be made only once, so the link works only once.

@@ -1,8 +1,8 @@
 //! Gives an account to each person for whom the OpenID provider vouches.
 
-use inquisitor_journal::{AttemptStore as _, Command};
+use inquisitor_journal::Command;
 use inquisitor_policy::KeyRecord;
-use inquisitor_values::{DataFormat, TenantName, TimeSpan, Timestamp};
+use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 
 use super::sessions::{self, Visit};
 use super::{Reauthenticated, SIGN_IN, account_ids, bars, commit_own};
@@ -71,7 +71,6 @@ async fn person(gate: &Gate, identity: &Identity, request: &str) -> Result<KeyRe
         watches: grant.watches,
     };
     if gate.conductor.registry().key(&person.id).is_none() {
-        gate.conductor.use_format(DataFormat::V10).await?;
         gate.propose(Command::save(home(person.tenant.as_ref()), &person.id, &Account::Provider)).await?;
         let create = Command::CreateKey { key: Box::new(person.clone()), at: now };
         let created = commit_own(gate, &person, SIGN_IN, request, create).await;

@@ -6,11 +6,11 @@ use inquisitor_api_types::alarms::{Alarm, NewAcknowledgement, NewAlarmNote};
 use inquisitor_api_types::pauses::{NewPause, Pause};
 use inquisitor_decision::channels::MAX_NAME_BYTES;
 use inquisitor_journal::lineage::{AlarmNote, LineageChange, StoredAlarm};
-use inquisitor_journal::{AttemptStore as _, Command, LineageStore as _};
+use inquisitor_journal::{Command, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::alarm::{self, DEFAULT_COVER, Signature};
 use inquisitor_model::subject::{Instruments as _, Subject};
-use inquisitor_values::{DataFormat, InquiryId, SubjectName, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, SubjectName, TimeSpan, Timestamp};
 
 use crate::queries::plan::from_plan;
 use crate::queries::{alarms, inquiries};
@@ -49,9 +49,6 @@ pub async fn acknowledge(
             "alarm {alarm} has changed since you looked at it: {}; look at it again",
             inquisitor_report::wording::alarm::summary(&stored.alarm)
         )));
-    }
-    if stored.alarm.acknowledgement.as_ref().is_some_and(|earlier| stored.alarm.is_automatic(earlier)) {
-        app.conductor.use_format(DataFormat::V11).await?;
     }
     let change = match new.cover.as_deref().map(cover).transpose()? {
         None | Some(DEFAULT_COVER) => LineageChange::Acknowledge { alarm, signature },

@@ -47,6 +47,16 @@ pub fn snapshot<'a>(app: &'a App, principal: &'a Principal) -> BoxFuture<'a, Res
     })
 }
 
+/// Switches the cluster to the newest data format, and returns the cluster's status afterwards.
+pub fn switch_format<'a>(app: &'a App, principal: &'a Principal) -> BoxFuture<'a, Result<Raft>> {
+    Box::pin(async move {
+        let permit = app.gate.permit(principal, Action::HostManage, "data-format", None).await?;
+        app.gate.record(permit).await?;
+        app.conductor.switch_format().await?;
+        status::raft(app).await
+    })
+}
+
 /// Removes a member from the cluster.
 pub fn remove_member<'a>(app: &'a App, principal: &'a Principal, name: &'a str) -> BoxFuture<'a, Result<()>> {
     Box::pin(async move {

@@ -8,12 +8,12 @@ use inquisitor_access::gate::{Action, Permit, Principal};
 use inquisitor_access::keys::checked_name;
 use inquisitor_api_types::receivers::{ReceiverSummary, TestResults};
 use inquisitor_journal::saved::{ReceiverChange, SavedKind};
-use inquisitor_journal::{AttemptStore as _, Command, LineageStore as _};
+use inquisitor_journal::{Command, LineageStore as _};
 use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_net::Trust;
 use inquisitor_notices::{NamedReceiver, Recipient, send_test};
 use inquisitor_values::text::{MAX_MESSAGE_BYTES, cut};
-use inquisitor_values::{DataFormat, InquiryId, TenantName, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp};
 
 use super::authorize::admit_addresses;
 use crate::queries::{inquiries, receivers};
@@ -64,11 +64,8 @@ pub async fn save(
             )));
         }
     }
-    if receiver.needs_format_10() {
-        app.conductor.use_format(DataFormat::V10).await?;
-    }
     let at = Timestamp::now();
-    let change = told(app, Command::save_at(tenant, &name, &named, at), before.as_ref(), Some(&named));
+    let change = told(Command::save_at(tenant, &name, &named, at), before.as_ref(), Some(&named));
     app.gate.commit(permit, change).await?;
     Ok(receivers::summary(name, &named, at))
 }
@@ -79,26 +76,18 @@ pub async fn remove(app: &App, principal: &Principal, tenant: &TenantName, name:
     let before = receivers::find(app, tenant, name)?;
     check_unused(app, tenant, name).await?;
     app.gate.require_reason(&permit)?;
-    let change = told(app, Command::discard(SavedKind::Receiver, tenant, name), Some(&before), None);
+    let change = told(Command::discard(SavedKind::Receiver, tenant, name), Some(&before), None);
     app.gate.commit(permit, change).await.map(drop)
 }
 
-/// Lets the ledger say what a receiver was and what it becomes. That needs data format 10, but is not worth the switch
-/// to it, which rules out a rollback.
-fn told(
-    app: &App,
-    mut save: Command,
-    before: Option<&NamedReceiver>,
-    after: Option<&NamedReceiver>,
-) -> Command {
+/// Lets the ledger say what a receiver was and what it becomes.
+fn told(mut save: Command, before: Option<&NamedReceiver>, after: Option<&NamedReceiver>) -> Command {
     let words = |named: &NamedReceiver| {
         let ReceiverSummary { summary, duty, .. } =
             receivers::summary(String::new(), named, Timestamp::EPOCH);
         cut(&duty.map_or(summary.clone(), |duty| format!("{summary}, on duty {duty}")), MAX_MESSAGE_BYTES)
     };
-    if let Command::Save { told, .. } = &mut save
-        && app.conductor.format() >= DataFormat::V10
-    {
+    if let Command::Save { told, .. } = &mut save {
         *told = Some(ReceiverChange { before: before.map(words), after: after.map(words) });
     }
     save

@@ -11,14 +11,10 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_engine::Submission;
 use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::{Applied, AttemptStore as _, Command, LineageStore as _};
-use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::InputValue;
-use inquisitor_manifest::spec::Substrate;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
-use inquisitor_model::contact::ContactWords;
 use inquisitor_policy::Origin;
-use inquisitor_substrate::message::conditions::Conditions;
-use inquisitor_values::{DataFormat, InquiryId, Timestamp, WatchId};
+use inquisitor_values::{InquiryId, Timestamp, WatchId};
 
 use super::authorize::{admit, review};
 use super::succession::{Replaces, succession};
@@ -84,9 +80,6 @@ pub fn submit<'a>(
         if matches!(succession, Some(Succession::Takeover(_))) && !matches!(origin, Origin::Declared { .. }) {
             app.gate.require_reason(&permit)?;
         }
-        if needs_decoder_of_format_11(&plan) {
-            app.conductor.use_format(DataFormat::V11).await?;
-        }
         let predecessor = succession.clone().map(Predecessor::from);
         let mut inquiry = inquiries::new_inquiry(&plan, &tenant, origin.clone());
         for blob in blobs {
@@ -103,19 +96,6 @@ pub fn submit<'a>(
         inquiry.id = submitted.inquiry.to_string();
         inquiry.submitted = Rfc3339(submitted.at);
         Ok(Submitted::Created(Box::new(inquiry), predecessor))
-    })
-}
-
-/// Whether members of earlier releases would misread the plan's messages. They know no contacts, no lists inside of
-/// entries, and no condition for a missing field.
-fn needs_decoder_of_format_11(plan: &Plan) -> bool {
-    let mut readers =
-        plan.instruments.values().filter(|one| plan.source_of(one).is_some_and(Substrate::is_read_once));
-    readers.any(|one| {
-        let text = |name| one.parameters.get(name).and_then(|value| value.as_str()).unwrap_or_default();
-        ContactWords::of_unit(text("unit")).is_some()
-            || text("value").matches(".*").count() > 1
-            || Conditions::of(&one.parameters).0.values().any(|wanted| wanted.text.is_empty())
     })
 }
 

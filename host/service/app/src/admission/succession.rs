@@ -5,11 +5,11 @@ use std::time::Duration;
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_conductor::SummaryStage;
 use inquisitor_engine::plugin_state::lost_states;
+use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::{Succession, Takeover};
-use inquisitor_journal::{AttemptStore as _, JournalError, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
-use inquisitor_values::{DataFormat, InquiryId, WatchId};
+use inquisitor_values::{InquiryId, WatchId};
 
 use crate::queries::inquiries::missing;
 use crate::queries::plan::from_plan;
@@ -96,18 +96,6 @@ async fn resumption(app: &App, watch: &WatchId, plan: &Plan) -> Result<Option<Su
         }
     }
     let Some(last) = app.conductor.last_of_watch(watch).await? else { return Ok(None) };
-    match app.conductor.use_format(DataFormat::V11).await {
-        // A watch must be able to start during a rolling upgrade.
-        Err(JournalError::TooEarly(why)) => {
-            tracing::warn!(
-                why,
-                inquiry = last.as_str(),
-                "the watch begins anew, and its earlier readings stay with this inquiry"
-            );
-            return Ok(None);
-        }
-        switched => switched?,
-    }
     Ok(Some(Succession::Resumption(changes_since(app, last, plan).await?)))
 }
 

@@ -18,6 +18,7 @@ const RETRY: Duration = Duration::from_secs(1);
 /// Runs inquiries while this member is the leader, and pauses them while it is not. Continues until the host
 /// stops.
 pub(crate) async fn follow(app: Arc<App>) {
+    app.conductor.until_writable_format().await;
     let mut leads = app.conductor.leads();
     let mut leading = false;
     let mut next = 0;

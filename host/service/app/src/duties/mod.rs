@@ -4,6 +4,7 @@
 pub mod addresses;
 pub mod declared;
 mod expiry;
+mod format;
 mod leadership;
 pub mod metrics;
 mod plugins;

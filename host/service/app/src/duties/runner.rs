@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::plugins::{follow_uploads, lacks_plugins, load_missing, load_plugins, sync_plugins};
-use super::{addresses, declared, expiry, leadership, readiness, retention};
+use super::{addresses, declared, expiry, format, leadership, readiness, retention};
 use crate::admission::plugins::rollout::trial;
 use crate::quota;
 use crate::start::StartError;
@@ -42,6 +42,7 @@ impl Duties {
         duties.spawn(app.hub.clone().follow(app.conductor.clone()));
         duties.spawn(every(gate::WINDOW, app.clone(), async |app| app.gate.flush().await));
         duties.spawn(every(gate::LEARNS_KEYS_EVERY, app.clone(), async |app| app.gate.learn_keys().await));
+        duties.spawn(format::follow(app.clone()));
         duties.spawn(follow_members(app.clone()));
         duties.spawn(member_notices(app, memory).follow());
         duties.spawn(retention::follow(app.clone()));
@@ -112,7 +113,7 @@ impl Duties {
             if tokio::time::timeout(CLOSING, tasks.wait()).await.is_err() {
                 tracing::warn!("something that runs beside the server did not end in time");
             }
-            if app.conductor.leads_in().is_some() {
+            if app.conductor.leads_in().is_some() && app.conductor.has_writable_format() {
                 let patience = deadline.saturating_duration_since(Instant::now()).min(CLOSING);
                 inquisitor_notices::send_verdicts(app.conductor.clone(), &app.execution.engine, patience)
                     .await;

@@ -77,7 +77,7 @@ pub async fn among(app: &App, principal: &Principal, alarms: &[Alarm]) -> Result
             views.push(OutageView { outage: outage.clone(), alarms: Vec::new(), sensors: Vec::new() });
         }
         let view = &mut views[position];
-        // Below data format 11, an outage of the host has no saved parts.
+        // An outage of the host that was stored before data format 11 has no saved parts.
         let Some(part) = outages.part_of(&stored) else {
             view.alarms.push(OutageAlarm { alarm: alarm.clone(), list: format!("alarm-{}", alarm.id) });
             view.sensors

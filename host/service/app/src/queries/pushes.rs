@@ -10,7 +10,7 @@ use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_sources::Router;
 use inquisitor_substrate::message::{Decoder, ExpectedUnit};
-use inquisitor_values::{DataFormat, InquiryId, TenantName, Timestamp, WatchId};
+use inquisitor_values::{InquiryId, TenantName, Timestamp, WatchId};
 
 use super::inquiries;
 use super::plan::from_plan;
@@ -26,15 +26,8 @@ const LOOKED_AT: usize = 100;
 /// How many seconds a client should wait when the manifest has no running inquiry.
 const RETRY_AFTER: u64 = 10;
 
-/// An inquiry that takes pushed rows.
-pub struct PushTarget {
-    source: Arc<PushSource>,
-    /// The data format of the cluster when the push arrived.
-    format: DataFormat,
-}
-
 /// The parts of a plan that a push needs.
-struct PushSource {
+pub struct PushTarget {
     /// The parameters of its source.
     parameters: Parameters,
     /// The units in which its instruments take the pushed values.
@@ -46,23 +39,20 @@ struct PushSource {
 impl PushTarget {
     /// Builds the decoder for the inquiry's rows.
     pub fn decoder(&self) -> Result<Decoder> {
-        let decoder = Decoder::new(&self.source.parameters)
+        let decoder = Decoder::new(&self.parameters)
             .map_err(|problems| AppError::conflict(ParameterProblem::list(&problems)))?;
-        Ok(decoder.expecting(self.source.units.clone()))
+        Ok(decoder.expecting(self.units.clone()))
     }
 
     /// Keeps the body of a push among the recent messages of its watch.
     pub fn note(&self, app: &App, tenant: &TenantName, body: &[u8], received: Timestamp) {
-        let watch = WatchId::new(tenant, &self.source.manifest_id);
+        let watch = WatchId::new(tenant, &self.manifest_id);
         app.execution.executor.sources().recent_messages().note(&watch, None, body, received);
     }
 
     /// Returns the routes of these JSON lines, or `None` if every step gets all of them.
     pub fn routes(&self, lines: &str) -> Option<Vec<Route>> {
-        if self.format < DataFormat::V10 {
-            return None;
-        }
-        let routes = self.source.router.as_ref()?.routes(lines);
+        let routes = self.router.as_ref()?.routes(lines);
         // Routes save nothing if each row goes nearly everywhere.
         let numbers: usize = routes.iter().map(|route| route.lines.len()).sum();
         if numbers <= lines.len() { Some(routes) } else { None }
@@ -70,18 +60,17 @@ impl PushTarget {
 }
 
 /// Returns the target of an inquiry, or `None` if the inquiry takes no rows.
-pub async fn target(app: &App, id: &InquiryId) -> Result<Option<PushTarget>> {
+pub async fn target(app: &App, id: &InquiryId) -> Result<Option<Arc<PushTarget>>> {
     let of_plan = |plan: Plan| {
         let parameters = plan.pushed_source()?.parameters().clone();
         let reads_rows =
             |one: &&PlannedInstrument| matches!(plan.source_of(one), Some(Substrate::Push { .. }));
         let units = plan.instruments.values().filter(reads_rows).flat_map(ExpectedUnit::of).collect();
         let router = Router::of(&plan);
-        Some(Arc::new(PushSource { parameters, units, manifest_id: plan.manifest_id, router }))
+        Some(Arc::new(PushTarget { parameters, units, manifest_id: plan.manifest_id, router }))
     };
     let read = async { Ok(from_plan(app, id, of_plan).await?.flatten()) };
-    let source = Option::clone(&*app.caches.recent.get_or_make(id, REUSE, read).await?);
-    Ok(source.map(|source| PushTarget { source, format: app.conductor.format() }))
+    Ok(Option::clone(&*app.caches.recent.get_or_make(id, REUSE, read).await?))
 }
 
 /// Returns the inquiry that gets the rows that are sent to `id`, which is its newest successor. Fails if the key may not

@@ -3,11 +3,11 @@
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::inquiries::LedgerCheckpoint;
-use inquisitor_api_types::raft::{Member, Raft};
+use inquisitor_api_types::raft::{FormatSwitch, Member, Raft};
 use inquisitor_api_types::status::{
     HostStatus, InquiryCounts, PluginCounts, Ready, StoreBytes, WorkerStatus,
 };
-use inquisitor_conductor::{MemberStatus, Volume};
+use inquisitor_conductor::{MemberStatus, PendingSwitch, Volume};
 use inquisitor_journal::Journal as _;
 
 use crate::ready::Checked;
@@ -43,7 +43,18 @@ pub async fn raft(app: &App) -> Result<Raft> {
         state_hash: status.state_hash,
         data_format: status.data_format,
         newest_format: status.newest_format,
+        format_switch: app.conductor.pending_switch().map(format_switch),
     })
+}
+
+fn format_switch(pending: PendingSwitch) -> FormatSwitch {
+    let is_scheduled = pending.obstacles.is_empty() && pending.held_by.is_empty();
+    FormatSwitch {
+        format: pending.format.0,
+        in_seconds: if is_scheduled { Some(pending.remaining.as_secs()) } else { None },
+        obstacles: pending.obstacles,
+        held_by: pending.held_by,
+    }
 }
 
 fn member(status: MemberStatus) -> Member {
@@ -86,6 +97,12 @@ pub async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Stora
     let mut warnings = app.config.warnings();
     if app.conductor.leads_in().is_some() && app.execution.engine.step_slots() == 0 {
         warnings.push(NO_SLOTS.to_owned());
+    }
+    if let Some(pending) = app.conductor.pending_switch()
+        && !app.conductor.has_writable_format()
+    {
+        let obstacles = pending.obstacles.join("; ");
+        warnings.push(format!("this member does no work until all members are upgraded: {obstacles}"));
     }
     let locked = app.conductor.locked_secrets()?;
     if locked > 0 {

@@ -21,7 +21,7 @@ const SENSORS_IN_A_VALUE: usize = 50;
 pub(super) enum SavedOutage {
     /// No host was monitoring before `until`, for long enough to cause alarms.
     Downtime { until: Timestamp },
-    /// A part with some of its sensors. This variant needs data format 11.
+    /// A part with some of its sensors.
     Slice(OutagePart),
 }
 

@@ -9,10 +9,10 @@ use inquisitor_conductor::{Conductor, Unsettled};
 use inquisitor_engine::Revisions;
 use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_journal::saved::SavedKind;
-use inquisitor_journal::{Applied, AttemptStore as _, Command, Inquiry, Journal as _, JournalError};
+use inquisitor_journal::{Applied, Command, Inquiry, Journal as _, JournalError};
 use inquisitor_model::alarm::{Alarm, AlarmCause, Pause};
 use inquisitor_model::subject::Instruments as _;
-use inquisitor_values::{DataFormat, InquiryId, TenantName, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, TimeSpan, Timestamp};
 use tokio::time::Instant;
 
 use super::cause::OutageCause;
@@ -289,13 +289,6 @@ impl Tracker {
         });
         if changed.is_empty() {
             return Ok(());
-        }
-        if self.conductor.format() < DataFormat::V11 {
-            // The restart for an upgrade must not rule out a rollback. The saved downtime groups its alarms.
-            if changed.iter().all(|part| part.outage.cause == OutageCause::Host) {
-                return Ok(());
-            }
-            self.conductor.use_format(DataFormat::V11).await?;
         }
         for part in changed {
             let before = self.saved.get(&part.id).map(|saved| slices(saved)).unwrap_or_default();

@@ -24,7 +24,11 @@ pub(super) fn open_routes() -> OpenApiRouter<Arc<App>> {
 }
 
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
-    OpenApiRouter::new().routes(routes!(transfer)).routes(routes!(snapshot)).routes(routes!(remove))
+    OpenApiRouter::new()
+        .routes(routes!(transfer))
+        .routes(routes!(snapshot))
+        .routes(routes!(switch_format))
+        .routes(routes!(remove))
 }
 
 /// Show the cluster's status, as this member sees it.
@@ -72,6 +76,22 @@ async fn transfer(
 async fn snapshot(Caller(app, principal): Caller, _: NoQuery) -> Result<StatusCode> {
     cluster::snapshot(&app, &principal).await?;
     Ok(StatusCode::ACCEPTED)
+}
+
+/// Switch to the newest data format.
+///
+/// An upgraded cluster switches by itself after a day. This request switches at once, which rules out a rollback to
+/// the previous release. It changes nothing if the cluster has the newest format. Requires a host-wide key.
+#[utoipa::path(
+    post, path = "/v1/raft/switch-format", tag = "host",
+    responses(
+        (status = 200, description = "The cluster has the newest format.", body = Raft),
+        (status = 409, description = "A member or a worker is not known to read the format.", body = Problem, content_type = "application/problem+json"),
+        Usual,
+    )
+)]
+async fn switch_format(Caller(app, principal): Caller, _: NoQuery) -> Result<axum::Json<Raft>> {
+    Ok(axum::Json(cluster::switch_format(&app, &principal).await?))
 }
 
 /// Remove a member from the cluster.

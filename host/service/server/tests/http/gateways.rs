@@ -189,10 +189,7 @@ async fn a_limited_key_can_do_nothing_else() {
 async fn the_limit_of_a_key_is_listed_recorded_and_kept() {
     let host = Setup::new().start().await;
     host.key("submitter", None).await;
-    let format = async |host: &Host| host.get("/raft/status").await.body["data_format"].clone();
-    assert_eq!(format(&host).await, 2);
     let (key, id) = limited(&host, "tank").await;
-    assert_eq!(format(&host).await, 9);
 
     let host = Setup::new().start_in(host.stop().await).await;
     assert_eq!(TestResponse::of(host.with_key(&key, Method::GET, "/v1/inquiries")).await.status, 403);

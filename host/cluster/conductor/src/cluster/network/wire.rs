@@ -22,7 +22,7 @@ use crate::storage::pieces::PIECE_BYTES;
 /// Returns the range of protocol versions that a member supports. The highest version tells peers the newest
 /// data format that the member reads.
 pub(crate) fn protocol(newest: DataFormat) -> Protocol {
-    Protocol::new(PROTOCOL.number(DataFormat::V2), PROTOCOL.number(newest))
+    Protocol::new(PROTOCOL.number(DataFormat::UNNAMED), PROTOCOL.number(newest))
 }
 
 pub(crate) const HELLO: &str = "/cluster/hello";
@@ -38,6 +38,8 @@ pub(crate) const READ_INDEX: &str = "/log/read-index";
 pub(crate) const CHANGE_MEMBERS: &str = "/cluster/change";
 /// Asks the leader to switch the cluster to a [`DataFormat`].
 pub(crate) const SWITCH_FORMAT: &str = "/cluster/switch-format";
+/// Asks a member for its [`Consent`], which is `None` while the member starts.
+pub(crate) const FORMAT_CONSENT: &str = "/cluster/format-consent";
 /// Asks a member what its clock shows. Older releases (up to data format 9) refuse this request.
 pub(crate) const CLOCK: &str = "/cluster/clock";
 /// Asks a member whether it could do the work of a leader. Older releases (up to data format 9) refuse this request.
@@ -82,7 +84,9 @@ const MAX_APPEND_BYTES: u64 = 2 * MAX_COMMAND_BYTES as u64 + FRAME_BYTES;
 pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
     match path {
         HELLO | JOIN | ELECT | VOTE | PRE_VOTE | READ_INDEX | CHANGE_MEMBERS | SWITCH_FORMAT | STEP_RUN
-        | STEP_OFFER | STEP_PORTS | BACKFILL | CLOCK | CAN_LEAD | PRESENT => Some(FRAME_BYTES),
+        | STEP_OFFER | STEP_PORTS | BACKFILL | CLOCK | CAN_LEAD | PRESENT | FORMAT_CONSENT => {
+            Some(FRAME_BYTES)
+        }
         APPEND => Some(MAX_APPEND_BYTES),
         PROPOSE => Some((MAX_PROPOSE_BYTES + MAX_COMMAND_BYTES) as u64 + FRAME_BYTES),
         // Leave room for the snapshot's metadata, which list every member.
@@ -243,6 +247,17 @@ pub(crate) enum SwitchError {
     TooEarly(Vec<String>),
     /// A temporary failure. The caller can retry.
     NotNow(String),
+}
+
+/// What a member says about the automatic switch to the newest data format.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Consent {
+    /// How much longer the member wants to keep a rollback possible.
+    pub(crate) remaining: std::time::Duration,
+    /// Whether the operator holds the switch back.
+    pub(crate) is_held: bool,
+    /// The workers at this member that cannot read the format.
+    pub(crate) outdated_workers: Vec<String>,
 }
 
 /// The log index that a member must have applied before it serves a read, or `None` if the log is empty. The

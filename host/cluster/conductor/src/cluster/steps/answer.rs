@@ -6,7 +6,7 @@ use inquisitor_journal::StepRecord;
 use inquisitor_journal::execution::{Lost, OnMessage, Worker};
 use inquisitor_leases::{STEP_LEASE, stream};
 use inquisitor_peer::{Payload, Refusal, Response};
-use inquisitor_values::InquiryId;
+use inquisitor_values::{DataFormat, InquiryId};
 use tokio::time::Instant;
 
 use crate::cluster::network::wire::{OfferReply, StepOrder};
@@ -18,7 +18,16 @@ pub(crate) fn offer(node: &Node, running: &Running, from: u64) -> OfferReply {
     if running.raft.server_metrics().borrow().current_leader != Some(from) {
         return Err("it knows of another leader, or of none".to_owned());
     }
-    node.worker.worker()?.offer().map_err(|declined| declined.to_string())
+    worker(node)?.offer().map_err(|declined| declined.to_string())
+}
+
+/// Returns the worker that runs this member's attempts, or why there is none.
+fn worker(node: &Node) -> Result<Arc<dyn Worker>, String> {
+    // The members of an old cluster might not be able to read the records.
+    if node.format() < DataFormat::PREVIOUS {
+        return Err("it waits until all members are upgraded".to_owned());
+    }
+    node.worker.worker()
 }
 
 /// Returns the names of this member's serial ports, or `None` if no [`Worker`] has been set to run its steps.
@@ -41,7 +50,7 @@ pub(crate) fn begin(
             "only the leader leases steps, and this member knows of another than the one of term {term}"
         ));
     }
-    let worker = match node.worker.worker() {
+    let worker = match worker(node) {
         Ok(worker) => worker,
         Err(why) => return refuse(why),
     };

@@ -16,7 +16,7 @@ use inquisitor_values::InquiryId;
 use super::effect::{Effect, done, no_such_inquiry, refused};
 use super::inquiries::inquiry_row;
 use crate::error::Result;
-use crate::raft::TRACKS_UNREAD_ROWS;
+use crate::legacy::TRACKS_UNREAD_ROWS;
 use crate::state::cursors::{Cursor, Cursors};
 use crate::state::keys::{inquiry_prefix, numbered_key};
 use crate::state::pushes;

@@ -1,7 +1,7 @@
 //! Leases and records of steps.
 
 use inquisitor_journal::{Applied, Refusal, Token};
-use inquisitor_values::{DataFormat, InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, Timestamp};
 
 use super::effect::{Effect, already_done, no_such_inquiry, refused};
 use super::inquiries::{inquiry_row, put_inquiry};
@@ -11,7 +11,7 @@ use crate::command::change::Change;
 use crate::command::entry::Note;
 use crate::command::parts::RepeatedSteps;
 use crate::error::{ConductorError, Result};
-use crate::raft::TRACKS_UNREAD_ROWS;
+use crate::legacy::{KEEPS_FAILED_ROUNDS, NOTES_PRUNED_ROUND, TRACKS_UNREAD_ROWS};
 use crate::state::head::read_format;
 use crate::state::keys::{prefix_end, record_key, round_key, step_key};
 use crate::state::record::{InquiryRow, InquiryStage, KeptAttempt, RecordRow, StepRow};
@@ -150,7 +150,7 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
             !["unavailable", "wall-limit", "host", "cancelled", "skipped"].contains(&facts.outcome.as_str());
         pushed::not_read(rows, inquiry, step, is_rejected)?;
     }
-    if has_rounds(&row, step) && read_format(rows)? >= DataFormat::V11 {
+    if has_rounds(&row, step) && read_format(rows)? >= KEEPS_FAILED_ROUNDS {
         let attempt = KeptAttempt { key, row: record };
         kept_rounds::note(rows, FinalRecord { inquiry, step, round, outcome: &facts.outcome, attempt })?;
     }
@@ -193,7 +193,7 @@ fn prune(
         oldest = rows.starting_with(Table::Records, &round_key(inquiry, step, round), usize::MAX)?;
     }
     oldest.iter().try_for_each(|(key, _)| rows.delete(Table::Records, key))?;
-    leased.pruned = (leased.pruned.is_some() || read_format(rows)? >= DataFormat::V9).then_some(round);
+    leased.pruned = (leased.pruned.is_some() || read_format(rows)? >= NOTES_PRUNED_ROUND).then_some(round);
     leased.kept -= 1;
     Ok(Note::Pruned(round))
 }

@@ -17,7 +17,7 @@ use crate::command::entry::Note;
 use crate::command::facts::PlanFacts;
 use crate::command::parts::{OriginRow, digest};
 use crate::error::{ConductorError, Result};
-use crate::raft::WEIGHS_PLANS;
+use crate::legacy::WEIGHS_PLANS;
 use crate::state::keys::{numbered_key, plugin_use_key, prefix_end, text_key};
 use crate::state::record::{InquiryRow, InquiryStage, MadeRow, PlanRow, TenantUseRow, UnfinishedRow};
 use crate::state::rows::{ReadRows, RowWriter};

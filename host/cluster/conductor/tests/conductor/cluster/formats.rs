@@ -1,16 +1,24 @@
-//! A cluster switches to a later data format only when all members read it and a command needs it.
+//! A new cluster has the newest data format. An upgraded one switches when all members have read that format for long enough.
 
 use std::path::Path;
+use std::time::Duration;
 
-use inquisitor_conductor::{Conductor, restore};
+use futures::future::join_all;
+use inquisitor_conductor::{Conductor, PendingSwitch, SwitchPolicy, restore};
 use inquisitor_journal::{AttemptStore as _, Command, Journal, JournalError};
-use inquisitor_manifest::spec::Substrate;
-use inquisitor_policy::{DEFAULT_TENANT, KeyRecord};
 use inquisitor_values::{DataFormat, InquiryId, Timestamp};
-use serde_json::json;
 
 use super::harness::*;
 use crate::support::*;
+
+const NEWEST: DataFormat = DataFormat::NEWEST;
+const PREVIOUS: DataFormat = DataFormat::PREVIOUS;
+const OLD: DataFormat = DataFormat(PREVIOUS.0 - 1);
+
+const DAY: Duration = Duration::from_secs(24 * 3600);
+const AT_ONCE: SwitchPolicy<'_> =
+    SwitchPolicy { delay: Duration::ZERO, is_held: false, workers_below: &|_| Vec::new() };
+const AFTER_A_DAY: SwitchPolicy<'_> = SwitchPolicy { delay: DAY, ..AT_ONCE };
 
 /// The format that a data directory is marked with.
 fn marker(dir: &Path) -> u16 {
@@ -29,14 +37,43 @@ async fn backup(member: &Conductor) -> ((u32, u8), Vec<u8>) {
     ((backup.manifest().format, snapshot), bytes)
 }
 
-async fn too_early(member: &Conductor) -> String {
-    match member.use_format(DataFormat::V3).await {
+/// Returns why a member refuses to switch now.
+async fn refused_switch(member: &Conductor) -> String {
+    let refusal = soon("a definite answer", async {
+        loop {
+            match member.switch_format().await {
+                Err(JournalError::Unavailable(_)) => {}
+                answer => return answer,
+            }
+        }
+    });
+    match refusal.await {
         Err(JournalError::TooEarly(message)) => message,
         other => panic!("not refused as too early: {other:?}"),
     }
 }
 
+/// Waits until a member reports a pending switch that passes `is_wanted`, and returns that report.
+async fn pending(member: &Conductor, is_wanted: impl Fn(&PendingSwitch) -> bool) -> PendingSwitch {
+    until("the pending switch", async || member.pending_switch().as_ref().is_some_and(&is_wanted)).await;
+    member.pending_switch().unwrap()
+}
+
 impl Cluster {
+    /// Forms a cluster of three members of a release whose newest data format is `newest`.
+    async fn of_release(newest: DataFormat) -> Self {
+        let mut cluster = Self::new(&THREE);
+        cluster.newest_formats = THREE.map(|name| (name.to_owned(), newest)).into();
+        cluster.started().await
+    }
+
+    /// Like [`Self::of_release`], with all members upgraded afterwards.
+    async fn upgraded_from(newest: DataFormat) -> Self {
+        let mut cluster = Self::of_release(newest).await;
+        cluster.replace_all(&THREE, NEWEST).await;
+        cluster
+    }
+
     /// Restarts a member so that it simulates a release whose newest data format is `newest`.
     async fn replace(&mut self, name: &str, newest: DataFormat) {
         self.shutdown(name).await;
@@ -44,94 +81,177 @@ impl Cluster {
         self.start(name).await;
     }
 
+    async fn replace_all(&mut self, names: &[&str], newest: DataFormat) {
+        for name in names {
+            self.replace(name, newest).await;
+            self.formed().await;
+        }
+    }
+
+    /// Lets members follow their policies until `work` is done.
+    async fn following<T>(&self, policies: &[(&str, SwitchPolicy<'_>)], work: impl Future<Output = T>) -> T {
+        let follow = async {
+            join_all(policies.iter().map(|(name, policy)| self.member(name).follow_format(policy))).await;
+            std::future::pending().await
+        };
+        tokio::select! {
+            result = work => result,
+            never = follow => never,
+        }
+    }
+
+    async fn until_format(&self, format: DataFormat) {
+        until("the switch", async || self.members.values().all(|member| member.format() == format)).await;
+    }
+
     /// Checks the format of all running members and of their directories.
-    async fn has_format(&mut self, format: u16) {
+    async fn has_format(&mut self, format: DataFormat) {
         self.agree().await;
         for name in self.members.keys().cloned().collect::<Vec<_>>() {
-            assert_eq!(self.status(&name).await.data_format, format, "{name}");
-            assert_eq!(marker(&self.config(&name).data_dir), format, "{name}");
+            assert_eq!(self.status(&name).await.data_format, format.0, "{name}");
+            assert_eq!(marker(&self.config(&name).data_dir), format.0, "{name}");
         }
     }
 }
 
 #[tokio::test]
-async fn directory_snapshot_and_backup_keep_format_2_until_format_3_is_needed() {
+async fn a_new_directory_and_its_backup_have_the_newest_format() {
     let dir = tempfile::tempdir().unwrap();
     let data = dir.path().join("data");
     let member = open(&data).await;
     run(&member, "q", &manifest(&member).await, 1).await;
-    member.use_format(DataFormat::V2).await.unwrap();
-    assert_eq!((marker(&data), backup(&member).await.0), (2, (1, 6)));
-
-    let ledger = member.checkpoint().await.unwrap();
-    member.use_format(DataFormat::V3).await.unwrap();
     let (formats, bytes) = backup(&member).await;
-    assert_eq!((marker(&data), formats), (3, (2, 7)));
-    assert_eq!(member.checkpoint().await.unwrap(), ledger);
+    assert_eq!((marker(&data), formats), (12, (11, 16)));
     member.shutdown().await;
 
     let restored = dir.path().join("restored");
     restore(bytes.as_slice(), &restored, None).unwrap();
-    assert_eq!(marker(&restored), 3);
+    assert_eq!(marker(&restored), 12);
     for data in [data, restored] {
         let member = open(&data).await;
-        assert_eq!(member.status().await.unwrap().data_format, 3);
+        assert_eq!(member.format(), NEWEST);
         assert!(member.inquiry(&InquiryId::new("q")).await.unwrap().is_some());
         member.shutdown().await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_member_that_was_rolled_back_or_does_not_answer_holds_the_switch_up_and_is_named() {
-    let mut cluster = Cluster::three().await;
-    cluster.replace("c", DataFormat::V2).await;
+async fn a_new_cluster_has_the_newest_format_even_if_a_member_is_missing() {
+    let mut cluster = Cluster::new(&THREE);
+    cluster.grace = Duration::ZERO;
+    for name in ["a", "b"] {
+        cluster.start(name).await;
+    }
     cluster.formed().await;
+    cluster.has_format(NEWEST).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_upgraded_cluster_keeps_its_format_until_every_member_agrees() {
+    let mut cluster = Cluster::upgraded_from(PREVIOUS).await;
+    cluster.submit("b", "before").await;
+    let ledger = cluster.member("b").checkpoint().await.unwrap();
+    let Err(JournalError::TooEarly(advice)) = cluster.member("a").require_format(NEWEST).await else {
+        panic!("work in the newest format is not refused");
+    };
+    assert!(advice.contains("`inquisitor raft switch-format`"), "{advice}");
+
+    // Each objection comes from a follower, so the leader has to ask for it.
+    let leader = cluster.leader().await;
+    let others = cluster.others(&leader);
+    let with =
+        |policy| [(leader.as_str(), AT_ONCE), (others[0].as_str(), AT_ONCE), (others[1].as_str(), policy)];
+    let asked = cluster.member(&leader);
+
+    let waits = pending(asked, |pending| pending.obstacles.is_empty());
+    let waiting = cluster.following(&with(AFTER_A_DAY), waits).await;
+    assert!(waiting.remaining > DAY / 2 && waiting.remaining <= DAY, "{waiting:?}");
+
+    let held = pending(asked, |pending| pending.held_by == others[1..]);
+    cluster.following(&with(SwitchPolicy { is_held: true, ..AT_ONCE }), held).await;
+
+    let old_worker = SwitchPolicy { workers_below: &|_| vec!["worker/w".to_owned()], ..AT_ONCE };
+    let blocked = async {
+        pending(asked, |pending| pending.obstacles.concat().contains("worker/w")).await;
+        refused_switch(asked).await
+    };
+    assert_eq!(
+        cluster.following(&with(old_worker), blocked).await,
+        "the cluster cannot switch to data format 12 yet: `worker/w` cannot read format 12, so upgrade it first"
+    );
+    assert_eq!(asked.format(), PREVIOUS);
+
+    cluster.following(&with(AT_ONCE), cluster.until_format(NEWEST)).await;
+    assert_eq!(asked.pending_switch(), None);
+    asked.require_format(NEWEST).await.unwrap();
+    assert_eq!(asked.checkpoint().await.unwrap(), ledger);
+    cluster.has_format(NEWEST).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_command_overrides_a_hold_but_not_a_member_that_was_rolled_back_or_is_down() {
+    let mut cluster = Cluster::of_release(PREVIOUS).await;
+    cluster.replace_all(&["a", "b"], NEWEST).await;
     for leader in ["c", "a"] {
         cluster.member("b").transfer_leader(Some(leader)).await.unwrap();
-        for asked in ["a", "b"] {
-            assert_eq!(
-                too_early(cluster.member(asked)).await,
-                "this needs data format 3, which every member of the cluster must read: member `c` reads formats up to \
-                 2, so upgrade it first"
-            );
-        }
+        let message = refused_switch(cluster.member("b")).await;
+        assert!(message.contains("member `c` reads formats up to 11, so upgrade it first"), "{message}");
     }
     let formats: Vec<_> = cluster.member("a").members().iter().map(|member| member.newest_format).collect();
-    assert_eq!(
-        formats,
-        [DataFormat::NEWEST, DataFormat::NEWEST, DataFormat::V2].map(|format| Some(format.0))
-    );
+    assert_eq!(formats, [NEWEST, NEWEST, PREVIOUS].map(|format| Some(format.0)));
     cluster.submit("b", "before").await;
+    cluster.has_format(PREVIOUS).await;
+    assert_eq!(backup(cluster.member("a")).await.0, (10, 15));
 
-    cluster.replace("c", DataFormat::V3).await;
-    cluster.formed().await;
-    cluster.has_format(2).await;
     cluster.shutdown("c").await;
-    let message = too_early(cluster.member("b")).await;
+    let message = refused_switch(cluster.member("b")).await;
     assert!(message.contains("member `c` does not say") && message.contains("raft remove c"), "{message}");
 
+    cluster.newest_formats.remove("c");
     cluster.start("c").await;
     cluster.formed().await;
-    cluster.member("b").use_format(DataFormat::V3).await.unwrap();
-    cluster.has_format(3).await;
-    // After the switch, `use_format` needs only a majority, so one member may be down.
-    cluster.shutdown("c").await;
-    cluster.member("b").use_format(DataFormat::V3).await.unwrap();
+    let held = THREE.map(|name| (name, SwitchPolicy { is_held: true, ..AFTER_A_DAY }));
+    let switch = until("the switch", async || cluster.member("b").switch_format().await.is_ok());
+    cluster.following(&held, switch).await;
+    cluster.has_format(NEWEST).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_old_cluster_takes_no_work_until_all_members_are_upgraded_and_then_switches_at_once() {
+    let mut cluster = Cluster::of_release(OLD).await;
+    cluster.replace_all(&["a", "b"], NEWEST).await;
+    let member = cluster.member("a");
+    let waits = pending(member, |pending| pending.obstacles.concat().contains("up to 10"));
+    assert_eq!(cluster.following(&[("a", AFTER_A_DAY)], waits).await.format, PREVIOUS);
+    until("the key is refused", async || match member.propose(create_key("early", None)).await {
+        Err(JournalError::Unavailable(why)) => why.contains("member `c` reads formats up to 10"),
+        other => panic!("{other:?}"),
+    })
+    .await;
+    // The operator's requests about members are still recorded.
+    accepted(member, Command::Decide { access: Box::new(access("host.manage", "c", true)) }).await;
+    assert_eq!((member.format(), member.registry().key("early")), (OLD, None));
+
+    // The previous release is enough, and neither the delay nor a hold applies.
+    cluster.replace_all(&["c"], PREVIOUS).await;
+    let held = [("a", SwitchPolicy { is_held: true, ..AFTER_A_DAY })];
+    cluster.following(&held, cluster.until_format(PREVIOUS)).await;
+    accepted(cluster.member("a"), create_key("late", None)).await;
+    cluster.has_format(PREVIOUS).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn after_the_switch_an_old_member_is_told_to_upgrade_and_then_catches_up_by_snapshot() {
     let mut cluster = Cluster::three_with_snapshots(5).await;
-    cluster.member("a").use_format(DataFormat::V3).await.unwrap();
-    cluster.has_format(3).await;
+    cluster.has_format(NEWEST).await;
     let is_told = async |cluster: &Cluster| {
-        let told = "the cluster has data format 3; member `c` reads formats up to 2, so upgrade it first";
+        let told = "the cluster has data format 12; member `c` reads formats up to 11, so upgrade it first";
         until("it says why it takes no part", async || {
             cluster.member("c").obstacles().iter().any(|obstacle| obstacle.contains(told))
         })
         .await;
     };
-    cluster.replace("c", DataFormat::V2).await;
+    cluster.replace("c", PREVIOUS).await;
     is_told(&cluster).await;
 
     cluster.shutdown("c").await;
@@ -149,52 +269,7 @@ async fn after_the_switch_an_old_member_is_told_to_upgrade_and_then_catches_up_b
         }
         cluster.submit(&leader, &format!("q{number}")).await;
     }
-    cluster.replace("c", DataFormat::V3).await;
+    cluster.replace("c", NEWEST).await;
     cluster.formed().await;
-    cluster.has_format(3).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_key_is_limited_while_a_member_would_take_it_for_an_unlimited_one() {
-    let mut cluster = Cluster::three().await;
-    cluster.replace("c", DataFormat::V8).await;
-    cluster.formed().await;
-    let limited = KeyRecord { push_to: Some("fridge".into()), ..key("gateway", Some(DEFAULT_TENANT)) };
-    let create = || {
-        authorized(
-            "key.manage",
-            "gateway",
-            Command::CreateKey { key: Box::new(limited.clone()), at: Timestamp::from_nanos(1) },
-        )
-    };
-    until("the key is refused", async || {
-        let answer = cluster.member("a").propose(create()).await;
-        assert!(
-            matches!(answer, Err(JournalError::TooEarly(_) | JournalError::Unavailable(_))),
-            "{answer:?}"
-        );
-        answer.is_err_and(|error| error.to_string().contains("member `c` reads formats up to 8"))
-    })
-    .await;
-    accepted(cluster.member("a"), create_key("plain", None)).await;
-    cluster.has_format(2).await;
-    assert_eq!(cluster.member("c").registry().key("gateway"), None);
-
-    cluster.replace("c", DataFormat::V9).await;
-    cluster.formed().await;
-    accepted(cluster.member("a"), create()).await;
-    cluster.has_format(9).await;
-    assert_eq!(cluster.member("c").registry().key("gateway"), Some(&limited));
-}
-
-#[test]
-fn a_push_source_needs_format_9_for_other_parameters_than_types_and_units() {
-    let format = |parameters| {
-        let mut plan = plan("pushed", 1);
-        plan.substrate = Some(Substrate::Push { parameters: serde_json::from_value(parameters).unwrap() });
-        submit("q", "ab", plan).format()
-    };
-    let types = json!({ "level": "number" });
-    assert_eq!(format(json!({ "types": types, "units": { "level": "m" } })), DataFormat::V2);
-    assert_eq!(format(json!({ "types": types, "time_zone": "Europe/Berlin" })), DataFormat::V9);
+    cluster.has_format(NEWEST).await;
 }

@@ -106,7 +106,7 @@ impl Cluster {
         Self { election_timeout: 2 * ELECTION_TIMEOUT, ..Self::new(list) }.started().await
     }
 
-    async fn started(mut self) -> Self {
+    pub(crate) async fn started(mut self) -> Self {
         for name in self.list.clone() {
             self.start(&name).await;
         }

@@ -16,9 +16,7 @@ mod world;
 
 use std::sync::Arc;
 
-use inquisitor_journal::AttemptStore as _;
 use inquisitor_runtime::{Runtime, RuntimeConfig};
-use inquisitor_values::DataFormat;
 
 use self::world::{Event, MINUTE, World};
 use crate::bridge::Bridge;
@@ -43,7 +41,6 @@ fn breaches(worlds: &[Arc<World>], sandbox: &Runtime) -> Vec<String> {
     let paused =
         tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
     let observed = paused.block_on(async {
-        journal.use_format(DataFormat::V9).await.unwrap();
         let start = tokio::time::Instant::now();
         let runs = worlds
             .iter()

@@ -5,10 +5,11 @@ use inquisitor_journal::lineage::{
 };
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_model::alarm::{Alarm, Closing, Pause, Progress, Signature, Standing, Transition};
-use inquisitor_values::{DataFormat, InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 use crate::command::entry::Note;
 use crate::error::Result;
+use crate::legacy::REPLACES_AUTOMATIC_ACKNOWLEDGEMENT;
 use crate::state::apply::effect::{Effect, already_done, done, done_without_entry, refused};
 use crate::state::apply::inquiries::inquiry_row;
 use crate::state::head::read_format;
@@ -139,7 +140,10 @@ pub(super) fn acknowledge(
     // A program that acknowledges each alarm must not be refused because the host was quicker.
     let has_automatic =
         stored.alarm.acknowledgement.as_ref().is_some_and(|earlier| stored.alarm.is_automatic(earlier));
-    if has_automatic && !stored.alarm.is_automatic(signature) && read_format(rows)? >= DataFormat::V11 {
+    if has_automatic
+        && !stored.alarm.is_automatic(signature)
+        && read_format(rows)? >= REPLACES_AUTOMATIC_ACKNOWLEDGEMENT
+    {
         stored.alarm.acknowledgement = None;
         if let Some(follow_up) = &mut stored.alarm.follow_up {
             follow_up.cover = None;

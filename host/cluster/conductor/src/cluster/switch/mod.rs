@@ -1,15 +1,16 @@
 //! Switches a cluster to a later data format.
 //!
 //! In the handshake of every connection, a member announces the newest format that it reads, in the form of
-//! its newest protocol version. When a command needs a later format than the cluster has, the leader asks
-//! every member, including learners, which format it reads. The answers are never stored, so they always
-//! reflect the release that a member runs now, even after a rollback. If all members read the format, the
-//! leader commits the switch, which is a log entry with the format's number and no commands. The command is
-//! proposed only after that, so it follows the switch in every log.
+//! its newest protocol version. Before a switch, the leader asks every member, including learners, which format
+//! it reads. The answers are never stored, so they always reflect the release that a member runs now, even after
+//! a rollback. If all members read the format, the leader commits the switch, which is a log entry with the
+//! format's number and no commands. [`schedule`] decides when that happens.
 //!
 //! A member can still be rolled back between its answer and the switch. Its older release stops at the switch
 //! entry, so it never applies a command that it would misread. Members that have switched refuse its requests
 //! and do not connect to it.
+
+pub(crate) mod schedule;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +26,7 @@ use crate::cluster::network::links::{AskError, Links, Question};
 use crate::cluster::network::wire::{self, SwitchError, SwitchReply, Target};
 use crate::cluster::node::{Node, Running};
 use crate::cluster::propose;
-use crate::raft::Batch;
+use crate::raft::{Batch, StoredMembership};
 use crate::storage::format::{LOG_ENTRY, PROTOCOL};
 
 /// The time that a member has to report which data format it reads.
@@ -42,40 +43,61 @@ impl Node {
         self.links.as_ref().map_or(DataFormat::NEWEST, |links| links.config.newest_format)
     }
 
-    /// Asks the leader to switch the cluster to `format`, unless the cluster already uses that format or a
-    /// later one.
+    /// Makes sure that the cluster may commit a command which needs `format`.
     ///
     /// # Errors
-    /// [`JournalError::TooEarly`] if a member is not known to read the format, [`JournalError::Unavailable`]
-    /// if no leader answered.
-    pub(crate) async fn use_format(&self, format: DataFormat) -> Result<(), JournalError> {
+    /// [`JournalError::TooEarly`] if that takes the switch which rules out a rollback. [`JournalError::Unavailable`] if an
+    /// old cluster is still being upgraded.
+    pub(crate) async fn require_format(&self, format: DataFormat) -> Result<(), JournalError> {
+        if self.format() >= format {
+            return Ok(());
+        }
+        if format <= DataFormat::PREVIOUS {
+            // Clients retry an unavailable host, and so lose no data during the upgrade.
+            return self.switch_to(DataFormat::PREVIOUS).await.map_err(|error| match error {
+                SwitchError::TooEarly(obstacles) => JournalError::Unavailable(format!(
+                    "it waits until all members are upgraded: {}",
+                    obstacles.join("; ")
+                )),
+                SwitchError::NotNow(problem) => JournalError::Unavailable(problem),
+            });
+        }
+        // The cluster may have switched a moment ago.
+        self.linearize().await?;
+        let present = self.format();
+        if present >= format {
+            return Ok(());
+        }
+        Err(JournalError::TooEarly(format!(
+            "this needs data format {format}, and the cluster still has format {present}; `inquisitor raft switch-format` \
+             switches now, which rules out a rollback"
+        )))
+    }
+
+    /// Asks the leader to switch the cluster to `format`, unless the cluster already uses that format or a
+    /// later one.
+    pub(crate) async fn switch_to(&self, format: DataFormat) -> SwitchReply {
         if self.format() >= format {
             return Ok(());
         }
         let wait = Instant::now() + LEADER_TIMEOUT;
-        let running = self.running_by(wait).await?;
+        let running = self.running_by(wait).await.map_err(|error| SwitchError::NotNow(error.to_string()))?;
         let mut problem = "there is no leader".to_owned();
         while let Some(leader) = running.leader_by(wait).await {
-            let reply = match leader.id == running.id {
-                true => switch(self, running, format).await,
-                false => ask_leader(self.links()?, running, &leader, format).await,
+            let reply = match &self.links {
+                Some(links) if leader.id != running.id => ask_leader(links, running, &leader, format).await,
+                _ => switch(self, running, format).await,
             };
             match reply {
-                Ok(()) => return Ok(()),
-                Err(SwitchError::TooEarly(members)) => {
-                    return Err(JournalError::TooEarly(format!(
-                        "this needs data format {format}, which every member of the cluster must read: {}",
-                        members.join("; ")
-                    )));
-                }
                 Err(SwitchError::NotNow(why)) => problem = why,
+                settled => return settled,
             }
             if Instant::now() + PAUSE >= wait {
                 break;
             }
             sleep(PAUSE).await;
         }
-        Err(JournalError::Unavailable(problem))
+        Err(SwitchError::NotNow(problem))
     }
 }
 
@@ -86,7 +108,7 @@ async fn ask_leader(links: &Links, running: &Running, leader: &Target, format: D
         AskError::Peer(error)
             if matches!(error.kind(), ErrorKind::Remote { refusal: Refusal::UnknownPath, .. }) =>
         {
-            Err(SwitchError::TooEarly(vec![too_old(&leader.member.name, DataFormat::V2)]))
+            Err(SwitchError::TooEarly(vec![too_old(&leader.member.name, DataFormat::UNNAMED)]))
         }
         error => Err(SwitchError::NotNow(error.to_string())),
     })
@@ -102,8 +124,8 @@ pub(crate) async fn switch(node: &Node, running: &Running, format: DataFormat) -
         return Ok(());
     }
     let asked = running.membership();
-    let members = asked.membership().nodes().map(|(id, member)| Target { id: *id, member: member.clone() });
-    let obstacles = join_all(members.map(|member| obstacle(node, running, member, format))).await;
+    let members = members_of(&asked);
+    let obstacles = join_all(members.iter().map(|member| obstacle(node, running, member, format))).await;
     let obstacles: Vec<String> = obstacles.into_iter().flatten().collect();
     if !obstacles.is_empty() {
         return Err(SwitchError::TooEarly(obstacles));
@@ -113,23 +135,33 @@ pub(crate) async fn switch(node: &Node, running: &Running, format: DataFormat) -
         if running.membership() != asked {
             return Err(not_now("the members have changed"));
         }
-        let _turn = running.proposer.hold().await;
-        if node.format() < format {
-            let entry = Batch { format: LOG_ENTRY.number(format), changes: Vec::new() };
-            propose::commit(&running.raft, entry).await.map_err(SwitchError::NotNow)?;
-        }
-        Ok(())
+        commit_switch(node, running, format).await.map_err(SwitchError::NotNow)
     };
     let committed = timeout(COMMIT_TIMEOUT, commit).await;
     committed.unwrap_or_else(|_| Err(not_now("a majority of the members does not answer")))
 }
 
+/// Commits the switch to `format` without asking the other members. Runs on the leader.
+pub(crate) async fn commit_switch(node: &Node, running: &Running, format: DataFormat) -> Result<(), String> {
+    let _turn = running.proposer.hold().await;
+    if node.format() < format {
+        let entry = Batch { format: LOG_ENTRY.number(format), changes: Vec::new() };
+        propose::commit(&running.raft, entry).await?;
+    }
+    Ok(())
+}
+
+/// Returns all members, including learners.
+fn members_of(membership: &StoredMembership) -> Vec<Target> {
+    membership.nodes().map(|(id, member)| Target { id: *id, member: member.clone() }).collect()
+}
+
 /// Returns why `member` prevents the switch to `format`, and what to do about it. Returns `None` if `member`
 /// reads the format.
-async fn obstacle(node: &Node, running: &Running, member: Target, format: DataFormat) -> Option<String> {
+async fn obstacle(node: &Node, running: &Running, member: &Target, format: DataFormat) -> Option<String> {
     let newest = match &node.links {
         Some(links) if member.id != running.id => {
-            links.reach(running.id, &member, ANSWER_DEADLINE).await.map(|peer| announced(&peer))
+            links.reach(running.id, member, ANSWER_DEADLINE).await.map(|peer| announced(&peer))
         }
         _ => Ok(node.newest_format()),
     };
