@@ -6,7 +6,7 @@ use inquisitor_tests::{fixture, run};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::fridge::succeeded;
+use crate::fridge::{document, succeeded};
 use crate::proof::support::{export, verify};
 
 /// The format to which older data are switched at once, and the format of a new cluster.
@@ -64,10 +64,6 @@ fn assert_says(today: &Value, then: &Value, place: &str) {
 
 fn body(server: &Server, path: &str) -> Vec<u8> {
     server.ask("GET", path, b"").unwrap_or_else(|| panic!("{path} is refused:\n{}", server.log()))
-}
-
-fn document(server: &Server, path: &str) -> Value {
-    serde_json::from_slice(&body(server, path)).unwrap()
 }
 
 /// Checks that a person's password still works.

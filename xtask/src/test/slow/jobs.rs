@@ -52,15 +52,15 @@ const SIMULATIONS: [Simulation; 3] = [
     Simulation {
         name: "simulated worlds",
         test: "no_world_of_a_thousand_hides_an_excursion_or_a_silence",
-        seeds: 10..1010,
-        seeds_per_job: 200,
+        seeds: 2..1010,
+        seeds_per_job: 202,
         minutes_per_job: 8,
     },
     Simulation {
         name: "simulated worlds with people",
         test: "no_world_of_a_hundred_fails_in_silence",
-        seeds: 4..104,
-        seeds_per_job: 100,
+        seeds: 1..104,
+        seeds_per_job: 103,
         minutes_per_job: 6,
     },
     Simulation {
