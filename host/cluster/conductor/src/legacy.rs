@@ -23,6 +23,8 @@ pub(crate) const COUNTS_REFERENCES: DataFormat = DataFormat(2);
 pub(crate) const PACKS_ROUNDS: DataFormat = DataFormat(9);
 /// The first data format in which a step notes its last pruned round.
 pub(crate) const NOTES_PRUNED_ROUND: DataFormat = DataFormat(9);
+/// The first data format in which a backup can list missing blobs.
+pub(crate) const LISTS_MISSING_BLOBS: DataFormat = DataFormat(11);
 /// The first data format in which failed rounds are kept beyond the history.
 pub(crate) const KEEPS_FAILED_ROUNDS: DataFormat = DataFormat(11);
 /// The first data format in which a person's acknowledgement replaces one of the host.

@@ -18,9 +18,9 @@ pub mod sign_off;
 mod traits;
 
 pub use inquisitor_attempts::{
-    Abort, Attached, AttemptStore, Attempted, INTERRUPTED, Inquiry, Interim, JournalError, KeptState,
-    Listening, MAX_ATTACHED_BYTES, Outline, Route, Status, StepRecord, StepResult, StepState, Token, events,
-    execution, recording, rounds,
+    Abort, Attached, AttemptStore, Attempted, Inquiry, Interim, JournalError, KeptState, Listening,
+    MAX_ATTACHED_BYTES, Outline, Route, Status, StepRecord, StepResult, StepState, Token, events, execution,
+    recording, rounds,
 };
 
 pub use self::command::{Applied, Command, Refusal};

@@ -154,10 +154,6 @@ impl Status {
     }
 }
 
-/// The sentence for [`Abort::Interrupted`].
-pub const INTERRUPTED: &str =
-    "the procedure was interrupted, and is not resumed because another unit may be connected now";
-
 /// Why an inquiry ended without a finding.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "abort", rename_all = "snake_case")]
@@ -206,7 +202,9 @@ impl std::fmt::Display for Abort {
         match self {
             Self::Cancelled => write!(formatter, "the inquiry was cancelled"),
             Self::TimedOut => write!(formatter, "the inquiry reached its time limit (execution.timeout)"),
-            Self::Interrupted => formatter.write_str(INTERRUPTED),
+            Self::Interrupted => formatter.write_str(
+                "the procedure was interrupted, and is not resumed because another unit may be connected now",
+            ),
             Self::Preflight { message } => write!(formatter, "a preflight check did not pass: {message}"),
             Self::NoFinding { message } => write!(formatter, "no finding can be drawn: {message}"),
             Self::Broken { step, message } => {

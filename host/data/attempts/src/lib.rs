@@ -15,7 +15,7 @@ pub mod rounds;
 mod route;
 mod store;
 
-pub use self::inquiry::{Abort, INTERRUPTED, Inquiry, Interim, Outline, Status, StepState, Token};
+pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
 pub use self::record::{
     Attached, Attempted, KeptState, Listening, MAX_ATTACHED_BYTES, StepRecord, StepResult,
 };

@@ -24,9 +24,6 @@ use crate::packed;
 /// are stored in a blob.
 pub const MAX_INLINE_READINGS_BYTES: usize = 16 << 10;
 
-/// The maximum number of readings that any release has stored as JSON.
-pub const MAX_JSON_READINGS: usize = 1_000_000;
-
 const MAGIC: &[u8; 8] = b"INQCOLS2";
 const UNPACKED_MAGIC: &[u8; 8] = b"INQCOLS1";
 

@@ -40,7 +40,7 @@ pub enum AppError {
     Conflict(String),
     /// The change was meant for a version that somebody else has replaced since.
     Outdated(String),
-    /// The change needs a data format, and not every member of the cluster is known to support that format.
+    /// The change needs a data format to which the cluster has not switched, or cannot switch yet.
     UpgradeIncomplete(String),
     /// The input is too large.
     TooLarge(String),

@@ -65,8 +65,7 @@ pub enum ProblemKind {
     Timeout,
     /// 409: the request conflicts with an existing resource.
     Conflict,
-    /// 409: the request needs a data format, and not every member of the cluster is known to support that
-    /// format.
+    /// 409: the request needs a data format to which the cluster has not switched, or cannot switch yet.
     UpgradeIncomplete,
     /// 412: the resource has changed since the version that `If-Match` names.
     PreconditionFailed,
@@ -128,7 +127,7 @@ impl ProblemKind {
             Self::MethodNotAllowed => "This is not possible with this method",
             Self::Timeout => "The request did not come in time",
             Self::Conflict => "The request conflicts with the present state",
-            Self::UpgradeIncomplete => "Not all members of the cluster are upgraded",
+            Self::UpgradeIncomplete => "The cluster has not switched its data format",
             Self::PreconditionFailed => "Somebody else has made a change in the meantime",
             Self::Damaged => "Stored data are damaged",
             Self::TooLarge => "The request is too large",

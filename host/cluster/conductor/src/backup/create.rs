@@ -29,6 +29,7 @@ use super::{
 use crate::cluster::node::Node;
 use crate::command::parts::RawDigest;
 use crate::error::{ConductorError, Result, chain};
+use crate::legacy::LISTS_MISSING_BLOBS;
 use crate::state::damage::{LostBlob, describe};
 use crate::state::head::{Head, read_cluster, read_format};
 use crate::state::rows::{ReadRows, View};
@@ -152,7 +153,7 @@ impl Backup {
             bytes += size;
         }
         // Earlier releases cannot read a backup with missing blobs, and say so if it has a later format.
-        let format = if missing.is_empty() { copied.format } else { copied.format.max(DataFormat::PREVIOUS) };
+        let format = if missing.is_empty() { copied.format } else { copied.format.max(LISTS_MISSING_BLOBS) };
         let manifest = BackupManifest {
             format: BACKUP.number(format).into(),
             program: env!("CARGO_PKG_VERSION").to_owned(),

@@ -169,8 +169,8 @@ impl Layout {
             if !new {
                 check_empty(dir)?;
             }
-            // The disk may join a cluster that has not switched yet, and be rolled back with it.
-            mark(dir, DataFormat::PREVIOUS)?;
+            // The disk gets its cluster's format with the log. That cluster may still be rolled back.
+            mark(dir, DataFormat::UNNAMED)?;
         }
         let layout = Self::of(dir);
         layout.create_folders(dir)?;

@@ -1,5 +1,5 @@
-//! Hands the leadership over if the leader is short of disk space and another member is not. Otherwise one volume would
-//! stop the whole cluster.
+//! Hands the leadership over if the leader cannot work and another member can. A leader cannot work if it is short of disk
+//! space, or if it was upgraded in a cluster with an old data format. Otherwise one member would stop the whole cluster.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +20,7 @@ const DEADLINE: Duration = Duration::from_secs(1);
 
 /// Returns whether this member could accept all kinds of work as the leader.
 pub(crate) fn can_lead(node: &Node) -> bool {
-    node.blobs.refusal(SpaceNeed::NewWork).is_none()
+    node.blobs.refusal(SpaceNeed::NewWork).is_none() && node.has_writable_format()
 }
 
 /// Checks this member while it leads. Never returns.
@@ -37,6 +37,11 @@ pub(crate) async fn run(node: Arc<Node>, links: Arc<Links>) {
 }
 
 async fn hand_over(node: &Node, running: &Running, links: &Links) {
+    let reason = if node.has_writable_format() {
+        "is short of disk space"
+    } else {
+        "waits for the upgrade of other members"
+    };
     for other in running.other_voters() {
         let question = Question::new(wire::CAN_LEAD, &(), DEADLINE);
         if !links.exchange(running.id, &other, Class::Request, &question).await.unwrap_or(false) {
@@ -45,13 +50,10 @@ async fn hand_over(node: &Node, running: &Running, links: &Links) {
         let to = other.member.name.as_str();
         match transfer(node, running, Some(to)).await {
             Ok(_) => {
-                return tracing::warn!(
-                    to,
-                    "leadership was handed over, as this member is short of disk space"
-                );
+                return tracing::warn!(to, "leadership was handed over, as this member {reason}");
             }
             Err(problem) => {
-                tracing::warn!(to, problem, "this leader is short of disk space, and could not hand over");
+                tracing::warn!(to, problem, "this leader {reason}, and could not hand over");
             }
         }
     }

@@ -40,13 +40,13 @@ impl Conductor {
 
     /// Returns whether the cluster has a data format that this program writes.
     pub fn has_writable_format(&self) -> bool {
-        self.node.format() >= DataFormat::PREVIOUS
+        self.node.has_writable_format()
     }
 
     /// Waits until the cluster has a data format that this program writes.
     pub async fn until_writable_format(&self) {
         let mut formats = self.node.published.format.subscribe();
-        // The sender lives as long as the conductor.
-        let _ = formats.wait_for(|format| *format >= DataFormat::PREVIOUS).await;
+        // The sender lives as long as the conductor, so waiting never fails.
+        while !self.has_writable_format() && formats.changed().await.is_ok() {}
     }
 }

@@ -18,7 +18,8 @@ use crate::{STEP_LEASE, stream};
 /// The pause after a poll that failed, and while no leader is known.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// The oldest data format whose members can read the records of this worker.
+/// The oldest data format whose members can read the records of this worker. It is below the formats that a member writes,
+/// because Helm may replace all workers before the first member, and the watches must not pause for that.
 const OLDEST_FORMAT: DataFormat = DataFormat(9);
 
 /// Takes attempts from the leader until `stop` is cancelled. Returns when the leader has received the outcome

@@ -186,3 +186,10 @@ impl Archive {
         Ok(archive)
     }
 }
+
+/// Returns the bytes that data format 7 has for an archive, so that a test can read them.
+#[cfg(test)]
+pub(super) fn as_in_format_7(archive: &Archive) -> Vec<u8> {
+    let packed: Vec<Packed> = archive.columns.iter().map(|column| pack(column).0).collect();
+    zstd::bulk::compress(&postcard::to_stdvec(&packed).unwrap(), LEVEL).unwrap()
+}

@@ -148,11 +148,11 @@ fn one_instrument_is_read_alone_in_both_formats() {
         ],
         false,
     );
-    let read = Archive::decode(&written.encode().unwrap(), Some("other")).unwrap();
-    assert_eq!(
-        Vec::from_iter(read.entries().map(|one| (one.time.as_nanos(), one.provenance.round))),
-        [(3, 3)]
-    );
+    for (bytes, round) in [(encoding::as_in_format_7(&written), 0), (written.encode().unwrap(), 3)] {
+        let read = Archive::decode(&bytes, Some("other")).unwrap();
+        let entries = Vec::from_iter(read.entries().map(|one| (one.time.as_nanos(), one.provenance.round)));
+        assert_eq!(entries, [(3, round)]);
+    }
 }
 
 #[test]

@@ -42,7 +42,6 @@ impl Duties {
         duties.spawn(app.hub.clone().follow(app.conductor.clone()));
         duties.spawn(every(gate::WINDOW, app.clone(), async |app| app.gate.flush().await));
         duties.spawn(every(gate::LEARNS_KEYS_EVERY, app.clone(), async |app| app.gate.learn_keys().await));
-        duties.spawn(format::follow(app.clone()));
         duties.spawn(follow_members(app.clone()));
         duties.spawn(member_notices(app, memory).follow());
         duties.spawn(retention::follow(app.clone()));
@@ -81,6 +80,8 @@ impl Duties {
             // Start this after `serving`, because manifests cannot be validated before then.
             self.spawn(declared::follow(app.clone()));
             self.spawn(every(TRIALS_EVERY, app.clone(), async |app| trial::settle_all(app).await));
+            // A release that cannot start must not use up the time for a rollback.
+            self.spawn(format::follow(app.clone()));
             self.spawn(readiness::follow(app.clone()));
             self.spawn(check_storage(app.clone()));
             Ok(())

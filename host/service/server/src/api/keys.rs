@@ -50,7 +50,7 @@ async fn list(
     post, path = "/v1/keys", tag = "keys", request_body = NewKey,
     responses(
         (status = 201, description = "It is created.", body = CreatedKey, headers(("Location" = String, description = "Path of the key."))),
-        (status = 409, description = "The key needs a data format that a member of the cluster does not read.", body = Problem, content_type = "application/problem+json"),
+        (status = 409, description = "The key conflicts with the cluster's present state.", body = Problem, content_type = "application/problem+json"),
         (status = 413, description = "The body is too large.", body = Problem, content_type = "application/problem+json"),
         (status = 415, description = "The body is not JSON.", body = Problem, content_type = "application/problem+json"),
         OfSomething,
@@ -97,7 +97,7 @@ async fn revoke(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQue
     params(("id" = String, Path, description = "Id of the person's account.")),
     responses(
         (status = 204, description = "The person is barred."),
-        (status = 409, description = "The key is no account of single sign-on, or a member of the cluster does not read the data format.", body = Problem, content_type = "application/problem+json"),
+        (status = 409, description = "The key is no account of single sign-on.", body = Problem, content_type = "application/problem+json"),
         OfSomething,
     )
 )]

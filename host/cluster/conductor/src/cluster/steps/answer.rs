@@ -6,7 +6,7 @@ use inquisitor_journal::StepRecord;
 use inquisitor_journal::execution::{Lost, OnMessage, Worker};
 use inquisitor_leases::{STEP_LEASE, stream};
 use inquisitor_peer::{Payload, Refusal, Response};
-use inquisitor_values::{DataFormat, InquiryId};
+use inquisitor_values::InquiryId;
 use tokio::time::Instant;
 
 use crate::cluster::network::wire::{OfferReply, StepOrder};
@@ -24,7 +24,7 @@ pub(crate) fn offer(node: &Node, running: &Running, from: u64) -> OfferReply {
 /// Returns the worker that runs this member's attempts, or why there is none.
 fn worker(node: &Node) -> Result<Arc<dyn Worker>, String> {
     // The members of an old cluster might not be able to read the records.
-    if node.format() < DataFormat::PREVIOUS {
+    if !node.has_writable_format() {
         return Err("it waits until all members are upgraded".to_owned());
     }
     node.worker.worker()

@@ -38,6 +38,11 @@ impl Node {
         *self.published.format.borrow()
     }
 
+    /// Returns whether the cluster has a data format that this program writes.
+    pub(crate) fn has_writable_format(&self) -> bool {
+        self.format() >= DataFormat::PREVIOUS
+    }
+
     /// The newest format that this member reads.
     pub(crate) fn newest_format(&self) -> DataFormat {
         self.links.as_ref().map_or(DataFormat::NEWEST, |links| links.config.newest_format)

@@ -21,7 +21,7 @@ use crate::cluster::network::links::Question;
 use crate::cluster::network::wire::{self, Consent, SwitchError, Target};
 use crate::cluster::node::{Node, Running};
 use crate::cluster::pending_switch::PendingSwitch;
-use crate::storage::trial::{Trial, note_path};
+use crate::storage::upgrade_age::{UpgradeAge, note_path};
 
 /// The time between two surveys of the members while a switch is pending.
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -43,32 +43,31 @@ pub(crate) async fn follow(node: &Node, snapshots: &Path, policy: &SwitchPolicy<
     let _ = node.published.cluster.subscribe().wait_for(Option::is_some).await;
     let newest = node.newest_format();
     let mut formats = node.published.format.subscribe();
-    let mut trial = Trial::open(note_path(snapshots, newest), Timestamp::now()).await;
+    let mut upgrade = UpgradeAge::open(note_path(snapshots, newest), Timestamp::now()).await;
     loop {
-        let format = *formats.borrow_and_update();
-        if format >= newest {
+        if *formats.borrow_and_update() >= newest {
             return;
         }
-        renew_consent(node, &mut trial, policy).await;
-        if format < DataFormat::PREVIOUS {
-            leave_old_format(node).await;
-        } else {
+        renew_consent(node, &mut upgrade, policy).await;
+        if node.has_writable_format() {
             switch_if_due(node, running).await;
+        } else {
+            leave_old_format(node).await;
         }
         let _ = timeout(INTERVAL, formats.changed()).await;
     }
 }
 
-async fn renew_consent(node: &Node, trial: &mut Trial, policy: &SwitchPolicy<'_>) {
+async fn renew_consent(node: &Node, upgrade: &mut UpgradeAge, policy: &SwitchPolicy<'_>) {
     let outdated_workers = (policy.workers_below)(node.newest_format());
-    // Only the leader sees the workers. Its new trial makes later leaders wait for them too.
+    // Only the leader sees the workers. Its new day makes later leaders wait for them too.
     if !outdated_workers.is_empty() {
-        trial.begin_anew();
+        upgrade.begin_anew();
     }
-    if let Err(error) = trial.save(Timestamp::now()).await {
+    if let Err(error) = upgrade.save(Timestamp::now()).await {
         tracing::debug!(%error, "a restart of this member will delay the switch of the data format");
     }
-    let remaining = policy.delay.saturating_sub(trial.age());
+    let remaining = policy.delay.saturating_sub(upgrade.age());
     *node.consent.lock() = Some(Consent { remaining, is_held: policy.is_held, outdated_workers });
 }
 

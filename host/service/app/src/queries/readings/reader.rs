@@ -6,7 +6,7 @@ use std::sync::Arc;
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_api_types::readings::{ReadingExclusion, ReadingItem, ReadingUse, ValueType};
 use inquisitor_api_types::time::Rfc3339;
-use inquisitor_codec::{MAX_JSON_READINGS, decode_readings};
+use inquisitor_codec::decode_readings;
 use inquisitor_conductor::StoredFinding;
 use inquisitor_engine::RecordedRounds;
 use inquisitor_journal::{AttemptStore as _, StepResult};
@@ -151,6 +151,8 @@ pub(super) struct Reader {
 
 /// The number of readings that are processed before yielding to other tasks on the thread.
 const AT_ONCE: usize = 1000;
+/// The maximum number of readings that any release has stored as JSON.
+const MAX_JSON_READINGS: usize = 1_000_000;
 /// The number of parsed readings that fit in one MiB.
 const IN_A_MIB: usize = 4000;
 /// The number of readings that fit in one MiB if they are stored in columns. This includes the memory for the

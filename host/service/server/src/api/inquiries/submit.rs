@@ -81,7 +81,7 @@ pub(super) struct SubmitQuery {
             ("Idempotent-Replayed" = String, description = "`true`"),
         )),
         (status = 404, description = "The manifest names a tenant that is not there.", body = Problem, content_type = "application/problem+json"),
-        (status = 409, description = "Another manifest of the same id is running, there is nothing to replace, or the manifest needs a data format that not all members read yet.", body = Problem, content_type = "application/problem+json"),
+        (status = 409, description = "Another manifest of the same id is running, or there is nothing to replace.", body = Problem, content_type = "application/problem+json"),
         (status = 412, description = "Somebody else has replaced the inquiry that `If-Match` names.", body = Problem, content_type = "application/problem+json"),
         (status = 413, description = "The manifest is larger than this host takes.", body = Problem, content_type = "application/problem+json"),
         (status = 415, description = "The body is said to be no manifest.", body = Problem, content_type = "application/problem+json"),

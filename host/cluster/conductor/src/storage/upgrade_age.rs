@@ -19,7 +19,7 @@ pub(crate) fn note_path(snapshots: &Path, format: DataFormat) -> PathBuf {
 }
 
 /// The time for which this member has read a format. It runs in elapsed time, and the calendar bridges a restart.
-pub(crate) struct Trial {
+pub(crate) struct UpgradeAge {
     note: PathBuf,
     /// The beginning that the note holds, if there is a note.
     noted: Option<Timestamp>,
@@ -27,8 +27,8 @@ pub(crate) struct Trial {
     age_when_opened: Duration,
 }
 
-impl Trial {
-    /// Continues the trial that the note describes. Without a readable note, the trial begins now.
+impl UpgradeAge {
+    /// Reads the age from the note. Without a readable note, the age is zero.
     pub(crate) async fn open(note: PathBuf, now: Timestamp) -> Self {
         let text = tokio::fs::read_to_string(&note).await.unwrap_or_default();
         let noted = text.trim().parse().ok().map(Timestamp::from_secs);
@@ -47,7 +47,7 @@ impl Trial {
         self.age_when_opened = Duration::ZERO;
     }
 
-    /// Writes the note, unless it is already right. It becomes wrong when the trial begins anew, or when the calendar is set.
+    /// Writes the note, unless it is already right. It becomes wrong when the age begins anew, or when the calendar is set.
     pub(crate) async fn save(&mut self, now: Timestamp) -> std::io::Result<()> {
         let began = now - TimeSpan::from(self.age());
         if self.noted.is_some_and(|noted| noted.abs_diff(began) <= TOLERANCE) {
@@ -76,25 +76,25 @@ mod tests {
     async fn the_calendar_bridges_a_restart_but_never_backwards() {
         let folder = tempfile::tempdir().unwrap();
         let note = note_path(folder.path(), DataFormat::NEWEST);
-        let mut trial = Trial::open(note.clone(), hour(0)).await;
-        trial.save(hour(0)).await.unwrap();
+        let mut upgrade = UpgradeAge::open(note.clone(), hour(0)).await;
+        upgrade.save(hour(0)).await.unwrap();
         tokio::time::advance(HOUR).await;
-        assert_eq!(trial.age(), HOUR);
+        assert_eq!(upgrade.age(), HOUR);
 
-        assert_eq!(Trial::open(note.clone(), hour(5)).await.age(), 5 * HOUR);
-        assert_eq!(Trial::open(note, hour(-5)).await.age(), Duration::ZERO);
+        assert_eq!(UpgradeAge::open(note.clone(), hour(5)).await.age(), 5 * HOUR);
+        assert_eq!(UpgradeAge::open(note, hour(-5)).await.age(), Duration::ZERO);
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_calendar_that_is_set_after_the_start_adds_no_time() {
         let folder = tempfile::tempdir().unwrap();
         let note = note_path(folder.path(), DataFormat::NEWEST);
-        let mut trial = Trial::open(note.clone(), Timestamp::EPOCH).await;
-        trial.save(Timestamp::EPOCH).await.unwrap();
+        let mut upgrade = UpgradeAge::open(note.clone(), Timestamp::EPOCH).await;
+        upgrade.save(Timestamp::EPOCH).await.unwrap();
         tokio::time::advance(HOUR).await;
-        trial.save(hour(1)).await.unwrap();
+        upgrade.save(hour(1)).await.unwrap();
 
-        assert_eq!(trial.age(), HOUR);
-        assert_eq!(Trial::open(note, hour(2)).await.age(), 2 * HOUR);
+        assert_eq!(upgrade.age(), HOUR);
+        assert_eq!(UpgradeAge::open(note, hour(2)).await.age(), 2 * HOUR);
     }
 }
