@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 
 use crate::fridge::succeeded;
 use crate::hook::{Hook, OK};
+use crate::series::column;
 
 /// The delay that runs during the upgrade.
 const DELAY: SignedDuration = SignedDuration::from_secs(180);
@@ -107,10 +108,12 @@ impl Store {
         self.cluster.until("all acknowledged readings", || {
             let path = "/v1/inquiries/store/periods/1h../readings";
             let request = Request::get(path).with(&[("X-Inquisitor-Key", API_KEY)]);
-            let export =
-                String::from_utf8(ask(self.cluster.address(0), &request, PATIENCE).ok()?.body).ok()?;
-            let is_stored = |value: &f64| export.contains(&format!(",temperature,{value},"));
-            self.acknowledged.iter().all(is_stored).then_some(())
+            let answer = ask(self.cluster.address(0), &request, PATIENCE).ok()?;
+            if !answer.is_good() {
+                return None;
+            }
+            let stored = column(std::str::from_utf8(&answer.body).unwrap(), "value");
+            self.acknowledged.iter().all(|value| stored.contains(&value.to_string())).then_some(())
         });
     }
 
