@@ -188,6 +188,7 @@ fn an_upgraded_host_switches_after_a_day_unless_its_operator_holds_that_back() {
     assert!((23 * 3600..=24 * 3600).contains(&remaining), "{remaining}");
     let shown = succeeded(server.run(["raft", "status"])).stdout;
     assert!(shown.contains("or now with `inquisitor raft switch-format`"), "{shown}");
+    assert!(server.log().contains("will switch to this data format, which rules out a rollback"));
 
     // Date the upgrade back by a day.
     let folder = server.stop("TERM");

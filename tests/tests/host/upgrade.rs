@@ -219,6 +219,16 @@ fn an_older_release_waits_until_all_members_are_upgraded_and_loses_nothing() {
         // The old member still takes rows, whichever member leads.
         store.push_warm(2);
     }
+    // Without the old member, an upgraded one leads. Its metric raises the alert `InquisitorNoStepSlots`.
+    store.cluster.stop(2);
+    store.cluster.until("a leader that reports the pause", || {
+        let leader = store.cluster.leader();
+        let metrics = get(store.cluster.address(leader), "/metrics")?;
+        let shown = store.cluster.run(leader, ["inquiry", "show", "store"]).stdout;
+        let has_no_slots =
+            ["inquisitor_raft_leader 1", "inquisitor_step_slots 0"].iter().all(|line| metrics.contains(line));
+        (has_no_slots && shown.contains("no step runs until all members are upgraded")).then_some(())
+    });
     store.replace(2, inquisitor);
     store.until_format(11);
     store.push_warm(0);

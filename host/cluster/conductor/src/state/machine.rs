@@ -204,7 +204,7 @@ fn is_switch(entry: &Entry) -> bool {
 fn switch_format(store: &StateStore, rows: &mut RowWriter, number: u16, index: u64) -> Result<()> {
     let format = LOG_ENTRY.readable(number.into(), || format!("the log entry {index}"))?;
     if format > read_format(rows)? {
-        tracing::info!(%format, "the cluster has this data format now; a release that cannot read it refuses the data");
+        tracing::info!(%format, "the cluster has this data format now");
         store.mark_directory(format)?;
         rows.put(Table::Meta, FORMAT, &encode(&format)?)?;
     }

@@ -108,7 +108,8 @@ async fn sample(app: &App) {
     gauges.voters_reachable.set(gauge(app.conductor.reachable_voters() as u64));
     gauges.data_ephemeral.set(app.config.is_data_ephemeral.into());
     gauges.workers.set(gauge(app.execution.workers.connected().len() as u64));
-    gauges.step_slots.set(gauges.leader.get() * gauge(app.execution.engine.step_slots() as u64));
+    let step_slots = if app.why_no_step_runs().is_some() { 0 } else { app.execution.engine.step_slots() };
+    gauges.step_slots.set(gauges.leader.get() * gauge(step_slots as u64));
     gauges.steps_waiting.set(gauge(app.execution.engine.pool().capacity().waiting as u64));
     if app.config.worker_credentials.is_some() {
         app.metrics.member(WORKER_PREFIX);

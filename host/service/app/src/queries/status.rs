@@ -11,7 +11,7 @@ use inquisitor_conductor::{MemberStatus, PendingSwitch, Volume};
 use inquisitor_journal::Journal as _;
 
 use crate::ready::Checked;
-use crate::state::{App, NO_SLOTS};
+use crate::state::App;
 
 /// Answers a readiness probe. The probe needs no authentication.
 pub async fn probe(app: &App) -> Ready {
@@ -95,14 +95,11 @@ pub async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Stora
         running: one.running as u64,
     });
     let mut warnings = app.config.warnings();
-    if app.conductor.leads_in().is_some() && app.execution.engine.step_slots() == 0 {
-        warnings.push(NO_SLOTS.to_owned());
-    }
+    warnings.extend(app.why_no_step_runs().map(str::to_owned));
     if let Some(pending) = app.conductor.pending_switch()
         && !app.conductor.has_writable_format()
     {
-        let obstacles = pending.obstacles.join("; ");
-        warnings.push(format!("this member does no work until all members are upgraded: {obstacles}"));
+        warnings.push(format!("this member does no work yet: {}", pending.obstacles.join("; ")));
     }
     let locked = app.conductor.locked_secrets()?;
     if locked > 0 {

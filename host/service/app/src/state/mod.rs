@@ -77,10 +77,22 @@ pub struct Execution {
     pub(crate) workers: Workers,
 }
 
-/// The message that users see while no host accepts steps, that is, while [`Engine::step_slots`] is zero.
-pub(crate) const NO_SLOTS: &str = "no host takes steps; start a worker, or raise MAX_STEPS on the members";
-
 impl App {
+    /// Returns why no step can run in the whole cluster. Only the leader reports that, because only the leader knows how
+    /// many steps the other hosts can run.
+    pub(crate) fn why_no_step_runs(&self) -> Option<&'static str> {
+        self.conductor.leads_in()?;
+        if !self.conductor.has_writable_format() {
+            return Some(
+                "no step runs until all members are upgraded and running; see `inquisitor raft status`",
+            );
+        }
+        if self.execution.engine.step_slots() == 0 {
+            return Some("no host takes steps; start or upgrade a worker, or raise MAX_STEPS on the members");
+        }
+        None
+    }
+
     /// Creates a sender whose notices link to this host's pages.
     pub(crate) fn notice_sender(&self) -> Sender {
         let pages = PagesAddress { url: self.config.link(""), is_stated: self.config.external_url.is_some() };

@@ -25,7 +25,7 @@ pub(crate) fn offer(node: &Node, running: &Running, from: u64) -> OfferReply {
 fn worker(node: &Node) -> Result<Arc<dyn Worker>, String> {
     // The members of an old cluster might not be able to read the records.
     if !node.has_writable_format() {
-        return Err("it waits until all members are upgraded".to_owned());
+        return Err("it waits until all members are upgraded and running".to_owned());
     }
     node.worker.worker()
 }

@@ -61,7 +61,7 @@ impl Node {
             // Clients retry an unavailable host, and so lose no data during the upgrade.
             return self.switch_to(DataFormat::PREVIOUS).await.map_err(|error| match error {
                 SwitchError::TooEarly(obstacles) => JournalError::Unavailable(format!(
-                    "it waits until all members are upgraded: {}",
+                    "it waits until all members are upgraded and running: {}",
                     obstacles.join("; ")
                 )),
                 SwitchError::NotNow(problem) => JournalError::Unavailable(problem),

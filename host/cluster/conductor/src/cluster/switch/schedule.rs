@@ -13,7 +13,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use inquisitor_journal::JournalError;
 use inquisitor_peer::Class;
-use inquisitor_values::{DataFormat, Timestamp};
+use inquisitor_values::{DataFormat, TimeSpan, Timestamp};
 use tokio::time::timeout;
 
 use super::{ANSWER_DEADLINE, members_of, obstacle};
@@ -44,6 +44,9 @@ pub(crate) async fn follow(node: &Node, snapshots: &Path, policy: &SwitchPolicy<
     let newest = node.newest_format();
     let mut formats = node.published.format.subscribe();
     let mut upgrade = UpgradeAge::open(note_path(snapshots, newest), Timestamp::now()).await;
+    if node.format() < newest {
+        announce(newest, &upgrade, policy);
+    }
     loop {
         if *formats.borrow_and_update() >= newest {
             return;
@@ -55,6 +58,17 @@ pub(crate) async fn follow(node: &Node, snapshots: &Path, policy: &SwitchPolicy<
             leave_old_format(node).await;
         }
         let _ = timeout(INTERVAL, formats.changed()).await;
+    }
+}
+
+/// Tells the operator in the log how long a rollback stays possible.
+fn announce(format: DataFormat, upgrade: &UpgradeAge, policy: &SwitchPolicy<'_>) {
+    if policy.is_held {
+        tracing::info!(%format, "the switch to this data format is held back until `inquisitor raft switch-format`");
+    } else {
+        let earliest =
+            (Timestamp::now() + TimeSpan::from(policy.delay.saturating_sub(upgrade.age()))).to_jiff();
+        tracing::info!(%format, %earliest, "the cluster will switch to this data format, which rules out a rollback");
     }
 }
 
@@ -77,7 +91,7 @@ async fn leave_old_format(node: &Node) {
     let before = node.pending_switch.lock().replace(pending.clone());
     if before.as_ref() != Some(&pending) {
         let obstacles = pending.obstacles.join("; ");
-        tracing::warn!(obstacles, "this member does no work until all members are upgraded");
+        tracing::warn!(obstacles, "this member does no work until all members are upgraded and running");
     }
 }
 

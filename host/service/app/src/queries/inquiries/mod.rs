@@ -201,7 +201,7 @@ pub async fn details<T: Send + 'static>(
     };
     let room = room_for_plan(app, &id, summary.steps as usize / STEPS_IN_A_MIB).await?;
     let waits_for = if summary.queued { held_device(app, &id).await? } else { None };
-    let leads = app.conductor.leads_in().is_some();
+    let obstacle = app.why_no_step_runs();
     let (link, _) = app.conductor.lineage(&id).await?;
     let show = move |mut inquiry: inquisitor_journal::Inquiry| {
         if let Some((interim, present)) =
@@ -212,7 +212,8 @@ pub async fn details<T: Send + 'static>(
         }
         let _held = room;
         let queue = view::Queue { before: queued_before, waits_for };
-        let details = view::details(&engine, view::summary(summary), inquiry, removed.as_ref(), queue, leads);
+        let details =
+            view::details(&engine, view::summary(summary), inquiry, removed.as_ref(), queue, obstacle);
         render(&InquiryDetails {
             predecessor: link.succession().map(Into::into),
             successor: link.successor.map(String::from),

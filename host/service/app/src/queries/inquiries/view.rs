@@ -18,8 +18,6 @@ use inquisitor_report::certificate;
 use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 use semver::Version;
 
-use crate::state::NO_SLOTS;
-
 /// Converts a stored summary to the form that lists show. The inquiry's current state is not filled in.
 pub fn summary(summary: Summary) -> InquirySummary {
     let (status, verdict, reason, ended) = match summary.stage {
@@ -115,10 +113,13 @@ pub(super) fn details(
     inquiry: Inquiry,
     removed: Option<&Removed>,
     queue: Queue,
-    leads: bool,
+    of_cluster: Option<&'static str>,
 ) -> InquiryDetails {
-    let obstacle =
-        if inquiry.status == Status::Running { obstacle(engine, leads, Work::of(&inquiry)) } else { None };
+    let obstacle = if inquiry.status == Status::Running {
+        obstacle(engine, of_cluster, Work::of(&inquiry))
+    } else {
+        None
+    };
     let step_details = steps(engine, &inquiry, obstacle, Timestamp::now());
     let mut instruments = instruments(&inquiry.plan);
     if inquiry.status == Status::Running {
@@ -279,13 +280,12 @@ fn plan_step(plan: &Plan, position: usize) -> Option<PlanStep> {
     })
 }
 
-/// Returns the reason why no step can run now, if there is one. Only the leader reports that no host accepts
-/// steps, because only the leader knows how many steps the other hosts can run.
-fn obstacle(engine: &Engine, leads: bool, work: Work) -> Option<&'static str> {
+/// Returns the reason why no step can run now, if there is one. `of_cluster` is a reason that holds for all hosts.
+fn obstacle(engine: &Engine, of_cluster: Option<&'static str>, work: Work) -> Option<&'static str> {
     if engine.executor().disk().is_full(work) {
         return Some("instruments wait, because the disk of this host is almost full");
     }
-    if leads && engine.step_slots() == 0 { Some(NO_SLOTS) } else { None }
+    of_cluster
 }
 
 /// Returns the state of the steps at `now`. `of_host` is set if a problem of the whole host keeps every step
