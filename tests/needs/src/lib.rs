@@ -2,15 +2,19 @@
 //!
 //! Such a test begins with a call of [`needs`], and fails if the machine lacks something. `cargo xtask test` finds these
 //! calls in the sources. It does not start the tests that cannot run, and names them in its summary.
+//!
+//! A simulation gets its seeds from [`seeds`], so that `cargo xtask test` can divide them among processes.
 
 mod machine;
 mod need;
+mod seeds;
 
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
 pub use self::machine::{Program, no_root, no_target};
 pub use self::need::Need;
+pub use self::seeds::seeds;
 
 /// The needs that this process has declared. nextest gives each test its own process.
 static DECLARED: Mutex<Vec<Need>> = Mutex::new(Vec::new());

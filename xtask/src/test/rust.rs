@@ -90,12 +90,13 @@ pub(super) fn tier_options(
     Ok(options)
 }
 
-/// Run the tests of all crates, with the options from [`tier_options`]. `seeds` replaces the seeds of simulations.
-pub(super) fn tests(repository: &Path, options: &[String], seeds: Option<&str>) -> anyhow::Result<()> {
+/// Run the tests of all crates, with the options from [`tier_options`]. `seed_share`, such as `2/5`, selects a share of
+/// the seeds of simulations.
+pub(super) fn tests(repository: &Path, options: &[String], seed_share: Option<&str>) -> anyhow::Result<()> {
     let mut runner = runner(repository)?;
     runner.args(SELECTION);
-    if let Some(seeds) = seeds {
-        runner.env("INQUISITOR_SEEDS", seeds);
+    if let Some(share) = seed_share {
+        runner.env("INQUISITOR_SEED_SHARE", share);
     }
     if has_nextest(repository) {
         // This machine may lack the needs of all selected tests. The summary names them.

@@ -2,8 +2,6 @@
 //!
 //! The times are estimates for two cores. If the summary of a run shows that one is far off, correct it here.
 
-use std::ops::Range;
-
 use crate::test::rust::Filter;
 
 pub(super) struct Job {
@@ -16,10 +14,11 @@ pub(super) enum Work {
     UsualTier,
     /// Slow Rust tests.
     Tests(Filter),
-    /// A slow Rust test that reads its seeds from `INQUISITOR_SEEDS`.
+    /// A share of the seeds of a slow Rust test. `number` counts from 1 to `count`.
     Simulation {
         test: &'static str,
-        seeds: Range<u64>,
+        number: u32,
+        count: u32,
     },
     /// The tests of `tests/worlds`, with these seeds.
     Laboratories(&'static str),
@@ -43,8 +42,7 @@ pub(super) enum Work {
 struct Simulation {
     name: &'static str,
     test: &'static str,
-    seeds: Range<u64>,
-    seeds_per_job: u64,
+    job_count: u32,
     minutes_per_job: u32,
 }
 
@@ -52,22 +50,19 @@ const SIMULATIONS: [Simulation; 3] = [
     Simulation {
         name: "simulated worlds",
         test: "no_world_of_a_thousand_hides_an_excursion_or_a_silence",
-        seeds: 2..1010,
-        seeds_per_job: 202,
+        job_count: 5,
         minutes_per_job: 8,
     },
     Simulation {
         name: "simulated worlds with people",
         test: "no_world_of_a_hundred_fails_in_silence",
-        seeds: 1..104,
-        seeds_per_job: 103,
+        job_count: 1,
         minutes_per_job: 6,
     },
     Simulation {
         name: "generated exports",
         test: "no_guess_gives_a_wrong_verdict_in_twenty_thousand_files",
-        seeds: 0..20_000,
-        seeds_per_job: 2000,
+        job_count: 10,
         minutes_per_job: 5,
     },
 ];
@@ -137,12 +132,10 @@ fn groups_of_tests() -> Vec<Job> {
 impl Simulation {
     fn jobs(&self) -> Vec<Job> {
         let mut jobs = Vec::new();
-        let mut first = self.seeds.start;
-        while first < self.seeds.end {
-            let seeds = first..self.seeds.end.min(first + self.seeds_per_job);
-            first = seeds.end;
-            let name = format!("{} {seeds:?}", self.name);
-            jobs.push(job(&name, self.minutes_per_job, Work::Simulation { test: self.test, seeds }));
+        let count = self.job_count;
+        for number in 1..=count {
+            let name = format!("{} {number}/{count}", self.name);
+            jobs.push(job(&name, self.minutes_per_job, Work::Simulation { test: self.test, number, count }));
         }
         jobs
     }
@@ -169,21 +162,6 @@ mod tests {
         }
         for filter in &filters {
             assert!(tests.iter().any(|test| filter.matches(&test.path)), "no slow test is in {filter:?}");
-        }
-    }
-
-    #[test]
-    fn every_seed_is_in_exactly_one_job() {
-        for simulation in &SIMULATIONS {
-            let mut all_seeds = Vec::new();
-            for job in all() {
-                if let Work::Simulation { test, seeds } = job.work
-                    && test == simulation.test
-                {
-                    all_seeds.extend(seeds);
-                }
-            }
-            assert_eq!(all_seeds, Vec::from_iter(simulation.seeds.clone()), "{}", simulation.name);
         }
     }
 }

@@ -3,7 +3,6 @@
 mod jobs;
 mod shards;
 
-use std::ops::Range;
 use std::path::Path;
 
 use inquisitor_needs::Need;
@@ -72,7 +71,7 @@ fn run_job(repository: &Path, job: &Job, left_out: &LeftOut) -> anyhow::Result<(
             peers::node_packages_of_slow_tests(repository)?;
             rust::tests(repository, &options, None)
         }),
-        Work::Simulation { test, seeds } => simulate(repository, test, seeds, left_out),
+        Work::Simulation { test, number, count } => simulate(repository, test, *number, *count, left_out),
         Work::Laboratories(seeds) => part(name, || worlds::simulate(repository, Some(seeds), left_out)),
         Work::Pages => part(name, || pages::in_browser(repository, "slow", left_out)),
         Work::DriversWithPeers => part(name, || rust::test_drivers(repository, true)),
@@ -102,18 +101,18 @@ fn run_job(repository: &Path, job: &Job, left_out: &LeftOut) -> anyhow::Result<(
     }
 }
 
-/// A simulation uses one core, so two processes take half of the seeds each.
+/// A simulation uses one core, so two processes take half of the job's seeds each.
 fn simulate(
     repository: &Path,
     test: &'static str,
-    seeds: &Range<u64>,
+    number: u32,
+    count: u32,
     left_out: &LeftOut,
 ) -> anyhow::Result<()> {
     let options = rust::tier_options(repository, Tier::Slow, &Filter::named(test), left_out)?;
-    let run_seeds = |seeds: Range<u64>| {
-        let seeds = format!("{seeds:?}");
-        part(&format!("{test} {seeds}"), || rust::tests(repository, &options, Some(&seeds)))
+    let run_share = |number: u32| {
+        let share = format!("{number}/{}", 2 * count);
+        part(&format!("{test} {share}"), || rust::tests(repository, &options, Some(&share)))
     };
-    let middle = seeds.start.midpoint(seeds.end);
-    side_by_side(&|| run_seeds(seeds.start..middle), &[&|| run_seeds(middle..seeds.end)])
+    side_by_side(&|| run_share(2 * number - 1), &[&|| run_share(2 * number)])
 }

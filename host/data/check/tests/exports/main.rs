@@ -90,26 +90,18 @@ async fn try_seed(seed: u64) -> Result<bool, String> {
     Ok(!right.answers.is_empty())
 }
 
-fn seeds(usual: Range<u64>) -> Range<u64> {
-    let chosen = std::env::var("INQUISITOR_SEEDS").ok().map(|range| {
-        let (first, end) = range.split_once("..").unwrap();
-        first.parse().unwrap()..end.parse().unwrap()
-    });
-    chosen.unwrap_or(usual)
-}
-
 #[allow(clippy::print_stdout, reason = "the share of questions is a result")]
 async fn hunt(usual: Range<u64>) {
-    let seeds = seeds(usual);
+    let seeds = inquisitor_needs::seeds(usual);
     let mut asked = 0;
     let mut stories = Vec::new();
-    for seed in seeds.clone() {
+    for &seed in &seeds {
         match try_seed(seed).await {
             Ok(has_asked) => asked += usize::from(has_asked),
             Err(story) => stories.push(story),
         }
     }
-    println!("{asked} of {} files needed a question", seeds.count());
+    println!("{asked} of {} files needed a question", seeds.len());
     assert!(stories.is_empty(), "{} files failed\n\n{}", stories.len(), stories.join("\n"));
 }
 

@@ -60,20 +60,9 @@ fn breaches(worlds: &[Arc<World>], sandbox: &Runtime) -> Vec<String> {
     stories
 }
 
-/// Reads one seed, or a range such as `100..200`.
-fn seeds_in(text: &str) -> std::ops::Range<u64> {
-    match text.split_once("..") {
-        Some((first, end)) => first.parse().unwrap()..end.parse().unwrap(),
-        None => text.parse().unwrap()..text.parse::<u64>().unwrap() + 1,
-    }
-}
-
 /// `together` worlds share one conductor.
 fn hunt(usual_seeds: impl Iterator<Item = u64>, world: fn(u64) -> World, together: usize) {
-    let seeds: Vec<u64> = match std::env::var("INQUISITOR_SEEDS") {
-        Ok(ranges) => ranges.split(',').flat_map(seeds_in).collect(),
-        Err(_) => usual_seeds.collect(),
-    };
+    let seeds = inquisitor_needs::seeds(usual_seeds);
     let cache = tempfile::tempdir().unwrap();
     let sandbox = Runtime::new(RuntimeConfig::new(cache.path())).unwrap();
     let worlds: Vec<Arc<World>> = seeds.iter().map(|seed| Arc::new(world(*seed))).collect();
