@@ -11,7 +11,9 @@ mod harness;
 #[allow(dead_code, reason = "the conductor's tests use the rest")]
 #[path = "../../../conductor/tests/conductor/cluster/net.rs"]
 mod net;
+mod notices;
 mod seasons;
+mod simulation;
 mod steps;
 #[path = "../../../conductor/tests/conductor/support/mod.rs"]
 mod support;

@@ -6,9 +6,8 @@ use std::sync::{Arc, Mutex, Weak};
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use inquisitor_engine::{Drive, Engine, ImportedChunk, Revisions, SeriesReader, imported_chunk};
-use inquisitor_executor::{ExecutorConfig, LocalExecutor};
-use inquisitor_journal::execution::{Executors as _, Offer};
-use inquisitor_journal::lineage::{Chunks, LineageChange, Succession, Takeover};
+use inquisitor_executor::ExecutorConfig;
+use inquisitor_journal::lineage::{Chunks, LineageChange};
 use inquisitor_journal::{AttemptStore as _, Command, Journal as _, LineageStore as _, PresentSource as _};
 use inquisitor_model::alarm::{Alarm, AlarmCause, Pause, Signature};
 use inquisitor_model::finding::{Finding, Verdict};
@@ -25,7 +24,7 @@ use super::people;
 use super::surroundings::{Surroundings, fridge, shows_ok};
 use super::world::{END, Event, MINUTE, Row, START, World};
 use crate::bridge::Bridge;
-use crate::support::submit;
+use crate::simulation::{Environment as _, start_engine, submission};
 
 /// The second of each minute at which the host is looked at. No round runs then.
 const LOOKS_AT: i64 = 50;
@@ -50,16 +49,12 @@ impl Host {
             member: member.clone(),
             wiretap: Some(self.surroundings.clone()),
         });
-        let mut config = ExecutorConfig { takes_steps: false, ..ExecutorConfig::new("a") };
+        let mut config = ExecutorConfig::new("a");
         if self.surroundings.world.people.is_some() {
             config.storage = Some(self.surroundings.clone());
             config.running_dir = Some(self.folder.path().to_owned());
         }
-        let executor = LocalExecutor::new(journal.clone(), self.sandbox.clone(), Arc::default(), config);
-        let surroundings = self.surroundings.clone();
-        let engine =
-            Arc::new(Engine::simulated(journal, Arc::new(executor), move || surroundings.calendar()));
-        engine.pool().offer("fridge", self.surroundings.clone(), Offer { slots: 10, busy: 0 });
+        let engine = start_engine(journal, &self.sandbox, config, &self.surroundings);
         *self.leader.lock().unwrap() = Arc::downgrade(&engine);
         engine
     }
@@ -69,13 +64,9 @@ impl Host {
         let time = self.surroundings.time();
         let edits = world.events.iter().filter(|(at, event)| *at <= time && *event == Event::Edit).count();
         let id = format!("{}-{time}", self.surroundings.plan.manifest_id);
-        let mut submission = submit(&id, &self.blob, plan(world, &self.blob, edits));
-        if let Command::Submit { at, succession, .. } = &mut submission {
-            *at = self.surroundings.calendar();
-            *succession = predecessor
-                .map(|id| Succession::Takeover(Takeover { predecessor: id.clone(), changes: Vec::new() }));
-        }
-        self.journal.propose(submission).await.unwrap();
+        let plan = plan(world, &self.blob, edits);
+        let command = submission(&id, &self.blob, plan, predecessor, self.surroundings.calendar());
+        self.journal.propose(command).await.unwrap();
         *self.surroundings.newest.lock().unwrap() = InquiryId::new(&id);
         InquiryId::new(id)
     }

@@ -19,8 +19,7 @@ use std::sync::Arc;
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 
 use self::world::{Event, MINUTE, World};
-use crate::bridge::Bridge;
-use crate::support::open;
+use crate::simulation::simulate;
 
 /// The number of worlds that share one conductor, and so its commits.
 const TOGETHER: usize = 25;
@@ -34,13 +33,7 @@ const CLOSES_AMONG_EDITS: u64 = 649;
 
 /// Returns the story of each world in which the engine broke a rule.
 fn breaches(worlds: &[Arc<World>], sandbox: &Runtime) -> Vec<String> {
-    let folder = tempfile::tempdir().unwrap();
-    let real = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-    let member = Arc::new(real.block_on(open(folder.path())));
-    let journal = Arc::new(Bridge { real: real.handle().clone(), member, wiretap: None });
-    let paused =
-        tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
-    let observed = paused.block_on(async {
+    let observed = simulate(async |journal| {
         let start = tokio::time::Instant::now();
         let runs = worlds
             .iter()

@@ -8,29 +8,19 @@ use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Journal as _, LineageStore as _};
 use inquisitor_manifest::spec::{Receiver, ReceiverKind};
 use inquisitor_model::alarm::Signature;
-use inquisitor_notices::{LeaderNotices, Member, MemberNotices, NamedReceiver, PagesAddress, Sender};
-use inquisitor_policy::{DEFAULT_TENANT, Tenant};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::manifest::MONITOR;
 use super::surroundings::Surroundings;
 use super::world::END;
 use crate::bridge::Bridge;
-
-/// The seconds between two rounds of the notices.
-const TICK: usize = 10;
+use crate::simulation::{Environment as _, Notices, TICK, save_receiver};
 
 /// Saves the receiver of heartbeats.
 pub(super) async fn add_monitor(journal: &Bridge) {
-    let mut tenant = Tenant::clone(journal.member.registry().tenant(DEFAULT_TENANT).unwrap());
-    tenant.policy.capabilities.http.push(MONITOR.to_owned());
-    journal.propose(Command::UpdateTenant { tenant: Box::new(tenant), at: Timestamp::now() }).await.unwrap();
     let receiver =
         Receiver { kind: ReceiverKind::Heartbeat, url: format!("http://{MONITOR}/"), ..Receiver::default() };
-    journal
-        .propose(Command::save(&DEFAULT_TENANT.into(), "monitor", &NamedReceiver::new(receiver, None)))
-        .await
-        .unwrap();
+    save_receiver(journal, "monitor", receiver).await;
 }
 
 /// Sends notices for as long as this engine's process lives. Never returns.
@@ -43,21 +33,10 @@ pub(super) async fn notify(
     if surroundings.world.people.is_none() {
         return std::future::pending().await;
     }
-    let sender = || {
-        let clock = surroundings.clone();
-        Sender::new(journal.member.clone(), engine, PagesAddress::default())
-            .simulated(surroundings.clone(), move || clock.calendar())
-    };
-    let mut of_leader = LeaderNotices::new(sender());
-    let member = Member { name: "a".to_owned(), file: folder.join("bulletins"), memory: Default::default() };
-    let mut of_member = MemberNotices::new(sender(), member);
+    let mut notices = Notices::new(journal, engine, surroundings, folder);
     for time in (surroundings.time() + 1..).step_by(TICK) {
         surroundings.until(time).await;
-        // The notices call the conductor directly. A blocking task keeps the paused clock from running on meanwhile.
-        let (_working, done) = std::sync::mpsc::channel::<()>();
-        tokio::task::spawn_blocking(move || done.recv());
-        of_leader.step().await.unwrap();
-        of_member.step().await.unwrap();
+        notices.step().await;
     }
 }
 

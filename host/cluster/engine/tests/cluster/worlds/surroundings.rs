@@ -24,6 +24,7 @@ use super::manifest::{LIAR, NEIGHBOUR, PROBE};
 use super::promise::Heard;
 use super::world::{Delivery, GLITCH, MINUTE, Probes, Row, World};
 use crate::bridge::{Bridge, Wiretap};
+use crate::simulation::Environment;
 
 /// The time at which a round fetched its rows, and those rows.
 type Fetch = (i64, Vec<Row>);
@@ -69,13 +70,6 @@ impl Surroundings {
 
     pub(super) fn time(&self) -> i64 {
         self.start.elapsed().as_secs() as i64
-    }
-
-    pub(super) fn calendar(&self) -> Timestamp {
-        // A real clock that is set back never shows the same nanosecond twice, so this one drifts a little.
-        let drift = self.start.elapsed().as_secs();
-        let within_second = Duration::from_nanos(u64::from(self.start.elapsed().subsec_nanos()) + drift);
-        Timestamp::from_secs(self.world.calendar(self.time())) + within_second.into()
     }
 
     pub(super) async fn until(&self, time: i64) {
@@ -205,6 +199,15 @@ impl Surroundings {
             confidence: 1.0,
             attributes: Default::default(),
         }
+    }
+}
+
+impl Environment for Surroundings {
+    fn calendar(&self) -> Timestamp {
+        // A real clock that is set back never shows the same nanosecond twice, so this one drifts a little.
+        let drift = self.start.elapsed().as_secs();
+        let within_second = Duration::from_nanos(u64::from(self.start.elapsed().subsec_nanos()) + drift);
+        Timestamp::from_secs(self.world.calendar(self.time())) + within_second.into()
     }
 }
 
