@@ -26,15 +26,11 @@ fn over_tcp(plugin: &str, address: &str, parameters: &Value) -> Value {
     json!({ "id": plugin, "type": plugin, "parameters": parameters, "capabilities": { "tcp": [address] } })
 }
 
-fn json_gateway(status: &'static str) -> Value {
+fn json_gateway() -> Value {
     let address = device(move |stream| {
         hear(stream)?;
         let body = r#"{"warm":12,"cold":4}"#;
-        write!(
-            stream,
-            "HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}",
-            body.len()
-        )
+        write!(stream, "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}", body.len())
     });
     let values = two("value", ["/warm", "/cold"], &json!({}));
     let parameters =
@@ -92,7 +88,7 @@ fn each_plugin_for_devices_names_the_warm_one_of_two_sensors() {
     let script = "import inquisitor\ndef observe(step):\n    for name, value in enumerate([12.0, 4.0]):\n        \
                   yield inquisitor.Reading(quantity='temperature', value=value, unit='Cel', uncertainty=0.1, attributes=inquisitor.channel(name, 2))\n";
     let instruments = [
-        json_gateway("200 OK"),
+        json_gateway(),
         over_tcp(
             "line",
             &scanner(),
@@ -148,7 +144,7 @@ fn each_driver_and_mqtt_name_the_warm_one_of_two_sensors() {
 
 #[test]
 fn a_formula_is_judged_for_each_channel() {
-    let mut manifest = manifest(&[json_gateway("200 OK")], &json!({ "quantity": "same" }));
+    let mut manifest = manifest(&[json_gateway()], &json!({ "quantity": "same" }));
     manifest["derived"] = json!([{ "quantity": "same", "unit": "Cel", "expression": "temperature" }]);
     assert_eq!(failing(&manifest), (vec!["json@[/warm]".to_owned()], 1));
 }
@@ -170,7 +166,7 @@ fn first_notice(gateway: &Value, asked: &Value) -> (Server, String) {
 #[test]
 fn a_cold_fridge_does_not_hide_the_alarm_of_a_warm_one() {
     let (server, notice) =
-        first_notice(&json_gateway("200 OK"), &json!({ "allow": [{ "up_to": 15, "per_excursion": "1s" }] }));
+        first_notice(&json_gateway(), &json!({ "allow": [{ "up_to": 15, "per_excursion": "1s" }] }));
     assert!(notice.contains("Gateway@[/warm]: 12 °C, above 10 °C"), "{notice}");
     assert_eq!(json(&server, "alarm list").as_array().unwrap().len(), 1);
     let page = text(&server, "/sensors/store?sensor=json%40%5B/cold%5D");
@@ -187,14 +183,8 @@ fn a_cold_fridge_does_not_hide_the_alarm_of_a_warm_one() {
 }
 
 #[test]
-fn the_notice_of_a_silence_says_why_the_last_round_failed() {
-    let (_, notice) = first_notice(&json_gateway("403 Forbidden"), &json!({ "max_gap": "10s" }));
-    assert!(notice.contains("Last error: ") && notice.contains("403"), "{notice}");
-}
-
-#[test]
 fn the_notice_of_a_silent_channel_says_why_it_has_no_value() {
-    let mut gateway = json_gateway("200 OK");
+    let mut gateway = json_gateway();
     gateway["parameters"]["values"][0]["value"] = "/absent".into();
     let (_, notice) = first_notice(&gateway, &json!({ "max_gap": "10s" }));
     assert!(
@@ -238,7 +228,7 @@ fn a_report_misses_a_topic_of_a_wildcard_that_was_silent_for_its_whole_range() {
 
 #[test]
 fn the_table_of_sensors_shows_the_consensus_that_an_instrument_contributes_to() {
-    let (server, _) = first_notice(&json_gateway("200 OK"), &json!({ "of": "consensus", "max": 0 }));
+    let (server, _) = first_notice(&json_gateway(), &json!({ "of": "consensus", "max": 0 }));
     server.until("the consensus", || text(&server, "/sensors").contains("at consensus").then_some(()));
 }
 

@@ -1,12 +1,15 @@
 //! The queue of notices, against mocks of the services. The tests in a browser send e-mail to a real server.
+//!
+//! These tests show that the parts are connected. The engine's tests `notices` have the rules, in simulated time.
 
 use std::time::{Duration, Instant};
 
 use inquisitor_tests::server::Server;
 use serde_json::{Value, json};
 
-use crate::fridge::{FRIDGE, json, push, read, submit, succeeded};
+use crate::fridge::{FRIDGE, json, read, submit, succeeded};
 use crate::hook::{DOWN, Hook, OK, OPTIONS, host_that_reaches};
+use crate::series;
 
 /// Saves a receiver whose path at the hook is its name. It may have further `fields`.
 fn keep(server: &Server, hook: &Hook, kind: &str, fields: &str) {
@@ -82,28 +85,6 @@ fn each_service_gets_its_own_shape_and_a_name_stays_text() {
     );
     assert!(events.iter().all(|one| one["dedup_key"] == pager.body["dedup_key"]));
     assert!(server.run(["receiver", "remove", "slack"]).stderr.contains("choose another receiver"));
-}
-
-#[test]
-fn alarms_that_open_together_are_one_message_and_escalate() {
-    let hook = Hook::start(OK);
-    let server = host_that_reaches(&hook.address);
-    ["slack", "ntfy", "webhook"].iter().for_each(|kind| keep(&server, &hook, kind, ""));
-    let second = "  - { id: shelf, quantity: temperature, unit: Cel, max: 10, max_gap: 1h }\n";
-    let id = submit(
-        &server,
-        &format!(
-            "{FRIDGE}{second}alarms: {{ notify: [{{ receiver: slack }}, {{ receiver: webhook }}, {{ receiver: ntfy, after: 2s }}] }}"
-        ),
-        &[],
-    );
-    read(&server, &id, 12.0);
-    let escalated = server.until("the escalation", || hook.bodies("/").pop());
-    assert!(text(&escalated["title"]).starts_with("Not acknowledged: 2 alarms. "), "{escalated}");
-    assert!(
-        text(&server.until("the message", || hook.bodies("/slack").pop())["text"]).starts_with("2 alarms. ")
-    );
-    assert_eq!(["/slack", "/webhook"].map(|path| hook.bodies(path).len()), [1, 2]);
 }
 
 #[test]
@@ -197,69 +178,12 @@ fn a_crash_loses_no_verdict_and_is_one_incident() {
     let server = Server::on(folder, &OPTIONS);
     server.until("the verdict", || hook.of_type("inquiry.ended").pop());
     server.until("a heartbeat", || hook.bodies("/heartbeat").pop());
-    let message = server.until("the incident", || hook.bodies("/slack").pop());
     // On a slow machine, a sensor has fallen silent before the crash.
-    assert!(
-        !was_quiet
-            || ["The host was down until", "north", "south"]
-                .iter()
-                .all(|part| text(&message["text"]).contains(part)),
-        "{message}"
-    );
-}
-
-#[test]
-fn the_first_message_about_a_past_excursion_is_no_all_clear() {
-    let hook = Hook::start(DOWN);
-    let server = host_that_reaches(&hook.address);
-    keep(&server, &hook, "ntfy", "");
-    let id = submit(&server, &format!("{FRIDGE}alarms: {{ notify: [{{ receiver: ntfy }}] }}"), &[]);
-    [12.0, 1.0, 5.0].into_iter().for_each(|value| read(&server, &id, value));
-    let message = server.until("a message about both", || {
-        hook.requests("/")
-            .pop()
-            .map(|one| one.body)
-            .filter(|body| text(&body["message"]).contains("back at 5"))
-    });
-    let title = text(&message["title"]);
-    assert!(title.starts_with("2 alarms. Vaccine fridge, shelf: was above 8 °C for "), "{title}");
-    assert!(title.contains("back at 1 °C, which is out of limits") && message["priority"] == 5, "{message}");
-}
-
-#[test]
-fn a_replaced_sensor_gives_no_all_clear() {
-    let hook = Hook::start(OK);
-    let server = host_that_reaches(&hook.address);
-    keep(&server, &hook, "ntfy", "");
-    let manifest = format!("{FRIDGE}alarms: {{ notify: [{{ receiver: ntfy }}] }}");
-    read(&server, &submit(&server, &manifest, &[]), 12.0);
-    server.until("the alarm", || hook.bodies("/").pop());
-    let id = submit(&server, &manifest.replace("accuracy: 0.1", "accuracy: 0.2"), &["--replace"]);
-    read(&server, &id, 5.0);
-    let ended = server.until("its end", || hook.bodies("/").get(1).cloned());
-    assert!(text(&ended["title"]).contains("alarm ended by a change that"), "{ended}");
-}
-
-#[test]
-fn a_silence_names_a_wrong_clock_and_a_value_that_ends_it_out_of_limits() {
-    let hook = Hook::start(OK);
-    let server = host_that_reaches(&hook.address);
-    keep(&server, &hook, "ntfy", "");
-    let door = "max_gap: 3s, allow: [{ up_to: 15, per_excursion: 1h }]";
-    let manifest =
-        format!("{}alarms: {{ notify: [{{ receiver: ntfy }}] }}", FRIDGE.replace("max_gap: 1h", door));
-    let id = submit(&server, &manifest, &[]);
-    let title_with =
-        |words: &str| hook.bodies("/").into_iter().find(|one| text(&one["title"]).contains(words));
-    let silence = server.until("the silence", || {
-        let time = jiff::Timestamp::now() - Duration::from_secs(3600);
-        push(&server, &id, &json!({ "time": time, "temperature": 5.0 }));
-        title_with("since")
-    });
-    assert!(text(&silence["title"]).ends_with("so check the clock"), "{silence}");
-    let end = server.until("its end", || {
-        push(&server, &id, &json!({ "temperature": 12.0 }));
-        title_with("reads again")
-    });
-    assert!(text(&end["title"]).contains("at 12 °C, which is out of limits"), "{end}");
+    if was_quiet {
+        server.until("an alarm of each watch", || json(&server, "alarm list").get(1).cloned());
+        server.until("one incident for both", || {
+            let now = series::text(&server, "/");
+            (now.contains("1 problem needs") && now.contains("The host was down")).then_some(())
+        });
+    }
 }
