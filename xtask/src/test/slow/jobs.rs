@@ -63,7 +63,7 @@ const SIMULATIONS: [Simulation; 3] = [
         name: "generated exports",
         test: "no_guess_gives_a_wrong_verdict_in_twenty_thousand_files",
         job_count: 10,
-        minutes_per_job: 5,
+        minutes_per_job: 6,
     },
 ];
 
