@@ -1,7 +1,9 @@
 //! The shapes in which real instruments write, changed in ways that must change no answer and raise no question.
 
+use inquisitor_needs::seeds;
+
 use super::truth::Dice;
-use super::{Path, paths, seeds};
+use super::{Path, paths};
 
 const ROWS: usize = 24;
 
