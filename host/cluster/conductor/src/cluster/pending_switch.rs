@@ -35,7 +35,12 @@ impl PendingSwitch {
         }
     }
 
+    /// The time until the automatic switch, or `None` while something prevents it or holds it back.
+    pub fn due_in(&self) -> Option<Duration> {
+        if self.obstacles.is_empty() && self.held_by.is_empty() { Some(self.remaining) } else { None }
+    }
+
     pub(crate) fn is_due(&self) -> bool {
-        self.obstacles.is_empty() && self.held_by.is_empty() && self.remaining.is_zero()
+        self.due_in() == Some(Duration::ZERO)
     }
 }

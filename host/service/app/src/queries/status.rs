@@ -48,10 +48,9 @@ pub async fn raft(app: &App) -> Result<Raft> {
 }
 
 fn format_switch(pending: PendingSwitch) -> FormatSwitch {
-    let is_scheduled = pending.obstacles.is_empty() && pending.held_by.is_empty();
     FormatSwitch {
         format: pending.format.0,
-        in_seconds: if is_scheduled { Some(pending.remaining.as_secs()) } else { None },
+        in_seconds: pending.due_in().map(|remaining| remaining.as_secs()),
         obstacles: pending.obstacles,
         held_by: pending.held_by,
     }
