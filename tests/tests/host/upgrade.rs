@@ -196,6 +196,8 @@ fn the_last_release_upgrades_rolls_back_upgrades_and_switches_without_missing_an
     store.roll(old_release);
     store.until_format(11);
     assert!(!note.exists(), "a rollback must start the day anew");
+    let refused = store.cluster.run(1, ["raft", "switch-format"]);
+    assert!(refused.stderr.contains("upgrade all members first"), "{}", refused.stderr);
 
     store.roll(inquisitor);
     store.cluster.until("the announced switch", || store.status(1)["format_switch"]["in_seconds"].as_u64());

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use inquisitor_api_types::raft::{FormatSwitch, Raft, Transfer};
-use inquisitor_client::Client;
+use inquisitor_client::{Client, ClientError};
 use inquisitor_model::format::elapsed;
 use inquisitor_values::TimeSpan;
 use reqwest::Method;
@@ -70,7 +70,12 @@ pub(crate) async fn run(
         RaftCommand::SwitchFormat => {
             let request =
                 client.request(Method::POST, &["v1", "raft", "switch-format"], &[])?.safe_to_repeat();
-            let answer = client.answer(&request).await?;
+            let answer = match client.answer(&request).await {
+                Err(ClientError::Problem(problem)) if problem.status == 404 => {
+                    anyhow::bail!("this host runs an earlier release; upgrade all members first")
+                }
+                answer => answer?,
+            };
             print::result(global.output, &answer.value, || {
                 let raft: Raft = answer.typed()?;
                 Ok(format!("the cluster has data format {}\n", raft.data_format))

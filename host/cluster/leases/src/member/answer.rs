@@ -1,5 +1,6 @@
 //! Answers the requests of workers. Every request for data is checked against the leases that the worker holds at that moment.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -9,6 +10,7 @@ use inquisitor_peer::{
 };
 use inquisitor_values::json::Json as _;
 use inquisitor_values::{Digest, InquiryId};
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
@@ -26,6 +28,8 @@ pub struct WorkerService {
     member: Arc<dyn Member>,
     roster: Roster,
     large_puts: Semaphore,
+    /// The names of the workers that were refused as too old. Each is logged once, although it keeps asking.
+    outdated: Mutex<HashSet<String>>,
 }
 
 type HandlerResult = Result<Payload, Response>;
@@ -34,7 +38,8 @@ impl WorkerService {
     /// Creates the service for workers that authenticate with `credentials`.
     pub fn new(credentials: Credentials, member: Arc<dyn Member>) -> Self {
         let roster = Roster::new(member.clone());
-        Self { credentials, member, roster, large_puts: Semaphore::new(MAX_LARGE_PUTS) }
+        let large_puts = Semaphore::new(MAX_LARGE_PUTS);
+        Self { credentials, member, roster, large_puts, outdated: Mutex::default() }
     }
 
     /// Keeps the pool of executors up to date with the workers that accept attempts. The leader runs this
@@ -110,6 +115,9 @@ impl WorkerService {
             let why = format!(
                 "the cluster has data format {format}, and this worker reads up to {newest}; upgrade it"
             );
+            if self.outdated.lock().insert(peer.name.to_string()) {
+                tracing::warn!(worker = %peer.name, reason = why, "a worker gets no steps");
+            }
             return Err(Response::refuse(Refusal::Invalid, why));
         }
         let worker = self.roster.polled(peer, poll);
