@@ -167,6 +167,15 @@ groups:
           summary: "Continuous inquiries missed {{ $value | humanize }} rounds in 15 minutes"
           description: Instruments take longer than their interval, or the members have too much to do.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorroundsmissed
+      - alert: InquisitorInstrumentsDoNotFit
+        expr: sum by (job, namespace, instance) (increase(inquisitor_instrument_sessions_refused_total{job="inquisitor"}[5m])) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has no room to keep all instruments connected"
+          description: Some instruments connect anew in each round. One that listens to its device loses readings.
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorinstrumentsdonotfit
       - alert: InquisitorQueueGrows
         expr: sum by (job, namespace) (inquisitor_inquiries_queued{job="inquisitor"}) > 100
         for: 15m

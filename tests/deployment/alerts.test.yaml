@@ -292,6 +292,7 @@ tests:
       - {series: 'inquisitor_instrument_executions_total{job="inquisitor", instance="m0", namespace="n", plugin="echo@1", outcome="fuel-limit"}', values: '0+40x60'}
       - {series: 'inquisitor_instrument_executions_total{job="inquisitor", instance="m0", namespace="n", plugin="table@1", outcome="completed"}', values: '0+60x60'}
       - {series: 'inquisitor_inquiry_missed_rounds_total{job="inquisitor", instance="m0", namespace="n"}', values: '0x5 1+1x60'}
+      - {series: 'inquisitor_instrument_sessions_refused_total{job="inquisitor", instance="m0", namespace="n"}', values: '0x5 1+1x60'}
       - {series: 'inquisitor_inquiries_queued{job="inquisitor", instance="m0", namespace="n"}', values: '0x5 500x60'}
       - {series: 'inquisitor_inquiry_longest_stall_seconds{job="inquisitor", instance="m0", namespace="n"}', values: '3000+60x60'}
       - {series: 'inquisitor_store_lost{job="inquisitor", instance="m0", namespace="n", kind="blob"}', values: '0x9 1x9'}
@@ -308,6 +309,8 @@ tests:
       - {eval_time: 30m, alertname: InquisitorInstrumentFails, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor, namespace: n, plugin: echo@1}}]}
       - {eval_time: 15m, alertname: InquisitorRoundsMissed, exp_alerts: []}
       - {eval_time: 40m, alertname: InquisitorRoundsMissed, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor, namespace: n}}]}
+      - {eval_time: 10m, alertname: InquisitorInstrumentsDoNotFit, exp_alerts: []}
+      - {eval_time: 20m, alertname: InquisitorInstrumentsDoNotFit, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor, namespace: n, instance: m0}}]}
       - {eval_time: 15m, alertname: InquisitorQueueGrows, exp_alerts: []}
       - {eval_time: 30m, alertname: InquisitorQueueGrows, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor, namespace: n}}]}
       - {eval_time: 10m, alertname: InquisitorInquiryStalls, exp_alerts: []}

@@ -53,6 +53,7 @@ mod run;
 mod saved_on_windows;
 mod serial;
 mod series;
+mod small_host;
 mod sources;
 mod state;
 mod storage;

@@ -5,6 +5,7 @@
 pub mod blocking;
 pub mod memory;
 pub mod recent;
+pub mod reservation;
 pub mod shares;
 pub mod threads;
 mod turns;

@@ -20,6 +20,8 @@ struct Shared {
     whole: usize,
     /// The guaranteed minimum: the number of units that each tenant may hold even if the pool is exhausted.
     least: usize,
+    /// Returns the number of units that are in use outside this pool.
+    lent: Box<dyn Fn() -> usize + Send + Sync>,
     state: Mutex<State>,
 }
 
@@ -81,7 +83,18 @@ impl Shares {
     /// Creates a pool of `whole` units, or of one unit if `whole` is zero. Each tenant may always hold
     /// `least` units, even if the pool is exhausted. Use this for units that may be held indefinitely.
     pub fn with_least(whole: usize, least: usize) -> Self {
-        Self(Arc::new(Shared { whole: whole.max(1), least, state: Mutex::default() }))
+        Self(Arc::new(Shared { whole: whole.max(1), least, lent: Box::new(|| 0), state: Mutex::default() }))
+    }
+
+    /// Creates a pool of `whole` units, of which `lent` returns how many are in use elsewhere. Those units may never come
+    /// back, so a request does not wait for them while the pool is otherwise unused.
+    pub fn less_lent(whole: usize, lent: impl Fn() -> usize + Send + Sync + 'static) -> Self {
+        Self(Arc::new(Shared {
+            whole: whole.max(1),
+            least: 0,
+            lent: Box::new(lent),
+            state: Mutex::default(),
+        }))
     }
 
     /// Takes `amount` units without waiting.
@@ -147,10 +160,7 @@ impl Shares {
     }
 
     fn give(&self, state: &mut State, tenant: Option<&str>, amount: usize) -> Share {
-        state.taken += amount;
-        if let Some(tenant) = tenant {
-            *state.tenants.entry(tenant.to_owned()).or_default() += amount;
-        }
+        state.add(tenant, amount);
         Share { of: self.clone(), tenant: tenant.map(str::to_owned), amount }
     }
 
@@ -175,13 +185,36 @@ pub fn share(whole: usize) -> usize {
 }
 
 impl State {
+    fn add(&mut self, tenant: Option<&str>, amount: usize) {
+        self.taken += amount;
+        if let Some(tenant) = tenant {
+            match self.tenants.get_mut(tenant) {
+                Some(has) => *has += amount,
+                None => drop(self.tenants.insert(tenant.to_owned(), amount)),
+            }
+        }
+    }
+
+    fn remove(&mut self, tenant: Option<&str>, amount: usize) {
+        self.taken = self.taken.saturating_sub(amount);
+        if let Some(tenant) = tenant
+            && let Some(has) = self.tenants.get_mut(tenant)
+        {
+            *has = has.saturating_sub(amount);
+            if *has == 0 {
+                self.tenants.remove(tenant);
+            }
+        }
+    }
+
     fn refuses(&self, tenant: Option<&str>, amount: usize, of: &Shared) -> Option<Refusal> {
         let has = tenant.and_then(|tenant| self.tenants.get(tenant)).copied().unwrap_or(0);
+        let in_use = if self.taken == 0 { 0 } else { self.taken + (of.lent)() };
         if tenant.is_some() && has + amount <= of.least {
             None
         } else if has > 0 && has + amount > share(of.whole) {
             Some(Refusal::Tenant)
-        } else if self.taken + amount > of.whole - if has > 0 { of.whole / 8 } else { 0 } {
+        } else if in_use + amount > of.whole - if has > 0 { of.whole / 8 } else { 0 } {
             Some(Refusal::Whole)
         } else {
             None
@@ -235,18 +268,35 @@ impl Drop for Next<'_> {
     }
 }
 
+impl Share {
+    /// Returns the number of units.
+    pub fn amount(&self) -> usize {
+        self.amount
+    }
+
+    /// Changes the number of units without waiting. Returns false, and changes nothing, if too few are free.
+    pub fn resize(&mut self, amount: usize) -> bool {
+        let amount = amount.max(1);
+        let tenant = self.tenant.as_deref();
+        if amount > self.amount {
+            let mut state = self.of.state();
+            if state.refuses(tenant, amount - self.amount, &self.of.0).is_some() {
+                return false;
+            }
+            state.add(tenant, amount - self.amount);
+        } else if amount < self.amount {
+            self.of.state().remove(tenant, self.amount - amount);
+            self.of.serve();
+        }
+        self.amount = amount;
+        true
+    }
+}
+
 impl Drop for Share {
     fn drop(&mut self) {
         let mut state = self.of.state();
-        state.taken = state.taken.saturating_sub(self.amount);
-        if let Some(tenant) = &self.tenant
-            && let Some(has) = state.tenants.get_mut(tenant)
-        {
-            *has = has.saturating_sub(self.amount);
-            if *has == 0 {
-                state.tenants.remove(tenant);
-            }
-        }
+        state.remove(self.tenant.as_deref(), self.amount);
         // This tenant has just had its turn, so move it to the back of the queue.
         if let Some(at) = state.turns.iter().position(|(known, _)| *known == self.tenant)
             && let Some(line) = state.turns.remove(at)
@@ -358,6 +408,20 @@ mod tests {
         assert_eq!((memory.taken(), poll(&mut later).is_none()), (100, true));
         drop(all);
         assert!(poll(&mut later).is_some());
+    }
+
+    #[test]
+    fn a_share_grows_within_its_tenants_limit_and_frees_units_when_it_shrinks() {
+        let memory = Shares::new(8);
+        let mut share = memory.take(Some("a"), 2, "").unwrap();
+        assert!(share.resize(6));
+        assert!(!share.resize(7));
+        let mut other: Waits<'_> = Box::pin(memory.wait(Some("b"), 4));
+        assert!(poll(&mut other).is_none());
+        assert!(share.resize(4));
+        assert!(poll(&mut other).is_some());
+        drop(share);
+        assert_eq!(memory.taken(), 0);
     }
 
     #[test]

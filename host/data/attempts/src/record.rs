@@ -61,6 +61,10 @@ pub struct StepRecord {
     /// ignore this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub listening: Option<Listening>,
+    /// What the host lacked to keep the instrument open for its next round or step. No finding depends on this field, so
+    /// older members may ignore it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shortage: Option<Shortage>,
     /// The earlier readings that were written into the step's parameters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sent_readings: Vec<InputValue>,
@@ -82,6 +86,32 @@ pub enum Listening {
     Continues,
     /// A failure has closed the connection.
     Interrupted,
+}
+
+/// What a host lacks to keep one more instrument open.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Shortage {
+    /// The tenant's share of the memory for open sessions is used up.
+    Memory,
+    /// The tenant's share of the sandbox's instances is used up.
+    Instances,
+    /// The tenant's share of the file descriptors is used up.
+    Files,
+}
+
+impl std::fmt::Display for Shortage {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let (lacks, advice) = match self {
+            Self::Memory => ("too little memory", "give the host more memory, or add a worker"),
+            Self::Instances => ("no free sandbox", "give the host more memory, or add a worker"),
+            Self::Files => ("too few file descriptors", "raise the host's limit on open files"),
+        };
+        write!(
+            formatter,
+            "the host has {lacks} to keep this instrument connected, so it connects anew each time; {advice}"
+        )
+    }
 }
 
 /// The record of an attempt, with its place among the attempts at its step.
@@ -113,6 +143,7 @@ impl StepRecord {
             judge: None,
             data_written: None,
             listening: None,
+            shortage: None,
             sent_readings: Vec::new(),
             files: Vec::new(),
             losses: Vec::new(),

@@ -24,12 +24,11 @@ use inquisitor_net::{Grants, Trust};
 use inquisitor_os::path::with_slashes;
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_runtime::request::{Facts, Limits, Report, SessionRequest};
-use inquisitor_runtime::{Entropy, Plugin, Tape};
+use inquisitor_runtime::{Entropy, Plugin};
 use inquisitor_values::Timestamp;
 use inquisitor_values::text::escape;
 use serde::Deserialize;
 use serde_json::json;
-use tokio_util::sync::CancellationToken;
 
 use crate::project::{Language, Project};
 
@@ -311,14 +310,8 @@ impl Callable {
                 ..Grants::default()
             },
             substrate,
-            state: None,
-            handover: None,
             seed: Some(seed(options.seed)),
-            entropy: Entropy::FromSeed,
-            tape: Tape::default(),
-            tapes_rows: false,
-            cancel: CancellationToken::new(),
-            listener: None,
+            ..SessionRequest::default()
         };
         let own_source = plan.instruments.get(INSTRUMENT).and_then(|one| one.source.as_ref());
         let broker = own_source.filter(|source| source.is_of_instrument()).and_then(spec::Substrate::url);

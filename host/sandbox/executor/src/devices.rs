@@ -123,11 +123,15 @@ impl Devices {
         self.exclusive().find(|device| others.0.contains_key(device))
     }
 
+    pub(crate) fn has_exclusive(&self) -> bool {
+        self.exclusive().next().is_some()
+    }
+
     pub(crate) fn has_exclusive_address(&self) -> bool {
         self.exclusive().any(|device| matches!(device, Device::Tcp(_)))
     }
 
-    fn exclusive(&self) -> impl Iterator<Item = &Device> {
+    pub(crate) fn exclusive(&self) -> impl Iterator<Item = &Device> {
         self.0.iter().filter(|(_, is_exclusive)| **is_exclusive).map(|(device, _)| device)
     }
 }

@@ -38,10 +38,10 @@ use crate::named_secrets::NamedSecrets;
 use crate::record::record;
 use crate::recording::Captured;
 use crate::request::{Call, RequestBuilder};
-use crate::sandbox::{Running, Sandbox};
+use crate::sandbox::{KeptSessions, Running, Sandbox};
 
-/// The memory for instruments is divided by this number to size two extra budgets: one for data that
-/// continuous inquiries keep between rounds, and one for buffered broker messages.
+/// The memory for instruments is divided by this number to size two extra budgets: one for the histories
+/// of continuous inquiries, and one for buffered broker messages.
 ///
 /// Such data may be held for months. If they used the memory for instruments, instruments would have to wait.
 const RETAINED_DIVISOR: usize = 8;
@@ -59,6 +59,7 @@ pub struct LocalExecutor {
     sandbox: Sandbox,
     breakers: Breakers,
     call_slots: Shares,
+    retained_memory: Shares,
     takes_steps: bool,
     disk: Disk,
     traces: Arc<dyn Propagation>,
@@ -98,8 +99,8 @@ impl LocalExecutor {
     ) -> Self {
         let threads = Threads::new(config.low_priority);
         let egress = Egress::new(config.secrets, config.networks, threads.clone());
-        // Allow fewer calls than the sandbox has instances, so that no call waits for an instance. A quarter
-        // of the instances is reserved for idle sessions.
+        // Allow fewer calls than the sandbox has instances, so that no call waits for an instance. At least a
+        // quarter of the instances is reserved for idle sessions.
         let instances = runtime.max_sessions();
         let calls = config.max_calls.min(instances - instances / 4);
         let memory_mib = runtime.memory().whole();
@@ -107,7 +108,7 @@ impl LocalExecutor {
         let host = Host {
             store,
             egress,
-            threads,
+            threads: threads.clone(),
             memory: runtime.memory().clone(),
             descriptors: runtime.files().clone(),
             substrate_root: config.substrate_root,
@@ -126,12 +127,8 @@ impl LocalExecutor {
                 // calls, so that they never make a call wait.
                 keep_alive: KeepAlive::new(Shares::new(runtime.files().whole() / 4)),
             },
-            sandbox: Sandbox::new(
-                runtime,
-                CrashGuard::new(config.running_dir),
-                retained_kib,
-                instances - calls,
-            ),
+            sandbox: Sandbox::new(runtime, threads, CrashGuard::new(config.running_dir), instances - calls),
+            retained_memory: Shares::new(retained_kib),
             breakers: Breakers::new(config.breaker),
             call_slots: Shares::with_least(calls, MIN_CALLS),
             takes_steps: config.takes_steps,
@@ -175,9 +172,14 @@ impl LocalExecutor {
         if self.takes_steps { self.call_slots.whole() } else { 0 }
     }
 
-    /// Returns the memory budget, in KiB, for data that continuous inquiries keep between rounds.
+    /// Returns the memory budget, in KiB, for the histories of continuous inquiries.
     pub fn retained_memory(&self) -> &Shares {
-        &self.sandbox.retained_memory
+        &self.retained_memory
+    }
+
+    /// Returns the number and the memory of the sessions that stay open between calls.
+    pub fn kept_sessions(&self) -> KeptSessions {
+        self.sandbox.kept_sessions()
     }
 
     /// The guard for any work that may crash this host.
@@ -221,7 +223,7 @@ impl LocalExecutor {
         self.requests.open_grant(grant, origin, plan)
     }
 
-    /// Drops the open sessions, subscriptions and cached responses that are kept for an inquiry's next
+    /// Ends the open sessions, subscriptions and cached responses that are kept for an inquiry's next
     /// rounds.
     pub fn forget(&self, inquiry: &InquiryId) {
         self.sandbox.forget(inquiry);
@@ -231,7 +233,7 @@ impl LocalExecutor {
     /// Waits until the calls of an inquiry have ended, after the futures of their attempts were dropped. This takes
     /// at most [`LONGEST_ENDING`](crate::LONGEST_ENDING). Meanwhile, the open instruments of a procedure are closed.
     pub async fn calls_ended(&self, inquiry: &InquiryId) {
-        self.sandbox.calls_ended(inquiry, &self.host().threads).await;
+        self.sandbox.calls_ended(inquiry).await;
     }
 
     /// Returns the limits of one call of an inquiry.
@@ -257,9 +259,14 @@ impl LocalExecutor {
         self.sandbox.pass_on(predecessor, successor, step);
     }
 
-    /// Closes the open session of a step, if this host has one.
-    pub fn close_session(&self, inquiry: &InquiryId, step: &str) {
-        self.sandbox.close(inquiry, step);
+    /// Closes the sessions that this host has open for these steps, so that their devices can take another connection.
+    pub async fn close_sessions(&self, inquiry: &InquiryId, steps: &[&str]) {
+        self.sandbox.close_steps(inquiry, steps).await;
+    }
+
+    /// Lets the plugins close all open sessions. Call this when the host stops, after its last step.
+    pub async fn shut_down(&self) {
+        self.sandbox.shut_down().await;
     }
 
     /// Checks that a source can be opened, without reading its rows.
@@ -357,6 +364,7 @@ impl LocalExecutor {
                 files: progress.files,
                 losses: losses::bounded(progress.losses),
                 listening: progress.running.listening,
+                shortage: progress.running.shortage,
                 ..record
             })
         })

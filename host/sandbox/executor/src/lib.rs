@@ -41,6 +41,6 @@ pub use self::devices::{Device, Devices};
 pub use self::disk::{Disk, NoRoom, Storage, Work};
 pub use self::executor::LocalExecutor;
 pub use self::replay::{Replay, ReplayError, Replayed};
-pub use self::sandbox::{LONGEST_ENDING, LONGEST_IDLE};
+pub use self::sandbox::{KeptSessions, LONGEST_ENDING, LONGEST_IDLE};
 pub use self::secrets::AllowedSecrets;
 pub use self::worker::LeaseWorker;

@@ -90,6 +90,7 @@ pub(crate) async fn record(
         judge: None,
         data_written: None,
         listening: None,
+        shortage: None,
         sent_readings: Vec::new(),
         files: Vec::new(),
         losses: Vec::new(),

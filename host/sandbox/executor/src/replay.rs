@@ -11,6 +11,7 @@ use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::loss::Loss;
 use inquisitor_model::reading::Observation;
 use inquisitor_net::Grants;
+use inquisitor_resources::reservation::Reservation;
 use inquisitor_runtime::request::{Facts, Limits, SessionRequest};
 use inquisitor_runtime::{Entropy, Plugin, Purpose, Session, Tape};
 use inquisitor_sources::seed;
@@ -124,6 +125,7 @@ impl<'a> Replay<'a> {
             },
             // The other limits come from the tape.
             limits: Limits { wall: self.wall.unwrap_or(LONGEST_CALL), ..Limits::default() },
+            reservation: Reservation::default(),
             grants: Grants::default(),
             tapes_rows: self.tapes_rows,
             substrate: self.rows,

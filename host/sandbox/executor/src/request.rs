@@ -15,6 +15,7 @@ use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::ResolveError;
 use inquisitor_net::serial::Ports;
 use inquisitor_policy::Origin;
+use inquisitor_resources::reservation::Reservation;
 use inquisitor_runtime::request::{Facts, Listener, SessionRequest};
 use inquisitor_runtime::{Entropy, Purpose, Tape};
 use inquisitor_sources::{Data, Host, Opening, ReadError, file_failure, seed};
@@ -150,9 +151,9 @@ impl RequestBuilder {
                 handover: None,
                 seed: Some(seed),
                 entropy: Entropy::of(plan, attempt.step),
-                // This tape is only a placeholder. The call may run more than once, and each run gets its own
-                // tape.
+                // The sandbox replaces these two, when it knows which session the call continues.
                 tape: Tape::default(),
+                reservation: Reservation::default(),
                 tapes_rows: !keeps_files,
                 cancel: attempt.cancel.clone(),
                 listener: Some(Arc::new(Forward {

@@ -139,7 +139,6 @@ mod tests {
             transcript: Transcript::default(),
             state: None,
             denials: vec!["http hunter22.example:443".into()],
-            outgrew_memory: false,
             losses: Vec::new(),
         }
     }

@@ -4,6 +4,7 @@ use std::future::Future;
 use std::time::{Duration, Instant};
 
 use inquisitor_model::call::LogLevel;
+use inquisitor_resources::reservation::Reservation;
 use inquisitor_values::Failure;
 use tokio_util::sync::CancellationToken;
 use wasmtime::component::ResourceTableError;
@@ -26,8 +27,10 @@ const MAX_TRAP_TEXT: usize = 2 << 10;
 
 /// A call that is running, from [`begin`] to [`Call::end`].
 pub(crate) struct Call {
+    /// This time and the deadline are by the clock of [`Guest::now`].
     started: Instant,
     deadline: Instant,
+    reservation: Reservation,
     /// How long the call may go on after its deadline, to put a device into a safe state.
     grace: Duration,
     cancel: CancellationToken,
@@ -56,7 +59,7 @@ pub(crate) struct Used {
 /// Starts a call by setting its deadline and fuel in the store.
 pub(crate) fn begin(store: &mut Store<Guest>, ticker: &Ticker) -> wasmtime::Result<Call> {
     let running = ticker.run();
-    let started = Instant::now();
+    let started = store.data().now();
     let wall = store.data().limits.wall;
     let fuel = store.data().limits.fuel.unwrap_or(u64::MAX);
     // If adding the time limit would overflow `Instant`, use a deadline one year from now.
@@ -67,7 +70,8 @@ pub(crate) fn begin(store: &mut Store<Guest>, ticker: &Ticker) -> wasmtime::Resu
     let grace = if store.data().wasi.gate.grants().is_empty() { Duration::ZERO } else { CANCEL_GRACE };
     store.data_mut().begin(deadline, grace);
     let cancel = store.data().cancel.clone();
-    Ok(Call { started, deadline, grace, cancel, fuel, _running: running })
+    let reservation = store.data().limiter.reservation.clone();
+    Ok(Call { started, deadline, reservation, grace, cancel, fuel, _running: running })
 }
 
 impl Call {
@@ -78,14 +82,14 @@ impl Call {
         // The timers are set up only if the guest waits for something.
         let expiry = async {
             tokio::select! {
-                () = tokio::time::sleep_until(self.deadline.into()) => {
+                () = self.reservation.sleep_until(self.deadline.into()) => {
                     if !self.grace.is_zero() {
-                        tokio::time::sleep_until((self.deadline + self.grace).into()).await;
+                        self.reservation.sleep_until((self.deadline + self.grace).into()).await;
                     }
                     false
                 }
                 () = self.cancel.cancelled() => {
-                    let end = (self.deadline + self.grace).min(Instant::now() + CANCEL_GRACE);
+                    let end = (self.real_deadline() + self.grace).min(Instant::now() + CANCEL_GRACE);
                     tokio::time::sleep_until(end.into()).await;
                     true
                 }
@@ -94,7 +98,7 @@ impl Call {
         tokio::select! {
             biased;
             result = guest => match result {
-                Ok(_) if !self.grace.is_zero() && Instant::now() >= self.deadline => CallEnd::OutOfTime,
+                Ok(_) if !self.grace.is_zero() && Instant::now() >= self.real_deadline() => CallEnd::OutOfTime,
                 Ok(value) => CallEnd::Returned(value),
                 Err(error) => CallEnd::Error(error),
             },
@@ -102,10 +106,14 @@ impl Call {
         }
     }
 
+    fn real_deadline(&self) -> Instant {
+        self.deadline + self.reservation.waited()
+    }
+
     /// Ends the call and returns the time and fuel that it used.
     pub(crate) fn end(self, store: &Store<Guest>) -> Used {
         Used {
-            wall: self.started.elapsed(),
+            wall: store.data().now().saturating_duration_since(self.started),
             fuel: self.fuel.saturating_sub(store.get_fuel().unwrap_or_default()),
         }
     }
@@ -154,7 +162,7 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::I
     let text = trap_text(&error);
     // wasmtime does not export these error types, so they can be recognized only by their messages.
     if text.contains("fuel allocated for hostcalls has been exhausted") {
-        let limit = limits.result_bytes;
+        let limit = guest.result_limit();
         return Failure::ResultLimit { what: "bytes out of the guest".to_owned(), limit, asked: limit + 1 };
     }
     if text.contains("resource limit exceeded") {

@@ -33,11 +33,12 @@ const MAX_CORE_INSTANCE_BYTES: usize = 4 << 20;
 /// The maximum size of a component instance's own metadata, in bytes.
 const MAX_COMPONENT_INSTANCE_BYTES: usize = 4 << 20;
 
-/// The estimated memory use of an open session, from which the number of slots is derived. Rust components
-/// use 1 to 2 MiB, and Python components about 40 MiB.
-const BYTES_PER_SESSION: u64 = 32 << 20;
-/// The maximum number of slots in the instance pool. Each slot holds one session.
-const MOST_SESSIONS: u64 = 1_000;
+/// The host's memory for each slot of the pool. A slot takes only address space until it is used. The sessions that stay
+/// open may keep about a third of the host's memory, and that of a Rust plugin takes about 200 KiB.
+const BYTES_PER_SESSION: u64 = 1 << 20;
+/// The maximum number of slots in the instance pool. Each slot holds one session, which takes about ten of the 65,530
+/// mappings that Linux allows a process by default.
+const MOST_SESSIONS: u64 = 4_000;
 /// The address space for each slot. A slot reserves about 10 GiB, and the rest is left to the host.
 const ADDRESSES_PER_SESSION: u64 = 12 << 30;
 /// The minimum number of slots, so that a small container still runs steps concurrently.
@@ -171,7 +172,10 @@ fn pool(settings: &RuntimeConfig, size: PoolSize) -> PoolingAllocationConfig {
     pool.max_memory_size(usize::try_from(settings.max_memory).unwrap_or(usize::MAX));
     pool.table_elements(usize::try_from(settings.max_table_elements).unwrap_or(usize::MAX));
     pool.max_unused_warm_slots(size.warm);
-    pool.linear_memory_keep_resident(size.resident);
+    // A kernel that cannot find the written pages would make all kept pages resident, in every session that gets the slot.
+    if PoolingAllocationConfig::is_pagemap_scan_available() {
+        pool.linear_memory_keep_resident(size.resident);
+    }
     // Keep the first 64 KiB of each table resident. That is about 8,000 elements, which is more than most
     // components have.
     pool.table_keep_resident(64 << 10);
@@ -196,17 +200,17 @@ mod tests {
     fn slots_follow_the_memory() {
         assert_eq!(
             PoolSize::derive(512 << 20, X86_64, 2, None),
-            PoolSize { sessions: 16, warm: 8, resident: 2 << 20 }
+            PoolSize { sessions: 512, warm: 8, resident: 2 << 20 }
         );
         assert_eq!(
-            PoolSize::derive(24 << 30, X86_64, 2, None),
-            PoolSize { sessions: 768, warm: 8, resident: 2 << 20 }
+            PoolSize::derive(2 << 30, X86_64, 2, None),
+            PoolSize { sessions: 2048, warm: 8, resident: 2 << 20 }
         );
-        assert_eq!(PoolSize::derive(1 << 40, X86_64, 64, None).sessions, 1_000);
-        // 64 MiB on 16 cores: 4 MiB may stay resident, shared by 16 slots.
+        assert_eq!(PoolSize::derive(1 << 40, X86_64, 64, None).sessions, 4_000);
+        // 64 MiB on 16 cores: 4 MiB may stay resident, shared by 64 slots.
         assert_eq!(
             PoolSize::derive(64 << 20, X86_64, 16, None),
-            PoolSize { sessions: 16, warm: 16, resident: 256 << 10 }
+            PoolSize { sessions: 64, warm: 64, resident: 64 << 10 }
         );
         assert_eq!(PoolSize::derive(24 << 30, X86_64, 2, Some(3)).sessions, 3);
         assert_eq!(PoolSize::derive(0, X86_64, 1, Some(0)), PoolSize { sessions: 1, warm: 1, resident: 0 });

@@ -13,6 +13,7 @@ use wasmtime::{CallHook, Store, StoreContextMut, UpdateDeadline};
 
 use crate::ended::Ended;
 use crate::entropy::Entropy;
+use crate::footprint::{Addresses, needed_mib};
 use crate::handles::MAX_RESOURCES;
 use crate::limiter::Limiter;
 use crate::logs::Logs;
@@ -36,6 +37,7 @@ pub(crate) struct Guest {
     pub(crate) table: ResourceTable,
     pub(crate) wasi: Wasi,
     pub(crate) limiter: Limiter,
+    pub(crate) addresses: Addresses,
     pub(crate) meter: Meter,
     pub(crate) tape: Tape,
     /// The tape that records or replays the rows of the data source. It is the same as `tape` if rows are
@@ -84,7 +86,7 @@ pub(crate) struct Meter {
     host_calls_end: u64,
     /// Rows pulled from the substrate.
     pub(crate) rows: u64,
-    /// When the running call is out of time.
+    /// When the running call is out of time, by the clock of [`Guest::now`].
     pub(crate) time_limit: Instant,
     /// How long the running call may go on after its time limit.
     grace: Duration,
@@ -102,7 +104,8 @@ impl Guest {
             rows_tape: request.rows_tape(),
             calendar_lag: request.calendar_lag(),
             wasi: Wasi::new(request.grants),
-            limiter: Limiter::new(&request.limits),
+            limiter: Limiter::new(&request.limits, request.reservation),
+            addresses: Addresses::default(),
             meter: Meter {
                 host_calls: 0,
                 host_calls_end: 0,
@@ -141,6 +144,7 @@ impl Guest {
         self.wasi.forget_denials();
         self.rows_tape = request.rows_tape();
         self.calendar_lag = request.calendar_lag();
+        self.limiter.reservation = request.reservation;
         self.entropy = Some(request.entropy);
         (self.tape, self.rows_digest) = (request.tape, None);
         self.logs.resume(request.listener.clone());
@@ -152,6 +156,22 @@ impl Guest {
         self.substrate = request.substrate;
         self.state = request.state;
         self.stored = false;
+    }
+
+    /// Returns the time by the clock of the time limits. That clock stands still while the call waits for memory.
+    pub(crate) fn now(&self) -> Instant {
+        let now = Instant::now();
+        now.checked_sub(self.limiter.reservation.waited()).unwrap_or(now)
+    }
+
+    /// Returns the size limit of a result, in bytes.
+    pub(crate) fn result_limit(&self) -> u64 {
+        self.limits.result_of_memory(self.limiter.memory())
+    }
+
+    /// Returns the MiB that the call needs now.
+    fn needed_mib(&self) -> usize {
+        needed_mib(self.limiter.memory(), self.tape.recorded_bytes())
     }
 
     /// Resets the per-call limits at the start of a call.
@@ -171,7 +191,7 @@ impl Guest {
         if self.meter.grace.is_zero() || self.callers_cancel.is_some() {
             return;
         }
-        let left = self.meter.time_limit.saturating_duration_since(Instant::now());
+        let left = self.meter.time_limit.saturating_duration_since(self.now());
         if left <= LAST_MOMENT {
             self.meter.deadline = self.meter.time_limit + self.meter.grace;
         }
@@ -192,35 +212,53 @@ impl Guest {
 
 /// A store that enforces the guest's limits.
 pub(crate) fn store(engine: &wasmtime::Engine, guest: Guest) -> Store<Guest> {
-    let result_bytes = bytes(guest.limits.result_bytes);
     let argument_bytes = bytes(MAX_ARGUMENT_BYTES.max(guest.limits.state_bytes.saturating_add(4096)));
     let mut store = Store::new(engine, guest);
-    store.limiter(|guest| &mut guest.limiter);
+    store.limiter_async(|guest| &mut guest.limiter);
     store.set_max_component_handles(MAX_HANDLES);
-    store.set_hostcall_fuel(result_bytes);
     store.call_hook(move |mut context, hook| {
         match hook {
             CallHook::CallingHost => {
                 // Limit the number of bytes that wasmtime may copy out of the guest, so that oversized data
                 // are rejected before they are copied. During a host call, the limit for arguments applies.
-                // The limit for the guest's results is restored below.
+                // The limit for the guest's results is set below.
                 context.set_hostcall_fuel(argument_bytes);
                 count_host_call(&mut context)?;
                 context.data_mut().begin_grace_if_due();
             }
-            CallHook::ReturningFromHost => context.set_hostcall_fuel(result_bytes),
-            CallHook::CallingWasm | CallHook::ReturningFromWasm => {}
+            CallHook::ReturningFromHost => {
+                // The answer has made the tape longer. This hook cannot wait for memory, but the interruption can.
+                let guest = context.data();
+                if !guest.limiter.reservation.try_cover(guest.needed_mib()) {
+                    context.set_epoch_deadline(0);
+                }
+            }
+            CallHook::CallingWasm => {
+                let on_stack = 0_u8;
+                let addresses = &mut context.data_mut().addresses;
+                addresses.stack_top = addresses.stack_top.max((&raw const on_stack).addr());
+            }
+            CallHook::ReturningFromWasm => {
+                let limit = bytes(context.data().result_limit());
+                context.set_hostcall_fuel(limit);
+            }
         }
         Ok(())
     });
     store.epoch_deadline_callback(|mut context| {
         let guest = context.data_mut();
         guest.begin_grace_if_due();
-        if Instant::now() >= guest.meter.deadline {
+        if guest.now() >= guest.meter.deadline {
             return Err(Ended(guest.limits.out_of_time()).into());
         }
-        // Let other tasks on this thread run, so that the caller can notice a cancellation.
-        Ok(UpdateDeadline::YieldCustom(1, Box::pin(tokio::task::yield_now())))
+        let reservation = guest.limiter.reservation.clone();
+        let needed = guest.needed_mib();
+        let pause = async move {
+            reservation.cover(needed).await;
+            // Let other tasks on this thread run, so that the caller can notice a cancellation.
+            tokio::task::yield_now().await;
+        };
+        Ok(UpdateDeadline::YieldCustom(1, Box::pin(pause)))
     });
     store
 }

@@ -18,6 +18,7 @@
 //! | `resident` | the `unsafe` call that gives back the pages of unused code |
 //! | `engine`, `ticker`, `budget` | wasmtime's settings, the thread that interrupts guests, the machine's memory |
 //! | `guest`, `limiter`, `call` | what a session owns, its memory limits, one call from start to outcome |
+//! | `footprint` | the host's memory that a session needs in a call, and keeps between calls |
 //! | `purpose` | telling a plugin that a call is a round or a cleanup |
 //! | `kept` | what is kept of an instrument between two steps |
 //! | `tape`, `linking` | the answers of the host, recorded or replayed; linking a function through them |
@@ -43,6 +44,7 @@ mod ended;
 mod engine;
 mod entropy;
 mod error;
+mod footprint;
 mod guest;
 mod handles;
 mod input;
@@ -77,6 +79,7 @@ pub use config::{CompileLimits, CompilerCommand, RuntimeConfig};
 pub use description::{Calibration, Capability, Description, Lifecycle, Quantity};
 pub use entropy::Entropy;
 pub use error::{LoadError, RuntimeError, UnknownImport};
+pub use footprint::reserve;
 pub use kept::without_checkpoint;
 pub use plugin::Plugin;
 pub use purpose::Purpose;

@@ -133,7 +133,7 @@ async fn await_answer<P: 'static, R: Returned>(
     if let Some(played) = tape(guest).play(call, &parameters) {
         return Ok(played?);
     }
-    let deadline = guest.meter.deadline;
+    let deadline = guest.meter.deadline + guest.limiter.reservation.waited();
     let Some(returned) = until(deadline, live(guest, parameters)).await else {
         return Err(Ended(guest.limits.out_of_time()).into());
     };

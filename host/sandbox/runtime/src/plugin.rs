@@ -175,6 +175,7 @@ impl Plugin {
                 Ok(()) => return Ok((session, Ok(()))),
                 Err(failure) => refused = Some(failure),
             }
+            session.close(request.reservation.clone()).await;
         }
         let mut session = self.open(request).await?;
         if let Some(failure) = refused {
@@ -196,15 +197,16 @@ impl Plugin {
         if let Some(unfit) =
             previous.take_if(|open| !has_room || !open.connects_like(&self.0, &request.parameters))
         {
-            unfit.free_device().await;
+            unfit.free_device(request.reservation.clone()).await;
         }
         let mut checkpoint = request.handover.take();
         let has_secret = request.entropy == Entropy::Unrecorded;
         let tape = request.tape.clone();
+        let reservation = request.reservation.clone();
         let mut opened = self.open(request).await;
         match (previous, &mut opened) {
-            (Some(previous), Ok(session)) => checkpoint = previous.hand_over(session).await,
-            (Some(previous), Err(_)) => previous.free_device().await,
+            (Some(previous), Ok(session)) => checkpoint = previous.hand_over(session, reservation).await,
+            (Some(previous), Err(_)) => previous.free_device(reservation).await,
             (None, _) => {}
         }
         let mut session = opened?;
@@ -295,10 +297,10 @@ fn restore_state(request: &mut SessionRequest) -> Result<(), Report> {
 }
 
 fn report(result: Result<Observation, Failure>, end: SessionEnd) -> Report {
-    let SessionEnd { logs, usage, transcript, state, denials, outgrew_memory, losses } = end;
+    let SessionEnd { logs, usage, transcript, state, denials, losses } = end;
     // A step that failed must change nothing, so its state is not kept.
     let state = if result.is_ok() { state } else { None };
-    Report { result, logs, usage, transcript, state, denials, outgrew_memory, losses }
+    Report { result, logs, usage, transcript, state, denials, losses }
 }
 
 // Steps run as tasks that can move between threads. These assertions fail to compile if one of the types is

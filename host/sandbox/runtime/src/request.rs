@@ -9,6 +9,7 @@ use inquisitor_model::loss::Loss;
 use inquisitor_model::reading::Observation;
 use inquisitor_net::Grants;
 use inquisitor_net::conversation::Tap;
+use inquisitor_resources::reservation::Reservation;
 use inquisitor_substrate::batch::Source;
 use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -29,6 +30,8 @@ pub struct SessionRequest {
     pub facts: Facts,
     /// Limits of each call.
     pub limits: Limits,
+    /// The host's memory for the step, from [`reserve`](crate::reserve). The session extends it as it grows.
+    pub reservation: Reservation,
     /// The capabilities granted to the session.
     pub grants: Grants,
     /// The data source, or `None` if the inquiry has none.
@@ -59,6 +62,7 @@ impl Default for SessionRequest {
             parameters: Parameters::new(),
             facts: Facts::default(),
             limits: Limits::default(),
+            reservation: Reservation::default(),
             grants: Grants::default(),
             substrate: None,
             state: None,
@@ -119,6 +123,8 @@ pub struct Facts {
 
 /// The result size in bytes that every guest is allowed, however little memory it has.
 const LEAST_RESULT: u64 = 1 << 20;
+/// A result may be this many times as large as the guest's memory, because the host's types are larger than the guest's.
+const RESULT_PER_MEMORY: u64 = 3;
 
 /// The maximum number of readings in one observation, however large the input is. This many readings with
 /// their timestamps fill the default memory limit.
@@ -169,6 +175,12 @@ impl Limits {
         self.memory = self.memory.min(memory);
         self.result_bytes = self.result_bytes.min((self.memory / 4).max(LEAST_RESULT));
         self
+    }
+
+    /// Returns the size limit of a result of a guest that has `memory` bytes. The host has reserved little for a small
+    /// guest, so such a guest must not be able to return the same text many times.
+    pub(crate) fn result_of_memory(&self, memory: u64) -> u64 {
+        self.result_bytes.min(memory.saturating_mul(RESULT_PER_MEMORY).max(LEAST_RESULT))
     }
 
     /// Raises the limits to allow as many readings as a file of `file_bytes` bytes can hold, up to
@@ -248,9 +260,6 @@ pub struct Report {
     pub state: Option<Vec<u8>>,
     /// The requests that were denied, such as `tcp 10.0.0.5:502`. The guest may have continued without them.
     pub denials: Vec<String>,
-    /// Whether the guest requested more memory than its limit allows. The guest may have continued without
-    /// that memory.
-    pub outgrew_memory: bool,
     /// What devices sent, and the guest did not get.
     pub losses: Vec<Loss>,
 }
@@ -265,7 +274,6 @@ impl Report {
             transcript: Transcript::default(),
             state: None,
             denials: Vec::new(),
-            outgrew_memory: false,
             losses: Vec::new(),
         }
     }

@@ -217,7 +217,7 @@ impl Runtime {
 
     /// Returns the memory pool, in MiB, that sessions, compilations and other large tasks share. It excludes
     /// the host's own reserve. A [`Plugin`] takes nothing from the pool itself. The caller that runs its
-    /// sessions must do that.
+    /// sessions must [reserve](crate::reserve) their memory.
     pub fn memory(&self) -> &MemoryPool {
         &self.0.memory
     }

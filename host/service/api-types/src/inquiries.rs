@@ -357,6 +357,9 @@ pub struct StepDetails {
     /// The error message, if there is one. If the step will be retried, this is the error of the last
     /// attempt.
     pub message: Option<String>,
+    /// Set if the host had no room to keep the instrument connected after its last attempt. The text says what helps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
     /// When the next attempt begins, if the step is waiting for a retry (RFC 3339).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]

@@ -119,6 +119,26 @@ fn an_expired_session_is_replaced_and_a_repeated_measurement_counts_once() {
 }
 
 #[test]
+fn a_watch_that_ends_logs_out() {
+    needs(&[Need::OpenSsl]);
+    let (_server, encrypted) = opcua_server(&["Basic256Sha256_SignAndEncrypt"], 2048);
+    let counting = instrument("oven", "opcua", &with(&encrypted, &reading(&["Sessions"])));
+    let cancelled = Watch::start(vec![counting.clone()]);
+    let stopped = Watch::start(vec![counting.clone()]);
+    let watch = Watch::start(vec![counting]);
+    let until_sessions = |count: f64| {
+        watch.host.until(&format!("{count} sessions"), || {
+            (watch.values("oven", "sessions").last() == Some(&count)).then_some(())
+        });
+    };
+    until_sessions(3.0);
+    cancelled.host.ask("POST", "/v1/inquiries/plant/cancel", b"").unwrap();
+    until_sessions(2.0);
+    stopped.host.stop("TERM");
+    until_sessions(1.0);
+}
+
+#[test]
 fn a_steady_value_from_before_the_watch_raises_its_alarm_after_the_delay_and_under_a_new_limit() {
     needs(&[Need::OpenSsl]);
     let (_server, encrypted) = opcua_server(&["NoSecurity"], 2048);

@@ -2,8 +2,10 @@
 
 #[cfg(target_os = "linux")]
 mod linux;
+mod private_pages;
 mod resident;
 
+pub use self::private_pages::private_bytes;
 pub use self::resident::{release, release_program};
 
 /// Returns the bytes of memory that this process may use: the container's limit, or else the machine's memory.

@@ -195,7 +195,6 @@ mod tests {
             transcript: Transcript::default(),
             state: Some(vec![0; 2048]),
             denials: Vec::new(),
-            outgrew_memory: false,
             losses: Vec::new(),
         }
     }

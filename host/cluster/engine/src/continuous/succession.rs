@@ -138,15 +138,18 @@ pub(super) async fn pass_on(
         Ok(recorded) => recorded?,
         Err(_) => unchanged.retain(|position, _| !listens(*position)),
     }
+    let mut closed = Vec::new();
     for (own, step) in plan.steps.iter().enumerate() {
         // Pass the session on or close it. Many devices accept only one client, so an open session must not
         // block a new one.
         if unchanged.contains_key(&own) && !is_tested(&successor.plan, step) {
             run.executor.pass_session(id, &successor.id, &step.name);
         } else if !has_waiting_messages(plan, step) {
-            run.executor.close_session(id, &step.name);
+            closed.push(step.name.as_str());
         }
     }
+    // A slow plugin must not hold up the successor. Its session goes on closing in the background.
+    let _ = timeout(PATIENCE, run.executor.close_sessions(id, &closed)).await;
     let pass = |(&own, &position): (&usize, &usize)| {
         run.executor.sources().pass_on((id, own), (&successor.id, position));
         let subscription = listens(own)

@@ -1,35 +1,45 @@
 //! Keeps sessions open between the rounds of a continuous inquiry if their instruments hold connections. The
 //! host then connects to a meter once instead of every second. Likewise between the steps of a procedure.
 //!
-//! An idle session holds memory, connections and an instance of the sandbox, but no slot for a call.
-//! If there is no room, or the next round is very late or runs on another
+//! An idle session holds its [`Room`], but no slot for a call. If the next round is very late or runs on another
 //! host, the session is closed and the instrument is opened again. A session also ends when another step
 //! takes its turn at the same device. For an instrument that listens to its device, that is a loss.
 
-use std::collections::HashMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
 
-use inquisitor_resources::shares::Share;
 use inquisitor_runtime::Session;
-use inquisitor_values::{InquiryId, InstrumentId};
-use parking_lot::{Mutex, MutexGuard};
+use inquisitor_values::{InquiryId, InstrumentId, TenantName};
+use parking_lot::Mutex;
+use tokio::task::JoinHandle;
 use tokio::time::Instant;
-use tokio_util::task::AbortOnDropHandle;
 
+use super::closer::Closer;
 use super::procedure::LastStep;
+use super::room::Room;
 use crate::attempt::Attempt;
+use crate::devices::Device;
 use crate::turns::User;
 
-/// The memory that the host needs for an idle session in addition to the guest's memory, in KiB.
-pub(super) const HELD: usize = 256;
+/// How often the sessions are searched for those whose time is over.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) struct IdleSessions {
-    sessions: Mutex<HashMap<Owner, Kept>>,
-    most: usize,
+    state: Mutex<State>,
+    closer: Closer,
+}
+
+#[derive(Default)]
+struct State {
+    sessions: HashMap<Owner, Idle>,
+    /// The sessions that may have to make way for a call at each device. Without it, each poll would look at all sessions.
+    at_devices: BTreeMap<Device, BTreeSet<Owner>>,
+    has_sweeper: bool,
 }
 
 /// What a session belongs to.
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Owner {
     /// The step with this name.
     Step(InquiryId, String),
@@ -44,109 +54,170 @@ pub(super) struct Idle {
     pub(super) is_listening: bool,
     /// `None` unless the session belongs to a procedure.
     pub(super) last_step: Option<LastStep>,
-    /// The memory limit with which the session was opened, in bytes.
-    pub(super) memory: u64,
-    pub(super) _shares: [Share; 2],
-    /// The deadline for the next round. The session is closed at this time.
+    pub(super) room: Room,
+    /// The deadline for the next round. The session is closed after this time.
     pub(super) until: Instant,
 }
 
-struct Kept {
-    idle: Idle,
-    _closes: AbortOnDropHandle<()>,
+impl Owner {
+    pub(super) fn inquiry(&self) -> &InquiryId {
+        match self {
+            Self::Step(inquiry, _) | Self::Instrument(inquiry, _) => inquiry,
+        }
+    }
+}
+
+impl Idle {
+    /// Returns the devices at which the session may be in the way of a call that has no exclusive device.
+    fn claimed_devices(&self) -> Vec<&Device> {
+        match &self.last_step {
+            Some(last) => last.devices.iter().map(|(device, _)| device).collect(),
+            None => self.user.claimed_devices().collect(),
+        }
+    }
+
+    fn is_in_the_way_of(&self, user: &User) -> bool {
+        match &self.last_step {
+            Some(last) => user.may_use(&last.devices),
+            None => user.displaces(&self.user, self.is_listening),
+        }
+    }
 }
 
 impl IdleSessions {
-    /// Creates an empty set with room for `most` sessions.
-    pub(super) fn new(most: usize) -> Arc<Self> {
-        Arc::new(Self { sessions: Mutex::default(), most })
+    pub(super) fn new(closer: Closer) -> Arc<Self> {
+        Arc::new(Self { state: Mutex::default(), closer })
     }
 
     /// Removes and returns the session that the previous round left open.
     pub(super) fn take(&self, owner: &Owner) -> Option<Idle> {
-        self.sessions().remove(owner).map(|kept| kept.idle)
+        self.state.lock().remove(owner)
     }
 
-    /// Keeps a session until its deadline, `idle.until`. Closes the session at once if there is no room.
-    pub(super) fn keep(self: &Arc<Self>, owner: Owner, idle: Idle) {
-        self.insert(&mut self.sessions(), owner, idle);
+    /// Removes and returns the sessions that `is_wanted` selects.
+    pub(super) fn take_all(&self, is_wanted: impl Fn(&Owner, &Idle) -> bool) -> Vec<Idle> {
+        self.state.lock().remove_all(is_wanted)
     }
 
-    /// Gives a session to another step. It stays in the set throughout, so that [`Self::make_way`] cannot miss it.
-    pub(super) fn pass_on(self: &Arc<Self>, former: &Owner, owner: Owner) {
-        let mut sessions = self.sessions();
-        if let Some(Kept { mut idle, .. }) = sessions.remove(former) {
-            idle.session.forget_attempts();
-            self.insert(&mut sessions, owner, idle);
-        }
+    /// Removes and returns a session of this tenant that loses no reading if it has to connect again.
+    pub(super) fn take_dispensable(&self, tenant: &TenantName) -> Option<Idle> {
+        let mut state = self.state.lock();
+        let (owner, _) = state.sessions.iter().find(|(_, idle)| {
+            idle.user.tenant() == tenant && !idle.is_listening && idle.last_step.is_none()
+        })?;
+        let owner = owner.clone();
+        state.remove(&owner)
     }
 
-    /// The lock is taken before the timer starts. Otherwise the timer could fire before the session is inserted.
-    fn insert(self: &Arc<Self>, sessions: &mut HashMap<Owner, Kept>, owner: Owner, idle: Idle) {
-        let all = Arc::downgrade(self);
-        let expired = owner.clone();
-        let until = idle.until;
-        let closes = tokio::spawn(async move {
-            tokio::time::sleep_until(until).await;
-            let session = all.upgrade().and_then(|all| all.take(&expired));
-            drop(session);
-        });
-        let kept = Kept { idle, _closes: AbortOnDropHandle::new(closes) };
-        if sessions.len() < self.most {
-            sessions.insert(owner, kept);
-        }
-    }
-
-    /// Closes the step's session unless it served the attempt immediately before `attempt`. An older session
-    /// would lack the state that the attempts in between saved.
-    pub(super) fn close_if_stale(&self, owner: &Owner, attempt: u32) {
-        let mut sessions = self.sessions();
-        let is_stale =
-            |session: &Session| session.is_resumable() && session.attempt().saturating_add(1) != attempt;
-        if sessions
-            .get(owner)
-            .is_some_and(|kept| kept.idle.last_step.is_none() && is_stale(&kept.idle.session))
-        {
-            sessions.remove(owner);
-        }
-    }
-
-    /// Removes and returns the session of a procedure, if this attempt cannot go on with it.
-    pub(super) fn take_if_unfit(&self, owner: &Owner, attempt: &Attempt<'_>) -> Option<Idle> {
-        let mut sessions = self.sessions();
-        let idle = &sessions.get(owner)?.idle;
-        if idle.last_step.as_ref()?.leads_to(attempt, &idle.session) {
+    /// Removes and returns the owner's session, if this attempt cannot go on with it.
+    pub(super) fn take_if_unfit(&self, owner: &Owner, attempt: &Attempt<'_>, plugin: &str) -> Option<Idle> {
+        let mut state = self.state.lock();
+        let Idle { session, last_step, .. } = state.sessions.get(owner)?;
+        let follows = match last_step {
+            Some(last) => last.leads_to(attempt, session),
+            // An older session would lack the state that the attempts in between saved.
+            None => !session.is_resumable() || session.attempt().saturating_add(1) == attempt.number,
+        };
+        if follows && session.plugin_digest() == plugin {
             return None;
         }
-        sessions.remove(owner).map(|kept| kept.idle)
-    }
-
-    /// Removes and returns the sessions of a procedure.
-    pub(super) fn take_of_procedure(&self, inquiry: &InquiryId) -> Vec<Idle> {
-        let is_own = |owner: &Owner, _: &mut Kept| matches!(owner, Owner::Instrument(of, _) if of == inquiry);
-        self.sessions().extract_if(is_own).map(|(_, kept)| kept.idle).collect()
-    }
-
-    /// The memory limit of the step's session, if it has one.
-    pub(super) fn memory(&self, owner: &Owner) -> Option<u64> {
-        self.sessions().get(owner).map(|kept| kept.idle.memory)
+        state.remove(owner)
     }
 
     /// Removes and returns the sessions of other steps that would block this step's access to its devices.
     pub(super) fn make_way(&self, owner: &Owner, user: &User) -> Vec<Idle> {
-        let is_in_the_way = |other: &Owner, kept: &mut Kept| match &kept.idle.last_step {
-            _ if other == owner => false,
-            Some(last) => user.may_use(&last.devices),
-            None => user.displaces(&kept.idle.user, kept.idle.is_listening),
-        };
-        self.sessions().extract_if(is_in_the_way).map(|(_, kept)| kept.idle).collect()
+        let mut state = self.state.lock();
+        // An exclusive device conflicts with every session that is granted it.
+        if user.granted().has_exclusive() {
+            return state.remove_all(|other, idle| other != owner && idle.is_in_the_way_of(user));
+        }
+        let mut in_the_way = Vec::new();
+        for (device, _) in user.granted().iter() {
+            for other in state.at_devices.get(device).into_iter().flatten() {
+                if other != owner && state.sessions[other].is_in_the_way_of(user) {
+                    in_the_way.push(other.clone());
+                }
+            }
+        }
+        in_the_way.iter().filter_map(|other| state.remove(other)).collect()
     }
 
-    pub(super) fn close(&self, inquiry: &InquiryId) {
-        self.sessions().retain(|(Owner::Step(of, _) | Owner::Instrument(of, _)), _| of != inquiry);
+    /// The size of the linear memories of the owner's session, if it has one.
+    pub(super) fn linear_memory(&self, owner: &Owner) -> Option<u64> {
+        self.state.lock().sessions.get(owner).map(|idle| idle.session.linear_memory())
     }
 
-    fn sessions(&self) -> MutexGuard<'_, HashMap<Owner, Kept>> {
-        self.sessions.lock()
+    /// Keeps a session until its deadline, `idle.until`.
+    pub(super) fn keep(self: &Arc<Self>, owner: Owner, idle: Idle) {
+        self.insert(&mut self.state.lock(), owner, idle);
+    }
+
+    /// Gives a session to another step. It stays in the set throughout, so that [`Self::make_way`] cannot miss it.
+    pub(super) fn pass_on(self: &Arc<Self>, former: &Owner, owner: Owner) {
+        let mut state = self.state.lock();
+        if let Some(mut idle) = state.remove(former) {
+            idle.session.forget_attempts();
+            self.insert(&mut state, owner, idle);
+        }
+    }
+
+    /// Frees the room of a session, and begins to close it. See [`Closer::close`].
+    pub(super) fn close(&self, idle: Idle) -> JoinHandle<()> {
+        self.closer.close(idle.user.tenant(), idle.session)
+    }
+
+    fn insert(self: &Arc<Self>, state: &mut State, owner: Owner, idle: Idle) {
+        if let Some(replaced) = state.remove(&owner) {
+            self.close(replaced);
+        }
+        for device in idle.claimed_devices() {
+            state.at_devices.entry(device.clone()).or_default().insert(owner.clone());
+        }
+        state.sessions.insert(owner, idle);
+        if !state.has_sweeper {
+            state.has_sweeper = true;
+            tokio::spawn(sweep(Arc::downgrade(self)));
+        }
+    }
+}
+
+impl State {
+    fn remove(&mut self, owner: &Owner) -> Option<Idle> {
+        let idle = self.sessions.remove(owner)?;
+        for device in idle.claimed_devices() {
+            let Some(owners) = self.at_devices.get_mut(device) else { continue };
+            owners.remove(owner);
+            if owners.is_empty() {
+                self.at_devices.remove(device);
+            }
+        }
+        Some(idle)
+    }
+
+    fn remove_all(&mut self, is_wanted: impl Fn(&Owner, &Idle) -> bool) -> Vec<Idle> {
+        let mut owners = Vec::new();
+        for (owner, idle) in &self.sessions {
+            if is_wanted(owner, idle) {
+                owners.push(owner.clone());
+            }
+        }
+        owners.iter().filter_map(|owner| self.remove(owner)).collect()
+    }
+}
+
+/// Closes the sessions whose time is over, until none is left.
+async fn sweep(sessions: Weak<IdleSessions>) {
+    loop {
+        tokio::time::sleep(SWEEP_INTERVAL).await;
+        let Some(sessions) = sessions.upgrade() else { return };
+        let mut state = sessions.state.lock();
+        let now = Instant::now();
+        for idle in state.remove_all(|_, idle| idle.until <= now) {
+            sessions.close(idle);
+        }
+        if state.sessions.is_empty() {
+            state.has_sweeper = false;
+            return;
+        }
     }
 }

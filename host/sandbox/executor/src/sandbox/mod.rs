@@ -1,30 +1,32 @@
 //! Calls an instrument once the host has enough memory and file descriptors for the call.
 
+mod closer;
 mod grace;
 mod idle;
 mod procedure;
-mod small_first;
+mod room;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use inquisitor_attempts::Listening;
 use inquisitor_attempts::recording::SessionUse;
 use inquisitor_attempts::rounds::Rounds;
-use inquisitor_model::call::Usage;
+use inquisitor_attempts::{Listening, Shortage};
 use inquisitor_net::HANDOVER;
-use inquisitor_resources::shares::{Share, Shares};
+use inquisitor_resources::reservation::Reservation;
 use inquisitor_resources::threads::Threads;
 use inquisitor_runtime::request::{Limits, Report, SessionRequest};
-use inquisitor_runtime::{Plugin, Runtime, Session};
-use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
+use inquisitor_runtime::{Plugin, Runtime, Session, reserve};
+use inquisitor_values::{Failure, InquiryId, TenantName, TimeSpan, Timestamp};
 
+use self::closer::Closer;
 use self::grace::EndingCalls;
 pub use self::grace::LONGEST_ENDING;
 use self::idle::{Idle, IdleSessions, Owner};
 use self::procedure::LastStep;
-use self::small_first::{PluginUse, SmallFirst};
+pub use self::room::KeptSessions;
+use self::room::{Budgets, Needs, Room};
 use crate::attempt::Attempt;
 use crate::crash_guard::CrashGuard;
 use crate::limits::{attempt_timeout, timed_out};
@@ -46,10 +48,9 @@ const MAX_LATENESS: Duration = Duration::from_secs(10);
 pub(crate) struct Sandbox {
     pub(crate) runtime: Runtime,
     pub(crate) crash_guard: CrashGuard,
-    /// The memory budget, in KiB, for data that continuous inquiries keep between rounds.
-    pub(crate) retained_memory: Shares,
-    small_first: SmallFirst,
+    budgets: Budgets,
     idle: Arc<IdleSessions>,
+    closer: Closer,
     turns: Turns,
     ending: EndingCalls,
 }
@@ -59,7 +60,7 @@ pub(crate) struct Sandbox {
 pub(crate) struct Running {
     /// The memory reservation of the call. It is held until the readings are stored, because they occupy
     /// memory too.
-    memory: Option<Share>,
+    reservation: Reservation,
     /// The call's turn at its devices.
     pub(crate) turn: Option<Turn>,
     /// When the plugin was called. Time spent waiting before the call does not count as the plugin's time.
@@ -68,21 +69,25 @@ pub(crate) struct Running {
     pub(crate) taped: Option<Taped>,
     /// `None` unless the session goes on listening to a device.
     pub(crate) listening: Option<Listening>,
+    /// Why the session was closed, although the next round or step could have used it.
+    pub(crate) shortage: Option<Shortage>,
 }
 
 impl Sandbox {
+    /// Creates a sandbox that keeps at most `idle_sessions` sessions open between calls.
     pub(crate) fn new(
         runtime: Runtime,
+        threads: Threads,
         crash_guard: CrashGuard,
-        retained_kib: usize,
         idle_sessions: usize,
     ) -> Self {
+        let closer = Closer::new(runtime.memory().clone(), threads);
         Self {
+            budgets: Budgets::new(&runtime, idle_sessions),
             runtime,
             crash_guard,
-            retained_memory: Shares::new(retained_kib),
-            small_first: SmallFirst::default(),
-            idle: IdleSessions::new(idle_sessions),
+            idle: IdleSessions::new(closer.clone()),
+            closer,
             turns: Turns::default(),
             ending: EndingCalls::default(),
         }
@@ -92,10 +97,9 @@ impl Sandbox {
     /// may leave its connection to the call. The caller must hold the returned turn during the call.
     pub(crate) async fn turn(&self, call: &Call<'_>, patience: Duration) -> Result<Option<Turn>, Failure> {
         let attempt = call.attempt;
-        let owner = owner(attempt);
         let user = User::new(attempt);
-        self.idle.close_if_stale(&owner, attempt.number);
         if user.granted().is_empty() {
+            self.close_if_unfit(call).await;
             return Ok(None);
         }
         let turn = tokio::select! {
@@ -104,82 +108,61 @@ impl Sandbox {
             () = attempt.cancel.cancelled() => return Err(Failure::Cancelled),
         };
         let user = turn.user();
-        let has_closed = self.make_way(call, user).await;
-        let will_connect = self.idle.memory(&owner).is_none();
-        if has_closed || (will_connect && (user.granted().has_exclusive_address() || turn.needs_handover)) {
+        let has_closed_own = self.close_if_unfit(call).await;
+        let has_closed_others = self.make_way(call, user).await;
+        let will_connect = self.idle.linear_memory(&owner(attempt)).is_none();
+        let may_be_busy = user.granted().has_exclusive_address() || turn.needs_handover;
+        if has_closed_own || has_closed_others || (will_connect && may_be_busy) {
             tokio::time::sleep(HANDOVER).await;
         }
         Ok(Some(turn))
     }
 
-    /// Ends the idle sessions that are in the way of a call. Returns whether that has closed a connection.
+    /// Closes the session that an earlier call has left, unless this call can go on with it. Returns whether it did.
+    async fn close_if_unfit(&self, call: &Call<'_>) -> bool {
+        let plugin = call.instrument.digest.as_str();
+        let Some(unfit) = self.idle.take_if_unfit(&owner(call.attempt), call.attempt, plugin) else {
+            return false;
+        };
+        let _ = self.idle.close(unfit).await;
+        true
+    }
+
+    /// Ends the idle sessions of other steps that are in the way of a call. Returns whether that has closed a connection.
     async fn make_way(&self, call: &Call<'_>, user: &User) -> bool {
         let owner = owner(call.attempt);
         let stays_open = call.parameters.is_some() && kept_rounds(call.attempt).is_some();
         let mut has_closed = false;
-        let unfit = self.idle.take_if_unfit(&owner, call.attempt);
-        for mut idle in self.idle.make_way(&owner, user).into_iter().chain(unfit) {
-            let is_of_procedure = idle.last_step.is_some();
-            let fits = !is_of_procedure
+        for mut idle in self.idle.make_way(&owner, user) {
+            let fits = idle.last_step.is_none()
                 && user.may_take_over(&idle.user)
                 && idle.session.plugin_digest() == call.instrument.digest.as_str()
                 && idle.session.can_hand_over();
-            if fits && stays_open && self.idle.memory(&owner).is_none() {
+            if fits && stays_open && self.idle.linear_memory(&owner).is_none() {
                 idle.session.keep_only_connection();
                 self.idle.keep(owner.clone(), idle);
                 continue;
             }
             has_closed = true;
-            // A server may keep a login after its connection has ended, so the instrument gets to log out. If that
-            // fails, the session is dropped like any other.
-            if is_of_procedure || user.shares_device_with(&idle.user) {
-                let closing = call.host.threads.run(idle.session.close());
-                if idle.user.tenant() == user.tenant() {
-                    let _ = closing.await;
-                } else {
-                    // Another tenant's plugin must not make this call wait.
-                    let _ = tokio::time::timeout(HANDOVER, closing).await;
-                }
+            let is_of_same_tenant = idle.user.tenant() == user.tenant();
+            let mut closing = self.idle.close(idle);
+            if is_of_same_tenant {
+                let _ = closing.await;
+            } else if tokio::time::timeout(HANDOVER, &mut closing).await.is_err() {
+                // Another tenant's plugin must not keep this call from its device.
+                closing.abort();
             }
         }
         has_closed
     }
 
-    pub(crate) async fn call(
-        &self,
-        call: &Call<'_>,
-        plugin: &Plugin,
-        prepared: &Prepared,
-        running: &mut Running,
-    ) -> Report {
-        let tenant = &call.attempt.inquiry.bounds.tenant;
-        let _files = self.runtime.files().wait(Some(tenant), prepared.request.files_at_most()).await;
-        let limits = &prepared.request.limits;
-        // Decide whether the call may be tried with small limits first, in which case it may have to run a
-        // second time. A second run is harmless if the call reaches nothing outside the sandbox, or is
-        // repeated in every round anyway.
-        let may_repeat =
-            prepared.request.grants.is_empty() || (call.attempt.round > 0 && !call.attempt.step.at_most_once);
-        let is_small = self.idle.memory(&owner(call.attempt)).is_some_and(|memory| memory < limits.memory);
-        let of = PluginUse::new(tenant, call.instrument);
-        if (is_small || (may_repeat && !self.runtime.memory().has_plenty(tenant, reserved_mib(limits))))
-            && let Some(small) = self.small_first.limits(&of, plugin.description().minimum_memory, limits)
-        {
-            let report = self.call_within(small, call, plugin, prepared, running).await;
-            let has_overflowed = running.taped.as_ref().is_some_and(|taped| taped.tape.has_overflowed());
-            if !self.small_first.wants_more(&of, &report, has_overflowed) {
-                return report;
-            }
-            // Release the small memory reservation before waiting for the large reservation.
-            (running.memory, running.taped) = (None, None);
+    /// Closes the open sessions of these steps. When this returns, their devices can take another connection.
+    pub(crate) async fn close_steps(&self, inquiry: &InquiryId, steps: &[&str]) {
+        let mut open = Vec::new();
+        for step in steps {
+            open.extend(self.idle.take(&Owner::Step(inquiry.clone(), (*step).to_owned())));
         }
-        let report = self.call_within(limits.clone(), call, plugin, prepared, running).await;
-        self.small_first.learn(of, &report);
-        report
-    }
-
-    pub(crate) fn close(&self, inquiry: &InquiryId, step: &str) {
-        self.idle.take(&Owner::Step(inquiry.clone(), step.to_owned()));
+        self.close_all(open).await;
     }
 
     /// Transfers a step's idle session from the inquiry `predecessor` to the same step of the inquiry
@@ -193,23 +176,39 @@ impl Sandbox {
 
     /// Waits until the cancelled calls of an inquiry have ended. It also closes the instruments of a procedure,
     /// because a destructor must not change a device after its cleanup.
-    pub(crate) async fn calls_ended(&self, inquiry: &InquiryId, threads: &Threads) {
-        let open = self.idle.take_of_procedure(inquiry);
-        let closing = join_all(open.into_iter().map(|idle| threads.run(idle.session.close())));
-        let (closed, ()) = tokio::join!(closing, self.ending.ended(inquiry));
+    pub(crate) async fn calls_ended(&self, inquiry: &InquiryId) {
+        let open = self.idle.take_all(|owner, _| matches!(owner, Owner::Instrument(of, _) if of == inquiry));
+        tokio::join!(self.close_all(open), self.ending.ended(inquiry));
+    }
+
+    async fn close_all(&self, sessions: Vec<Idle>) {
+        let closed = join_all(sessions.into_iter().map(|idle| self.idle.close(idle))).await;
         if !closed.is_empty() {
             tokio::time::sleep(HANDOVER).await;
         }
     }
 
-    /// Closes the sessions that an inquiry keeps open between its rounds.
+    /// Begins to close the sessions that an inquiry keeps open between its rounds.
     pub(crate) fn forget(&self, inquiry: &InquiryId) {
-        self.idle.close(inquiry);
+        for idle in self.idle.take_all(|owner, _| owner.inquiry() == inquiry) {
+            self.idle.close(idle);
+        }
     }
 
-    async fn call_within(
+    /// Closes all idle sessions, and waits for those that are being closed.
+    pub(crate) async fn shut_down(&self) {
+        for idle in self.idle.take_all(|_, _| true) {
+            self.idle.close(idle);
+        }
+        self.closer.finished().await;
+    }
+
+    pub(crate) fn kept_sessions(&self) -> KeptSessions {
+        self.budgets.status()
+    }
+
+    pub(crate) async fn call(
         &self,
-        limits: Limits,
         call: &Call<'_>,
         plugin: &Plugin,
         prepared: &Prepared,
@@ -217,7 +216,13 @@ impl Sandbox {
     ) -> Report {
         let Call { host, attempt, .. } = *call;
         let tenant = &attempt.inquiry.bounds.tenant;
-        running.memory = Some(self.runtime.memory().wait(Some(tenant), reserved_mib(&limits)).await);
+        let owner = owner(attempt);
+        let limits = &prepared.request.limits;
+        let _files = self.runtime.files().wait(Some(tenant), prepared.request.files_at_most()).await;
+        // An instrument that reads rows mostly returns a reading for each of them.
+        let instance = self.idle.linear_memory(&owner).unwrap_or(plugin.description().minimum_memory);
+        let expected = instance.saturating_add(prepared.data.as_ref().map_or(0, |data| data.bytes));
+        running.reservation = reserve(self.runtime.memory(), tenant, expected, limits).await;
         // All rounds of a step share one name in the crash guard, because if one round crashes a host, so
         // will the next.
         let name = [attempt.inquiry.id.as_str(), attempt.step.name.as_str()];
@@ -229,35 +234,23 @@ impl Sandbox {
                 return Report::failed(Failure::HostDied { times });
             }
         };
-        running.since.get_or_insert_with(Instant::now);
-        let timeout = attempt_timeout(attempt.inquiry, &limits);
-        let memory = limits.memory;
+        running.since = Some(Instant::now());
+        let timeout = attempt_timeout(attempt.inquiry, limits);
         let cancel = attempt.cancel.child_token();
         let plugin = plugin.clone();
         let parameters = prepared.step_parameters.clone();
-        let rounds = kept_rounds(attempt);
-        let mut open = self.idle.take(&owner(attempt));
-        // A session keeps the limits and the component that it was opened with, so close it if those have changed.
-        let has_changed = |idle: &mut Idle| {
-            (idle.memory != memory && idle.session.is_resumable())
-                || idle.session.plugin_digest() != plugin.digest()
-        };
-        if open.take_if(has_changed).is_some() {
-            tokio::time::sleep(HANDOVER).await;
-        }
+        let open = self.idle.take(&owner);
         let stays_open = parameters.is_some()
-            && (rounds.is_some() || (attempt.shares_session() && procedure::suits(&plugin, attempt)));
-        let taped = recording(attempt, open.as_ref(), stays_open, &limits);
-        let listening =
-            if taped.session == SessionUse::Opens { Listening::Begins } else { Listening::Continues };
-        let open = open.map(|idle| idle.session);
+            && (kept_rounds(attempt).is_some()
+                || (attempt.shares_session() && procedure::suits(&plugin, attempt)));
+        let taped = recording(attempt, open.as_ref(), stays_open, limits);
+        let (open, room) = open.map(|idle| (idle.session, idle.room)).unzip();
         let request = SessionRequest {
             tape: taped.tape.clone(),
-            limits,
+            reservation: running.reservation.clone(),
             cancel: cancel.clone(),
             ..prepared.request.clone()
         };
-        running.taped = Some(taped.clone());
         let call = async move {
             match &parameters {
                 Some(parameters) if stays_open => plugin.run_again(open, request, parameters).await,
@@ -271,31 +264,29 @@ impl Sandbox {
             if prepared.request.grants.is_empty() {
                 return host.threads.run(call).await.map_err(|error| error.to_string());
             }
-            // The call keeps its memory and its turn while it ends.
-            let reserved = (running.memory.take(), running.turn.take());
-            let call = async move { (call.await, reserved) };
+            // The call keeps its turn while it ends.
+            let turn = running.turn.take();
+            let call = async move { (call.await, turn) };
             let ended = self.ending.run(host.threads.handle(), &attempt.inquiry.id, cancel, call).await;
-            let (done, reserved) = ended.map_err(|error| format!("the work was broken off: {error}"))?;
-            (running.memory, running.turn) = reserved;
+            let (done, turn) = ended.map_err(|error| format!("the work was broken off: {error}"))?;
+            running.turn = turn;
             Ok(done)
         };
-        let (mut report, open) = match tokio::time::timeout(timeout, call).await {
-            Ok(Ok(done)) => done,
-            Ok(Err(message)) => (Report::failed(Failure::Host { message }), None),
-            Err(_) => (Report::failed(timed_out(timeout)), None),
-        };
-        if let Some(open) = open {
-            if let Some(rounds) = rounds {
-                running.listening = open.is_listening().then_some(listening);
-                let patience = idle_time(rounds, attempt.round, Timestamp::now());
-                self.keep_open(attempt, open, memory, &report.usage, patience, None);
-            } else if let Some((last_step, patience)) = LastStep::leave(attempt, &open, &taped) {
-                self.keep_open(attempt, open, memory, &report.usage, patience, Some(last_step));
-            } else {
-                // The readings stay valid if the instrument fails to close.
-                let _ = host.threads.run(open.close()).await;
+        let (mut report, open) = tokio::select! {
+            biased;
+            done = call => done.unwrap_or_else(|message| (Report::failed(Failure::Host { message }), None)),
+            () = running.reservation.sleep_until(tokio::time::Instant::now() + timeout) => {
+                (Report::failed(timed_out(timeout)), None)
             }
+        };
+        if let Some(open) = open
+            && let Some(ended) = self.keep_open(attempt, open, room, &taped, running)
+        {
+            // The readings stay valid if the instrument fails to close.
+            let closing = host.threads.in_turns(tenant, ended.close(running.reservation.clone()));
+            let _ = host.threads.run(closing).await;
         }
+        running.taped = Some(taped);
         redact_report(&mut report, &prepared.redactor);
         if let (Some(url), Some(state)) = (&prepared.secret_url, &mut report.state) {
             url.hide(state);
@@ -303,41 +294,63 @@ impl Sandbox {
         report
     }
 
-    /// Keeps a session open for the next round or step, if there is room for it.
+    /// Keeps a session open for the next round or step. Returns the session if nothing needs it, or if it does not fit.
+    /// `room` is the one that the call has inherited.
     fn keep_open(
         &self,
         attempt: &Attempt<'_>,
-        mut open: Session,
-        limit: u64,
-        used: &Usage,
-        patience: Duration,
-        last_step: Option<LastStep>,
-    ) {
-        let tenant = attempt.inquiry.bounds.tenant.as_str();
-        let held = idle::HELD + (open.input_capacity() >> 10);
-        let memory = usize::try_from(used.peak_memory >> 10).unwrap_or(usize::MAX).saturating_add(held);
-        let memory = self.retained_memory.take(Some(tenant), memory, "KiB");
-        let files = self.runtime.files().take(Some(tenant), open.connections(), "connections");
-        if let (Ok(memory), Ok(files)) = (memory, files) {
-            let until = tokio::time::Instant::now() + patience;
-            self.idle.keep(
-                owner(attempt),
-                Idle {
-                    is_listening: open.is_listening(),
-                    session: open,
-                    last_step,
-                    user: User::new(attempt),
-                    memory: limit,
-                    _shares: [memory, files],
-                    until,
-                },
-            );
-        } else if last_step.is_some() {
-            tracing::warn!(
-                step = attempt.step.name,
-                "the host has no room to keep the instrument open, so the next step opens it again"
-            );
+        mut session: Session,
+        room: Option<Room>,
+        taped: &Taped,
+        running: &mut Running,
+    ) -> Option<Session> {
+        let is_listening = session.is_listening();
+        let (last_step, patience) = if let Some(rounds) = kept_rounds(attempt) {
+            if is_listening {
+                let has_opened = taped.session == SessionUse::Opens;
+                running.listening = Some(if has_opened { Listening::Begins } else { Listening::Continues });
+            }
+            (None, idle_time(rounds, attempt.round, Timestamp::now()))
+        } else if let Some((last_step, patience)) = LastStep::leave(attempt, &session, taped) {
+            (Some(last_step), patience)
+        } else {
+            return Some(session);
+        };
+        let needs_connection = is_listening || last_step.is_some();
+        match self.find_room(&attempt.inquiry.bounds.tenant, Needs::of(&mut session), room, needs_connection)
+        {
+            Ok(room) => {
+                let until = tokio::time::Instant::now() + patience;
+                let user = User::new(attempt);
+                self.idle.keep(owner(attempt), Idle { session, user, is_listening, last_step, room, until });
+                None
+            }
+            Err(shortage) => {
+                self.budgets.note_refusal(shortage, &attempt.inquiry.id, &attempt.step.name);
+                running.shortage = Some(shortage);
+                Some(session)
+            }
         }
+    }
+
+    /// Finds the room for a session. A listener would lose readings without its connection, and a procedure would reset
+    /// its device. So if the session `needs_connection`, it displaces sessions of its tenant that only poll.
+    fn find_room(
+        &self,
+        tenant: &TenantName,
+        needs: Needs,
+        earlier: Option<Room>,
+        needs_connection: bool,
+    ) -> Result<Room, Shortage> {
+        let mut found = self.budgets.fit(tenant, needs, earlier);
+        while found.is_err()
+            && needs_connection
+            && let Some(displaced) = self.idle.take_dispensable(tenant)
+        {
+            self.idle.close(displaced);
+            found = self.budgets.fit(tenant, needs, None);
+        }
+        found
     }
 }
 
@@ -361,14 +374,6 @@ fn owner(attempt: &Attempt<'_>) -> Owner {
         Some(instrument) if attempt.shares_session() => Owner::Instrument(inquiry, instrument.into()),
         _ => Owner::Step(inquiry, attempt.step.name.clone()),
     }
-}
-
-/// Returns the MiB to reserve for a call: its memory limit, its result size limit, and the host's own
-/// overhead for the call.
-fn reserved_mib(limits: &Limits) -> usize {
-    const HELD: u64 = 2 << 20;
-    let bytes = limits.memory.saturating_add(limits.result_bytes).saturating_add(HELD);
-    usize::try_from(bytes >> 20).unwrap_or(usize::MAX)
 }
 
 /// Returns the schedule of rounds if the step keeps its session open between rounds. Returns `None` if the

@@ -79,6 +79,11 @@ impl User {
         &self.tenant
     }
 
+    /// Returns the device that it names, and those that it needs exclusively.
+    pub(crate) fn claimed_devices(&self) -> impl Iterator<Item = &Device> {
+        self.named.iter().chain(self.granted.exclusive())
+    }
+
     /// Returns whether the call may talk to one of these devices.
     pub(crate) fn may_use(&self, devices: &Devices) -> bool {
         self.granted.clone().narrowed_to(self.named.as_slice()).shared_with(devices).is_some()

@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_net::HANDOVER;
+use inquisitor_resources::reservation::Reservation;
 use inquisitor_values::Failure;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -47,8 +48,8 @@ impl Session {
     }
 
     /// Gives the connection to `next`, and returns its checkpoint. Logs out if the plugin refuses that.
-    pub(crate) async fn hand_over(mut self, next: &mut Self) -> Option<Vec<u8>> {
-        self.leave_step();
+    pub(crate) async fn hand_over(mut self, next: &mut Self, reservation: Reservation) -> Option<Vec<u8>> {
+        self.leave_step(reservation.clone());
         if let Ok(Ok(checkpoint)) = timeout(PATIENCE, self.checkpoint()).await
             && let Some(connection) = self.take_connection()
         {
@@ -56,7 +57,7 @@ impl Session {
             // The instrument's destructor does not run, because it would log out.
             return Some(checkpoint);
         }
-        self.free_device().await;
+        self.free_device(reservation).await;
         None
     }
 
@@ -68,15 +69,15 @@ impl Session {
         restored
     }
 
-    /// Closes an instrument that waits between two steps.
-    pub fn close(mut self) -> BoxFuture<'static, ()> {
-        self.leave_step();
+    /// Closes an instrument that waits between two steps. Its destructor runs with the memory of `reservation`.
+    pub fn close(mut self, reservation: Reservation) -> BoxFuture<'static, ()> {
+        self.leave_step(reservation);
         Box::pin(async move { drop(timeout(PATIENCE, self.finish()).await) })
     }
 
     /// Like [`Self::close`], and waits until the device takes another connection.
-    pub(crate) async fn free_device(self) {
-        self.close().await;
+    pub(crate) async fn free_device(self, reservation: Reservation) {
+        self.close(reservation).await;
         sleep(HANDOVER).await;
     }
 
@@ -91,7 +92,8 @@ impl Session {
     }
 
     /// What follows belongs to no step, so nothing of it is recorded.
-    fn leave_step(&mut self) {
+    fn leave_step(&mut self, reservation: Reservation) {
+        self.store.data_mut().limiter.reservation = reservation;
         self.store.data_mut().tape = Tape::default();
         self.store.data_mut().cancel = CancellationToken::new();
     }

@@ -10,6 +10,7 @@ use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::call::{LogLevel, LogLine, Transcript, Usage};
 use inquisitor_model::loss::Loss;
 use inquisitor_model::reading::{Observation, Value};
+use inquisitor_resources::reservation::Reservation;
 use inquisitor_values::{Failure, TimeSpan};
 use tokio::sync::OwnedSemaphorePermit;
 use wasmtime::Store;
@@ -39,8 +40,6 @@ pub struct SessionEnd {
     pub state: Option<Vec<u8>>,
     /// The requests that were denied.
     pub denials: Vec<String>,
-    /// Whether the guest asked for more memory than it may have.
-    pub outgrew_memory: bool,
     /// What devices sent, and the guest did not get.
     pub losses: Vec<Loss>,
 }
@@ -231,9 +230,23 @@ impl Session {
         self.store.data_mut().open_sockets()
     }
 
-    /// Returns the number of bytes that the host may keep of the connections' input.
-    pub fn input_capacity(&self) -> usize {
-        self.store.data().wasi.inputs.capacity()
+    /// Returns the size of the instrument's linear memories, in bytes.
+    pub fn linear_memory(&self) -> u64 {
+        self.store.data().limiter.memory()
+    }
+
+    /// Returns the limits with which the session was opened.
+    pub fn limits(&self) -> &Limits {
+        &self.store.data().limits
+    }
+
+    /// Measures the bytes of the host's memory that the session keeps until its next call. That includes the room for what
+    /// its devices may send meanwhile.
+    pub fn kept_bytes(&self) -> usize {
+        let guest = self.store.data();
+        let instance = guest.addresses.kept_bytes(guest.limiter.memory() as usize);
+        let state = guest.state.as_ref().map_or(0, Vec::len);
+        instance + guest.limiter.table_bytes() as usize + state + guest.wasi.inputs.capacity()
     }
 
     /// Returns whether the instrument is connected to a device that sends by itself.
@@ -289,6 +302,7 @@ impl Session {
         let end = brought(self.store.data_mut(), self.wall, self.fuel);
         self.wall = TimeSpan::ZERO;
         self.fuel = 0;
+        self.store.data_mut().limiter.reservation = Reservation::default();
         end
     }
 
@@ -375,7 +389,7 @@ fn brought(guest: &mut Guest, wall: TimeSpan, fuel: u64) -> SessionEnd {
         usage: Usage {
             wall,
             fuel: guest.limits.fuel.map(|_| fuel),
-            peak_memory: guest.limiter.peak_memory(),
+            peak_memory: guest.limiter.memory(),
             host_calls: guest.meter.host_calls,
             rows: guest.meter.rows,
             dropped_log_lines: guest.logs.dropped(),
@@ -387,7 +401,6 @@ fn brought(guest: &mut Guest, wall: TimeSpan, fuel: u64) -> SessionEnd {
             checkpoint => Kept { state: guest.state.take(), checkpoint }.write(),
         },
         denials: guest.wasi.denials(),
-        outgrew_memory: guest.limiter.outgrew_memory(),
         losses: std::mem::take(&mut guest.losses),
     }
 }

@@ -121,9 +121,13 @@ impl Tape {
         }
     }
 
-    /// Returns whether the recorded results of host calls exceeded the tape's capacity.
-    pub fn has_overflowed(&self) -> bool {
-        self.0.as_ref().is_some_and(|state| matches!(*state.lock(), State::Overflowed))
+    /// Returns the number of bytes that the tape has recorded and holds.
+    pub(crate) fn recorded_bytes(&self) -> usize {
+        let Some(state) = &self.0 else { return 0 };
+        match &*state.lock() {
+            State::Recording { writer, .. } => writer.len(),
+            _ => 0,
+        }
     }
 
     /// Describes the first call at which the component diverged from the tape, if any.
@@ -244,6 +248,6 @@ mod tests {
     fn a_full_tape_keeps_nothing_and_lets_the_step_go_on() {
         let tape = Tape::recording(10);
         assert_eq!(tape.answer("read", || vec![1_u8; 20]).unwrap().len(), 20);
-        assert!(tape.has_overflowed() && tape.take().is_none());
+        assert!(tape.take().is_none());
     }
 }

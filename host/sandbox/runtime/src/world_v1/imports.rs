@@ -34,11 +34,10 @@ impl types::Host for Guest {}
 
 impl context::Host for Guest {
     fn current(&mut self) -> wasmtime::Result<context::Facts> {
-        let end = self.meter.time_limit;
-        let deadline = self.tape.answer("current", || {
-            let left = end.saturating_duration_since(Instant::now());
-            (Timestamp::now() - self.calendar_lag + left.into()).as_nanos()
-        })?;
+        let left = self.meter.time_limit.saturating_duration_since(self.now());
+        let deadline = self
+            .tape
+            .answer("current", || (Timestamp::now() - self.calendar_lag + left.into()).as_nanos())?;
         Ok(context::Facts {
             inquiry: self.facts.inquiry.to_string(),
             step: self.facts.step.clone(),

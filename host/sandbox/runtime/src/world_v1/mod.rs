@@ -7,6 +7,7 @@ pub(crate) mod bindings;
 mod convert;
 mod imports;
 mod large;
+mod located;
 mod reader;
 mod substrate;
 
@@ -15,6 +16,7 @@ use inquisitor_values::Failure;
 use wasmtime::Store;
 use wasmtime::component::{HasSelf, InstancePre, Linker, ResourceAny};
 
+use self::located::Located;
 use crate::contract;
 use crate::description::{Calibration, Description};
 use crate::guest::Guest;
@@ -100,13 +102,12 @@ impl Instance {
         Ok(convert::description(described, found))
     }
 
-    pub(crate) async fn open(
-        &self,
-        store: &mut Store<Guest>,
-        parameters: &String,
-    ) -> GuestResult<ResourceAny> {
-        let session = self.0.inquisitor_instrument_instrument().session();
-        Ok(session.call_open(store, parameters).await?.map_err(convert::error))
+    pub(crate) async fn open(&self, store: &mut Store<Guest>, parameters: &str) -> GuestResult<ResourceAny> {
+        let open = *self.0.inquisitor_instrument_instrument().session().func_open().func();
+        let (opened,): (Located<Result<ResourceAny, own::types::Error>>,) =
+            open.typed(&*store)?.call_async(&mut *store, (parameters,)).await?;
+        store.data_mut().addresses.memory = opened.memory;
+        Ok(opened.value.map_err(convert::error))
     }
 
     pub(crate) async fn calibrate(

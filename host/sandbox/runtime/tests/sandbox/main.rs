@@ -9,6 +9,7 @@
 
 mod hostile;
 mod load;
+mod memory;
 mod outside;
 mod replay;
 mod session;

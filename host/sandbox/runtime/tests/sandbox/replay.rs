@@ -93,7 +93,7 @@ async fn a_step_goes_on_when_its_tape_is_full() {
     let tape = Tape::recording(1000);
     let request = SessionRequest { tape: tape.clone(), ..request() };
     assert!(misbehave(request, json!({"behaviour": "clocks", "count": 1000})).await.result.is_ok());
-    assert!(tape.has_overflowed());
+    assert!(tape.take().is_none());
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -118,8 +118,7 @@ async fn sample(app: &App) {
     gauges.running.set(gauge(counts.running as u64));
     gauges.queued.set(gauge(counts.queued as u64));
     gauges.continuous.set(gauge(counts.continuous as u64));
-    gauges.calls.set(gauge(app.execution.executor.call_slots().taken() as u64));
-    gauges.open_breakers.set(gauge(app.execution.executor.open_breakers() as u64));
+    gauges.read_executor(&app.execution.executor);
     gauges.leased.set(gauge(app.execution.leased.running() as u64));
     gauges.event_streams.set(gauge(app.hub.open_streams() as u64));
     gauges.longest_stall.set(gauge(app.execution.dispatcher.longest_stall().as_secs()));

@@ -104,14 +104,15 @@ impl Duties {
         })
     }
 
-    /// Ends all background tasks. Then sends the pending notices of verdicts, unless `deadline` has passed.
+    /// Ends all background tasks and open sessions. Then sends the pending notices of verdicts, unless `deadline` has passed.
     /// Finally writes the pending access refusals to the ledger.
     pub fn end(self, deadline: Instant) -> BoxFuture<'static, ()> {
         let Self { app, ended, tasks } = self;
         Box::pin(async move {
             ended.cancel();
             tasks.close();
-            if tokio::time::timeout(CLOSING, tasks.wait()).await.is_err() {
+            let all_ended = async { tokio::join!(tasks.wait(), app.execution.executor.shut_down()) };
+            if tokio::time::timeout(CLOSING, all_ended).await.is_err() {
                 tracing::warn!("something that runs beside the server did not end in time");
             }
             if app.conductor.leads_in().is_some() && app.conductor.has_writable_format() {

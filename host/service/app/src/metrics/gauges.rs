@@ -2,6 +2,7 @@
 
 use inquisitor_access::error::Result;
 use inquisitor_conductor::Volume;
+use inquisitor_executor::LocalExecutor;
 use prometheus::{IntCounter, IntGauge, IntGaugeVec};
 
 use super::families::{Families, gauge};
@@ -25,10 +26,12 @@ pub struct Gauges {
     pub(crate) running: IntGauge,
     pub(crate) queued: IntGauge,
     pub(crate) continuous: IntGauge,
-    /// Calls to instruments that are under way.
-    pub calls: IntGauge,
-    /// Circuit breakers that are open.
-    pub open_breakers: IntGauge,
+    calls: IntGauge,
+    open_breakers: IntGauge,
+    sessions: IntGauge,
+    sessions_bytes: IntGauge,
+    sessions_max_bytes: IntGauge,
+    sessions_refused: IntCounter,
     /// Number of steps that run on this host under a lease from the leader.
     pub leased: IntGauge,
     pub(crate) inquiries: IntGauge,
@@ -49,6 +52,17 @@ pub struct Gauges {
 }
 
 impl Gauges {
+    /// Reads the values that members and workers have in common.
+    pub fn read_executor(&self, executor: &LocalExecutor) {
+        self.calls.set(gauge(executor.call_slots().taken() as u64));
+        self.open_breakers.set(gauge(executor.open_breakers() as u64));
+        let sessions = executor.kept_sessions();
+        self.sessions.set(gauge(sessions.count as u64));
+        self.sessions_bytes.set(gauge(sessions.bytes));
+        self.sessions_max_bytes.set(gauge(sessions.max_bytes));
+        self.sessions_refused.inc_by(sessions.refused.saturating_sub(self.sessions_refused.get()));
+    }
+
     pub(super) fn new(add: &Families<'_>) -> Result<Self, prometheus::Error> {
         let build = add.gauges(
             "inquisitor_build_info",
@@ -107,6 +121,20 @@ impl Gauges {
                 .gauge("inquisitor_inquiries_continuous", "Continuous inquiries that are driven here.")?,
             calls: add
                 .gauge("inquisitor_instrument_calls_in_flight", "Calls of instruments that run here now.")?,
+            sessions: add.gauge(
+                "inquisitor_instrument_sessions",
+                "Instruments that stay connected here between their rounds or steps.",
+            )?,
+            sessions_bytes: add
+                .gauge("inquisitor_instrument_sessions_bytes", "Memory of the instruments that stay connected here.")?,
+            sessions_max_bytes: add.gauge(
+                "inquisitor_instrument_sessions_max_bytes",
+                "Memory that the connected instruments of all tenants may have; one tenant gets three quarters.",
+            )?,
+            sessions_refused: add.counter(
+                "inquisitor_instrument_sessions_refused_total",
+                "Rounds and steps after which an instrument was disconnected, because the host had no room for it.",
+            )?,
             open_breakers: add.gauge(
                 "inquisitor_breakers_open",
                 "Instruments that are left alone for a while because they failed too often in a row.",

@@ -56,8 +56,7 @@ struct Sensor {
     quantity: String,
     is_retired: bool,
     gauge: Option<Gauge>,
-    /// Why the latest attempt gave no reading.
-    failure: Option<String>,
+    latest: LatestAttempt,
     /// What the messages have beyond what is read.
     unread: Option<String>,
     /// The names of the probes whose rows the sensor reads, if there are several.
@@ -74,6 +73,25 @@ struct Sensor {
     alarms: Vec<Alarm>,
     pauses: Vec<Pause>,
     calibrations: Vec<Calibration>,
+}
+
+/// What went wrong in the latest attempts of an instrument's steps.
+#[derive(Default)]
+struct LatestAttempt {
+    /// Why it gave no reading.
+    failure: Option<String>,
+    warning: Option<String>,
+}
+
+impl LatestAttempt {
+    fn of(details: &InquiryDetails, instrument: &str) -> Self {
+        let mut steps = Vec::from_iter(&details.step_details);
+        steps.retain(|one| one.step.instrument.as_deref() == Some(instrument));
+        Self {
+            failure: steps.iter().find_map(|one| Some(cut(one.message.as_ref()?, MAX_MESSAGE))),
+            warning: steps.iter().find_map(|one| one.warning.clone()),
+        }
+    }
 }
 
 /// Returns the gauge of a subject. An instrument with several channels shows the one in the worst state.
@@ -145,14 +163,8 @@ pub(crate) async fn page(
     let today = chart::draw(&app, &principal, id, Some(&today), move |finding, numbers| {
         extremes(&wanted, &channel, finding, numbers)
     });
-    let own = Some(name.clone());
-    let failure = move |details: &InquiryDetails| {
-        details
-            .step_details
-            .iter()
-            .filter(|one| one.step.instrument == own)
-            .find_map(|one| Some(cut(one.message.as_ref()?, MAX_MESSAGE)))
-    };
+    let own = name.clone();
+    let latest = move |details: &InquiryDetails| LatestAttempt::of(details, &own);
     let mut pauses = pauses::list(&app, &principal, id).await?.items;
     pauses.retain(|pause| {
         pause.subjects.is_empty() || pause.subjects.iter().any(|one| *one == name || *one == subject)
@@ -168,10 +180,10 @@ pub(crate) async fn page(
         ranges: ranges::offered(time_zone.to_datetime(frame.now.to_jiff()).date()),
         unread: unread.as_ref().map(super::unread::notice),
         today: if is_contact { Vec::new() } else { today.await.unwrap_or_default() },
-        failure: if is_retired {
-            None
+        latest: if is_retired {
+            LatestAttempt::default()
         } else {
-            inquiries::details(&app, watch.inquiry.clone(), None, failure).await?
+            inquiries::details(&app, watch.inquiry.clone(), None, latest).await?
         },
         range: range::find(&app, id, &range).await.map(|_| range),
         alarms,

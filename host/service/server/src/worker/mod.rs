@@ -111,6 +111,7 @@ pub fn serve_worker(
             // notified in time, it treats those steps as lost.
             let _ = timeout(CLOSING, steps).await;
         }
+        let _ = timeout(CLOSING, worker.executor.shut_down()).await;
         Ok(())
     })
 }

@@ -72,8 +72,7 @@ async fn ready(State(worker): State<Arc<Worker>>) -> impl IntoResponse {
 
 async fn metrics(State(worker): State<Arc<Worker>>) -> Result<Response> {
     let gauges = &worker.metrics.common.gauges;
-    gauges.calls.set(gauge(worker.executor.call_slots().taken() as u64));
-    gauges.open_breakers.set(gauge(worker.executor.open_breakers() as u64));
+    gauges.read_executor(&worker.executor);
     gauges.leased.set(gauge(worker.leased.running() as u64));
     worker.metrics.members_ready.set(gauge(worker.ready_members() as u64));
     Ok(answer_scrape(worker.metrics.text().map_err(|error| HttpError::internal(&error))?.into()))

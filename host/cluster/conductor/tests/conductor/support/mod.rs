@@ -307,6 +307,7 @@ pub fn with_result(result: StepResult) -> StepRecord {
         judge: None,
         data_written: None,
         listening: None,
+        shortage: None,
         sent_readings: Vec::new(),
         files: Vec::new(),
         losses: Vec::new(),

@@ -314,6 +314,7 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: Timesta
                 (Some(_), Some(_)) => "waiting".to_owned(),
             },
             message: outcome.message.or(obstacle).or(last_failure),
+            warning: last.and_then(|record| record.shortage).map(|shortage| shortage.to_string()),
             next_attempt: next_attempt.map(Rfc3339),
             attempts: outcome.attempts,
             round: state.map_or(0, |state| state.round),
