@@ -63,6 +63,7 @@ class Host:
             "TMPDIR": str(self.folder),
             "DATA_DIR": str(self.folder / "data"),
             "API_KEY": self.key or "",
+            "MAX_MEMORY": "2GiB",
             **self.environment,
         }
         command = [str(BINARY), "serve", "--http-listen", urlsplit(self.url).netloc, "--address-file", str(address)]

@@ -188,6 +188,8 @@ pub(crate) fn settle(command: &mut Command) {
         .env("XDG_CACHE_HOME", home.join("cache"))
         // Each test gets its own notes on devices, because a later test may get the same port.
         .env("XDG_STATE_HOME", home.join("state").join(STATE_FOLDER.as_str()))
+        // The memory limit of the Helm chart. A test about another size passes `--max-memory`.
+        .env("MAX_MEMORY", "2GiB")
         .env("NO_COLOR", "1");
 }
 

@@ -70,7 +70,7 @@ class Rack(socketserver.ThreadingTCPServer):
         self.server_close()
 
     def inquisitor(self, *arguments, typed=""):
-        environment = {"HOME": str(self.folder), "XDG_CACHE_HOME": str(TARGET / "test-home/cache")}
+        environment = {"HOME": str(self.folder), "XDG_CACHE_HOME": str(TARGET / "test-home/cache"), "MAX_MEMORY": "2GiB"}
         command = [BINARY, *arguments, "--output", "json"]
         return subprocess.run(
             command, env=environment, cwd=self.folder, input=typed, capture_output=True, text=True, timeout=TIMEOUT, check=False

@@ -63,6 +63,7 @@ class SimulatedHost:
             "TMPDIR": str(self.folder),
             "DATA_DIR": str(self.folder / "data"),
             "API_KEY": KEY,
+            "MAX_MEMORY": "2GiB",
             "TZ": "UTC",
             "LD_PRELOAD": "/usr/$LIB/faketime/libfaketimeMT.so.1",
             "FAKETIME_TIMESTAMP_FILE": str(self.folder / "time"),

@@ -140,6 +140,8 @@ impl Setup {
                 arguments: ["-c", script.as_str()].map(Into::into).into(),
             };
         }
+        // The memory limit of the Helm chart.
+        runtime.memory_budget = Some(2 << 30);
         let runtime = Runtime::new(runtime).unwrap();
         let shipped = self.shipped.iter().map(|name| plugin(name));
         let files: Vec<PathBuf> = shipped.chain(self.named.clone()).collect();
