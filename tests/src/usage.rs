@@ -15,6 +15,14 @@ pub fn bytes_written(process: u32) -> f64 {
     counts.lines().find_map(|line| line.strip_prefix("write_bytes: ")).unwrap().parse().unwrap()
 }
 
+/// The resident memory of a process in MiB. Unlike in the usual figure, a page counts once, however many instances of a
+/// plugin have it mapped.
+pub fn proportional_mib(process: u32) -> f64 {
+    let totals = std::fs::read_to_string(format!("/proc/{process}/smaps_rollup")).unwrap();
+    let size = totals.lines().find_map(|line| line.strip_prefix("Pss:")).unwrap();
+    size.trim().trim_end_matches(" kB").parse::<f64>().unwrap() / 1024.0
+}
+
 /// The most memory that a process has had resident, in MiB.
 pub fn peak_mib(process: u32) -> f64 {
     let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap();

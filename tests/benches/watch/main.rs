@@ -1,32 +1,39 @@
 //! What it costs one host to watch sensors, each with a requirement, alarms and a daily period:
 //! - `polled`: 300 HTTP sensors every second, beside Prometheus with an alert rule on the same sensors, and the time to an alarm;
-//! - `many`: 1,500 such sensors;
+//! - `values`: the same for 500 devices with 30 values each;
+//! - `overload`: 1,000 sensors, polled ever more often;
+//! - `connected`: 1,000 meters on a host with 2 GiB, 100 with 512 MiB, and 50 with Python plugins;
 //! - `pushed`: 50,000 rows a second;
 //! - `wide`: 1,000 sensors that each push once a minute, in one watch and in ten, and the page "Now";
 //! - `drivers`: a poll by SNMP, BACnet and OPC UA, beside one by Modbus;
 //! - `year`: the chart of one sensor's year;
 //! - `history`: importing a year of 20 and of 200 sensors, its report, and a remote read.
 //!
-//! Arguments choose among these, and `WATCH_SECONDS` shortens the run. `cargo xtask bench watch` provides Prometheus and the binary.
+//! Arguments choose among these. `WATCH_SECONDS` shortens the run, and `WATCH_MEMBERS=3` runs the first three on a cluster.
+//! `cargo xtask bench watch` provides Prometheus and the binary.
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
+mod connected;
 mod drivers;
 mod history;
+mod hosts;
+#[path = "../server/meters.rs"]
+mod meters;
+mod polled;
 mod sensors;
 mod wide;
 mod year;
 
-use std::process::{Child, Command, Stdio};
-use std::sync::atomic::Ordering;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
-use inquisitor_tests::usage::{bytes_written, processor_time};
+use inquisitor_tests::usage::processor_time;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
+use crate::polled::{Load, watch};
 use crate::sensors::Sensors;
 
 /// The sensors of each watch.
@@ -40,11 +47,24 @@ fn main() {
     // By default, long enough to archive rounds twice and to fill the history.
     let seconds = std::env::var("WATCH_SECONDS")
         .map_or(if has("--test") { 5 } else { 300 }, |text| text.parse().unwrap());
+    let members = std::env::var("WATCH_MEMBERS").map_or(1, |text| text.parse().unwrap());
+    let load = Load { members, sensors: 300, values: 1, interval_ms: 1000, is_beside_prometheus: true };
     if wants("polled") {
-        polled(300, seconds, true);
+        polled::run(load, seconds);
     }
-    if wants("many") {
-        polled(1500, seconds / 2, false);
+    if wants("values") {
+        polled::run(Load { sensors: 500, values: 30, ..load }, seconds / 2);
+    }
+    if wants("overload") {
+        for interval_ms in [500, 250, 125] {
+            polled::run(
+                Load { sensors: 1000, interval_ms, is_beside_prometheus: false, ..load },
+                seconds / 5,
+            );
+        }
+    }
+    if wants("connected") {
+        connected::run(seconds / 5);
     }
     if wants("pushed") {
         pushed(50_000, seconds / 5);
@@ -72,107 +92,19 @@ fn get(server: &Server, path: &str) -> Value {
     serde_json::from_slice(&server.ask("GET", path, b"").unwrap()).unwrap()
 }
 
-fn submit(server: &Server, mut manifest: Value) {
-    (manifest["period"], manifest["time_zone"]) = (json!("day"), json!("UTC"));
+/// Adds a requirement and daily periods to a manifest, and so alarms too.
+fn with_limits(mut manifest: Value) -> Value {
+    manifest["period"] = json!("day");
+    manifest["time_zone"] = json!("UTC");
     manifest["requirements"] =
         json!([{ "quantity": "temperature", "unit": "Cel", "min": 2, "max": 8, "of": "each_instrument" }]);
-    let submitted =
-        server.run(["submit", server.file("watch.yaml", &manifest.to_string()).to_str().unwrap()]);
+    manifest
+}
+
+fn submit(server: &Server, manifest: Value) {
+    let file = server.file("watch.yaml", &with_limits(manifest).to_string());
+    let submitted = server.run(["submit", file.to_str().unwrap()]);
     assert_eq!(submitted.code, 0, "{}", submitted.stderr);
-}
-
-fn missed(server: &Server) -> u64 {
-    get(server, "/v1/inquiries?limit=500")["items"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .filter_map(|one| one["missed"].as_u64())
-        .sum()
-}
-
-fn watch(sensors: &Sensors, first: usize, interval: &str) -> Value {
-    let instrument = |number| {
-        let values = json!([{ "value": "/t", "quantity": "temperature", "unit": "Cel", "accuracy": 0.3 }]);
-        let parameters =
-            json!({ "url": format!("http://{}/json/{number}", sensors.address), "values": values });
-        json!({ "id": format!("s{number}"), "type": "json", "probeInterval": interval, "parameters": parameters })
-    };
-    let instruments = Vec::from_iter((first..first + SENSORS).map(instrument));
-    json!({ "id": format!("w{first}"), "instruments": instruments, "capabilities": { "http": [sensors.address] } })
-}
-
-fn polled(count: usize, seconds: u64, compares: bool) {
-    println!("{count} sensors over HTTP, each polled every second, for {seconds} s");
-    let (sensors, server) = (Sensors::start(), Server::release(&inquisitor_tests::target(), &[]));
-    assert_eq!(server.run(["tenant", "set", "default", "--allow-http", &sensors.address]).code, 0);
-    (0..count).step_by(SENSORS).for_each(|first| submit(&server, watch(&sensors, first, "1s")));
-    let peer = compares.then(|| prometheus(&server, &sensors, count));
-    sleep(SETTLING);
-    let processes = Vec::from_iter([server.process()].into_iter().chain(peer.as_ref().map(Child::id)));
-    let used = || {
-        Vec::from_iter(processes.iter().zip(&sensors.answers).map(|(process, answers)| {
-            [answers.load(Ordering::Relaxed) as f64, processor_time(*process), bytes_written(*process)]
-        }))
-    };
-    let (missed_before, before) = (missed(&server), used());
-    sleep(Duration::from_secs(seconds));
-    for ((name, before), after) in ["Inquisitor", "Prometheus"].into_iter().zip(before).zip(used()) {
-        let [readings, time, bytes] = [0, 1, 2].map(|at| after[at] - before[at]);
-        println!(
-            "  {name}: {:.0} readings/s; for each, {:.0} µs of a processor and {:.0} bytes written",
-            readings / seconds as f64,
-            time / readings * 1e6,
-            bytes / readings
-        );
-    }
-    println!("  {} rounds missed, {:.0} MiB", missed(&server) - missed_before, server.resident_mib());
-    if let Some(mut peer) = peer {
-        peer.kill().and_then(|()| peer.wait()).unwrap();
-        alarms(&server, &sensors, count);
-    }
-}
-
-/// Warms the sensors one after another.
-fn alarms(server: &Server, sensors: &Sensors, count: usize) {
-    for _ in 0..count {
-        sensors.warm.fetch_add(1, Ordering::Relaxed);
-        sleep(Duration::from_millis(20));
-    }
-    let mut delays = server.until("all alarms", || {
-        let all = get(server, "/v1/alarms?limit=500");
-        let delay = |alarm: &Value| {
-            let [read, opened] = ["raised", "opened"]
-                .map(|field| alarm[field].as_str().unwrap().parse::<Timestamp>().unwrap().as_millisecond());
-            opened - read
-        };
-        Some(Vec::from_iter(
-            all["items"].as_array()?.iter().filter(|alarm| alarm["cause"] == "above").map(delay),
-        ))
-        .filter(|all| all.len() == count)
-    });
-    delays.sort_unstable();
-    println!(
-        "  from a reading to its alarm: median {} ms, p99 {} ms",
-        delays[count / 2],
-        delays[count * 99 / 100]
-    );
-}
-
-fn prometheus(server: &Server, sensors: &Sensors, count: usize) -> Child {
-    let rules = server.file(
-        "rules.yaml",
-        "groups: [{ name: storage, rules: [{ alert: OutOfLimits, expr: t > 8 or t < 2 }] }]",
-    );
-    let target = |number: usize| json!({ "targets": [sensors.address], "labels": { "__metrics_path__": format!("/metrics/{number}"), "instance": number.to_string() } });
-    let jobs = json!([{ "job_name": "sensors", "static_configs": Vec::from_iter((0..count).map(target)) }]);
-    let config = json!({ "global": { "scrape_interval": "1s", "evaluation_interval": "1s" }, "rule_files": [rules], "scrape_configs": jobs });
-    Command::new("prometheus")
-        .arg(format!("--config.file={}", server.file("prometheus.yaml", &config.to_string()).display()))
-        .arg(format!("--storage.tsdb.path={}", server.folder().join("tsdb").display()))
-        .arg("--web.listen-address=127.0.0.1:0")
-        .stderr(Stdio::null())
-        .spawn()
-        .unwrap()
 }
 
 /// Ten watches, each of which gets one request a second.
@@ -226,7 +158,7 @@ fn pushed(rate: i64, seconds: u64) {
 
 fn chart_of_a_year() {
     let (sensors, server) =
-        (Sensors::start(), Server::release(&inquisitor_tests::target(), &["--raft-node-id=local"]));
+        (Sensors::start(SENSORS, 1), Server::release(&inquisitor_tests::target(), &["--raft-node-id=local"]));
     assert_eq!(server.run(["tenant", "set", "default", "--allow-http", &sensors.address]).code, 0);
     submit(&server, watch(&sensors, 0, "1min"));
     let like = get(&server, "/v1/inquiries/w0");
