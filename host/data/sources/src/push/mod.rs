@@ -13,7 +13,11 @@ pub use self::router::Router;
 use crate::connector::{Connector, Kind, Output, Registration};
 use crate::context::{Context, Request, Wanted};
 use crate::failure::{ReadError, problems, unavailable};
+use crate::shared::parse::{FEW_BYTES, parse_few};
 use crate::shared::spool::spool_parts;
+
+/// The name by which error messages refer to the rows.
+const NAME: &str = "the pushed rows";
 
 #[derive(Default)]
 struct Push;
@@ -45,8 +49,11 @@ impl Connector for Push {
         if decoder.has_times() && batches.len() > 1 {
             batches = without_repeats(&batches);
         }
+        if batches.iter().map(Vec::len).sum::<usize>() <= FEW_BYTES {
+            return parse_few(context, &batches.concat(), NAME, &parameters).map(Output::Parsed);
+        }
         let file = spool_parts(&context.host.threads, batches, 0).await?;
-        Ok(Output::Spooled { file, name: "the pushed rows", parameters, losses: Vec::new() })
+        Ok(Output::Spooled { file, name: NAME, parameters, losses: Vec::new() })
     }
 }
 

@@ -10,7 +10,7 @@ use inquisitor_os::file::Positioned as _;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::Source;
-use inquisitor_substrate::file::{Opened, Origin};
+use inquisitor_substrate::file::{Opened, Origin, read_in_memory};
 use inquisitor_substrate::parameters::ExplainedProblem;
 use inquisitor_substrate::table::Table;
 use inquisitor_values::Failure;
@@ -19,6 +19,9 @@ use super::tables;
 use crate::context::Context;
 use crate::data::Data;
 use crate::failure::{ReadError, failed, unavailable};
+
+/// Parsing this many bytes of rows takes about as long as one switch of threads, and a file needs five of those.
+pub(crate) const FEW_BYTES: usize = 4 << 10;
 
 /// An open file, and how to read it.
 pub(crate) struct Input {
@@ -49,14 +52,28 @@ pub(crate) async fn parse(context: &mut Context<'_>, input: Input) -> Result<Dat
     });
     let parsed =
         parsed.await.map_err(|error| Failure::Host { message: format!("opening the substrate: {error}") })?;
-    let is_continuous = context.request.inquiry.plan.is_continuous();
-    let rows = parsed.map_err(|error| match &error {
-        OpenError::Malformed { is_row: true, .. } if is_continuous => {
+    let rows = parsed.map_err(|error| not_opened(context, &error))?;
+    Ok(Data { bytes, stops: vec![stop], ..Data::new(rows) })
+}
+
+/// Parses at most [`FEW_BYTES`] of text on the calling thread.
+pub(crate) fn parse_few(
+    context: &Context<'_>,
+    text: &[u8],
+    name: &str,
+    parameters: &Parameters,
+) -> Result<Data, ReadError> {
+    let rows = read_in_memory(text, name, parameters).map_err(|error| not_opened(context, &error))?;
+    Ok(Data { bytes: text.len() as u64, ..Data::new(rows) })
+}
+
+fn not_opened(context: &Context<'_>, error: &OpenError) -> ReadError {
+    match error {
+        OpenError::Malformed { is_row: true, .. } if context.request.inquiry.plan.is_continuous() => {
             ReadError::unreadable(failed(format!("{UNREADABLE_ROW}{error}")))
         }
         _ => unavailable(error).into(),
-    })?;
-    Ok(Data { bytes, stops: vec![stop], ..Data::new(rows) })
+    }
 }
 
 /// Concatenates the rows of several files into one table. Each part is a file's path and its rows.

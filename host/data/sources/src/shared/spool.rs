@@ -68,7 +68,7 @@ pub(crate) async fn spool_parts(
         }
         file.rewind().map(|()| file)
     };
-    // Most rounds have a few rows. A file on disk would cost each of them a page, and a switch of threads.
+    // For a small file, the disk would cost a page and a switch of threads.
     if bytes < CHUNK
         && let Some(file) = create_in_memory()
     {

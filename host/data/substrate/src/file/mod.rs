@@ -140,10 +140,33 @@ pub(crate) fn read(
     let Opened { file, path, start, origin, is_sheet, stop } = opened;
     let options = options::read(path, parameters, origin).map_err(OpenError::Parameters)?;
     let options = options::Options { is_sheet, ..options };
-    let mut content =
+    let content =
         Content { store: Store::File(Arc::new(file)), range: start..u64::MAX, encoding: None, stop };
+    read_content(content, path, origin, (parameters, &options), amend)
+}
+
+/// Opens a few rows that have just arrived. Neither this nor the source blocks, so they need no thread of their own.
+///
+/// # Errors
+/// When the parameters are wrong or the rows do not match them.
+pub fn read_in_memory(
+    rows: &[u8],
+    name: &str,
+    parameters: &Parameters,
+) -> Result<Arc<dyn Source>, OpenError> {
+    let options = options::read(name, parameters, Origin::Live).map_err(OpenError::Parameters)?;
+    read_content(Content::of(rows), name, Origin::Live, (parameters, &options), |_| {})
+}
+
+fn read_content(
+    mut content: Content,
+    path: &str,
+    origin: Origin,
+    (parameters, options): (&Parameters, &options::Options),
+    amend: impl FnOnce(&mut Description),
+) -> Result<Arc<dyn Source>, OpenError> {
     let mut description = Description { parameters: parameters.clone(), ..Description::default() };
-    let detected = detect::dialect(&mut content, &options, origin, &mut description);
+    let detected = detect::dialect(&mut content, options, origin, &mut description);
     let path = path.to_owned();
     let dialect = match detected {
         Ok(dialect) => Arc::new(dialect),
@@ -216,6 +239,10 @@ impl Source for FileSource {
         } else {
             rows
         })
+    }
+
+    fn may_block(&self) -> bool {
+        matches!(self.content.store, Store::File(_))
     }
 
     fn lost(&self, written: i64) -> Vec<Marker> {
