@@ -7,8 +7,8 @@ use std::sync::{Mutex, MutexGuard};
 
 use async_trait::async_trait;
 use inquisitor_journal::{
-    Applied, AttemptStore, Checkpoint, Command, Inquiry, Interim, Journal, JournalError, Refusal, Status,
-    StepState, Token,
+    Applied, AttemptStore, Checkpoint, Command, FinishedRound, Inquiry, Interim, Journal, JournalError,
+    Refusal, Status, StepState, Token,
 };
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Bounds, Origin};
@@ -68,18 +68,16 @@ impl MemoryJournal {
 
     fn apply(&self, command: Command) -> Result<Applied, Refusal> {
         match command {
-            Command::Round { inquiry, step, round, token, executor, record } => {
-                let attempt = token.attempt;
-                let at = record.started;
-                self.apply_to_inquiry(Command::Lease {
-                    inquiry: inquiry.clone(),
-                    step,
-                    round,
-                    attempt,
-                    executor,
-                    at,
-                })?;
-                self.apply_to_inquiry(Command::Record { inquiry, step, round, token, record, is_final: true })
+            Command::Block { inquiry, rounds } => {
+                for round in rounds {
+                    self.apply_round(inquiry.clone(), round)?;
+                }
+                self.log.lock().unwrap().push(format!("block {inquiry}"));
+                Ok(Applied::Done)
+            }
+            Command::KeepRounds { inquiry, rounds, .. } => {
+                self.log.lock().unwrap().push(format!("keep {inquiry} {rounds:?}"));
+                Ok(Applied::Done)
             }
             Command::Lineage { inquiry, change, at } => {
                 self.series.lock().unwrap().entry(inquiry).or_default().apply(change, at);
@@ -87,6 +85,31 @@ impl MemoryJournal {
             }
             command => self.apply_to_inquiry(command),
         }
+    }
+
+    fn apply_round(&self, inquiry: InquiryId, finished: FinishedRound) -> Result<Applied, Refusal> {
+        let FinishedRound { step, round, token, executor, record } = finished;
+        let leased = self.inquiries().get(&inquiry).and_then(|one| Some(one.steps.get(&step)?.token));
+        if leased != Some(token) {
+            let attempt = token.attempt;
+            let at = record.started;
+            self.apply_to_inquiry(Command::Lease {
+                inquiry: inquiry.clone(),
+                step,
+                round,
+                attempt,
+                executor,
+                at,
+            })?;
+        }
+        self.apply_to_inquiry(Command::Record {
+            inquiry,
+            step,
+            round,
+            token,
+            record: record.into(),
+            is_final: true,
+        })
     }
 
     fn apply_to_inquiry(&self, command: Command) -> Result<Applied, Refusal> {
@@ -226,7 +249,12 @@ impl Journal for MemoryJournal {
         if down.is_ok() {
             return Err(JournalError::Unavailable("no leader".to_owned()));
         }
-        let is_unanswered = matches!(command, Command::Record { round, .. } | Command::Round { round, .. } if Some(round) == *self.unanswered_round.lock().unwrap());
+        let unanswered = *self.unanswered_round.lock().unwrap();
+        let is_unanswered = match &command {
+            Command::Record { round, .. } => Some(*round) == unanswered,
+            Command::Block { rounds, .. } => rounds.iter().any(|one| Some(one.round) == unanswered),
+            _ => false,
+        };
         let applied = self.apply(command).unwrap_or_else(Applied::Refused);
         if is_unanswered { std::future::pending().await } else { Ok(applied) }
     }

@@ -15,11 +15,11 @@ pub(crate) struct Series {
 impl Series {
     pub(crate) fn apply(&mut self, change: LineageChange, at: Timestamp) {
         let (chunk, is_sealed) = match change {
-            LineageChange::Archive { archived, chunk: None, .. } => {
+            LineageChange::Commit { archived, chunk: None, .. } => {
                 self.archived = archived;
                 (None, false)
             }
-            LineageChange::Append { archived, chunk, .. } => {
+            LineageChange::CommitToSeries { archived, chunk, .. } => {
                 self.archived = archived;
                 (Some(chunk), false)
             }

@@ -24,6 +24,7 @@ use serde_json::Value as Json;
 /// Parameters of the instrument.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-stays-open" = true))]
 struct Parameters {
     /// Where the document is, as `url: "http://10.0.0.8/status"`.
     #[schemars(regex(pattern = "^https?://[^/]"))]

@@ -82,7 +82,7 @@ impl Wanted {
 /// Parameters of the instrument.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(extend("x-inquisitor-only-reads-rows" = true))]
+#[schemars(extend("x-inquisitor-only-reads-rows" = true, "x-inquisitor-stays-open" = true))]
 #[schemars(extend("x-inquisitor-columns" = {
     "parameters": {
         "value": { "type": "number" },

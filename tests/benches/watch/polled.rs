@@ -34,7 +34,10 @@ pub(crate) fn run(load: Load, seconds: u64) {
     let sensors = Sensors::start(load.sensors, values);
     let hosts = Hosts::start(members, &[]);
     for first in (0..load.sensors).step_by(SENSORS) {
-        hosts.submit(&with_limits(watch(&sensors, first, &format!("{interval_ms}ms"))));
+        let mut watch = with_limits(watch(&sensors, first, &format!("{interval_ms}ms")));
+        // Polls that an overloaded host skips are no silence.
+        watch["requirements"][0]["max_gap"] = json!("10s");
+        hosts.submit(&watch);
     }
     let mut readers = vec![(Reader::Inquisitor, hosts.processes())];
     let mut peer = None;

@@ -1,6 +1,6 @@
 //! The exact output of the command line.
 
-use inquisitor_tests::{inquisitor, plugin, repository, run};
+use inquisitor_tests::{Ended, inquisitor, plugin, repository, run};
 
 /// The text with everything that differs between runs replaced by fixed values.
 fn steady(text: &str) -> String {
@@ -42,7 +42,8 @@ fn help() {
         ("tenant_set_help", vec!["tenant", "set", "--help"]),
         ("context_help", vec!["context", "--help"]),
     ] {
-        let ended = run(&arguments);
+        // The help shows the value of this variable, which the harness sets.
+        let ended = Ended::from(inquisitor().env_remove("MAX_MEMORY").args(&arguments).output().unwrap());
         assert_eq!(ended.code, 0);
         insta::assert_snapshot!(name, ended.stdout);
     }

@@ -166,7 +166,11 @@ impl<'a> Resolver<'a> {
         Ok(secret)
     }
 
-    fn look_up(&self, name: &str) -> Result<String, ResolveError> {
+    /// Returns the value of a secret, without remembering it for the redactor.
+    ///
+    /// # Errors
+    /// If the secret is not set or not allowed.
+    pub fn look_up(&self, name: &str) -> Result<String, ResolveError> {
         if self.bounds.secrets.as_ref().is_some_and(|allowed| !allowed.contains(name)) {
             return Err(ResolveError::NotInPolicy {
                 tenant: self.bounds.tenant.clone(),

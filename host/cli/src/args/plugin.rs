@@ -295,6 +295,10 @@ pub(crate) struct PluginCapture {
     #[arg(long, value_name = "NUMBER")]
     pub(crate) round: Option<u32>,
 
+    /// Capture the round that opened the instrument's latest alarm instead.
+    #[arg(long, conflicts_with = "round")]
+    pub(crate) alarm: bool,
+
     /// The file to write. [default: a file in `tests`, named after the outcome and the time]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) out: Option<PathBuf>,

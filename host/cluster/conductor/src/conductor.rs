@@ -6,6 +6,7 @@ mod disk;
 mod format;
 mod lineages;
 mod members;
+mod proposing;
 mod queries;
 mod saved;
 mod signing;
@@ -31,7 +32,6 @@ pub use queries::{RaftStatus, StoreSizes};
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_journal::execution::{Executors, Worker};
-use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_ledger::Signer;
 use inquisitor_peer::WorkerHandler;
@@ -46,9 +46,7 @@ use crate::cluster::config::ConductorConfig;
 use crate::cluster::identity::{Identity, Layout};
 use crate::cluster::node::Node;
 use crate::cluster::steps;
-use crate::command::change::{self, Proposal};
 use crate::command::facts::number;
-use crate::command::logged;
 use crate::error::{ConductorError, Result, chain};
 use crate::log::Shared;
 use crate::raft::Member;
@@ -58,7 +56,6 @@ use crate::state::usage::{Meter, Usage};
 use crate::state::{list, read};
 use crate::storage::blocking::blocking;
 use crate::storage::key_file::own_signer;
-use crate::storage::volume::{SpaceNeed, Volume};
 
 /// The time that opening waits for a single member to become the leader and apply its log. At most a few
 /// thousand batches are reapplied, so only damaged data or a hanging disk can take longer.
@@ -69,11 +66,6 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long a sweep of unused blobs waits for this member to apply its log.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The size above which a plan or a finding is encoded on a blocking thread. A plan's size is its number of
-/// steps, and a finding's size is its number of moments. Encoding a value of this size takes about a
-/// millisecond.
-const LARGE: usize = 250;
 
 /// A member of the cluster. It also implements the journal for the engine that runs in the same process.
 ///
@@ -382,18 +374,6 @@ async fn lead(node: &Node) -> Result<()> {
     Ok(())
 }
 
-fn is_large(command: &Command) -> bool {
-    match command {
-        Command::Submit { plan, .. } => plan.steps.len() > LARGE,
-        Command::Update { finding, .. } | Command::Conclude { finding, .. } => {
-            finding.estimates.iter().map(|estimate| estimate.course.len()).sum::<usize>() > LARGE
-        }
-        Command::Lineage { change, .. } => matches!(change, LineageChange::ClosePeriod(_)),
-        Command::Authorized { change, .. } => is_large(change),
-        _ => false,
-    }
-}
-
 #[async_trait]
 impl AttemptStore for Conductor {
     fn format(&self) -> DataFormat {
@@ -430,41 +410,8 @@ impl AttemptStore for Conductor {
 
 #[async_trait]
 impl Journal for Conductor {
-    async fn propose(&self, mut command: Command) -> Result<Applied, JournalError> {
-        let large = is_large(&command);
-        crate::state::saved::seal(&self.node.state.vault, &mut command);
-        let format = command.format();
-        let needs_request_id = logged::needs_request_id(&command);
-        let waits_until_applied = logged::waits_until_applied(&command);
-        for digest in change::blobs(&command) {
-            self.node.check_blob(digest).await?;
-        }
-        let encode = move || {
-            let text = change::take_text(&mut command);
-            let proposal = Proposal::from_command(command)?;
-            let need = proposal.space_need();
-            let proposal = proposal.encode()?;
-            let change = match text {
-                Some((manifest, text)) => logged::with_text(&manifest, &text, &proposal)?,
-                None => proposal,
-            };
-            Ok::<_, ConductorError>((change, need))
-        };
-        let (change, need) = if large { blocking(encode).await? } else { encode()? };
-        if need != SpaceNeed::Any {
-            // If the log is not in its place, the member is about to open its files again.
-            let volume =
-                Volume::of(&self.files.log).map_err(|error| JournalError::Unavailable(chain(&error)))?;
-            if let Some(obstacle) = volume.refusal(need) {
-                return Err(JournalError::Unavailable(obstacle));
-            }
-        }
-        self.require_format(format).await?;
-        let committed = self.node.commit(change, needs_request_id).await?;
-        if waits_until_applied {
-            self.node.applied(&committed).await?;
-        }
-        Ok(committed.applied)
+    async fn propose(&self, command: Command) -> Result<Applied, JournalError> {
+        self.commit_command(command).await
     }
 
     async fn unfinished(&self) -> Result<Vec<InquiryId>, JournalError> {

@@ -161,6 +161,7 @@ async fn for_another_version(
     }
     Ok(match state {
         KeptState::Inline(bytes) => without_checkpoint(bytes).map(KeptState::Inline),
+        KeptState::Private(bytes) => without_checkpoint(bytes).map(KeptState::Private),
         KeptState::Blob(digest) => match without_checkpoint(journal.blob(&digest).await?) {
             Some(bytes) => Some(KeptState::Blob(journal.put_blob(bytes).await?)),
             None => None,

@@ -76,22 +76,22 @@ pub enum Command {
         /// Whether the step gets no further attempt.
         is_final: bool,
     },
-    /// Renew a step's lease for its next attempt, and store the final record of that attempt's round. This
-    /// does the work of `Lease` and `Record` in one command. Refused unless the lease is from the current
-    /// leader's term.
-    Round {
+    /// Store the final records of several rounds, at most one of each step. A round without a lease of its own renews the
+    /// lease of its step, which only the present leader may do.
+    Block {
         /// The inquiry.
         inquiry: InquiryId,
-        /// Position of the step in the plan.
-        step: usize,
-        /// The number of the round, as in [`Command::Lease`].
-        round: u32,
-        /// The term of the lease, and the number of this attempt.
-        token: Token,
-        /// The executor that ran the attempt.
-        executor: String,
-        /// How the attempt ended.
-        record: Box<StepRecord>,
+        /// The rounds.
+        rounds: Vec<FinishedRound>,
+    },
+    /// Keep the rounds that have opened an alarm beyond the history, so that they can be replayed.
+    KeepRounds {
+        /// The inquiry.
+        inquiry: InquiryId,
+        /// The position of each round's step, and the number of the round.
+        rounds: Vec<(usize, u32)>,
+        /// When the command was proposed.
+        at: Timestamp,
     },
     /// Store the interim finding of a continuous inquiry. It replaces the previous finding, but the ledger
     /// has entries for both.
@@ -289,6 +289,22 @@ pub enum Command {
     },
 }
 
+/// A round after the first, with its final record.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct FinishedRound {
+    /// The position of the step in the plan.
+    pub step: usize,
+    /// The number of the round.
+    pub round: u32,
+    /// The token of the round's own lease. A poll has no such lease. Its token has the term of the step's last lease and
+    /// the next number of an attempt.
+    pub token: Token,
+    /// The executor that ran the attempt.
+    pub executor: String,
+    /// How the attempt ended.
+    pub record: StepRecord,
+}
+
 impl Command {
     /// Returns a command that saves a value, stamped with the current time.
     pub fn save<T: Savable>(tenant: &TenantName, name: &str, value: &T) -> Self {
@@ -315,7 +331,7 @@ impl Command {
 
     /// Returns the oldest data format in which a cluster may commit this command. A command needs
     /// [`DataFormat::NEWEST`] if the previous release could not read it, or would act differently because it ignores a
-    /// field.
+    /// field. The exception is the work of watches, which the conductor rewrites for the previous format.
     pub fn format(&self) -> DataFormat {
         match self {
             // Every release reads a decision. An operator must be able to remove the member that holds up an upgrade, and

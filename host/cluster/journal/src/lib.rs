@@ -23,7 +23,7 @@ pub use inquisitor_attempts::{
     recording, rounds,
 };
 
-pub use self::command::{Applied, Command, Refusal};
+pub use self::command::{Applied, Command, FinishedRound, Refusal};
 pub use self::present::{Present, PresentSource};
 pub use self::procedure::{AnswerError, OpenQuestion, OperatorAnswer, open_questions};
 pub use self::reports::{BASIS, InlineReports};

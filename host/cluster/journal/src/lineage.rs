@@ -427,7 +427,7 @@ pub enum LineageChange {
         /// Id of the pause.
         pause: u64,
     },
-    /// Archive the readings of finished rounds.
+    /// Archive the readings of finished rounds, without a ledger entry. Only earlier releases propose this.
     Archive {
         /// The expected value of [`Link::batches`] before this change. If the actual value differs, nothing
         /// changes.
@@ -453,8 +453,7 @@ pub enum LineageChange {
         /// The rule that caused the removal. This is written to the ledger.
         rule: String,
     },
-    /// Archive the readings of finished rounds, like `Archive`, but for an inquiry that is not divided into
-    /// periods.
+    /// Like `CommitToSeries`, but without a ledger entry.
     Append {
         /// The expected value of [`Link::batches`] before this change, as in `Archive`.
         batch: u64,
@@ -471,7 +470,7 @@ pub enum LineageChange {
         /// The merged chunk, with the readings of all those chunks.
         chunk: Chunk,
     },
-    /// Remove the chunks that were added with `Append` and archived before `before`. The enclosing command
+    /// Remove the chunks that belong to no period and were archived before `before`. The enclosing command
     /// holds the id of the lineage instead of the id of an inquiry, because the lineage's inquiries may have
     /// ended.
     ExpireSeries {
@@ -528,6 +527,17 @@ pub enum LineageChange {
     },
     /// Add a note to an alarm. The alarm may have closed, and the inquiry may have ended.
     NoteAlarm(AlarmNote),
+    /// Like `Commit`, for an inquiry that is not divided into periods. This variant exists since data format 12.
+    CommitToSeries {
+        /// The expected value of [`Link::batches`] before this change, as in `Archive`.
+        batch: u64,
+        /// The new [`Link::archived`], as in `Archive`.
+        archived: BTreeMap<usize, u32>,
+        /// The readings.
+        chunk: Chunk,
+        /// The commitment to the readings, unless the chunk has only failures and losses.
+        commitments: Vec<Commitment>,
+    },
 }
 
 impl LineageChange {
@@ -536,6 +546,7 @@ impl LineageChange {
             Self::Archive { chunk: Some(chunk), .. }
             | Self::Commit { chunk: Some(chunk), .. }
             | Self::Append { chunk, .. }
+            | Self::CommitToSeries { chunk, .. }
             | Self::Import { chunk, .. }
             | Self::Seal { chunk, .. } => vec![chunk],
             Self::ClosePeriod(closed) | Self::CloseDamagedPeriod { closed, .. } => {

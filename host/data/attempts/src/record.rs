@@ -167,6 +167,17 @@ impl StepRecord {
             .chain(recording)
     }
 
+    /// Removes the instrument's state from the record, if no bundle may show that state.
+    pub fn take_private_state(&mut self) -> Option<Vec<u8>> {
+        match self.state.take() {
+            Some(KeptState::Private(state)) => Some(state),
+            other => {
+                self.state = other;
+                None
+            }
+        }
+    }
+
     /// Returns why the attempt failed. A cancellation is no failure of the instrument.
     pub fn failure(&self) -> Option<&Failure> {
         match &self.result {
@@ -191,7 +202,7 @@ impl StepRecord {
     }
 }
 
-/// The state that an instrument keeps between two steps. Both variants are serialized as a string, because
+/// The state that an instrument keeps between two steps. All variants are serialized as a string, because
 /// earlier data formats store a digest string in this field.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
@@ -201,16 +212,21 @@ pub enum KeptState {
     /// The state is stored in the record itself, and has at most [`MAX_ATTACHED_BYTES`] bytes. This needs
     /// data format 9 or later.
     Inline(Vec<u8>),
+    /// Like `Inline`, for a state that no bundle may show. The journal stores it beside the record's JSON. This needs data
+    /// format 12 or later.
+    Private(Vec<u8>),
 }
 
-/// The prefix before the Base64 of an inline state.
+/// The prefixes before the Base64 of a state.
 const INLINE: &str = "base64:";
+const PRIVATE: &str = "private:";
 
 impl From<KeptState> for String {
     fn from(state: KeptState) -> Self {
         match state {
             KeptState::Blob(digest) => digest.to_string(),
             KeptState::Inline(bytes) => format!("{INLINE}{}", BASE64.encode(bytes)),
+            KeptState::Private(bytes) => format!("{PRIVATE}{}", BASE64.encode(bytes)),
         }
     }
 }
@@ -219,6 +235,9 @@ impl TryFrom<String> for KeptState {
     type Error = base64::DecodeError;
 
     fn try_from(text: String) -> Result<Self, Self::Error> {
+        if let Some(bytes) = text.strip_prefix(PRIVATE) {
+            return Ok(Self::Private(BASE64.decode(bytes)?));
+        }
         Ok(match text.strip_prefix(INLINE) {
             Some(bytes) => Self::Inline(BASE64.decode(bytes)?),
             None => Self::Blob(Digest::from_hex(text)),

@@ -10,8 +10,10 @@ pub const MAX_TAPE_BYTES: usize = 32 << 20;
 /// The maximum size of a source file on the host that a recording copies in full. For a larger file, only the
 /// rows that were read are kept. They are stored on the tape, which is the log of the host's responses.
 pub const MAX_KEPT_FILE_BYTES: usize = 128 << 20;
-/// The number of failed rounds that a step keeps beyond its history, for each kind of failure.
+/// The number of rounds that a step keeps beyond its history, for each kind of failure and for alarms.
 pub const KEPT_FAILURES: usize = 5;
+/// The most rounds in a session that holds no connection. A replay of a round begins at the opening of its session.
+pub const LONGEST_UNCONNECTED_SESSION: u32 = 64;
 /// The Zstandard level for recordings. It is the fastest level that still halves the size of tables of
 /// readings.
 pub const COMPRESSION_LEVEL: i32 = 1;

@@ -11,5 +11,5 @@ mod readings;
 
 pub use self::compression::decompress;
 pub use self::readings::{
-    DecodeError, Encoding, MAX_INLINE_READINGS_BYTES, decode_readings, encode_readings,
+    DecodeError, Encoding, MAX_INLINE_READINGS_BYTES, decode_readings, encode_readings, is_surely_inline,
 };

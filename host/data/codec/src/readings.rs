@@ -12,9 +12,10 @@
 //!
 //! A blob of data formats 3 to 8 begins with `INQCOLS1`, and has plain lists of times (i64) and values (f64).
 
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 
-use inquisitor_model::reading::{Observation, Series};
+use inquisitor_model::reading::{Observation, Series, Value};
 use inquisitor_values::json::Json as _;
 use inquisitor_values::{MAX_BLOB_BYTES, Timestamp};
 
@@ -41,6 +42,49 @@ impl Encoding {
     pub fn of(readings: usize) -> Self {
         if readings > MAX_INLINE_READINGS_BYTES / 16 { Self::Columns } else { Self::Json }
     }
+}
+
+/// Returns true only if the JSON of an observation has at most [`MAX_INLINE_READINGS_BYTES`]. This takes much less time than
+/// writing the JSON.
+pub fn is_surely_inline(observation: &Observation) -> bool {
+    /// The most bytes of a number, with its delimiter.
+    const NUMBER: usize = 25;
+    /// The most bytes that one byte of a text takes, which is the length of `\u0000`.
+    const ESCAPE: usize = 6;
+    /// The most bytes of a reading or a series without its texts, attributes and columns.
+    const FRAME: usize = 200;
+    /// The same for an attribute.
+    const ATTRIBUTE_FRAME: usize = 50;
+
+    fn text_bytes(value: &Value) -> usize {
+        match value {
+            Value::Text(text) => text.len(),
+            Value::Bytes(bytes) => bytes.len(),
+            Value::Number(_) | Value::Integer(_) | Value::Boolean(_) => 0,
+        }
+    }
+
+    fn described(quantity: &str, unit: &str, attributes: &BTreeMap<String, Value>) -> usize {
+        let mut bytes = FRAME + ESCAPE * (quantity.len() + unit.len());
+        for (name, value) in attributes {
+            bytes += ATTRIBUTE_FRAME + ESCAPE * (name.len() + text_bytes(value));
+        }
+        bytes
+    }
+
+    if Encoding::of(observation.len()) != Encoding::Json {
+        return false;
+    }
+    let mut bytes = FRAME;
+    for reading in &observation.readings {
+        bytes += described(&reading.quantity, &reading.unit, &reading.attributes);
+        bytes += ESCAPE * text_bytes(&reading.value);
+    }
+    for series in &observation.series {
+        bytes += described(&series.quantity, &series.unit, &series.attributes);
+        bytes += NUMBER * (series.times.len() + series.values.len() + series.uncertainties.len());
+    }
+    bytes <= MAX_INLINE_READINGS_BYTES
 }
 
 /// Encodes an observation as a blob. Returns `None` if the blob would be larger than [`MAX_BLOB_BYTES`].
@@ -168,6 +212,22 @@ impl Write for Bounded {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_observation_that_is_surely_inline_is_inline_with_the_longest_numbers_and_escapes() {
+        let longest = -1.234_567_890_123_456_7e-300;
+        let reading = serde_json::json!({
+            "quantity": "\0", "unit": "\0", "value": { "number": longest }, "uncertainty": longest, "confidence": longest,
+            "time": i64::MIN, "attributes": { "\0": { "number": longest }, "\u{1}": { "text": "\0\0" } },
+        });
+        let reading: inquisitor_model::reading::Reading = serde_json::from_value(reading).unwrap();
+        let mut observation = Observation::default();
+        while is_surely_inline(&observation) {
+            assert!(observation.to_json().unwrap().len() <= MAX_INLINE_READINGS_BYTES);
+            observation.readings.push(reading.clone());
+        }
+        assert!(observation.len() > 30);
+    }
 
     const JSON: &str = r#"{"readings":[{"quantity":"door","value":{"text":"open"},"unit":"1","confidence":1.0}],"series":[{"quantity":"level","unit":"m","times":[-1,2],"values":[0.5,-2.0],"uncertainties":[0.25],"confidence":0.5,"attributes":{"tank":{"integer":3}}}]}"#;
 

@@ -54,3 +54,4 @@ pub use self::note::AlarmNote;
 pub use self::repeats::without_repeats;
 pub use self::rounds::{Round, RoundsByStep};
 pub use self::status::Status;
+pub use self::window::is_each_reading_final;

@@ -25,7 +25,7 @@ fn compares_readings(plan: &Plan) -> bool {
 
 /// Returns whether the judge is done with a reading when it arrives. Otherwise a later reading may exclude it, or may be
 /// combined with it, so it stays in the window for the plan's settling time.
-pub(super) fn is_each_reading_final(plan: &Plan) -> bool {
+pub fn is_each_reading_final(plan: &Plan) -> bool {
     !compares_readings(plan)
         && plan.derived.is_empty()
         && plan.requirements.iter().all(|asked| asked.of != Some(Subject::Consensus))

@@ -27,7 +27,7 @@ use crate::recording::{Given, Recording, Round, Seed, outcome_of};
 use crate::stream;
 
 /// The most rounds that a capture has between the opening of its session and its own round.
-pub const MAX_EARLIER_ROUNDS: usize = 20;
+const MAX_EARLIER_ROUNDS: usize = 20;
 /// The time limit for the replay of a call that ran out of time. It may be in an endless loop.
 const ENDLESS_CALL: Duration = Duration::from_secs(2);
 
@@ -394,7 +394,8 @@ impl RecordedStep<'_> {
     }
 }
 
-fn is_opening(attempt: &Attempted) -> bool {
+/// Returns whether an attempt has opened a session that later rounds can continue.
+pub fn is_opening(attempt: &Attempted) -> bool {
     attempt.record.session() == Some(SessionUse::Opens) && attempt.record.result.is_completed()
 }
 

@@ -14,7 +14,7 @@ mod recording;
 mod rows;
 mod stream;
 
-pub use self::capture::{Blobs, Capture, CaptureError, MAX_EARLIER_ROUNDS, RecordedStep, continued_attempt};
+pub use self::capture::{Blobs, Capture, CaptureError, RecordedStep, continued_attempt, is_opening};
 pub use self::comparison::Comparison;
 pub use self::playing::{Played, play};
 pub use self::recording::{Recording, Schemas};

@@ -35,7 +35,7 @@ use crate::disk::Disk;
 use crate::limits::{self, HostLimits, attempt_timeout, timed_out};
 use crate::losses;
 use crate::named_secrets::NamedSecrets;
-use crate::record::record;
+use crate::record::{StatePlace, record};
 use crate::recording::Captured;
 use crate::request::{Call, RequestBuilder};
 use crate::sandbox::{KeptSessions, Running, Sandbox};
@@ -74,9 +74,7 @@ struct Progress {
     files: Vec<FileRead>,
     losses: Vec<Loss>,
     recording: Option<Captured>,
-    /// Whether the instrument's state may be stored inline in the record, and can therefore appear in a
-    /// bundle.
-    is_state_public: bool,
+    state_place: StatePlace,
 }
 
 impl Progress {
@@ -314,7 +312,7 @@ impl LocalExecutor {
             let store = self.host().store.as_ref();
             let state = match &attempt.state {
                 None => None,
-                Some(KeptState::Inline(state)) => Some(state.clone()),
+                Some(KeptState::Inline(state) | KeptState::Private(state)) => Some(state.clone()),
                 Some(KeptState::Blob(digest)) => Some(store.blob(digest).await?),
             };
             let started = Timestamp::now();
@@ -355,7 +353,7 @@ impl LocalExecutor {
                 attempt.inquiry,
                 report,
                 progress.recording,
-                progress.is_state_public,
+                progress.state_place,
                 started,
             )
             .await?;
@@ -418,7 +416,8 @@ impl LocalExecutor {
             granted.serial.is_empty() && granted.exclusive.is_empty()
         };
         let _slot = self.call_slots.wait((!is_counted).then_some(tenant), 1).await;
-        let prepared = tokio::time::timeout(timeout, self.requests.prepare(call, state, opening)).await;
+        let preparing = self.requests.prepare(call, self.sandbox.kept_setup(attempt), state, opening);
+        let prepared = tokio::time::timeout(timeout, preparing).await;
         let prepared =
             prepared.map_err(|_| timed_out(timeout))?.map_err(|error| progress.failed(error, &secrets()))?;
         progress.data_written = prepared.data.as_ref().and_then(|data| data.written);
@@ -445,8 +444,13 @@ impl LocalExecutor {
         if let Some(taped) = progress.running.taped.take() {
             progress.recording = Some(Captured::of(self.host(), inquiry, &prepared, taped).await);
         }
-        progress.is_state_public = matches!(progress.recording, Some(Captured::Whole { .. }))
+        let is_state_public = matches!(progress.recording, Some(Captured::Whole { .. }))
             && report.state.as_ref().is_some_and(|state| !prepared.redactor.is_in(state));
+        if is_state_public {
+            progress.state_place = StatePlace::Record;
+        } else if attempt.round > 0 {
+            progress.state_place = StatePlace::Block;
+        }
         if let (Err(failure), Some(first)) = (&mut report.result, instrument.script_line) {
             in_manifest(failure, first);
         }

@@ -24,8 +24,15 @@ impl NamedSecrets {
     }
 
     pub(crate) fn redactor(&self, resolver: &Resolver<'_>, inquiry: &Inquiry) -> Redactor {
-        let names =
-            self.0.lock().get_or_insert(inquiry.id.clone(), || inquiry.plan.secret_names().into()).clone();
-        resolver.redactor_with(names.iter())
+        resolver.redactor_with(self.names(inquiry).iter())
+    }
+
+    /// Returns the present value of each of the inquiry's secrets, or `None` for one that cannot be read.
+    pub(crate) fn values(&self, resolver: &Resolver<'_>, inquiry: &Inquiry) -> Vec<Option<String>> {
+        self.names(inquiry).iter().map(|name| resolver.look_up(name).ok()).collect()
+    }
+
+    fn names(&self, inquiry: &Inquiry) -> Arc<BTreeSet<String>> {
+        self.0.lock().get_or_insert_ref(&inquiry.id, || inquiry.plan.secret_names().into()).clone()
     }
 }

@@ -4,15 +4,26 @@
 use inquisitor_attempts::{
     Attached, AttemptStore, Inquiry, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult,
 };
-use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, encode_readings};
+use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, encode_readings, is_surely_inline};
 use inquisitor_model::reading::Observation;
 use inquisitor_runtime::request::Report;
 use inquisitor_values::text::bounded;
-use inquisitor_values::{Failure, MAX_BLOB_BYTES, Timestamp};
+use inquisitor_values::{DataFormat, Failure, MAX_BLOB_BYTES, Timestamp};
 
 use crate::attempt::AttemptError;
 use crate::disk::{Disk, Work};
 use crate::recording::Captured;
+
+/// Where an instrument's state is stored, if it is small.
+#[derive(Clone, Copy, Default)]
+pub(crate) enum StatePlace {
+    /// In the record, so that a bundle shows it.
+    Record,
+    /// Beside the record, in the block of a round after the first.
+    Block,
+    #[default]
+    Blob,
+}
 
 /// Stores the blobs of a report and returns its record. The attempt is recorded as failed if the tenant has
 /// no room left.
@@ -22,7 +33,7 @@ pub(crate) async fn record(
     inquiry: &Inquiry,
     report: Report,
     captured: Option<Captured>,
-    is_state_public: bool,
+    state_place: StatePlace,
     started: Timestamp,
 ) -> Result<StepRecord, AttemptError> {
     let Report { result, usage, logs, transcript, state, denials, .. } = report;
@@ -34,9 +45,10 @@ pub(crate) async fn record(
     };
     let count = result.as_ref().map_or(0, Observation::len);
     let encoding = Encoding::of(count);
+    // The readings of a poll are encoded only once, as a part of their record.
     let readings = match &result {
-        Ok(observation) => encode_readings(observation, encoding),
-        Err(_) => Some(Vec::new()),
+        Ok(observation) if !is_surely_inline(observation) => encode_readings(observation, encoding),
+        _ => Some(Vec::new()),
     };
     let Some(readings) = readings else {
         let what = "bytes of stored readings".to_owned();
@@ -80,10 +92,7 @@ pub(crate) async fn record(
         },
         state: match state {
             None => None,
-            Some(state) if is_state_public && state.len() <= MAX_ATTACHED_BYTES => {
-                Some(KeptState::Inline(state))
-            }
-            Some(state) => Some(KeptState::Blob(store.put_blob(state).await?)),
+            Some(state) => Some(keep_state(store, state, state_place).await?),
         },
         subscription: None,
         memory: None,
@@ -97,6 +106,19 @@ pub(crate) async fn record(
         denials,
         started,
         ended: Timestamp::now(),
+    })
+}
+
+async fn keep_state(
+    store: &dyn AttemptStore,
+    state: Vec<u8>,
+    place: StatePlace,
+) -> Result<KeptState, AttemptError> {
+    let is_small = state.len() <= MAX_ATTACHED_BYTES;
+    Ok(match place {
+        StatePlace::Record if is_small => KeptState::Inline(state),
+        StatePlace::Block if is_small && store.format() >= DataFormat::NEWEST => KeptState::Private(state),
+        _ => KeptState::Blob(store.put_blob(state).await?),
     })
 }
 
@@ -130,7 +152,7 @@ mod tests {
         observation.series[0].values = vec![4.5; 2_000];
         let report = Report { result: Ok(observation.clone()), ..Report::failed(Failure::Cancelled) };
 
-        let kept = record(&journal, &Disk(None), &inquiry, report, None, false, Timestamp::EPOCH)
+        let kept = record(&journal, &Disk(None), &inquiry, report, None, StatePlace::Blob, Timestamp::EPOCH)
             .await
             .unwrap()
             .result;

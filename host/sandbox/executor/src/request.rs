@@ -12,12 +12,11 @@ use inquisitor_net::Grants;
 use inquisitor_net::http::{KEEP_ALIVE, KeepAlive, ProxyUse};
 use inquisitor_net::networks::named;
 use inquisitor_net::redact::Redactor;
-use inquisitor_net::secrets::ResolveError;
+use inquisitor_net::secrets::{ResolveError, Resolver};
 use inquisitor_net::serial::Ports;
 use inquisitor_policy::Origin;
-use inquisitor_resources::reservation::Reservation;
 use inquisitor_runtime::request::{Facts, Listener, SessionRequest};
-use inquisitor_runtime::{Entropy, Purpose, Tape};
+use inquisitor_runtime::{Entropy, Purpose};
 use inquisitor_sources::{Data, Host, Opening, ReadError, file_failure, seed};
 use inquisitor_values::text::bounded;
 use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
@@ -40,14 +39,34 @@ pub(crate) struct Call<'a> {
     pub(crate) started: Timestamp,
 }
 
+/// What an instrument is opened with. It is the same in all rounds, so it stays with an open session.
+pub(crate) struct Setup {
+    /// The value that each secret of the inquiry had. The setup is outdated when one of them changes.
+    secret_values: Vec<Option<String>>,
+    parameters: Parameters,
+    pub(crate) grants: Grants,
+    /// A redactor that knows all secrets of the inquiry.
+    redactor: Redactor,
+    pub(crate) secret_url: Option<SecretUrl>,
+}
+
 /// A call that is ready to be made.
 pub(crate) struct Prepared {
+    pub(crate) setup: Arc<Setup>,
+    /// The request without the setup's parameters and grants, which only a new session needs.
     pub(crate) request: SessionRequest,
     pub(crate) step_parameters: Option<Parameters>,
-    /// A redactor that knows all secrets of the inquiry.
+    /// The setup's redactor, with the secrets as the step and its source have read them.
     pub(crate) redactor: Redactor,
-    pub(crate) secret_url: Option<SecretUrl>,
     pub(crate) data: Option<Data>,
+}
+
+impl Prepared {
+    /// Returns the request for a new session.
+    pub(crate) fn opening_request(&self) -> SessionRequest {
+        let parameters = self.setup.parameters.clone();
+        SessionRequest { parameters, grants: self.setup.grants.clone(), ..self.request.clone() }
+    }
 }
 
 /// The host's limits and grantable resources, from which the request for each call is built.
@@ -60,26 +79,25 @@ pub(crate) struct RequestBuilder {
 }
 
 impl RequestBuilder {
-    /// Prepares a call. `state` is the state that the instrument stored in an earlier step.
+    /// Prepares a call. `state` is the state that the instrument stored in an earlier step, and `earlier` is the setup of
+    /// the round before.
     pub(crate) async fn prepare(
         &self,
         call: &Call<'_>,
+        earlier: Option<Arc<Setup>>,
         mut state: Option<Vec<u8>>,
         source: Option<Opening<'_>>,
     ) -> Result<Prepared, ReadError> {
-        let Call { host, attempt, instrument, .. } = *call;
+        let Call { host, attempt, .. } = *call;
         let inquiry = attempt.inquiry;
-        let plan = &attempt.inquiry.plan;
+        let plan = &inquiry.plan;
         let mut resolver = host.egress.resolver(&inquiry.bounds);
-        let invalid = |pointer: &'static str| {
-            move |error: ResolveError| Failure::InvalidParameters {
-                pointer: pointer.to_owned(),
-                message: error.to_string(),
-            }
+        let secret_values = self.secrets.values(&resolver, inquiry);
+        let setup = match earlier {
+            Some(setup) if setup.secret_values == secret_values => setup,
+            _ => Arc::new(self.setup(call, &mut resolver, secret_values)?),
         };
-        let parameters = resolver.parameters(&instrument.parameters).map_err(invalid("/parameters"))?;
-        let secret_url = SecretUrl::of(instrument, &parameters);
-        if let (Some(url), Some(state)) = (&secret_url, &mut state) {
+        if let (Some(url), Some(state)) = (&setup.secret_url, &mut state) {
             url.restore(state);
         }
         let step_parameters = call.parameters.map(|parameters| resolver.parameters(parameters)).transpose();
@@ -88,6 +106,59 @@ impl RequestBuilder {
             None => None,
             Some(source) => Some(source.open(&mut resolver).await?),
         };
+        let redactor = setup.redactor.clone().and(resolver.redactor());
+        let keeps_files = match &data {
+            Some(data) => data.can_keep_files(host, inquiry, &redactor).await,
+            None => false,
+        };
+        let request = SessionRequest {
+            facts: Facts {
+                inquiry: inquiry.id.clone(),
+                step: attempt.step.name.clone(),
+                instrument: call.id.to_owned(),
+                attempt: attempt.number,
+                started: call.started,
+                purpose: Purpose::of(plan, attempt.step),
+            },
+            limits: self.limits.of_call(inquiry, data.as_ref().map_or(0, |data| data.bytes)),
+            substrate: data.as_ref().map(|data| data.rows.clone()),
+            state,
+            seed: Some(seed(&plan.manifest_digest, call.id, &attempt.step.name, attempt.round)),
+            entropy: Entropy::of(plan, attempt.step),
+            tapes_rows: !keeps_files,
+            listener: Some(Arc::new(Forward {
+                observer: attempt.observer.clone(),
+                inquiry: inquiry.id.clone(),
+                step: attempt.step.name.clone(),
+                redactor: redactor.clone(),
+            })),
+            // The sandbox adds the rest, when it knows which session the call continues.
+            ..SessionRequest::default()
+        };
+        Ok(Prepared { setup, request, step_parameters, redactor, data })
+    }
+
+    fn setup(
+        &self,
+        call: &Call<'_>,
+        resolver: &mut Resolver<'_>,
+        secret_values: Vec<Option<String>>,
+    ) -> Result<Setup, Failure> {
+        let parameters = resolver.parameters(&call.instrument.parameters).map_err(invalid("/parameters"))?;
+        let grants = self.grants(call, resolver)?;
+        Ok(Setup {
+            secret_values,
+            secret_url: SecretUrl::of(call.instrument, &parameters),
+            parameters,
+            grants,
+            redactor: self.secrets.redactor(resolver, call.attempt.inquiry),
+        })
+    }
+
+    fn grants(&self, call: &Call<'_>, resolver: &mut Resolver<'_>) -> Result<Grants, Failure> {
+        let Call { host, attempt, instrument, .. } = *call;
+        let inquiry = attempt.inquiry;
+        let plan = &inquiry.plan;
         let capabilities = plan.capabilities.and(&instrument.capabilities);
         let headers = capabilities.headers.iter().map(|added| resolver.headers(added));
         let headers = headers.collect::<Result<Vec<_>, _>>().map_err(invalid("/capabilities/http"))?;
@@ -96,11 +167,6 @@ impl RequestBuilder {
         };
         let tls = trust(&capabilities.tls).map_err(invalid("/capabilities/tcp"))?;
         let trust = trust(&capabilities.trust).map_err(invalid("/capabilities/http"))?;
-        let redactor = self.secrets.redactor(&resolver, inquiry);
-        let keeps_files = match &data {
-            Some(data) => data.can_keep_files(host, inquiry, &redactor).await,
-            None => false,
-        };
         let files = plan.capabilities.files.iter().map(|grant| self.open_grant(grant, &inquiry.origin, plan));
         let files =
             files.collect::<Result<_, _>>().map_err(|refusal| file_failure("capabilities.files", refusal))?;
@@ -115,58 +181,23 @@ impl RequestBuilder {
             plan.probe_interval(attempt.step).is_some_and(|interval| interval <= TimeSpan::from(KEEP_ALIVE))
                 && !attempt.step.at_most_once
                 && capabilities.exclusive.is_empty();
-        let seed = seed(&plan.manifest_digest, call.id, &attempt.step.name, attempt.round);
-        Ok(Prepared {
-            request: SessionRequest {
-                parameters,
-                facts: Facts {
-                    inquiry: inquiry.id.clone(),
-                    step: attempt.step.name.clone(),
-                    instrument: call.id.to_owned(),
-                    attempt: attempt.number,
-                    started: call.started,
-                    purpose: Purpose::of(plan, attempt.step),
-                },
-                limits: self.limits.of_call(inquiry, data.as_ref().map_or(0, |data| data.bytes)),
-                grants: Grants {
-                    proxy: ProxyUse::Never,
-                    tap: None,
-                    named: match &inquiry.bounds.addresses {
-                        Some(addresses) => addresses.clone(),
-                        None => named(capabilities.all_addresses()),
-                    },
-                    http: capabilities.http,
-                    keep_alive: keeps_alive.then(|| self.keep_alive.of(&inquiry.bounds.tenant)),
-                    headers,
-                    trust,
-                    tcp: capabilities.tcp,
-                    udp: capabilities.udp,
-                    tls,
-                    networks: host.egress.networks().clone(),
-                    serial,
-                    files,
-                },
-                substrate: data.as_ref().map(|data| data.rows.clone()),
-                state,
-                handover: None,
-                seed: Some(seed),
-                entropy: Entropy::of(plan, attempt.step),
-                // The sandbox replaces these two, when it knows which session the call continues.
-                tape: Tape::default(),
-                reservation: Reservation::default(),
-                tapes_rows: !keeps_files,
-                cancel: attempt.cancel.clone(),
-                listener: Some(Arc::new(Forward {
-                    observer: attempt.observer.clone(),
-                    inquiry: inquiry.id.clone(),
-                    step: attempt.step.name.clone(),
-                    redactor: redactor.clone(),
-                })),
+        Ok(Grants {
+            proxy: ProxyUse::Never,
+            tap: None,
+            named: match &inquiry.bounds.addresses {
+                Some(addresses) => addresses.clone(),
+                None => named(capabilities.all_addresses()),
             },
-            step_parameters,
-            redactor,
-            secret_url,
-            data,
+            http: capabilities.http,
+            keep_alive: keeps_alive.then(|| self.keep_alive.of(&inquiry.bounds.tenant)),
+            headers,
+            trust,
+            tcp: capabilities.tcp,
+            udp: capabilities.udp,
+            tls,
+            networks: host.egress.networks().clone(),
+            serial,
+            files,
         })
     }
 
@@ -183,6 +214,11 @@ impl RequestBuilder {
             Origin::Key { .. } | Origin::Declared { .. } => open_grant(grant, &self.grantable_folders),
         }
     }
+}
+
+/// Returns the conversion of an error about a secret into the failure of the field at `pointer`.
+fn invalid(pointer: &'static str) -> impl Fn(ResolveError) -> Failure {
+    move |error| Failure::InvalidParameters { pointer: pointer.to_owned(), message: error.to_string() }
 }
 
 /// A listener that forwards a plugin's log lines and progress to the observer of its inquiry.

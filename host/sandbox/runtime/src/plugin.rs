@@ -81,8 +81,8 @@ impl Plugin {
 
     /// Runs one step for an instrument that runs repeatedly with the same parameters. `open` is the session
     /// that the previous step left open, if any. The session stays open after this step if the observation
-    /// succeeded and the instrument holds connections. If the instrument supports checkpoints, a checkpoint
-    /// is saved with its state, and a new session resumes from that checkpoint.
+    /// succeeded, and if the instrument holds connections or [asks for it](Description::stays_open). If the instrument
+    /// supports checkpoints, a checkpoint is saved with its state, and a new session resumes from that checkpoint.
     ///
     /// If `open` is not [resumable](Session::is_resumable), a new session takes over its connection.
     /// The session of a procedure has no checkpoints, and stays open even without a connection.
@@ -94,7 +94,8 @@ impl Plugin {
     ) -> BoxFuture<'a, (Report, Option<Session>)> {
         Box::pin(async move {
             let is_procedure = request.facts.purpose == Purpose::Procedure;
-            let fewest_connections = u64::from(!is_procedure);
+            let needs_connection = !is_procedure && !self.0.description.stays_open();
+            let fewest_connections = u64::from(needs_connection);
             let (result, mut session) = match self.observe(open, request, step_parameters, true).await {
                 Ok(observed) => observed,
                 Err(report) => return (report, None),

@@ -72,6 +72,11 @@ impl Description {
     pub fn knows_procedures(&self) -> bool {
         has_keyword(&self.parameters_schema, "x-inquisitor-procedure")
     }
+
+    /// Returns whether one session may serve many rounds, although it holds no connection.
+    pub fn stays_open(&self) -> bool {
+        has_keyword(&self.parameters_schema, "x-inquisitor-stays-open")
+    }
 }
 
 fn has_keyword(schema: &Parameters, keyword: &str) -> bool {

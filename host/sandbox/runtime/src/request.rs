@@ -77,16 +77,16 @@ impl Default for SessionRequest {
     }
 }
 
-impl SessionRequest {
-    /// Returns the maximum number of host files and connections that the session may have open at once.
-    pub fn files_at_most(&self) -> usize {
-        match (self.grants.http.is_empty() && self.grants.files.is_empty(), self.grants.may_connect()) {
-            (true, false) => FEW_SOCKETS,
-            (true, true) => MAX_SOCKETS,
-            (false, _) => MAX_RESOURCES,
-        }
+/// Returns the maximum number of host files and connections that a session with these grants may have open at once.
+pub fn files_at_most(grants: &Grants) -> usize {
+    match (grants.http.is_empty() && grants.files.is_empty(), grants.may_connect()) {
+        (true, false) => FEW_SOCKETS,
+        (true, true) => MAX_SOCKETS,
+        (false, _) => MAX_RESOURCES,
     }
+}
 
+impl SessionRequest {
     /// Returns how far the guest's calendar is behind. A recorded conversation is played at the time of its step.
     pub(crate) fn calendar_lag(&self) -> TimeSpan {
         match self.grants.tap {

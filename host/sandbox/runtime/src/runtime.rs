@@ -223,7 +223,7 @@ impl Runtime {
     }
 
     /// Returns the pool of open files and connections that sessions share, as they share [`Runtime::memory`].
-    /// See [`SessionRequest::files_at_most`].
+    /// See [`files_at_most`](crate::request::files_at_most).
     pub fn files(&self) -> &Shares {
         &self.0.files
     }

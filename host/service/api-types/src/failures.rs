@@ -44,6 +44,8 @@ pub struct CaptureQuery {
     pub instrument: Option<String>,
     /// A round of this inquiry. Defaults to the instrument's latest failure, also from before an edit.
     pub round: Option<u32>,
+    /// Whether to capture the round that opened the instrument's latest alarm, in place of its latest failure.
+    pub alarm: Option<bool>,
 }
 
 /// A round as a recording for `inquisitor plugin test`.

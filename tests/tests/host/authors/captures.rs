@@ -117,6 +117,40 @@ fn a_response_is_captured_from_the_host_and_from_a_bundle_unless_the_tenant_keep
 }
 
 #[test]
+fn the_round_that_opened_an_alarm_is_captured_after_the_history_has_dropped_it() {
+    let polls = Arc::new(AtomicUsize::new(0));
+    let counter = polls.clone();
+    let thermometer = device(move |stream| {
+        hear(stream)?;
+        let value = if counter.fetch_add(1, Ordering::SeqCst) == 6 { 9.5 } else { 4.5 };
+        write!(stream, "HTTP/1.1 200 OK\r\ncontent-length: 9\r\nconnection: close\r\n\r\n{{\"t\":{value}}}")
+    });
+    let (desk, server) = host();
+    desk.ok(&format!("inquisitor tenant set default --allow-http {thermometer}"));
+    let values = json!([{ "value": "/t", "quantity": "temperature", "unit": "Cel", "accuracy": 0.1 }]);
+    let parameters =
+        json!({ "url": format!("http://{thermometer}/"), "timeout": LONG_TIMEOUT, "values": values });
+    let manifest = json!({
+        "id": "fridge",
+        "instruments": [{ "type": "json", "probeInterval": "100ms", "parameters": parameters }],
+        "capabilities": { "http": [thermometer] },
+        "requirements": [{ "quantity": "temperature", "unit": "Cel", "max": 8, "max_gap": "1h" }],
+        "alarms": {},
+        "execution": { "history": 16 },
+    });
+    let id = submit(&server, &manifest.to_string(), &[]);
+    server.until("many good rounds", || (polls.load(Ordering::SeqCst) > 30).then_some(()));
+    desk.ok("inquisitor inquiry cancel fridge; inquisitor inquiry logs fridge --follow || true");
+
+    desk.says("inquisitor plugin capture fridge --alarm --out alarm.yaml; cat alarm.yaml", "value: 9.5");
+    desk.says("inquisitor plugin test json alarm.yaml", "alarm.yaml: ok");
+    // The instrument stayed open for several rounds. The history may have dropped the opening of its oldest round.
+    let oldest = &attempts(&server, &id)[0]["round"];
+    let capture = format!("inquisitor plugin capture fridge --round {oldest} --out old.yaml --output json");
+    desk.says(&capture, r#""reproduced": true"#);
+}
+
+#[test]
 fn a_capture_hides_secrets_and_is_only_for_keys_that_may_export() {
     needs(&[Need::Curl]);
     const SECRET: &str = "correct-horse";

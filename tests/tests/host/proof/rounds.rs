@@ -6,7 +6,7 @@ use inquisitor_tests::server::Server;
 use super::bundles::{concluded, counter};
 use super::members::Members;
 use super::support::{assert_agrees, export};
-use crate::fridge::{FRIDGE, json, push, read, submit, succeeded};
+use crate::fridge::{FRIDGE, entries, json, push, read, submit, succeeded};
 use crate::periods::{daily, periods};
 
 /// An inquiry that has ended after so many attempts.
@@ -41,6 +41,30 @@ fn rounds_that_were_removed_are_named() {
     );
     members.0.retain(|path, _| !entries.iter().any(|entry| path.starts_with(entry)));
     assert!(members.verified_anew()["not_proved"].to_string().contains("rounds that were due"));
+}
+
+#[test]
+fn a_changed_record_of_a_later_round_differs_from_the_ledger() {
+    let server = Server::start();
+    let bundle = export(&server, &counted(&server, 8, "execution: { history: 5000 }"), &[]);
+    assert!(!assert_agrees(&bundle)["not_proved"].to_string().contains("That the ledger recorded"));
+    let mut members = Members::read(&bundle);
+    let path = members.find("steps/", "continues");
+    members.0.get_mut(&path).unwrap().push(b' ');
+    assert!(members.verified_anew()["differences"].to_string().contains(&path), "{path}");
+}
+
+#[test]
+fn the_ledger_commits_to_the_readings_of_a_watch_without_periods_as_they_come() {
+    let server = Server::start();
+    counted(&server, 40, "execution: { history: 16 }");
+    let mut spans = Vec::new();
+    for entry in entries(&server, "rounds-recorded") {
+        spans.extend(entry["commitments"].as_array().into_iter().flatten().cloned());
+    }
+    let sealed = &entries(&server, "series-sealed")[0];
+    assert!(spans.len() > 2, "{spans:?}");
+    assert_eq!((&spans[0][0], &spans[spans.len() - 1][1]), (&sealed["first"], &sealed["last"]));
 }
 
 #[test]

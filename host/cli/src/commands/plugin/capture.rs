@@ -25,6 +25,9 @@ pub(crate) async fn run(
     let client = connect(remote, settings)?;
     let mut query = Vec::from_iter(args.instrument.clone().map(|id| ("instrument", id)));
     query.extend(args.round.map(|round| ("round", round.to_string())));
+    if args.alarm {
+        query.push(("alarm", true.to_string()));
+    }
     let mut answer = client.get(&["v1", "inquiries", &args.watch, "capture"], &query).await?;
     let CapturedRound { instrument, plugin, attempt, recording, reproduced } = answer.typed()?;
     let file = args.out.clone().unwrap_or_else(|| default_file(&attempt));

@@ -10,7 +10,7 @@ use tokio::sync::{Mutex, MutexGuard, mpsc, oneshot};
 use tokio::task::JoinHandle;
 
 use crate::cluster::network::wire::ProposeReply;
-use crate::command::logged::is_round;
+use crate::command::logged::has_rounds;
 use crate::raft::{Batch, COMMAND_FORMAT, Member, Raft, TypeConfig};
 
 /// The most commands that are queued for the next batch. When the queue is full, callers wait, which bounds
@@ -22,7 +22,7 @@ const MAX_BATCH: usize = 512;
 /// limit keeps log entries small enough to send quickly.
 const MAX_BATCH_BYTES: usize = 4 << 20;
 
-/// How long a batch waits for more commands if its first command records a round of a continuous inquiry. The
+/// How long a batch waits for more commands if its first command records rounds of a continuous inquiry. The
 /// rounds of all inquiries are proposed at the same moments, so waiting collects them into one batch. The
 /// wait ends when no command has arrived for this long, or after five times this long in total.
 const LINGER: std::time::Duration = std::time::Duration::from_millis(2);
@@ -102,7 +102,7 @@ async fn run(raft: Raft, mut waiting: mpsc::Receiver<Command>, gate: Arc<Mutex<(
     while let Some(first) = waiting.recv().await {
         let mut seen = None;
         let began = tokio::time::Instant::now();
-        while is_round(&first.change)
+        while has_rounds(&first.change)
             && waiting.len() < MAX_BATCH
             && seen.replace(waiting.len()) != Some(waiting.len())
             && began.elapsed() < 5 * LINGER

@@ -26,6 +26,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use crate::command::additions::Additions;
+use crate::command::block::Block;
 use crate::command::facts::{
     PlanFacts, RecordFacts, TenantFacts, idempotency, number, record_json, rounds, to_json,
 };
@@ -52,8 +53,8 @@ pub(crate) enum Proposal {
     /// Sets the cluster's id, unless the cluster already has one. This gets no ledger entry, because the
     /// ledger is about inquiries and not about hosts.
     SetClusterId(Uuid),
-    /// A [`Change::Record`] for one round of a continuous inquiry. It also renews the step's lease, so no
-    /// separate command is needed for that.
+    /// A [`Change::Record`] for one round of a continuous inquiry, which also renews the step's lease. Since data format
+    /// 12, [`Change::Block`] takes its place.
     Round { executor: String, started: Timestamp, record: Change },
 }
 
@@ -211,32 +212,34 @@ pub(crate) enum Change {
         pulled: Option<Pulled>,
         at: Timestamp,
     },
+    /// This variant exists since data format 12.
+    Block {
+        inquiry: InquiryId,
+        block: Block,
+    },
+    /// This variant exists since data format 12.
+    KeepRounds {
+        inquiry: InquiryId,
+        /// Pairs of a step and a round.
+        rounds: Vec<(u32, u32)>,
+        at: Timestamp,
+    },
 }
 
 impl Proposal {
-    /// Converts a command and validates it, because applying a command must never fail.
-    pub(crate) fn from_command(command: Command) -> Result<Self> {
-        let proposal = match command {
+    /// Converts a command. Only the rounds of a wide watch become several proposals.
+    pub(crate) fn from_command(command: Command) -> Result<Vec<Self>> {
+        Ok(match command {
             Command::Authorized { access, change } => {
-                Self::Authorized(*access, Change::from_command(*change)?)
+                vec![Self::Authorized(*access, Change::from_command(*change)?)]
             }
-            Command::Decide { access } => Self::Decided(*access),
-            Command::Round { inquiry, step, round, token, executor, record } => {
-                let started = record.started;
-                let record = Change::from_command(Command::Record {
-                    inquiry,
-                    step,
-                    round,
-                    token,
-                    record,
-                    is_final: true,
-                })?;
-                Self::Round { executor, started, record }
+            Command::Decide { access } => vec![Self::Decided(*access)],
+            Command::Block { inquiry, rounds } => {
+                let blocks = Block::encode_all(rounds)?.into_iter();
+                blocks.map(|block| Self::Plain(Change::Block { inquiry: inquiry.clone(), block })).collect()
             }
-            plain => Self::Plain(Change::from_command(plain)?),
-        };
-        proposal.check()?;
-        Ok(proposal)
+            plain => vec![Self::Plain(Change::from_command(plain)?)],
+        })
     }
 
     /// Returns how much of the volume's reserve this proposal may use.
@@ -268,9 +271,9 @@ impl Proposal {
 }
 
 impl Change {
-    fn from_command(command: Command) -> Result<Self> {
+    pub(super) fn from_command(command: Command) -> Result<Self> {
         Ok(match command {
-            Command::Authorized { .. } | Command::Decide { .. } | Command::Round { .. } => {
+            Command::Authorized { .. } | Command::Decide { .. } | Command::Block { .. } => {
                 let problem = "a decision stands for one change, not for another decision";
                 return Err(ConductorError::Command(problem.into()));
             }
@@ -333,6 +336,10 @@ impl Change {
                 facts: RecordFacts::of(&record)?,
                 is_final,
             },
+            Command::KeepRounds { inquiry, rounds, at } => {
+                let rounds = rounds.into_iter().map(|(step, round)| Ok((number("step", step)?, round)));
+                Self::KeepRounds { inquiry, rounds: rounds.collect::<Result<_>>()?, at }
+            }
             Command::Update { inquiry, finding, at } => {
                 let (finding, verdict) = (to_json("the finding", &*finding)?, finding.verdict.to_string());
                 Self::Update { inquiry, finding, verdict, at }
@@ -385,8 +392,10 @@ impl Change {
     pub(crate) fn at(&self) -> Timestamp {
         match self {
             Self::Record { facts, .. } => facts.ended,
+            Self::Block { block, .. } => block.ended,
             Self::Submit { at, .. }
             | Self::Lease { at, .. }
+            | Self::KeepRounds { at, .. }
             | Self::Update { at, .. }
             | Self::CloseRounds { at, .. }
             | Self::Cancel { at, .. }
@@ -415,6 +424,8 @@ impl Change {
             Self::Submit { inquiry, .. }
             | Self::Lease { inquiry, .. }
             | Self::Record { inquiry, .. }
+            | Self::Block { inquiry, .. }
+            | Self::KeepRounds { inquiry, .. }
             | Self::Update { inquiry, .. }
             | Self::Cancel { inquiry, .. }
             | Self::Conclude { inquiry, .. }
@@ -458,7 +469,8 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
             }
             named
         }
-        Command::Record { record, .. } | Command::Round { record, .. } => record.blobs().collect(),
+        Command::Record { record, .. } => record.blobs().collect(),
+        Command::Block { rounds, .. } => rounds.iter().flat_map(|round| round.record.blobs()).collect(),
         Command::Conclude { artifacts, inline, .. } => artifacts
             .iter()
             .map(|(_, digest)| digest)
@@ -468,6 +480,7 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
         Command::Lineage { change, .. } => change.blobs(),
         Command::Authorized { change, .. } => blobs(change),
         Command::Lease { .. }
+        | Command::KeepRounds { .. }
         | Command::Update { .. }
         | Command::CloseRounds { .. }
         | Command::Cancel { .. }

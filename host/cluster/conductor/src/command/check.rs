@@ -118,6 +118,7 @@ impl Change {
             | Self::Abort { reason: json, .. } => json.len(),
             Self::Push { rows, routes, .. } => rows.len() + encode(routes).map_or(0, |routes| routes.len()),
             Self::Save { json: Some(json), .. } => json.len(),
+            Self::Block { block, .. } => block.rounds.len(),
             _ => 0,
         }
     }

@@ -57,7 +57,13 @@ pub(crate) fn access_entry(access: &Access, inquiry: Option<&InquiryId>, index: 
     entry("access-decided", access.at, inquiry, index, body)
 }
 
-fn entry(kind: &str, at: Timestamp, inquiry: Option<&InquiryId>, index: u64, body: Value) -> Entry {
+pub(super) fn entry(
+    kind: &str,
+    at: Timestamp,
+    inquiry: Option<&InquiryId>,
+    index: u64,
+    body: Value,
+) -> Entry {
     let body = match body {
         Value::Object(body) => body,
         // Unreachable, because every body in this module is built as a JSON object.
@@ -176,8 +182,8 @@ impl Change {
                 "receiver-changed",
                 json!({ "tenant": tenant, "receiver": name, "before": told.before, "after": told.after }),
             ),
-            // Saving any other value gets no ledger entry.
-            Self::Save { .. } => ("", json!({})),
+            // These changes get no ledger entry. The rounds of a block have one gathered entry each.
+            Self::Save { .. } | Self::KeepRounds { .. } | Self::Block { .. } => ("", json!({})),
             Self::RevokeKey { id, .. } => ("key-revoked", json!({ "key": id })),
             Self::InstallPlugin { plugin, pulled, .. } | Self::ReplacePlugin { plugin, pulled, .. } => {
                 let mut body = json!({
@@ -297,7 +303,8 @@ fn lineage_entry(change: &LineageChange, index: u64, note: &Note) -> (&'static s
             let kind = if *only_readings { "period-readings-removed" } else { "periods-removed" };
             (kind, json!({ "before": rfc3339(*before), "rule": rule }))
         }
-        LineageChange::Commit { batch, commitments, .. } => {
+        LineageChange::Commit { batch, commitments, .. }
+        | LineageChange::CommitToSeries { batch, commitments, .. } => {
             let (kind, mut body) = rounds_entry(note);
             body["batch"] = json!(batch);
             body["commitments"] = commitments

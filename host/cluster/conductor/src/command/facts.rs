@@ -96,29 +96,39 @@ pub(crate) fn idempotency(tenant: &TenantName, key: &str) -> Result<RawDigest> {
 
 impl RecordFacts {
     pub(crate) fn of(record: &StepRecord) -> Result<Self> {
-        let (outcome, readings) = match &record.result {
+        let readings = match &record.result {
             StepResult::Inline(observation) => {
                 // Only other numbers than finite ones need the check of `to_json`, which parses the JSON again.
                 let digest = match observation.to_json() {
                     Ok(json) if observation.is_finite() => Digest::of(json),
                     _ => Digest::of(to_json("the readings", observation)?),
                 };
-                ("completed", Some((digest, observation.len() as u64)))
+                Some((digest, observation.len() as u64))
             }
-            StepResult::Blob { digest, readings, .. } => {
-                ("completed", Some((digest.clone(), *readings as u64)))
-            }
-            StepResult::Failed(failure) => (failure.name(), None),
-            StepResult::Skipped { .. } => ("skipped", None),
+            StepResult::Blob { digest, readings, .. } => Some((digest.clone(), *readings as u64)),
+            StepResult::Failed(_) | StepResult::Skipped { .. } => None,
         };
         Ok(Self {
-            outcome: outcome.to_owned(),
+            outcome: outcome(&record.result).to_owned(),
             readings,
             transcript: record.transcript.as_ref().map(Attached::digest),
-            blobs: record.blobs().map(|text| digest(text)).collect::<Result<_, _>>()?,
+            blobs: blob_digests(record)?,
             ended: record.ended,
         })
     }
+}
+
+/// Returns `completed`, `skipped`, or the name of the failure.
+pub(crate) fn outcome(result: &StepResult) -> &'static str {
+    match result {
+        StepResult::Inline(_) | StepResult::Blob { .. } => "completed",
+        StepResult::Failed(failure) => failure.name(),
+        StepResult::Skipped { .. } => "skipped",
+    }
+}
+
+pub(crate) fn blob_digests(record: &StepRecord) -> Result<Vec<RawDigest>> {
+    record.blobs().map(|text| digest(text)).collect()
 }
 
 impl TenantFacts {
@@ -128,11 +138,15 @@ impl TenantFacts {
     }
 }
 
-/// Encodes a record as JSON. Unlike [`to_json`], this does not parse the JSON again if the record has no
-/// summary (`memory` or `judge`) and no files. The only floating-point numbers in such a record are its readings, and
-/// [`RecordFacts::of`] checks that those are finite.
+/// Encodes a record as JSON. Unlike [`to_json`], this does not parse the JSON again if all floating-point numbers of the
+/// record are known to be finite. Without a summary (`memory` or `judge`) and files, those are only its readings.
 pub(crate) fn record_json(record: &StepRecord) -> Result<Bytes> {
-    if record.memory.is_none()
+    let has_finite_readings = match &record.result {
+        StepResult::Inline(observation) => observation.is_finite(),
+        _ => true,
+    };
+    if has_finite_readings
+        && record.memory.is_none()
         && record.judge.is_none()
         && record.files.is_empty()
         && let Ok(json) = record.to_json()

@@ -34,9 +34,10 @@ const ONCE: u8 = u8::MAX;
 /// if there is one. It is followed by the text's length (four bytes, little-endian) and the text.
 const TEXT: u8 = u8::MAX - 1;
 
-/// Returns whether the bytes encode a [`Proposal::Round`], judging by the variant number in the first byte.
-pub(crate) fn is_round(encoded: &[u8]) -> bool {
-    encoded.first() == Some(&4)
+/// Returns whether the bytes encode a [`Change::Block`] or a [`Proposal::Round`]. They begin with the numbers of their
+/// variants.
+pub(crate) fn has_rounds(encoded: &[u8]) -> bool {
+    matches!(encoded, [0, 22, ..] | [4, ..])
 }
 
 /// Adds a request id to an encoded proposal.
@@ -100,7 +101,8 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
         Command::Submit { .. }
             | Command::Lease { .. }
             | Command::Record { .. }
-            | Command::Round { .. }
+            | Command::Block { .. }
+            | Command::KeepRounds { .. }
             | Command::Update { .. }
             | Command::CloseRounds { .. }
             | Command::Lineage { .. }
@@ -128,9 +130,17 @@ mod tests {
     use uuid::Uuid;
 
     use super::*;
+    use crate::command::block::Block;
 
     fn text(text: &str, proposal: &[u8]) -> Bytes {
         with_text(&Hash::digest(text.as_bytes()).to_string(), text, proposal).unwrap()
+    }
+
+    #[test]
+    fn a_block_is_recognized_without_decoding_it() {
+        let block = Block { ended: Default::default(), rounds: Bytes::new() };
+        assert!(has_rounds(&Proposal::Plain(Change::Block { inquiry: "q".into(), block }).encode().unwrap()));
+        assert!(!has_rounds(&Proposal::SetClusterId(Uuid::nil()).encode().unwrap()));
     }
 
     #[test]

@@ -3,9 +3,11 @@
 //! `change` defines all commands, and `additions` the newer fields of a submission.
 //! `facts` has the data that members need to apply them. `parts` and `key`
 //! have the types that commands share with the rows of the state. `check` refuses commands that cannot be
-//! applied, `logged` encodes commands for the log, and `entry` builds their ledger entries.
+//! applied, `logged` encodes commands for the log, and `entry` builds their ledger entries. `block` encodes the rounds of
+//! watches, `round_entry` builds their entries, and `previous_format` writes them for a cluster that has not switched yet.
 
 pub(crate) mod additions;
+pub(crate) mod block;
 pub(crate) mod change;
 pub(crate) mod check;
 pub(crate) mod entry;
@@ -13,3 +15,5 @@ pub(crate) mod facts;
 pub(crate) mod key;
 pub(crate) mod logged;
 pub(crate) mod parts;
+pub(crate) mod previous_format;
+pub(crate) mod round_entry;

@@ -355,12 +355,19 @@ impl Conductor {
         self.read(move |store| read::attempts(store, &id, step, &rounds, limit, backwards)).await
     }
 
-    /// Returns the attempts at a step that are kept beyond its history, oldest first. These are its latest failed
-    /// rounds, and the rounds that a replay needs before them.
+    /// Returns the attempts at a step that are kept beyond its history, oldest first. These are its latest rounds
+    /// that failed or opened an alarm, and the rounds that a replay needs before them.
     pub async fn kept_attempts(&self, id: &InquiryId, step: usize) -> Result<Vec<Attempted>> {
         let id = id.to_owned();
         let step = number("step", step)?;
         self.read(move |store| read::kept_attempts(store, &id, step)).await
+    }
+
+    /// Returns the latest round of a step that has opened an alarm.
+    pub async fn alarm_round(&self, id: &InquiryId, step: usize) -> Result<Option<Attempted>> {
+        let id = id.to_owned();
+        let step = number("step", step)?;
+        self.read(move |store| read::alarm_round(store, &id, step)).await
     }
 
     /// Names and digests of the reports of an inquiry; empty if it has not concluded.

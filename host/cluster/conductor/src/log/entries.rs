@@ -5,7 +5,7 @@ use inquisitor_values::DataFormat;
 use crate::error::Result;
 use crate::legacy::PACKS_ROUNDS;
 use crate::raft::Entry;
-use crate::storage::compression::{Compressor, decompress};
+use crate::storage::compression::{compress, decompress};
 use crate::storage::encoding::{decode, encode};
 
 /// A smaller entry is not compressed, because the file is written in pages of this size.
@@ -19,7 +19,7 @@ pub(super) fn encode_entry(entry: &Entry, format: DataFormat) -> Result<(Vec<u8>
     if format < PACKS_ROUNDS || size < PAGE_BYTES {
         return Ok((bytes, size));
     }
-    Ok((Compressor::default().compress(&bytes)?, size))
+    Ok((compress(&bytes)?, size))
 }
 
 /// Decodes an entry from the log's file. Returns the entry and its size before compression.

@@ -4,11 +4,12 @@
 //! - this module: the order of operations, and the ledger.
 //! - `submission`: accepting an inquiry; `steps`: leases and records; `ending`: findings, and ending an
 //!   inquiry.
-//! - `kept_rounds`: failed rounds that outlast the history.
+//! - `block`: the later rounds of a watch; `kept_rounds`: those that outlast the history.
 //! - `gathered`: one ledger entry for many rounds; `removal`: removing data for retention.
 //! - `gating`: tenants and their keys, plugins and saved values; `once`: commands that may arrive twice;
 //!   `pushed`: rows that wait for instruments; `lineages`: alarms, pauses, periods and takeovers.
 
+mod block;
 mod effect;
 mod ending;
 mod gathered;
@@ -153,9 +154,9 @@ fn tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change, note: &N
             Place::Ledger => {}
             Place::Record => return Ok(()),
             Place::Gathered => {
-                let (entry, has_room) = gathered::add(rows, inquiry, change, progress.term, note)?;
+                let entry = gathered::add(rows, inquiry, change, progress.term, note)?;
                 progress.gathered.push(Gathered { inquiry: inquiry.to_owned(), entry: entry.into() });
-                return if has_room { Ok(()) } else { close_before(rows, progress, change, inquiry) };
+                return close_if_full(rows, progress, change, inquiry);
             }
         }
         if matches!(change, Change::Conclude { .. } | Change::Abort { .. }) {
@@ -164,6 +165,18 @@ fn tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change, note: &N
     }
     let index = progress.ledger.size();
     append_to_ledger(rows, &mut progress.ledger, &change.ledger_entry(index, progress.term, note))
+}
+
+fn close_if_full(
+    rows: &mut RowWriter,
+    progress: &mut Progress,
+    change: &Change,
+    inquiry: &InquiryId,
+) -> Result<()> {
+    if gathered::is_full(rows, inquiry)? {
+        close_before(rows, progress, change, inquiry)?;
+    }
+    Ok(())
 }
 
 /// Appends one ledger entry that summarizes the inquiry's pending gathered entries, if there are any. The new
@@ -200,6 +213,12 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
             steps::lease(rows, inquiry, &asked, executor)
         }
         Change::Record { .. } => steps::record(rows, change, progress.format),
+        Change::Block { inquiry, block } => {
+            let effect = block::record(rows, progress, inquiry, block)?;
+            close_if_full(rows, progress, change, inquiry)?;
+            Ok(effect)
+        }
+        Change::KeepRounds { inquiry, rounds, .. } => kept_rounds::keep_for_alarms(rows, inquiry, rounds),
         Change::Update { inquiry, finding, at, .. } => ending::update(rows, inquiry, finding, *at),
         Change::CloseRounds { inquiry, .. } => close_rounds(rows, inquiry),
         Change::Cancel { inquiry, at } => ending::cancel(rows, inquiry, *at),

@@ -21,7 +21,6 @@ use crate::state::keys::FORMAT;
 use crate::state::packs::{PackWriter, Stored, WriteTable};
 use crate::state::references::named_by;
 use crate::state::table::{Counts, Row, Table};
-use crate::storage::compression::Compressor;
 use crate::storage::database::{Errors, Store};
 use crate::storage::encoding::decode;
 
@@ -129,7 +128,6 @@ impl FileReader {
     /// Calls `work` for every row of every table. Values are passed in the stored form that a snapshot uses
     /// ([`Table::value_of`] decodes it).
     pub(crate) fn for_each(&self, mut work: impl FnMut(Table, &[u8], &[u8]) -> Result<()>) -> Result<()> {
-        let mut compressor = Compressor::default();
         for &table in Table::ALL {
             let Some(open) = self.table(table)? else { continue };
             for entry in open.iter().map_err(self.error())? {
@@ -140,7 +138,7 @@ impl FileReader {
                     continue;
                 }
                 for (key, value) in stored.rows(|_| true)? {
-                    work(table, &key, &table.stored(&value, &mut compressor)?)?;
+                    work(table, &key, &table.stored(&value)?)?;
                 }
             }
         }
@@ -192,7 +190,6 @@ pub(crate) struct FileWriter<'txn> {
     /// The writer of each table whose rows can be grouped into packs. The writer is `None` while the data
     /// format does not allow packs.
     packed: BTreeMap<Table, Option<PackWriter<'txn>>>,
-    compressor: Compressor,
     /// The change in each blob's reference count.
     references: BTreeMap<RawDigest, i64>,
     /// The change in the size of the rows, in bytes: first of all rows, then of the ledger's rows (see
@@ -203,13 +200,11 @@ pub(crate) struct FileWriter<'txn> {
 impl<'txn> FileWriter<'txn> {
     pub(crate) fn new(store: &'txn Store, transaction: &'txn WriteTransaction) -> Self {
         let tables = [const { None }; Table::ALL.len()];
-        let compressor = Compressor::default();
         Self {
             store,
             transaction,
             tables,
             packed: BTreeMap::new(),
-            compressor,
             references: BTreeMap::new(),
             grown: (0, 0),
         }
@@ -248,7 +243,7 @@ impl<'txn> FileWriter<'txn> {
     fn write_single(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<Option<Vec<u8>>> {
         let store = self.store;
         let size = |stored: &[u8]| (key.len() + stored.len()) as i64;
-        let stored = value.map(|value| table.stored(value, &mut self.compressor)).transpose()?;
+        let stored = value.map(|value| table.stored(value)).transpose()?;
         let before = match stored.as_deref() {
             Some(stored) => self.table(table)?.insert(key, stored),
             None => self.table(table)?.remove(key),

@@ -46,6 +46,14 @@ pub(crate) fn record_key(inquiry: &InquiryId, step: u32, round: u32, attempt: u3
     key
 }
 
+/// The reason for keeping a round that has opened an alarm. The other reasons are the names of failures.
+pub(crate) const FOR_ALARM: &str = "alarm";
+
+/// Returns the prefix of the keys of a step's rounds that are kept for one reason. The round follows it.
+pub(crate) fn kept_rounds_prefix(inquiry: &InquiryId, step: u32, reason: &str) -> Vec<u8> {
+    [step_key(inquiry, step), text_key(&[reason])].concat()
+}
+
 /// Builds a key from the texts, followed by `number` in big-endian order.
 pub(crate) fn numbered_key(texts: &[&str], number: u64) -> Vec<u8> {
     let mut key = text_key(texts);

@@ -7,11 +7,12 @@
 //!   they are durable.
 //! - `snapshot`: the state as a stream, for other members and for backups.
 //! - `read`, `list`: one inquiry, the ledger, and lists; `registry`: tenants, keys and plugins in memory.
-//! - `lineages`: reading alarms, pauses and periods.
+//! - `blocks`: the rounds of watches; `lineages`: reading alarms, pauses and periods.
 //! - `references`: which blobs the rows refer to; `sweep`: deletes unreferenced blobs; `usage`: how much each
 //!   tenant has stored; `damage`: what a lost blob held.
 
 pub(crate) mod apply;
+pub(crate) mod blocks;
 mod cursors;
 pub(crate) mod damage;
 #[cfg(test)]

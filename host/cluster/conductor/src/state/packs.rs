@@ -13,7 +13,7 @@ use redb::ReadableTable as _;
 
 use crate::error::{ConductorError, Result};
 use crate::state::table::{Row, Table};
-use crate::storage::compression::{Compressor, decompress};
+use crate::storage::compression::{compress, decompress};
 use crate::storage::database::Store;
 use crate::storage::encoding::encode;
 
@@ -72,7 +72,6 @@ pub(super) struct PackWriter<'txn> {
     store: &'txn Store,
     table: Table,
     open: WriteTable<'txn>,
-    compressor: Compressor,
     /// Rows that are buffered for the next pack. The file has no row whose key lies between theirs.
     loose: BTreeMap<Vec<u8>, Vec<u8>>,
     /// The bytes that were written to `loose`.
@@ -85,16 +84,7 @@ pub(super) struct PackWriter<'txn> {
 
 impl<'txn> PackWriter<'txn> {
     pub(super) fn new(store: &'txn Store, table: Table, open: WriteTable<'txn>) -> Self {
-        Self {
-            store,
-            table,
-            open,
-            compressor: Compressor::default(),
-            loose: BTreeMap::new(),
-            loose_bytes: 0,
-            next: None,
-            grown: 0,
-        }
+        Self { store, table, open, loose: BTreeMap::new(), loose_bytes: 0, next: None, grown: 0 }
     }
 
     /// Writes or removes a row, and returns its previous value.
@@ -156,8 +146,8 @@ impl<'txn> PackWriter<'txn> {
             let first = &rows[0].0;
             let last = &rows[rows.len() - 1].0;
             let pack = match rows.as_slice() {
-                [(_, only)] => self.table.stored(only, &mut self.compressor)?.into_owned(),
-                _ => [MAGIC, &encode(first)?, &self.compressor.compress(&encode(&rows)?)?].concat(),
+                [(_, only)] => self.table.stored(only)?.into_owned(),
+                _ => [MAGIC, &encode(first)?, &compress(&encode(&rows)?)?].concat(),
             };
             self.grown += (last.len() + pack.len()) as i64;
             self.open.insert(last.as_ref(), pack.as_slice()).map_err(self.store.error())?;

@@ -17,11 +17,12 @@ use inquisitor_model::finding::Finding;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use crate::error::{ConductorError, Result};
+use crate::state::blocks::{self, RecordReader};
 use crate::state::cursors::{Cursor, Cursors};
 use crate::state::head::Head;
 use crate::state::keys::{
-    LOWEST_STORED_LEVEL, inquiry_prefix, node_key, number_of, numbered_key, prefix_end, record_key,
-    round_key, step_key,
+    FOR_ALARM, LOWEST_STORED_LEVEL, inquiry_prefix, kept_rounds_prefix, node_key, number_of, numbered_key,
+    prefix_end, record_key, round_key, step_key,
 };
 use crate::state::pushes;
 use crate::state::record::{
@@ -157,11 +158,12 @@ pub(crate) fn stored_records(
     let from = record_key(id, step, round, attempt.saturating_add(1));
     let to = prefix_end(&step_key(id, step));
     let round_at = inquiry_prefix(id).len() + 4;
+    let view = View::new(store)?;
     let record = |(key, row): (Vec<u8>, Vec<u8>)| {
-        let json = decode::<RecordRow>("a record", &row)?.json;
+        let json = blocks::record(&view, id, decode::<RecordRow>("a record", &row)?.content)?.json;
         Ok(StoredRecord { round: number_at(&key, round_at)?, attempt: number_at(&key, round_at + 4)?, json })
     };
-    View::new(store)?.range(Table::Records, &from, &to, MAX_PAGE, false)?.into_iter().map(record).collect()
+    view.range(Table::Records, &from, &to, MAX_PAGE, false)?.into_iter().map(record).collect()
 }
 
 /// Returns at most `limit` attempts at a step in these rounds. The oldest attempt comes first, or the newest
@@ -176,28 +178,41 @@ pub(crate) fn attempts(
 ) -> Result<Vec<Attempted>> {
     let from = round_key(id, step, *rounds.start());
     let to = prefix_end(&round_key(id, step, *rounds.end()));
-    let rows = View::new(store)?.range(Table::Records, &from, &to, limit, backwards)?;
-    rows.iter().map(|(key, row)| attempted(id, key, &decode("a record", row)?)).collect()
+    let view = View::new(store)?;
+    let rows = view.range(Table::Records, &from, &to, limit, backwards)?;
+    rows.iter().map(|(key, row)| attempted(&view, id, key, decode("a record", row)?)).collect()
 }
 
 /// Returns the attempts at a step that are kept beyond its history, oldest first.
 pub(crate) fn kept_attempts(store: &StateStore, id: &InquiryId, step: u32) -> Result<Vec<Attempted>> {
     let mut all = BTreeMap::new();
-    for (_, row) in View::new(store)?.starting_with(Table::KeptRounds, &step_key(id, step), usize::MAX)? {
+    let view = View::new(store)?;
+    for (_, row) in view.starting_with(Table::KeptRounds, &step_key(id, step), usize::MAX)? {
         for KeptAttempt { key, row } in decode::<Vec<KeptAttempt>>("a kept round", &row)? {
             all.insert(key, row);
         }
     }
-    all.iter().map(|(key, row)| attempted(id, key, row)).collect()
+    all.into_iter().map(|(key, row)| attempted(&view, id, &key, row)).collect()
 }
 
-fn attempted(id: &InquiryId, key: &[u8], row: &RecordRow) -> Result<Attempted> {
+/// Returns the latest round of a step that has opened an alarm.
+pub(crate) fn alarm_round(store: &StateStore, id: &InquiryId, step: u32) -> Result<Option<Attempted>> {
+    let view = View::new(store)?;
+    let prefix = kept_rounds_prefix(id, step, FOR_ALARM);
+    let Some((_, row)) = view.range(Table::KeptRounds, &prefix, &prefix_end(&prefix), 1, true)?.pop() else {
+        return Ok(None);
+    };
+    let last = decode::<Vec<KeptAttempt>>("a kept round", &row)?.pop();
+    last.map(|KeptAttempt { key, row }| attempted(&view, id, &key, row)).transpose()
+}
+
+fn attempted(view: &View, id: &InquiryId, key: &[u8], row: RecordRow) -> Result<Attempted> {
     let round_at = inquiry_prefix(id).len() + 4;
     Ok(Attempted {
         round: number_at(key, round_at)?,
         attempt: number_at(key, round_at + 4)?,
         is_final: row.is_final,
-        record: decode_json("a record", &row.json)?,
+        record: blocks::record(view, id, row.content)?.decode()?,
     })
 }
 
@@ -228,8 +243,9 @@ pub(crate) fn record(
     (step, round, attempt): (u32, u32, u32),
 ) -> Result<Option<StepRecord>> {
     let key = record_key(id, step, round, attempt);
-    let row: Option<RecordRow> = View::new(store)?.row(Table::Records, &key)?;
-    row.map(|row| decode_json("a record", &row.json)).transpose()
+    let view = View::new(store)?;
+    let row: Option<RecordRow> = view.row(Table::Records, &key)?;
+    row.map(|row| blocks::record(&view, id, row.content)?.decode()).transpose()
 }
 
 /// The pushed rows that the current round of a step reads.
@@ -340,6 +356,7 @@ fn steps(view: &View, id: &InquiryId) -> Result<BTreeMap<usize, StepState>> {
         };
         steps.insert(number_at(&key, prefix.len())? as usize, state);
     }
+    let mut records = RecordReader::new(view, id);
     // The keys sort by step, round and attempt.
     for (key, value) in view.starting_with(Table::Records, &prefix, usize::MAX)? {
         let row: RecordRow = decode("a record", &value)?;
@@ -351,7 +368,7 @@ fn steps(view: &View, id: &InquiryId) -> Result<BTreeMap<usize, StepState>> {
         if round != state.round && !row.is_final {
             continue;
         }
-        let record: StepRecord = decode_json("a record", &row.json)?;
+        let record = records.take(row.content)?.decode()?;
         if round != state.round {
             state.history.push((round, record));
         } else if row.is_final {
@@ -433,10 +450,11 @@ pub(crate) fn gathered_entries(
     first: u64,
     count: u64,
 ) -> Result<Vec<Vec<u8>>> {
-    let from = numbered_key(&[id], first);
-    let to = numbered_key(&[id], first.saturating_add(count));
-    let rows = View::new(store)?.range(Table::Gathered, &from, &to, usize::MAX, false)?;
-    Ok(rows.into_iter().map(|(_, entry)| entry).collect())
+    let view = View::new(store)?;
+    let numbers = first..first.saturating_add(count);
+    let mut entries = BTreeMap::from_iter(blocks::entries(&view, id, numbers.clone())?);
+    entries.extend(view.numbered(Table::Gathered, id, numbers)?);
+    Ok(entries.into_values().collect())
 }
 
 impl NodeReader for View {

@@ -10,6 +10,7 @@ use inquisitor_policy::{PluginRecord, Pulled};
 use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp, WatchId, default_at_end};
 use serde::{Deserialize, Serialize};
 
+use crate::command::block::SessionRole;
 use crate::command::parts::{OriginRow, RawDigest, RepeatedSteps};
 
 /// The fields of an inquiry that change over time, and the fields that lists show.
@@ -238,11 +239,54 @@ pub(crate) struct RecordRow {
     pub(crate) is_final: bool,
     /// The blobs that the record refers to.
     pub(crate) blobs: Vec<RawDigest>,
-    /// JSON of the record.
-    pub(crate) json: Bytes,
+    pub(crate) content: RecordContent,
 }
 
-/// A copy of a row of the table of records.
+/// A record, or its place. Both are stored as bytes, and no JSON begins with the first byte of a place.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "Bytes", try_from = "Bytes")]
+pub(crate) enum RecordContent {
+    Json(Bytes),
+    /// This variant exists since data format 12.
+    InBlock(BlockPlace),
+}
+
+/// The place of a record in [`Table::Blocks`](crate::state::table::Table::Blocks).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct BlockPlace {
+    pub(crate) block: u64,
+    /// The position among the block's rounds.
+    pub(crate) index: usize,
+    /// This is known without reading the block.
+    pub(crate) session: SessionRole,
+}
+
+const IN_BLOCK: u8 = 0;
+
+impl From<RecordContent> for Bytes {
+    fn from(content: RecordContent) -> Self {
+        match content {
+            RecordContent::Json(json) => json,
+            // Encoding numbers into a vector cannot fail.
+            RecordContent::InBlock(place) => {
+                postcard::to_stdvec(&(IN_BLOCK, place)).unwrap_or_default().into()
+            }
+        }
+    }
+}
+
+impl TryFrom<Bytes> for RecordContent {
+    type Error = postcard::Error;
+
+    fn try_from(bytes: Bytes) -> Result<Self, Self::Error> {
+        match bytes.split_first() {
+            Some((&IN_BLOCK, place)) => postcard::from_bytes(place).map(Self::InBlock),
+            _ => Ok(Self::Json(bytes)),
+        }
+    }
+}
+
+/// A copy of a row of the table of records. It holds the record itself, because it may outlast the record's block.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct KeptAttempt {
     pub(crate) key: Vec<u8>,
@@ -314,7 +358,8 @@ mod tests {
             None,
             "of an older version"
         );
-        let record = RecordRow { term: 1, is_final: true, blobs: vec![[2; 32]], json: bytes(b"{}") };
+        let content = RecordContent::Json(bytes(b"{}"));
+        let record = RecordRow { term: 1, is_final: true, blobs: vec![[2; 32]], content };
         let ends = [
             EndRow::Concluded {
                 finding: bytes(b"1"),

@@ -5,7 +5,7 @@
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
-use std::ops::Bound;
+use std::ops::{Bound, Range};
 use std::sync::Arc;
 
 use inquisitor_ledger::Hash;
@@ -16,7 +16,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::error::Result;
 use crate::state::file::FileReader;
-use crate::state::keys::prefix_end;
+use crate::state::keys::{number_of, numbered_key, prefix_end};
 use crate::state::store::{StateStore, Unflushed};
 use crate::state::table::{ChangedRow, Counts, Row, Table};
 use crate::storage::encoding::{decode, encode};
@@ -55,6 +55,14 @@ pub(crate) trait ReadRows {
     /// The rows whose keys begin with `prefix`, in order, at most `limit`.
     fn starting_with(&self, table: Table, prefix: &[u8], limit: usize) -> Result<Vec<Row>> {
         self.range(table, prefix, &prefix_end(prefix), limit, false)
+    }
+
+    /// Returns the values whose [keys](numbered_key) consist of `text` and one of `numbers`, each with its number.
+    fn numbered(&self, table: Table, text: &str, numbers: Range<u64>) -> Result<Vec<(u64, Vec<u8>)>> {
+        let from = numbered_key(&[text], numbers.start);
+        let to = numbered_key(&[text], numbers.end);
+        let rows = self.range(table, &from, &to, usize::MAX, false)?;
+        rows.into_iter().map(|(key, value)| Ok((number_of(&key)?, value))).collect()
     }
 }
 

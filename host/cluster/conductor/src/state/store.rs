@@ -285,7 +285,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::state::record::RecordRow;
+    use crate::state::record::{RecordContent, RecordRow};
     use crate::state::rows::{ReadRows, RowWriter, View};
     use crate::state::table::Row;
     use crate::storage::encoding::encode;
@@ -445,8 +445,8 @@ mod tests {
     fn a_file_of_an_earlier_version_keeps_its_rows_and_its_blobs() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("state.redb");
-        let record =
-            RecordRow { term: 1, is_final: true, blobs: vec![[2; 32]], json: vec![b' '; 1000].into() };
+        let content = RecordContent::Json(vec![b' '; 1000].into());
+        let record = RecordRow { term: 1, is_final: true, blobs: vec![[2; 32]], content };
         let earlier = Store::open(&path, 1 << 20).unwrap();
         let written = earlier.write(Commit::Durable, |transaction| {
             for table in [Table::Meta, Table::Records] {

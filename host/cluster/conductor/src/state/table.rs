@@ -9,7 +9,7 @@ use redb::TableDefinition;
 use strum::VariantArray as _;
 
 use crate::error::Result;
-use crate::storage::compression::{Compressor, decompress};
+use crate::storage::compression::{compress, decompress};
 
 /// A table of the applied state, the same on every member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr, strum::VariantArray)]
@@ -29,7 +29,7 @@ pub(crate) enum Table {
     Ends = 3,
     /// The last lease of each step, keyed by inquiry id and step.
     Steps = 4,
-    /// The record of each attempt, keyed by inquiry id, step, round and attempt.
+    /// The record of each attempt, or its place in a block. Keyed by inquiry id, step, round and attempt.
     Records = 5,
     /// Inquiry ids in the order of submission, keyed by sequence number.
     Order = 6,
@@ -127,11 +127,16 @@ pub(crate) enum Table {
     Receipts = 46,
     /// The signatures on the reports of each lineage, by the index of their ledger entry. Since data format 10.
     SignOffs = 47,
-    /// The latest failed rounds of each step, keyed by inquiry id, step, outcome and round. The key without the last two
-    /// has the round that opened the step's session. Since data format 11.
+    /// The latest rounds of each step that failed or opened an alarm, keyed by inquiry id, step, reason and round. The key
+    /// without the last two has the round that opened the step's session. Since data format 11.
     KeptRounds = 48,
     /// The notes on each alarm, keyed by lineage and alarm id. Since data format 11.
     AlarmNotes = 49,
+    /// The compressed rounds of each block, keyed by inquiry id and the number of its first gathered entry. Since data
+    /// format 12.
+    Blocks = 50,
+    /// The number of [uses](crate::state::blocks::add) that each block still has, keyed like [`Self::Blocks`].
+    BlockUse = 51,
 }
 
 impl Table {
@@ -175,8 +180,8 @@ impl Table {
 
     /// Converts a value to its stored form, compressing it if the table is compressed. This is the inverse of
     /// [`Self::value_of`].
-    pub(crate) fn stored<'a>(self, value: &'a [u8], compressor: &mut Compressor) -> Result<Cow<'a, [u8]>> {
-        if self.is_compressed() { compressor.compress(value).map(Cow::from) } else { Ok(value.into()) }
+    pub(crate) fn stored(self, value: &[u8]) -> Result<Cow<'_, [u8]>> {
+        if self.is_compressed() { compress(value).map(Cow::from) } else { Ok(value.into()) }
     }
 
     /// Returns whether the table's rows are never deleted. This applies to the ledger, and to the tables that

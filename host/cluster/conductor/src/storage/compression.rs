@@ -26,20 +26,16 @@ static TO_COMPRESS: LazyLock<CDict<'static>> = LazyLock::new(|| CDict::create(DI
 static TO_DECOMPRESS: LazyLock<DDict<'static>> = LazyLock::new(|| DDict::create(DICTIONARY));
 
 thread_local! {
-    /// A reusable context, because creating one takes longer than decompressing a row.
+    // Reusable contexts, because creating one takes longer than the work on a row.
+    static COMPRESSOR: RefCell<CCtx<'static>> = RefCell::default();
     static DECOMPRESSOR: RefCell<DCtx<'static>> = RefCell::default();
 }
 
-#[derive(Default)]
-pub(crate) struct Compressor(CCtx<'static>);
-
-impl Compressor {
-    pub(crate) fn compress(&mut self, row: &[u8]) -> Result<Vec<u8>> {
-        let mut frame = Vec::with_capacity(compress_bound(row.len()));
-        let done = self.0.compress_using_cdict(&mut frame, row, &TO_COMPRESS);
-        done.map_err(|code| ConductorError::damaged("a row to be written", get_error_name(code)))?;
-        Ok(frame)
-    }
+pub(crate) fn compress(row: &[u8]) -> Result<Vec<u8>> {
+    let mut frame = Vec::with_capacity(compress_bound(row.len()));
+    let done = COMPRESSOR.with_borrow_mut(|zstd| zstd.compress_using_cdict(&mut frame, row, &TO_COMPRESS));
+    done.map_err(|code| ConductorError::damaged("a row to be written", get_error_name(code)))?;
+    Ok(frame)
 }
 
 /// Decompresses a stored row. A row that an earlier version stored uncompressed is returned unchanged.
@@ -73,14 +69,14 @@ mod tests {
     #[test]
     fn a_row_comes_back_whatever_it_looks_like() {
         for row in [b"".as_slice(), b"{}", &MAGIC, &DICTIONARY[100..500], &[7; 1 << 20]] {
-            assert_eq!(decompress(&Compressor::default().compress(row).unwrap()).unwrap(), row);
+            assert_eq!(decompress(&compress(row).unwrap()).unwrap(), row);
         }
         assert_eq!(decompress(b"{}").unwrap(), b"{}".as_slice(), "of an earlier version");
     }
 
     #[test]
     fn a_frame_that_is_cut_or_claims_a_terabyte_is_refused() {
-        let frame = Compressor::default().compress(DICTIONARY).unwrap();
+        let frame = compress(DICTIONARY).unwrap();
         assert!((MAGIC.len()..frame.len()).all(|length| decompress(&frame[..length]).is_err()));
         assert!(decompress(&[&MAGIC[..], &[0xe0], &(1_u64 << 40).to_le_bytes()].concat()).is_err());
     }

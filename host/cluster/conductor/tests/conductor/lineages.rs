@@ -6,10 +6,7 @@ use inquisitor_conductor::{AlarmFilter, Conductor, MIN_SWEEP_AGE};
 use inquisitor_journal::lineage::{
     Chunk, ChunkData, Chunks, ClosedPeriod, LineageChange, Period, PeriodFinding, Succession, Takeover,
 };
-use inquisitor_journal::{
-    Abort, Applied, AttemptStore as _, Command, Journal as _, LineageStore as _, Refusal, StepRecord,
-    StepResult, Token,
-};
+use inquisitor_journal::{Abort, AttemptStore as _, Command, LineageStore as _, Refusal};
 use inquisitor_model::alarm::{AlarmCause, Closing, Incident, Progress, Signature, Topic, Transition};
 use inquisitor_model::finding::Verdict;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
@@ -304,54 +301,4 @@ async fn chunks_are_appended_and_sealed_once_and_then_expire() {
     already(&conductor, expire(archived)).await;
     done(&conductor, expire(archived + TimeSpan::NANOSECOND)).await;
     assert!(touching(Timestamp::EPOCH..Timestamp::from_nanos(99)).await.is_empty());
-}
-
-#[tokio::test]
-async fn a_round_renews_its_lease_and_is_recorded_once() {
-    let dir = tempfile::tempdir().unwrap();
-    let conductor = watching(&dir).await;
-    let plan = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().plan;
-    let step = plan.steps.iter().position(|step| plan.probe_interval(step).is_some()).unwrap();
-    let lease = Command::Lease {
-        inquiry: "q".into(),
-        step,
-        round: 0,
-        attempt: 1,
-        executor: "a".into(),
-        at: Timestamp::from_nanos(1),
-    };
-    let Applied::Leased(token) = conductor.propose(lease).await.unwrap() else { panic!("no lease") };
-    let record = Box::new(StepRecord::without_call(
-        StepResult::Inline(Default::default()),
-        Timestamp::from_nanos(1),
-        Timestamp::from_nanos(2),
-    ));
-    done(
-        &conductor,
-        Command::Record {
-            inquiry: "q".into(),
-            step,
-            round: 0,
-            token,
-            record: record.clone(),
-            is_final: true,
-        },
-    )
-    .await;
-
-    let round = |round, term, attempt| Command::Round {
-        inquiry: "q".into(),
-        step,
-        round,
-        token: Token { term, attempt },
-        executor: "b".into(),
-        record: record.clone(),
-    };
-    done(&conductor, round(3, token.term, 2)).await;
-    already(&conductor, round(3, token.term, 2)).await;
-    for stale in [round(3, token.term, 3), round(4, token.term, 2), round(4, token.term - 1, 3)] {
-        assert!(matches!(conductor.propose(stale).await.unwrap(), Applied::Refused(_)));
-    }
-    let state = &conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().steps[&step];
-    assert_eq!((state.round, state.missed, state.executor.as_str()), (3, 2, "b"));
 }

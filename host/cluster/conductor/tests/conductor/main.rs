@@ -8,6 +8,7 @@
 )]
 
 mod backup;
+mod blocks;
 mod cluster;
 mod crash;
 mod directory;

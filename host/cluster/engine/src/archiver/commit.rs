@@ -3,6 +3,7 @@
 
 use inquisitor_codec::archive::{Archive, Commitment};
 use inquisitor_journal::Inquiry;
+use inquisitor_values::Timestamp;
 
 use crate::conclude::Concluder;
 use crate::error::EngineError;
@@ -12,7 +13,7 @@ use crate::series::chunks::problem;
 /// if the rows cover an outage of several months.
 const MAX_PERIODS: usize = 100;
 
-/// Returns the batch, and a commitment for each period that it has readings of.
+/// Returns the batch, and a commitment for each period that it has readings of. Without periods, one covers them all.
 pub(super) async fn prepare(
     concluder: &Concluder,
     inquiry: &Inquiry,
@@ -21,14 +22,14 @@ pub(super) async fn prepare(
     let Some((_, last)) = batch.span() else {
         return Ok((batch, Vec::new()));
     };
-    let spans = concluder
-        .open_periods(&inquiry.id)
-        .await?
-        .take_while(move |span| span.from <= last)
-        .take(MAX_PERIODS);
+    let all_time = Timestamp::MIN..Timestamp::MAX;
+    let mut spans = vec![all_time];
+    if inquiry.plan.calendar().is_some() {
+        let periods = concluder.open_periods(&inquiry.id).await?.take_while(|span| span.from <= last);
+        spans = periods.take(MAX_PERIODS).map(|span| span.from..span.until).collect();
+    }
     let work = move || {
-        let parts =
-            spans.flat_map(|span| batch.filtered(|time| (span.from..span.until).contains(&time)).batches());
+        let parts = spans.iter().flat_map(|span| batch.filtered(|time| span.contains(&time)).batches());
         let commitments = parts.map(|part| part.commitment()).collect();
         (batch, commitments)
     };

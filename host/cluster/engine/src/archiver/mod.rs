@@ -1,5 +1,5 @@
-//! Copies the rounds of an inquiry into chunks before its history drops them. For an inquiry without periods,
-//! this module also merges the chunks.
+//! Copies the rounds of an inquiry into chunks before its history drops them. Each batch gets a ledger entry that commits
+//! to its readings. For an inquiry without periods, this module also merges the chunks.
 
 mod commit;
 
@@ -72,12 +72,6 @@ impl<'a> Archiver<'a> {
         };
         archiver.read_backlogs().await?;
         Ok(archiver)
-    }
-
-    /// Returns whether archiving also writes a ledger entry for the rounds. The bundle of a period depends on
-    /// those entries.
-    pub(crate) fn commits(&self) -> bool {
-        self.inquiry.plan.calendar().is_some()
     }
 
     /// Requests that the recorded rounds be archived now, even if there are only a few.
@@ -161,18 +155,12 @@ impl<'a> Archiver<'a> {
         archived: BTreeMap<usize, u32>,
         archive: Archive,
     ) -> Result<LineageChange, EngineError> {
-        if self.commits() {
-            let (archive, commitments) = commit::prepare(self.concluder, self.inquiry, archive).await?;
-            return Ok(LineageChange::Commit {
-                batch,
-                archived,
-                chunk: self.store(archive).await?,
-                commitments,
-            });
-        }
+        let (archive, commitments) = commit::prepare(self.concluder, self.inquiry, archive).await?;
         Ok(match self.store(archive).await? {
-            Some(chunk) => LineageChange::Append { batch, archived, chunk },
-            None => LineageChange::Archive { batch, archived, chunk: None },
+            Some(chunk) if self.inquiry.plan.calendar().is_none() => {
+                LineageChange::CommitToSeries { batch, archived, chunk, commitments }
+            }
+            chunk => LineageChange::Commit { batch, archived, chunk, commitments },
         })
     }
 

@@ -9,7 +9,6 @@ use inquisitor_decision::Refill;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Inquiry, JournalError, Present};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_model::alarm::Transition;
 use inquisitor_model::finding::{Decision, Finding, Remark, State, SubjectState, Verdict};
 use inquisitor_values::json::Json as _;
 use inquisitor_values::{InquiryId, SubjectName, TimeSpan, Timestamp};
@@ -48,8 +47,18 @@ pub(crate) struct UpdateOutcome {
     pub(crate) history: Option<Box<History>>,
     /// The finding that the update stored, or `None` if it stored none.
     pub(crate) updated: Option<Arc<Updated>>,
-    /// The finding, if the caller wanted it and it could be computed, and the time that this took without waiting.
-    pub(crate) present: Option<(Present, Duration)>,
+    /// The finding, if the caller wanted it and it could be computed.
+    pub(crate) present: Option<Present>,
+    /// How long the update has worked. On a busy host, it waits much longer for a slot and for its commits.
+    pub(crate) took: Duration,
+}
+
+/// The result of letting the judge see the latest rounds.
+struct Look {
+    history: Box<History>,
+    /// Whether those rounds leave the finding unchanged.
+    is_unchanged: bool,
+    took: Duration,
 }
 
 /// An interim finding that was committed.
@@ -101,7 +110,7 @@ impl Concluder {
     ) -> Result<Result<UpdateOutcome, Stop>, EngineError> {
         let journal = self.journal.as_ref();
         let tenant = &inquiry.bounds.tenant;
-        let unchanged = |history| Ok(Ok(UpdateOutcome { history, updated: None, present: None }));
+        let unchanged = |history, took| Ok(Ok(UpdateOutcome { history, updated: None, present: None, took }));
         let (intervals, least, most) = STORE_AGAIN;
         let fresh = (plan.longest_interval() * intervals).clamp(least, most);
         // If the last finding was stored recently, an unchanged finding need not be stored again.
@@ -116,10 +125,11 @@ impl Concluder {
                 && refill.is_none()
                 && own.has_valid_finding(self.clock.now())
         }) {
-            match self.look(inquiry, plan.clone(), own).await? {
-                (own, true) => return unchanged(Some(own)),
-                (own, false) => history = Some(own),
+            let look = self.look(inquiry, plan.clone(), own).await?;
+            if look.is_unchanged {
+                return unchanged(Some(look.history), look.took);
             }
+            history = Some(look.history);
         }
         let waits = async {
             self.await_predecessor(inquiry).await?;
@@ -135,7 +145,7 @@ impl Concluder {
         };
         let (stored, held) = tokio::select! {
             ready = waits => ready?,
-            () = stop.cancelled() => return unchanged(history),
+            () = stop.cancelled() => return unchanged(history, Duration::ZERO),
         };
         let held = match held {
             Ok(held) => held,
@@ -166,13 +176,13 @@ impl Concluder {
 
         // Commit the alarm transitions before the history's summary can be stored. A host that resumes the
         // inquiry replays only the readings after the summary, so it would not find these transitions again.
-        self.commit_alarms(&inquiry.id, std::mem::take(&mut history.transitions)).await?;
-        let Some(finding) = finding else { return unchanged(Some(history)) };
+        self.commit_alarms(&inquiry.id, &mut history).await?;
+        let Some(finding) = finding else { return unchanged(Some(history), took) };
         let at = self.clock.now();
-        let present = json.map(|json| (Present { json: json.into(), at }, took));
+        let present = json.map(|json| Present { json: json.into(), at });
         let key = UpdateKey::of(&finding);
         if recent.is_some_and(|last| last.key == key) {
-            return Ok(Ok(UpdateOutcome { history: Some(history), updated: None, present }));
+            return Ok(Ok(UpdateOutcome { history: Some(history), updated: None, present, took }));
         }
         let updated = Updated { verdict: finding.verdict, at, states: finding.states().collect(), key };
         let command =
@@ -180,33 +190,33 @@ impl Concluder {
         match commit(journal, "keeping a finding", command).await {
             Err(EngineError::Journal(JournalError::Invalid(message))) => Ok(Err(Stop::NoFinding { message })),
             accepted => accepted.map(|_| {
-                Ok(UpdateOutcome { history: Some(history), updated: Some(Arc::new(updated)), present })
+                Ok(UpdateOutcome { history: Some(history), updated: Some(Arc::new(updated)), present, took })
             }),
         }
     }
 
-    /// Lets the judge see the latest rounds, without computing a finding. Returns the history, and whether those
-    /// rounds leave the finding unchanged.
+    /// Lets the judge see the latest rounds, without computing a finding.
     async fn look(
         &self,
         inquiry: &Inquiry,
         plan: Arc<Plan>,
         mut history: Box<History>,
-    ) -> Result<(Box<History>, bool), EngineError> {
+    ) -> Result<Look, EngineError> {
         let occasion = self.occasion(inquiry, Vec::new()).await?;
         let is_quick = history.is_quick_to_judge(&plan);
         let look = move |stop: &AtomicBool| {
+            let began = std::time::Instant::now();
             let is_unchanged = history.is_unchanged(&plan, &occasion, stop);
-            (history, is_unchanged)
+            Look { history, is_unchanged, took: began.elapsed() }
         };
-        let (mut history, is_unchanged) = if is_quick {
+        let mut look = if is_quick {
             look(&AtomicBool::new(false))
         } else {
             let _slot = self.slots.wait(Some(&inquiry.bounds.tenant), 1).await;
             self.draw(look, std::future::pending()).await?
         };
-        self.commit_alarms(&inquiry.id, std::mem::take(&mut history.transitions)).await?;
-        Ok((history, is_unchanged))
+        self.commit_alarms(&inquiry.id, &mut look.history).await?;
+        Ok(look)
     }
 
     /// Collects the current time, alarm states and pauses for computing a running inquiry's finding.
@@ -227,18 +237,27 @@ impl Concluder {
     }
 
     /// Commits alarm transitions. Transitions of one topic are committed in order, and different topics are
-    /// committed concurrently.
-    async fn commit_alarms(&self, id: &InquiryId, transitions: Vec<Transition>) -> Result<(), EngineError> {
+    /// committed concurrently. Then has the journal keep the rounds that opened alarms.
+    async fn commit_alarms(&self, id: &InquiryId, history: &mut History) -> Result<(), EngineError> {
+        let transitions = std::mem::take(&mut history.transitions);
         let mut topics = Vec::new();
         for own in transitions.chunk_by(|a, b| a.topic() == b.topic()) {
             topics.push(async move {
                 for one in own {
                     self.change(id, "changing an alarm", LineageChange::Alarm(one.clone())).await?;
                 }
-                Ok(())
+                Ok::<_, EngineError>(())
             });
         }
-        futures::future::try_join_all(topics).await.map(drop)
+        futures::future::try_join_all(topics).await?;
+        let mut rounds = std::mem::take(&mut history.alarm_rounds);
+        rounds.sort_unstable();
+        rounds.dedup();
+        if !rounds.is_empty() {
+            let command = Command::KeepRounds { inquiry: id.clone(), rounds, at: self.clock.now() };
+            commit(self.journal.as_ref(), "keeping the rounds of alarms", command).await?;
+        }
+        Ok(())
     }
 
     async fn await_predecessor(&self, inquiry: &Inquiry) -> Result<(), EngineError> {

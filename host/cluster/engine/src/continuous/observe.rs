@@ -183,7 +183,7 @@ impl Observing<'_> {
         if self.last_ledger_entry.is_some_and(|last| (last..last + wait).contains(&now)) {
             return Ok(());
         }
-        if self.readings_since_entry > 0 && self.archiver.commits() {
+        if self.readings_since_entry > 0 {
             self.archiver.hurry();
         } else {
             self.updates.concluder.close_rounds(&self.run.inquiry.id).await?;

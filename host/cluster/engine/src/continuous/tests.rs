@@ -7,6 +7,7 @@ use std::time::Duration;
 use inquisitor_executor::catalogue::Catalogue;
 use inquisitor_journal::events::{Event, Observer, Silent};
 use inquisitor_journal::{Abort, Inquiry, Status, StepResult};
+use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_model::cause::SkipReason;
 use inquisitor_testing::{Heard, MemoryJournal, component, plan};
 use inquisitor_values::InquiryId;
@@ -53,6 +54,19 @@ async fn the_last_finding_has_a_round_that_was_being_committed_at_the_end() {
     let ended = drive_for(&engine, 65, |drive| drive.end.cancel()).await;
     let Status::Concluded { finding, .. } = &ended.status else { panic!("{:?}", ended.status) };
     assert!(finding.reasons.concat().contains("7 of 7 rounds"), "{:?}", finding.reasons);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_rounds_of_one_tick_share_a_block() {
+    let cache = tempfile::tempdir().unwrap();
+    let (journal, engine) = engine(cache.path());
+    let mut plan = plan(", probeInterval: 10s", "execution: { retry_policy: { max_attempts: 1 } }");
+    let twin = PlannedStep { name: "twin".to_owned(), ..plan.steps[OBSERVED].clone() };
+    plan.steps.push(twin);
+    journal.submit("it", "default", plan);
+    let left = drive_for(&engine, 35, |drive| drive.hand_back.cancel()).await;
+    assert_eq!(left.steps.values().filter(|step| step.round == 3).count(), 2);
+    assert_eq!(journal.count("block"), 3);
 }
 
 #[tokio::test(start_paused = true)]

@@ -29,7 +29,7 @@ const MIN_UPDATE: Duration = Duration::from_millis(900);
 const SAME_COMMIT: Duration = Duration::from_millis(100);
 
 /// Limits the share of time that updates take. The next update starts no sooner than this factor times the
-/// duration of the last update. This prevents a long history from keeping a processor and the log busy.
+/// time for which the last update has worked. This prevents a long history from keeping a processor busy.
 const UPDATE_SHARE: u32 = 20;
 /// The factor that replaces [`UPDATE_SHARE`] while most updates only check the latest rounds and compute no
 /// finding.
@@ -194,25 +194,21 @@ impl<'a> Updates<'a> {
         };
         self.drawing = None;
 
-        let UpdateOutcome { history, updated, present } = match drawn? {
+        let UpdateOutcome { history, updated, present, took } = match drawn? {
             Ok(drawn) => drawn,
             Err(stop) => return Ok(Some(stop)),
         };
         self.readers.expire(updated.is_some());
         match present {
-            Some((present, took)) => self.readers.answer(present, took),
+            Some(present) => self.readers.answer(present, took),
             None if self.is_for_readers => self.readers.dismiss(),
             None => {}
         }
         // If the next update will probably only check the latest rounds, use the smaller factor for the
         // delay, even if this update was slow.
         let looks = history.as_ref().is_some_and(|history| history.has_valid_finding(run.clock.now()));
-        self.next = self.begun
-            + MIN_UPDATE.max(self.begun.elapsed().saturating_mul(if looks {
-                LOOK_SHARE
-            } else {
-                UPDATE_SHARE
-            }));
+        let share = if looks { LOOK_SHARE } else { UPDATE_SHARE };
+        self.next = self.begun + MIN_UPDATE.max(took.saturating_mul(share));
         self.concluder.vitals.note_judged(&run.inquiry.id);
         self.concluder.vitals.expect(&run.inquiry.id, Some(self.next.max(self.begun + self.longest_wait)));
         if let Some(updated) = updated {
@@ -228,8 +224,7 @@ impl<'a> Updates<'a> {
         self.refills.begin(&history);
         if let HistoryLocation::Drawing(meanwhile) = meanwhile {
             history.catch_up(meanwhile);
-            progress.history =
-                keep_history(run.executor.retained_memory(), &run.inquiry.bounds.tenant, history);
+            progress.history = keep_history(run.executor.retained_memory(), run.inquiry, history);
         }
         Ok(None)
     }
@@ -254,6 +249,10 @@ impl<'a> Updates<'a> {
         self.stop.cancel();
         while needs_history && self.drawing.is_some() {
             self.drawn(progress).await?;
+        }
+        // The final finding must not depend on the host's memory.
+        if matches!(&progress.history, HistoryLocation::Here(history) if history.is_short) {
+            progress.history = HistoryLocation::Stored;
         }
         Ok(())
     }

@@ -187,6 +187,7 @@ impl Driver {
             failed_settings,
             safeguards: Safeguards::new(&inquiry.plan),
             leases: Default::default(),
+            block: Default::default(),
             listeners: Listeners::default(),
             homes: Mutex::default(),
             inherited: Default::default(),

@@ -103,6 +103,11 @@ impl History {
             self.last_finding = None;
         }
         self.judged_at = occasion.instant;
+        for transition in &transitions {
+            if let Transition::Open(incident) = transition {
+                self.alarm_rounds.extend(self.kept.rounds_that_raised(plan, incident));
+            }
+        }
         self.transitions.extend(transitions);
         Some(status)
     }

@@ -4,7 +4,10 @@ use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
 use inquisitor_alarms::{Round, RoundsByStep};
+use inquisitor_manifest::plan::Plan;
+use inquisitor_model::alarm::{AlarmCause, Incident};
 use inquisitor_model::reading::Observed;
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::Timestamp;
 
 use crate::basis::JudgedRound;
@@ -24,6 +27,22 @@ pub(super) struct StepRounds {
     pub(super) failed: VecDeque<(u32, String)>,
     /// The time of the latest forgotten round that had readings.
     pub(super) forgotten: Option<Timestamp>,
+}
+
+impl StepRounds {
+    /// Returns the last round with a reading of the excursion from before the alarm was raised. If the readings' dates do
+    /// not tell, this is the latest round.
+    fn round_that_raised(&self, incident: &Incident) -> Option<u32> {
+        let excursion = incident.since..=incident.raised;
+        let found = self
+            .completed
+            .iter()
+            .rposition(|round| round.observed.times().any(|time| excursion.contains(&time)));
+        match found {
+            Some(index) => Some(self.numbers[index]),
+            None => self.numbers.back().copied(),
+        }
+    }
 }
 
 pub(super) struct KeptRounds {
@@ -107,6 +126,18 @@ impl KeptRounds {
         }
     }
 
+    /// Removes the oldest rounds of a step, but none from after `until`, and leaves at least `least` with readings.
+    pub(super) fn drop_oldest(&mut self, position: usize, least: usize, until: Timestamp) {
+        while let Some(step) = self.steps.get_mut(&position)
+            && step.completed.len() > least
+            && step.completed[0].observed.time <= until
+        {
+            let dropped = step.numbers[0];
+            step.failed.retain(|(round, _)| *round > dropped);
+            self.forget(position, 0);
+        }
+    }
+
     /// Returns the step whose first round is the oldest. A step with a single round keeps that.
     fn step_with_oldest_round(&self) -> Option<usize> {
         let with_several = self.steps.iter().filter(|(_, step)| step.completed.len() > 1);
@@ -140,6 +171,23 @@ impl KeptRounds {
             }
         }
         by_step
+    }
+
+    /// Returns the step and the number of each round whose readings have raised an alarm. For a consensus or a derived
+    /// quantity, that is one round of every step. A silence has none.
+    pub(super) fn rounds_that_raised(&self, plan: &Plan, incident: &Incident) -> Vec<(usize, u32)> {
+        if incident.topic.cause == AlarmCause::NoData {
+            return Vec::new();
+        }
+        let instrument = plan.instrument_of(&incident.topic.subject);
+        let is_of_all = !plan.has_instrument(instrument);
+        let mut rounds = Vec::new();
+        for (position, step) in &self.steps {
+            if is_of_all || plan.steps[*position].action.instrument() == Some(instrument) {
+                rounds.extend(step.round_that_raised(incident).map(|round| (*position, round)));
+            }
+        }
+        rounds
     }
 
     /// Lists the completed rounds, in the order of [`Self::with_observed`].

@@ -14,6 +14,7 @@ use inquisitor_sources::Sources;
 use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 
 use super::losses::Reported;
+use super::short::can_be_short;
 use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts, only_sets};
 use crate::error::EngineError;
 
@@ -57,27 +58,34 @@ fn reported(plan: &Plan, step: &PlannedStep, record: &StepRecord, number: u32) -
     }
 }
 
-/// Keeps a history in memory until the next finding, if there is room. Otherwise the history is dropped and
-/// later read from the journal again.
-pub(crate) fn keep_history(
-    memory: &Shares,
-    tenant: &TenantName,
-    mut history: Box<History>,
-) -> HistoryLocation {
-    // Release the old memory share first, because it was sized for fewer readings.
+/// Keeps a history in memory until the next finding, if necessary [in short](super::short). If there is no room for that, the
+/// history is dropped and later read from the journal again.
+pub(crate) fn keep_history(memory: &Shares, inquiry: &Inquiry, mut history: Box<History>) -> HistoryLocation {
+    let tenant = &inquiry.bounds.tenant;
+    if !history.is_short && reserve(memory, tenant, &mut history) {
+        return HistoryLocation::Here(history);
+    }
+    if !can_be_short(&inquiry.plan) {
+        return HistoryLocation::Stored;
+    }
+    history.shorten(&inquiry.plan);
+    // Other watches may hold all the memory. As much as this is held between two findings anyway.
+    if reserve(memory, tenant, &mut history) || history.kept.bytes_at_rest <= MAX_HELD {
+        return HistoryLocation::Here(history);
+    }
+    HistoryLocation::Stored
+}
+
+/// Reserves the memory of a history's readings. Returns whether there was room.
+fn reserve(memory: &Shares, tenant: &TenantName, history: &mut History) -> bool {
+    // Release the old memory share first, because it was sized for other readings.
     history._share = None;
     history.kept_with = history.kept.bytes_at_rest;
     let size = history.kept.bytes_at_rest >> 10;
-    if size > memory.whole() {
-        return HistoryLocation::Stored;
+    if size <= memory.whole() {
+        history._share = memory.take(Some(tenant), size, "histories").ok();
     }
-    match memory.take(Some(tenant), size, "histories") {
-        Ok(share) => {
-            history._share = Some(share);
-            HistoryLocation::Here(history)
-        }
-        Err(_) => HistoryLocation::Stored,
-    }
+    history._share.is_some()
 }
 
 /// Returns the positions of the steps that have not yet read all rows that reached the host. Unread broker

@@ -6,6 +6,7 @@ mod kept;
 pub(crate) mod load;
 mod losses;
 mod reread;
+mod short;
 mod summaries;
 #[cfg(test)]
 mod tests;
@@ -32,6 +33,7 @@ use crate::basis::RoundsBasis;
 use kept::{KeptRounds, MAX_KEPT, StepRounds};
 use losses::{Reported, StepLosses};
 use reread::{Beginning, is_read_again};
+use short::SHORT_DEPTH;
 
 /// The maximum memory, in bytes, of the new rounds that are held until the next finding. Beyond the limit,
 /// the next finding waits for memory and then reads the rounds from the journal.
@@ -98,6 +100,8 @@ pub(crate) struct History {
     rereads: Vec<bool>,
     /// The bytes that the readings took at rest when `keep_history` last reserved memory for them.
     kept_with: usize,
+    /// Whether rounds were dropped for lack of memory. See [`short`].
+    pub(crate) is_short: bool,
     /// When a continuous inquiry began; `None` if every step runs once.
     since: Option<Timestamp>,
     /// A summary of the forgotten rounds.
@@ -106,6 +110,8 @@ pub(crate) struct History {
     is_news: bool,
     /// The alarm transitions that the judge has decided, and that are not committed yet.
     pub(crate) transitions: Vec<Transition>,
+    /// The step and the number of each round that opens one of those alarms.
+    pub(crate) alarm_rounds: Vec<(usize, u32)>,
     /// The inputs of a continuous inquiry's final finding, once that finding is computed.
     pub(crate) basis: Option<RoundsBasis>,
     /// The share of the host's memory that is reserved for the history between two findings.
@@ -147,10 +153,12 @@ impl History {
                 .map(|step| plan.source_of_step(step).is_some_and(Substrate::is_read_again))
                 .collect(),
             kept_with: 0,
+            is_short: false,
             since,
             memory: Carryover::default(),
             is_news: false,
             transitions: Vec::new(),
+            alarm_rounds: Vec::new(),
             basis: None,
             _share: None,
         }
@@ -191,7 +199,7 @@ impl History {
     }
 
     fn is_many(&self, rounds_since_summary: usize) -> bool {
-        rounds_since_summary > self.kept.depth / 2
+        rounds_since_summary > self.kept.depth / 2 || (self.is_short && rounds_since_summary > SHORT_DEPTH)
     }
 
     /// Returns the summaries that the journal does not have yet.

@@ -177,3 +177,50 @@ fn a_file_that_had_no_rows_is_mended_only_with_rows_from_before_it_broke() {
         assert_eq!(history.mended[&0], is_mended);
     }
 }
+
+#[test]
+fn a_short_history_stays_short_and_gives_the_verdicts_and_alarms_of_a_whole_one() {
+    let requirement =
+        "requirements: [{ id: r, quantity: t, unit: K, max: 1, decision: { rule: simple_acceptance } }]";
+    let plan = inquisitor_testing::plan(", probeInterval: 1s", requirement);
+    let (position, step) = plan.steps.iter().enumerate().find(|(_, step)| counts(step)).unwrap();
+    let mut histories = [false, true].map(|_| History::new(&plan, Some(Timestamp::EPOCH)));
+    let mut verdicts = Vec::new();
+    for number in 0..400 {
+        let now = Timestamp::from_secs(number.into());
+        let mut seen = Vec::new();
+        for (history, is_short) in histories.iter_mut().zip([false, true]) {
+            let mut round = counting(round(position, number, now, 1), if number == 150 { 2 } else { 0 });
+            let observed = round.outcome.as_mut().unwrap();
+            observed.instrument = step.action.instrument().unwrap().into();
+            observed.step.clone_from(&step.name);
+            history.push(Round {
+                ended: now,
+                reported: Reported { started: now, ..Reported::default() },
+                ..round
+            });
+            // The host is busy for a while, just after the excursion.
+            if !(151..190).contains(&number) {
+                let occasion = Occasion { now, watch: Some(Default::default()), ..Occasion::default() };
+                let verdict = history.update(&plan, occasion, &false.into()).unwrap().verdict;
+                seen.push((
+                    verdict,
+                    std::mem::take(&mut history.transitions),
+                    std::mem::take(&mut history.alarm_rounds),
+                ));
+            }
+            if is_short && number >= 100 {
+                history.shorten(&plan);
+            }
+        }
+        assert_eq!(seen.first(), seen.last(), "round {number}");
+        verdicts.extend(seen.pop().map(|(verdict, _, alarm_rounds)| (verdict.to_string(), alarm_rounds)));
+    }
+    verdicts.dedup();
+    let expected = [("VERIFIED", vec![]), ("FALSIFIED", vec![(position, 150)]), ("FALSIFIED", vec![])];
+    assert!(
+        verdicts.ends_with(&expected.map(|(verdict, rounds)| (verdict.to_owned(), rounds))),
+        "{verdicts:?}"
+    );
+    assert_eq!(histories.map(|history| rounds(&history).len()), [256, SHORT_DEPTH]);
+}

@@ -11,6 +11,7 @@ use inquisitor_values::{InquiryId, InstrumentId};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
+use super::blocks::OpenBlock;
 use super::holds::Holds;
 use super::leases::Leases;
 use super::listeners::Listeners;
@@ -43,6 +44,7 @@ pub(crate) struct Run<'a> {
     /// The summaries that are stored with the next final record.
     pub(crate) summaries: Mutex<Summaries>,
     pub(crate) leases: Leases,
+    pub(crate) block: OpenBlock,
     pub(crate) listeners: Listeners,
     pub(crate) suspects: Suspects,
     pub(crate) safeguards: Safeguards,

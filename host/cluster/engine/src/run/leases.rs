@@ -1,5 +1,5 @@
-//! The leases that a driver keeps from round to round. The record of each round also renews the lease, so a
-//! poll needs only one journal command.
+//! The leases that a driver keeps from round to round. A block renews the leases of its rounds, so a poll
+//! needs no command of its own.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,13 +7,8 @@ use std::sync::Arc;
 use inquisitor_executor::Device;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_values::{TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
-
-/// The interval at which round records are proposed to the journal. A record waits for the next multiple of
-/// this interval, so that the rounds of all inquiries can share one commit.
-const TICK: TimeSpan = TimeSpan::from_millis(500);
 
 #[derive(Default)]
 pub(crate) struct Leases {
@@ -77,14 +72,5 @@ impl Leases {
     /// Waits until another round gets an [`Exemption`].
     pub(crate) async fn freed_worker(&self) {
         self.freed.notified().await;
-    }
-}
-
-/// Waits until the next multiple of [`TICK`]. Returns at once if the step's next round is due before that time or
-/// shortly after it.
-pub(super) async fn tick(now: Timestamp, next_round: Timestamp) {
-    let wait = TICK - now.since(now.round_down(TICK));
-    if now + wait + TICK / 4 <= next_round {
-        tokio::time::sleep(wait.into()).await;
     }
 }

@@ -1,5 +1,6 @@
 //! Runs the steps of one inquiry: their order, their leases, their retries and their records.
 
+mod blocks;
 mod cleanup;
 mod context;
 mod holds;

@@ -102,7 +102,9 @@ impl Run<'_> {
         let slot = self.preferring_home(step, &granted, find_slot).await;
         // Decide whether later rounds of the step should return to this executor. They do if the executor is
         // a worker. If it is a member, they do only if the instrument may still have a connection open there.
-        let stays = granted.may_connect() || slot.elsewhere.as_ref().is_some_and(|(name, _)| is_worker(name));
+        let stays = granted.may_connect()
+            || !granted.http.is_empty()
+            || slot.elsewhere.as_ref().is_some_and(|(name, _)| is_worker(name));
         let mut homes = self.homes.lock();
         match stays {
             true => homes.insert(position, self.pool.home(&slot)),

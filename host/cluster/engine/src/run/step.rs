@@ -8,7 +8,7 @@ use inquisitor_executor::{Attempt, Device};
 use inquisitor_journal::events::Event;
 use inquisitor_journal::execution::{Assignment, Executors as _, Lost, OnMessage, Scope};
 use inquisitor_journal::{
-    Applied, Command, JournalError, KeptState, StepRecord, StepResult, StepState, Token,
+    Applied, Command, FinishedRound, JournalError, KeptState, StepRecord, StepResult, StepState, Token,
 };
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
@@ -19,8 +19,9 @@ use inquisitor_sources::keeps_listening;
 use inquisitor_values::text::bounded;
 use inquisitor_values::{Digest, Failure, InstrumentId, TimeSpan, Timestamp};
 
+use super::blocks::tick;
 use super::context::Run;
-use super::leases::{is_poll, tick};
+use super::leases::is_poll;
 use super::losses::RoundLosses;
 use super::progress::{Recorded, StepProgress};
 use super::settling::Settling;
@@ -117,11 +118,11 @@ impl Run<'_> {
             let attempt = self.attempt(position, round, (number, kept), state.clone(), slot);
             let Attempted { mut token, executor, outcome } =
                 tracing::Instrument::instrument(attempt, span).await?;
-            // The existing lease is renewed only for a completed attempt. Any other attempt may be retried,
-            // so it gets its own lease, which makes the journal count it.
-            let renews = kept.is_some() && outcome.as_ref().is_ok_and(|record| record.result.is_completed());
-            if kept.is_some() && !renews {
+            // An attempt that may be followed by another gets its own lease, which makes the journal count it.
+            let mut lacks_lease = kept.is_some();
+            if lacks_lease && outcome.is_err() {
                 token = self.lease(position, round, number, executor.clone()).await?;
+                lacks_lease = false;
             }
             let mut record = match outcome {
                 Ok(record) => {
@@ -196,24 +197,13 @@ impl Run<'_> {
             let named =
                 record.state.clone().or_else(|| state.clone().filter(|_| round > 0 || inherited.is_some()));
             let stored = StepRecord { state: named, ..record.clone() };
-            if renews || self.inquiry.plan.only_reads_pushed_rows(step) {
-                // A round that only reads pushed rows is exempt from its start.
-                let _exemption = renews.then(|| self.leases.exempt());
-                tokio::select! {
-                    () = tick(self.clock.now(), until.unwrap_or(Timestamp::MIN)) => {}
-                    _ = self.signals.stopped() => {}
-                }
-            }
-            if renews {
-                let inquiry = self.inquiry.id.clone();
-                let record = self.with_summary(position, stored);
-                commit(
-                    self.journal,
-                    "recording a round",
-                    Command::Round { inquiry, step: position, round, token, executor, record },
-                )
-                .await?;
+            if round > 0 && wait.is_none() {
+                let finished = FinishedRound { step: position, round, token, executor, record: stored };
+                self.record_in_block(finished, until.unwrap_or(Timestamp::MIN)).await?;
             } else {
+                if lacks_lease {
+                    token = self.lease(position, round, number, executor).await?;
+                }
                 self.record(position, round, token, stored, wait.is_none()).await?;
             }
             let may_work_later =
@@ -436,20 +426,46 @@ impl Run<'_> {
         record: StepRecord,
         is_final: bool,
     ) -> Result<(), EngineError> {
-        let record = StepRecord { subscription: self.inherited_subscription(step), ..record };
-        let record = if is_final { self.with_summary(step, record) } else { Box::new(record) };
+        let mut record = Box::new(record);
+        self.complete(step, &mut record, is_final);
         let command =
             Command::Record { inquiry: self.inquiry.id.clone(), step, round, token, record, is_final };
         commit(self.journal, "recording a step", command).await.map(|_| ())
     }
 
-    /// Attaches the pending summaries to a final record. Only steps whose readings enter the
-    /// finding get them, because a history is read from those steps only.
-    fn with_summary(&self, position: usize, mut record: StepRecord) -> Box<StepRecord> {
-        if counts(&self.inquiry.plan.steps[position]) {
-            self.summaries.lock().move_to(&mut record);
+    /// Records a round after the first, together with the other rounds of its tick. `next_round` is the time at which the
+    /// step is due again.
+    async fn record_in_block(
+        &self,
+        mut finished: FinishedRound,
+        next_round: Timestamp,
+    ) -> Result<(), EngineError> {
+        let plan = &self.inquiry.plan;
+        let step = &plan.steps[finished.step];
+        self.complete(finished.step, &mut finished.record, true);
+        let reads_pushed_rows = plan.only_reads_pushed_rows(step);
+        // A round that only reads pushed rows is exempt from its start.
+        let _exemption = if reads_pushed_rows { None } else { Some(self.leases.exempt()) };
+        // Other rounds do not wait, because a crash before their commit would cost more than one measurement.
+        let may_wait = reads_pushed_rows || self.leases.term(finished.step).is_some();
+        let is_due = async {
+            if may_wait {
+                tokio::select! {
+                    () = tick(self.clock.now(), next_round) => {}
+                    _ = self.signals.stopped() => {}
+                }
+            }
+        };
+        self.block.commit(self.journal, &self.inquiry.id, finished, is_due).await
+    }
+
+    /// Adds to a record what only the driver knows. The pending summaries go to a final record of a step whose readings
+    /// enter the finding, because a history is read from those steps only.
+    fn complete(&self, position: usize, record: &mut StepRecord, is_final: bool) {
+        record.subscription = self.inherited_subscription(position);
+        if is_final && counts(&self.inquiry.plan.steps[position]) {
+            self.summaries.lock().move_to(record);
         }
-        Box::new(record)
     }
 }
 

@@ -1,5 +1,5 @@
-//! Keeps sessions open between the rounds of a continuous inquiry if their instruments hold connections. The
-//! host then connects to a meter once instead of every second. Likewise between the steps of a procedure.
+//! Keeps sessions open between the rounds of a continuous inquiry, and between the steps of a procedure. The host then
+//! connects to a meter once instead of every second, and creates no sandbox for each poll.
 //!
 //! An idle session holds its [`Room`], but no slot for a call. If the next round is very late or runs on another
 //! host, the session is closed and the instrument is opened again. A session also ends when another step
@@ -10,6 +10,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use inquisitor_runtime::Session;
+use inquisitor_runtime::request::Limits;
 use inquisitor_values::{InquiryId, InstrumentId, TenantName};
 use parking_lot::Mutex;
 use tokio::task::JoinHandle;
@@ -20,6 +21,7 @@ use super::procedure::LastStep;
 use super::room::Room;
 use crate::attempt::Attempt;
 use crate::devices::Device;
+use crate::request::{Prepared, Setup};
 use crate::turns::User;
 
 /// How often the sessions are searched for those whose time is over.
@@ -51,12 +53,31 @@ pub(super) enum Owner {
 pub(super) struct Idle {
     pub(super) session: Session,
     pub(super) user: User,
-    pub(super) is_listening: bool,
+    pub(super) importance: Importance,
+    /// What the step's next round can reuse. `None` if the session was opened for another step or inquiry.
+    pub(super) opened_with: Option<OpenedWith>,
     /// `None` unless the session belongs to a procedure.
     pub(super) last_step: Option<LastStep>,
     pub(super) room: Room,
     /// The deadline for the next round. The session is closed after this time.
     pub(super) until: Instant,
+}
+
+/// What is lost if a session is closed. A session displaces less important sessions of its tenant.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Importance {
+    /// The session holds no connection, so the next round only takes longer.
+    Unconnected,
+    /// The next round has to connect again.
+    Connected,
+    /// The session listens to its device, and would lose readings. Or it belongs to a procedure, and would reset its device.
+    Essential,
+}
+
+/// The setup and the limits of a step's latest round.
+pub(super) struct OpenedWith {
+    pub(super) setup: Arc<Setup>,
+    pub(super) limits: Limits,
 }
 
 impl Owner {
@@ -76,10 +97,19 @@ impl Idle {
         }
     }
 
+    /// Returns whether the session should make room for a new one, because its secrets or limits are no longer those of
+    /// the step. A connection is worth more, so a session that holds one keeps them.
+    pub(super) fn is_outdated(&self, prepared: &Prepared) -> bool {
+        let is_current = self.opened_with.as_ref().is_some_and(|opened| {
+            Arc::ptr_eq(&opened.setup, &prepared.setup) && opened.limits == prepared.request.limits
+        });
+        self.importance == Importance::Unconnected && !is_current
+    }
+
     fn is_in_the_way_of(&self, user: &User) -> bool {
         match &self.last_step {
             Some(last) => user.may_use(&last.devices),
-            None => user.displaces(&self.user, self.is_listening),
+            None => user.displaces(&self.user, self.importance == Importance::Essential),
         }
     }
 }
@@ -99,14 +129,25 @@ impl IdleSessions {
         self.state.lock().remove_all(is_wanted)
     }
 
-    /// Removes and returns a session of this tenant that loses no reading if it has to connect again.
-    pub(super) fn take_dispensable(&self, tenant: &TenantName) -> Option<Idle> {
+    /// Removes and returns the least important session of this tenant, if it is less important than `importance`.
+    pub(super) fn take_below(&self, tenant: &TenantName, importance: Importance) -> Option<Idle> {
+        if importance == Importance::Unconnected {
+            return None;
+        }
         let mut state = self.state.lock();
-        let (owner, _) = state.sessions.iter().find(|(_, idle)| {
-            idle.user.tenant() == tenant && !idle.is_listening && idle.last_step.is_none()
-        })?;
+        let below = state
+            .sessions
+            .iter()
+            .filter(|(_, idle)| idle.importance < importance && idle.user.tenant() == tenant);
+        let (owner, _) = below.min_by_key(|(_, idle)| idle.importance)?;
         let owner = owner.clone();
         state.remove(&owner)
+    }
+
+    /// Returns the setup of the round that has left the owner's session open.
+    pub(super) fn setup(&self, owner: &Owner) -> Option<Arc<Setup>> {
+        let state = self.state.lock();
+        Some(state.sessions.get(owner)?.opened_with.as_ref()?.setup.clone())
     }
 
     /// Removes and returns the owner's session, if this attempt cannot go on with it.
@@ -157,6 +198,7 @@ impl IdleSessions {
         let mut state = self.state.lock();
         if let Some(mut idle) = state.remove(former) {
             idle.session.forget_attempts();
+            idle.opened_with = None;
             self.insert(&mut state, owner, idle);
         }
     }

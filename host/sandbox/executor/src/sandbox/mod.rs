@@ -10,20 +10,20 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use inquisitor_attempts::recording::SessionUse;
+use inquisitor_attempts::recording::{LONGEST_UNCONNECTED_SESSION, SessionUse};
 use inquisitor_attempts::rounds::Rounds;
 use inquisitor_attempts::{Listening, Shortage};
 use inquisitor_net::HANDOVER;
 use inquisitor_resources::reservation::Reservation;
 use inquisitor_resources::threads::Threads;
-use inquisitor_runtime::request::{Limits, Report, SessionRequest};
+use inquisitor_runtime::request::{Limits, Report, files_at_most};
 use inquisitor_runtime::{Plugin, Runtime, Session, reserve};
 use inquisitor_values::{Failure, InquiryId, TenantName, TimeSpan, Timestamp};
 
 use self::closer::Closer;
 use self::grace::EndingCalls;
 pub use self::grace::LONGEST_ENDING;
-use self::idle::{Idle, IdleSessions, Owner};
+use self::idle::{Idle, IdleSessions, Importance, OpenedWith, Owner};
 use self::procedure::LastStep;
 pub use self::room::KeptSessions;
 use self::room::{Budgets, Needs, Room};
@@ -31,7 +31,7 @@ use crate::attempt::Attempt;
 use crate::crash_guard::CrashGuard;
 use crate::limits::{attempt_timeout, timed_out};
 use crate::recording::{Taped, new_tape};
-use crate::request::{Call, Prepared};
+use crate::request::{Call, Prepared, Setup};
 use crate::secrets::redact_report;
 use crate::turns::{Turn, Turns, User};
 
@@ -140,6 +140,7 @@ impl Sandbox {
                 && idle.session.can_hand_over();
             if fits && stays_open && self.idle.linear_memory(&owner).is_none() {
                 idle.session.keep_only_connection();
+                idle.opened_with = None;
                 self.idle.keep(owner.clone(), idle);
                 continue;
             }
@@ -207,6 +208,11 @@ impl Sandbox {
         self.budgets.status()
     }
 
+    /// Returns the setup of the step's last round, if that has left its session open.
+    pub(crate) fn kept_setup(&self, attempt: &Attempt<'_>) -> Option<Arc<Setup>> {
+        self.idle.setup(&owner(attempt))
+    }
+
     pub(crate) async fn call(
         &self,
         call: &Call<'_>,
@@ -218,7 +224,7 @@ impl Sandbox {
         let tenant = &attempt.inquiry.bounds.tenant;
         let owner = owner(attempt);
         let limits = &prepared.request.limits;
-        let _files = self.runtime.files().wait(Some(tenant), prepared.request.files_at_most()).await;
+        let _files = self.runtime.files().wait(Some(tenant), files_at_most(&prepared.setup.grants)).await;
         // An instrument that reads rows mostly returns a reading for each of them.
         let instance = self.idle.linear_memory(&owner).unwrap_or(plugin.description().minimum_memory);
         let expected = instance.saturating_add(prepared.data.as_ref().map_or(0, |data| data.bytes));
@@ -239,18 +245,20 @@ impl Sandbox {
         let cancel = attempt.cancel.child_token();
         let plugin = plugin.clone();
         let parameters = prepared.step_parameters.clone();
-        let open = self.idle.take(&owner);
+        let mut open = self.idle.take(&owner);
+        if let Some(outdated) = open.take_if(|idle| idle.is_outdated(prepared)) {
+            self.idle.close(outdated);
+        }
         let stays_open = parameters.is_some()
             && (kept_rounds(attempt).is_some()
                 || (attempt.shares_session() && procedure::suits(&plugin, attempt)));
         let taped = recording(attempt, open.as_ref(), stays_open, limits);
         let (open, room) = open.map(|idle| (idle.session, idle.room)).unzip();
-        let request = SessionRequest {
-            tape: taped.tape.clone(),
-            reservation: running.reservation.clone(),
-            cancel: cancel.clone(),
-            ..prepared.request.clone()
-        };
+        let is_resumed = stays_open && open.as_ref().is_some_and(Session::is_resumable);
+        let mut request = if is_resumed { prepared.request.clone() } else { prepared.opening_request() };
+        request.tape = taped.tape.clone();
+        request.reservation = running.reservation.clone();
+        request.cancel = cancel.clone();
         let call = async move {
             match &parameters {
                 Some(parameters) if stays_open => plugin.run_again(open, request, parameters).await,
@@ -261,7 +269,7 @@ impl Sandbox {
         let call = host.threads.in_turns(tenant, call);
         let call = async {
             // A call that reaches nothing outside the sandbox has nothing to put in order when it is cancelled.
-            if prepared.request.grants.is_empty() {
+            if prepared.setup.grants.is_empty() {
                 return host.threads.run(call).await.map_err(|error| error.to_string());
             }
             // The call keeps its turn while it ends.
@@ -280,7 +288,7 @@ impl Sandbox {
             }
         };
         if let Some(open) = open
-            && let Some(ended) = self.keep_open(attempt, open, room, &taped, running)
+            && let Some(ended) = self.keep_open((attempt, prepared), open, room, &taped, running)
         {
             // The readings stay valid if the instrument fails to close.
             let closing = host.threads.in_turns(tenant, ended.close(running.reservation.clone()));
@@ -288,7 +296,7 @@ impl Sandbox {
         }
         running.taped = Some(taped);
         redact_report(&mut report, &prepared.redactor);
-        if let (Some(url), Some(state)) = (&prepared.secret_url, &mut report.state) {
+        if let (Some(url), Some(state)) = (&prepared.setup.secret_url, &mut report.state) {
             url.hide(state);
         }
         report
@@ -298,33 +306,43 @@ impl Sandbox {
     /// `room` is the one that the call has inherited.
     fn keep_open(
         &self,
-        attempt: &Attempt<'_>,
+        (attempt, prepared): (&Attempt<'_>, &Prepared),
         mut session: Session,
         room: Option<Room>,
         taped: &Taped,
         running: &mut Running,
     ) -> Option<Session> {
-        let is_listening = session.is_listening();
+        let mut importance = Importance::Essential;
+        let mut opened_with = None;
         let (last_step, patience) = if let Some(rounds) = kept_rounds(attempt) {
-            if is_listening {
+            if session.is_listening() {
                 let has_opened = taped.session == SessionUse::Opens;
                 running.listening = Some(if has_opened { Listening::Begins } else { Listening::Continues });
+            } else if session.connections() > 0 {
+                importance = Importance::Connected;
+            } else if ends_unconnected_session(attempt) {
+                return Some(session);
+            } else {
+                importance = Importance::Unconnected;
             }
+            let limits = prepared.request.limits.clone();
+            opened_with = Some(OpenedWith { setup: prepared.setup.clone(), limits });
             (None, idle_time(rounds, attempt.round, Timestamp::now()))
         } else if let Some((last_step, patience)) = LastStep::leave(attempt, &session, taped) {
             (Some(last_step), patience)
         } else {
             return Some(session);
         };
-        let needs_connection = is_listening || last_step.is_some();
-        match self.find_room(&attempt.inquiry.bounds.tenant, Needs::of(&mut session), room, needs_connection)
-        {
+        match self.find_room(&attempt.inquiry.bounds.tenant, Needs::of(&mut session), room, importance) {
             Ok(room) => {
                 let until = tokio::time::Instant::now() + patience;
                 let user = User::new(attempt);
-                self.idle.keep(owner(attempt), Idle { session, user, is_listening, last_step, room, until });
+                let idle = Idle { session, user, importance, opened_with, last_step, room, until };
+                self.idle.keep(owner(attempt), idle);
                 None
             }
+            // Its device notices nothing, so the operator need not be told.
+            Err(_) if importance == Importance::Unconnected => Some(session),
             Err(shortage) => {
                 self.budgets.note_refusal(shortage, &attempt.inquiry.id, &attempt.step.name);
                 running.shortage = Some(shortage);
@@ -333,19 +351,17 @@ impl Sandbox {
         }
     }
 
-    /// Finds the room for a session. A listener would lose readings without its connection, and a procedure would reset
-    /// its device. So if the session `needs_connection`, it displaces sessions of its tenant that only poll.
+    /// Finds the room for a session, if necessary by closing less important sessions of its tenant.
     fn find_room(
         &self,
         tenant: &TenantName,
         needs: Needs,
         earlier: Option<Room>,
-        needs_connection: bool,
+        importance: Importance,
     ) -> Result<Room, Shortage> {
         let mut found = self.budgets.fit(tenant, needs, earlier);
         while found.is_err()
-            && needs_connection
-            && let Some(displaced) = self.idle.take_dispensable(tenant)
+            && let Some(displaced) = self.idle.take_below(tenant, importance)
         {
             self.idle.close(displaced);
             found = self.budgets.fit(tenant, needs, None);
@@ -366,6 +382,13 @@ fn recording(attempt: &Attempt<'_>, open: Option<&Idle>, stays_open: bool, limit
         _ => SessionUse::Opens,
     };
     Taped { tape, session, ..Taped::default() }
+}
+
+/// Returns whether a session without a connection ends after this attempt. A round can be replayed only after the opening
+/// of a session, so the history must always hold one.
+fn ends_unconnected_session(attempt: &Attempt<'_>) -> bool {
+    let rounds = (attempt.inquiry.plan.execution.history / 2).clamp(1, LONGEST_UNCONNECTED_SESSION);
+    attempt.number.is_multiple_of(rounds)
 }
 
 fn owner(attempt: &Attempt<'_>) -> Owner {

@@ -302,7 +302,10 @@ impl Session {
         let end = brought(self.store.data_mut(), self.wall, self.fuel);
         self.wall = TimeSpan::ZERO;
         self.fuel = 0;
-        self.store.data_mut().limiter.reservation = Reservation::default();
+        let guest = self.store.data_mut();
+        guest.limiter.reservation = Reservation::default();
+        // The rows may be large, and do not count as the session's memory.
+        guest.substrate = None;
         end
     }
 

@@ -123,13 +123,13 @@ impl Gauges {
                 .gauge("inquisitor_instrument_calls_in_flight", "Calls of instruments that run here now.")?,
             sessions: add.gauge(
                 "inquisitor_instrument_sessions",
-                "Instruments that stay connected here between their rounds or steps.",
+                "Instruments that stay open here between their rounds or steps.",
             )?,
             sessions_bytes: add
-                .gauge("inquisitor_instrument_sessions_bytes", "Memory of the instruments that stay connected here.")?,
+                .gauge("inquisitor_instrument_sessions_bytes", "Memory of the instruments that stay open here.")?,
             sessions_max_bytes: add.gauge(
                 "inquisitor_instrument_sessions_max_bytes",
-                "Memory that the connected instruments of all tenants may have; one tenant gets three quarters.",
+                "Memory that the open instruments of all tenants may have; one tenant gets three quarters.",
             )?,
             sessions_refused: add.counter(
                 "inquisitor_instrument_sessions_refused_total",

@@ -7,8 +7,8 @@ use inquisitor_access::error::{AppError, Result, shortened};
 use inquisitor_access::gate::Principal;
 use inquisitor_api_types::failures::{CaptureQuery, CapturedRound};
 use inquisitor_api_types::inquiries::AttemptLogs;
-use inquisitor_captures::{Blobs, MAX_EARLIER_ROUNDS, RecordedStep, Schemas, continued_attempt};
-use inquisitor_journal::recording::SessionUse;
+use inquisitor_captures::{Blobs, RecordedStep, Schemas, continued_attempt, is_opening};
+use inquisitor_journal::recording::{LONGEST_UNCONNECTED_SESSION, SessionUse};
 use inquisitor_journal::{AttemptStore as _, Attempted, LineageStore as _};
 use inquisitor_manifest::plan::Action;
 use inquisitor_resources::shares::Share;
@@ -80,15 +80,15 @@ impl<'a> Replayer<'a> {
         for revision in 0..MAX_REVISIONS {
             let id = &step.inquiry.id;
             let last = if revision == 0 { attempt.round } else { u32::MAX };
-            let mut known =
-                conductor.attempts(id, step.position, 0..=last, MAX_EARLIER_ROUNDS + 2, true).await?;
+            let most = LONGEST_UNCONNECTED_SESSION as usize;
+            let mut known = conductor.attempts(id, step.position, 0..=last, most, true).await?;
             known.extend(conductor.kept_attempts(id, step.position).await?);
             known.retain(|one| one.round < last && one.record.result.is_completed());
             known.sort_by_key(|one| one.round);
             known.dedup_by_key(|one| one.round);
             earlier.splice(..0, known);
-            if earlier.iter().any(|one| one.record.session() == Some(SessionUse::Opens)) {
-                break;
+            if earlier.iter().any(is_opening) {
+                return Ok(earlier);
             }
             // An edit passes the open session on.
             let Some(replaced) = conductor.replaced(id).await? else { break };
@@ -96,6 +96,11 @@ impl<'a> Replayer<'a> {
             let mut steps = StepOf::all(&Arc::new(inquiry)).into_iter();
             let Some(same) = steps.find(|one| one.planned().name == step.planned().name) else { break };
             step = same;
+        }
+        // The history has dropped the opening. A later one serves as well, if the plugin keeps nothing between rounds.
+        if self.plugin.description().stays_open() {
+            let kept = conductor.kept_attempts(&self.step.inquiry.id, self.step.position).await?;
+            earlier.extend(kept.into_iter().rfind(is_opening));
         }
         Ok(earlier)
     }
@@ -150,6 +155,14 @@ async fn chosen(app: &App, id: &InquiryId, query: &CaptureQuery) -> Result<Found
     let is_wanted = |step: &StepOf| {
         step.instrument_id() == instrument && matches!(step.planned().action, Action::Observe { .. })
     };
+    if query.alarm == Some(true) {
+        if query.round.is_some() {
+            return Err(AppError::invalid("ask for either a round or the latest alarm".to_owned()));
+        }
+        let found = failures::alarm_round(app, id, &is_wanted).await?;
+        return found
+            .ok_or_else(|| AppError::not_found(format!("no round of `{instrument}` has opened an alarm")));
+    }
     let Some(round) = query.round else {
         let mut failed = failures::of_watch(app, id, &is_wanted).await?.into_iter();
         return failed.find(|one| one.attempt.record.recording.is_some()).ok_or_else(|| {

@@ -1,4 +1,4 @@
-//! Finds the latest failed rounds of a watch.
+//! Finds the latest rounds of a watch that failed or opened an alarm.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -98,13 +98,37 @@ type IsWanted<'a> = &'a (dyn Fn(&StepOf) -> bool + Sync);
 
 /// Returns the latest failures of the wanted steps in an inquiry and its predecessors, newest first.
 pub(super) async fn of_watch(app: &App, id: &InquiryId, is_wanted: IsWanted<'_>) -> Result<Vec<Found>> {
+    of_inquiries(app, &revisions(app, id).await?, is_wanted).await
+}
+
+/// Returns the latest round of the wanted steps that has opened an alarm, also from before an edit.
+pub(super) async fn alarm_round(app: &App, id: &InquiryId, is_wanted: IsWanted<'_>) -> Result<Option<Found>> {
+    for id in revisions(app, id).await? {
+        let Some(inquiry) = app.conductor.definition(&id).await? else { continue };
+        let mut found = Vec::new();
+        for step in StepOf::all(&Arc::new(inquiry)) {
+            if is_wanted(&step)
+                && let Some(attempt) = app.conductor.alarm_round(&id, step.position).await?
+            {
+                found.push(Found { step, attempt });
+            }
+        }
+        if let Some(latest) = found.into_iter().max_by_key(|one| one.attempt.record.started) {
+            return Ok(Some(latest));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns an inquiry and its latest predecessors, newest first.
+async fn revisions(app: &App, id: &InquiryId) -> Result<Vec<InquiryId>> {
     let mut revisions = vec![id.clone()];
     while revisions.len() < MAX_REVISIONS
         && let Some(predecessor) = app.conductor.predecessor(&revisions[revisions.len() - 1]).await?
     {
         revisions.push(predecessor);
     }
-    of_inquiries(app, &revisions, is_wanted).await
+    Ok(revisions)
 }
 
 /// Returns the latest failures of the wanted steps in these inquiries, newest first.

@@ -13,6 +13,7 @@ use super::steps;
 use crate::command::change::Change;
 use crate::command::entry::Note;
 use crate::error::Result;
+use crate::state::blocks;
 use crate::state::keys::{inquiry_prefix, numbered_key};
 use crate::state::record::GatheredRow;
 use crate::state::rows::{ReadRows, RowWriter};
@@ -22,7 +23,7 @@ use crate::state::table::Table;
 /// than one, so that a backlog of old entries shrinks over time.
 const REMOVED_AT_ONCE: u64 = 2;
 
-/// The most gathered entries that one ledger entry covers, so that a proof can include them all.
+/// The number of gathered entries at which a tree is closed, so that a proof can include them all. A block is never split.
 const MOST_IN_ONE: u64 = 10_000;
 
 /// The minimum time between two verdicts that get their own ledger entries. Without it, a verdict that
@@ -60,36 +61,59 @@ pub(super) fn place(rows: &mut RowWriter, change: &Change) -> Result<Place> {
     }
 }
 
-/// Adds a gathered entry for a change. `term` is the term of the Raft log entry. Returns the bytes of the
-/// gathered entry, and whether the tree has room for another.
+/// Returns the number that the inquiry's next gathered entry gets.
+pub(super) fn next_number(rows: &RowWriter, inquiry: &InquiryId) -> Result<u64> {
+    Ok(row(rows, inquiry)?.next)
+}
+
+/// Adds a gathered entry for a change, and returns its bytes. `term` is the term of the Raft log entry.
 pub(super) fn add(
     rows: &mut RowWriter,
     inquiry: &InquiryId,
     change: &Change,
     term: u64,
     note: &Note,
-) -> Result<(Vec<u8>, bool)> {
-    let mut gathered = row(rows, inquiry)?;
-    let mut tree = tree(&gathered)?;
-    let mut entry = change.ledger_entry(gathered.next, term, note);
+) -> Result<Vec<u8>> {
+    let number = next_number(rows, inquiry)?;
+    let mut entry = change.ledger_entry(number, term, note);
     if let Change::Record { step, .. } = change {
         // The lease of a round after the first gets no entry of its own, so the record's entry names the
         // executor.
         entry.body.insert("executor".to_owned(), steps::executor(rows, inquiry, *step)?.into());
     }
     let bytes = entry.to_bytes()?;
-    tree.append(&bytes);
-    rows.put(Table::Gathered, &numbered_key(&[inquiry], gathered.next), &bytes)?;
-    gathered.next += 1;
+    rows.put(Table::Gathered, &numbered_key(&[inquiry], number), &bytes)?;
+    append(rows, inquiry, std::slice::from_ref(&bytes))?;
+    Ok(bytes)
+}
+
+/// Appends entries to the inquiry's tree, and removes old ones. The caller has stored the entries, or their block.
+pub(super) fn append(rows: &mut RowWriter, inquiry: &InquiryId, entries: &[Vec<u8>]) -> Result<()> {
+    let mut gathered = row(rows, inquiry)?;
+    let mut tree = tree(&gathered)?;
+    for entry in entries {
+        tree.append(entry);
+    }
+    let added = entries.len() as u64;
+    gathered.next += added;
     gathered.peaks = tree.peaks().iter().map(|hash| hash.0).collect();
     // Keep the entries that the latest ledger entry covers, so that it can still be proved.
     let kept = gathered.next.saturating_sub(most(rows, inquiry)?).min(gathered.before);
-    for number in gathered.oldest..kept.min(gathered.oldest + REMOVED_AT_ONCE) {
-        rows.delete(Table::Gathered, &numbered_key(&[inquiry], number))?;
-        gathered.oldest = number + 1;
+    let removed = gathered.oldest..kept.min(gathered.oldest + added * REMOVED_AT_ONCE);
+    if !removed.is_empty() {
+        for (number, _) in rows.numbered(Table::Gathered, inquiry, removed.clone())? {
+            rows.delete(Table::Gathered, &numbered_key(&[inquiry], number))?;
+        }
+        gathered.oldest = removed.end;
+        blocks::release_entries(rows, inquiry, removed)?;
     }
-    rows.put_row(Table::GatheredUntil, inquiry.as_bytes(), &gathered)?;
-    Ok((bytes, tree.size() < MOST_IN_ONE))
+    rows.put_row(Table::GatheredUntil, inquiry.as_bytes(), &gathered)
+}
+
+/// Returns whether the inquiry's tree must be closed before it gets another entry.
+pub(super) fn is_full(rows: &RowWriter, inquiry: &InquiryId) -> Result<bool> {
+    let gathered = row(rows, inquiry)?;
+    Ok(gathered.next - gathered.first >= MOST_IN_ONE)
 }
 
 /// Closes the inquiry's current Merkle tree of gathered entries, and returns its summary for the ledger.

@@ -86,14 +86,20 @@ pub(super) fn leased(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Re
     cursors.write(rows)
 }
 
+/// Moves a step's cursor according to the outcome of its round.
+pub(super) fn round_ended(rows: &mut RowWriter, inquiry: &InquiryId, step: u32, outcome: &str) -> Result<()> {
+    match outcome {
+        "completed" => read(rows, inquiry, step),
+        "unavailable" | "wall-limit" | "host" | "cancelled" | "skipped" => {
+            not_read(rows, inquiry, step, false)
+        }
+        _ => not_read(rows, inquiry, step, true),
+    }
+}
+
 /// Updates the step's backlog after a round has failed or was skipped. `is_rejected` means that another
 /// attempt would fail in the same way.
-pub(super) fn not_read(
-    rows: &mut RowWriter,
-    inquiry: &InquiryId,
-    step: u32,
-    is_rejected: bool,
-) -> Result<()> {
+fn not_read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32, is_rejected: bool) -> Result<()> {
     let Some(mut cursors) = Cursors::read(rows, inquiry)? else { return Ok(()) };
     let Cursor { from, until, end } = cursors.get(rows, step)?;
     if from >= until {
@@ -109,7 +115,7 @@ pub(super) fn not_read(
 
 /// Advances a step's cursor after one of its rounds has produced readings. Removes the rows that all steps
 /// have read.
-pub(super) fn read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
+fn read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
     let Some(mut cursors) = Cursors::read(rows, inquiry)? else { return Ok(()) };
     let oldest_before = cursors.oldest_unread();
     let Cursor { until, end, .. } = cursors.get(rows, step)?;

@@ -20,10 +20,8 @@ pub(super) fn remove(rows: &mut RowWriter, inquiry: &InquiryId, rule: &str, at: 
         return refused(Refusal::NotEnded { inquiry: inquiry.to_owned() });
     }
     let id = inquiry.as_bytes();
-    for table in [Table::Steps, Table::Records, Table::KeptRounds] {
-        rows.delete_starting_with(table, &inquiry_prefix(inquiry))?;
-    }
-    gathered::remove(rows, inquiry)?;
+    rows.delete_starting_with(Table::Steps, &inquiry_prefix(inquiry))?;
+    remove_records(rows, inquiry)?;
     lineages::remove(rows, inquiry)?;
     for table in [Table::Inquiries, Table::Plans, Table::Ends] {
         rows.delete(table, id)?;
@@ -58,11 +56,16 @@ pub(super) fn remove_readings(
     if rows.has(Table::RemovedReadings, inquiry.as_bytes())? {
         return already_done();
     }
-    rows.delete_starting_with(Table::Records, &inquiry_prefix(inquiry))?;
-    rows.delete_starting_with(Table::KeptRounds, &inquiry_prefix(inquiry))?;
-    gathered::remove(rows, inquiry)?;
+    remove_records(rows, inquiry)?;
     lineages::remove_readings(rows, inquiry)?;
     let removed = Removed { tenant: row.tenant, rule: rule.to_owned(), at };
     rows.put_row(Table::RemovedReadings, inquiry.as_bytes(), &removed)?;
     done()
+}
+
+fn remove_records(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
+    for table in [Table::Records, Table::KeptRounds, Table::Blocks, Table::BlockUse] {
+        rows.delete_starting_with(table, &inquiry_prefix(inquiry))?;
+    }
+    gathered::remove(rows, inquiry)
 }

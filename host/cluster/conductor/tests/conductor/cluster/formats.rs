@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use inquisitor_conductor::{Conductor, PendingSwitch, SwitchPolicy, restore};
-use inquisitor_journal::{AttemptStore as _, Command, Journal, JournalError};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, Journal, JournalError};
+use inquisitor_ledger::Entry;
 use inquisitor_values::{DataFormat, InquiryId, Timestamp};
 
 use super::harness::*;
@@ -186,6 +187,38 @@ async fn an_upgraded_cluster_keeps_its_format_until_every_member_agrees() {
     asked.require_format(NEWEST).await.unwrap();
     assert_eq!(asked.checkpoint().await.unwrap(), ledger);
     cluster.has_format(NEWEST).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_watch_has_single_rounds_until_the_switch_and_blocks_afterwards() {
+    let cluster = Cluster::upgraded_from(PREVIOUS).await;
+    let member = cluster.member("a");
+    let id = InquiryId::new("q");
+    let component = member.put_blob(b"component".to_vec()).await.unwrap();
+    accepted(member, submit("q", &manifest(member).await, continuous(3, &component))).await;
+    let token = leased(member, "q", 0, 1).await;
+    accepted(member, record("q", 0, token, readings(0.0), true)).await;
+    // Each round has its own lease, because the leader may change.
+    let poll = async |round: u32| {
+        let leased = member.propose(lease_round("q", 0, round, round + 1)).await.unwrap();
+        let Applied::Leased(token) = leased else { panic!("{leased:?}") };
+        accepted(member, block("q", vec![finished(0, round, token, readings(round.into()))])).await;
+    };
+
+    poll(1).await;
+    accepted(member, Command::KeepRounds { inquiry: id.clone(), rounds: vec![(0, 1)], at: Timestamp::EPOCH })
+        .await;
+    assert_eq!(member.alarm_round(&id, 0).await.unwrap(), None);
+    cluster.following(&THREE.map(|name| (name, AT_ONCE)), cluster.until_format(NEWEST)).await;
+    poll(2).await;
+    poll(3).await;
+
+    let entries = member.gathered_entries(&id, 0, 3).await.unwrap();
+    let entries = (0..).zip(&entries).map(|(number, entry)| Entry::parse(entry, number).unwrap());
+    assert_eq!(Vec::from_iter(entries.map(|entry| entry.body["round"].clone())), [1, 2, 3]);
+    let step = member.inquiry(&id).await.unwrap().unwrap().steps.remove(&0).unwrap();
+    assert_eq!(step.history, [(1, readings(1.0)), (2, readings(2.0))]);
+    cluster.agree().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

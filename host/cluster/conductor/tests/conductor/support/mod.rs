@@ -6,7 +6,8 @@ use std::path::Path;
 
 use inquisitor_conductor::{Conductor, ConductorConfig, InquiryFilter, InquiryState};
 use inquisitor_journal::{
-    Abort, Applied, AttemptStore as _, Command, Journal, Refusal, StepRecord, StepResult, Token,
+    Abort, Applied, AttemptStore as _, Command, FinishedRound, Journal, Refusal, StepRecord, StepResult,
+    Token,
 };
 use inquisitor_ledger::Entry;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
@@ -141,6 +142,14 @@ pub fn record_round(
     is_final: bool,
 ) -> Command {
     Command::Record { inquiry: inquiry.into(), step, round, token, record: Box::new(record), is_final }
+}
+
+pub fn finished(step: usize, round: u32, token: Token, record: StepRecord) -> FinishedRound {
+    FinishedRound { step, round, token, executor: "local".into(), record }
+}
+
+pub fn block(inquiry: &str, rounds: Vec<FinishedRound>) -> Command {
+    Command::Block { inquiry: inquiry.into(), rounds }
 }
 
 pub fn update(inquiry: &str, reason: &str) -> Command {

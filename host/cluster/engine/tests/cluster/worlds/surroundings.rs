@@ -240,14 +240,24 @@ impl Executor for Surroundings {
     }
 }
 
-impl Wiretap for Surroundings {
-    fn is_answered(&self, command: &Command) -> bool {
-        if let Command::Record { inquiry, step, record, .. } | Command::Round { inquiry, step, record, .. } =
-            command
-            && let Some((time, rows)) = self.unrecorded.lock().unwrap().remove(&(inquiry.clone(), *step))
+impl Surroundings {
+    fn note_record(&self, inquiry: &InquiryId, step: usize, record: &StepRecord) {
+        if let Some((time, rows)) = self.unrecorded.lock().unwrap().remove(&(inquiry.clone(), step))
             && record.result.is_completed()
         {
-            self.recorded.lock().unwrap().extend(rows.into_iter().map(|row| (*step, time, row)));
+            self.recorded.lock().unwrap().extend(rows.into_iter().map(|row| (step, time, row)));
+        }
+    }
+}
+
+impl Wiretap for Surroundings {
+    fn is_answered(&self, command: &Command) -> bool {
+        match command {
+            Command::Record { inquiry, step, record, .. } => self.note_record(inquiry, *step, record),
+            Command::Block { inquiry, rounds } => {
+                rounds.iter().for_each(|round| self.note_record(inquiry, round.step, &round.record));
+            }
+            _ => {}
         }
         if let Command::Update { finding, .. } = command {
             self.shows_ok.store(shows_ok(finding), Ordering::Relaxed);

@@ -74,9 +74,18 @@ pub(super) fn change(
         LineageChange::Archive { batch, archived, chunk } => {
             periods::archive(rows, inquiry, link, *batch, archived, chunk.as_ref())
         }
-        LineageChange::Commit { batch, .. } if link.batches != *batch => already_done(),
+        LineageChange::Commit { batch, .. } | LineageChange::CommitToSeries { batch, .. }
+            if link.batches != *batch =>
+        {
+            already_done()
+        }
         LineageChange::Commit { batch, archived, chunk, .. } => {
             let archived = periods::archive(rows, inquiry, link, *batch, archived, chunk.as_ref())?;
+            Ok(Effect { changed: true, note: gathered::close_even_if_empty(rows, inquiry)?, ..archived })
+        }
+        LineageChange::CommitToSeries { batch, archived, chunk, .. } => {
+            series::append(rows, &link.lineage, &row.tenant, chunk, at, None)?;
+            let archived = periods::archive(rows, inquiry, link, *batch, archived, None)?;
             Ok(Effect { changed: true, note: gathered::close_even_if_empty(rows, inquiry)?, ..archived })
         }
         LineageChange::Append { batch, archived, chunk } => {
