@@ -13,6 +13,10 @@ use crate::error::EngineError;
 
 /// Blocks are committed at the multiples of this interval.
 const TICK: TimeSpan = TimeSpan::from_millis(500);
+/// The tick for steps that are due again before the next [`TICK`]. On an overloaded host, all steps are.
+const SHORT_TICK: TimeSpan = TimeSpan::from_millis(50);
+/// The time that a tick leaves for the commit, before a step's next round.
+const COMMIT_TIME: TimeSpan = TimeSpan::from_millis(100);
 
 /// The rounds of one watch that are not committed yet.
 #[derive(Default)]
@@ -60,11 +64,28 @@ impl OpenBlock {
     }
 }
 
-/// Waits until the next multiple of [`TICK`]. Returns at once if the step's next round is due before that time or
-/// shortly after it.
-pub(super) async fn tick(now: Timestamp, next_round: Timestamp) {
-    let wait = TICK - now.since(now.round_down(TICK));
-    if now + wait + TICK / 4 <= next_round {
-        tokio::time::sleep(wait.into()).await;
+/// Returns when the block of a round that has just ended is committed. Its step has this `interval`.
+pub(super) fn next_tick(now: Timestamp, next_round: Timestamp, interval: TimeSpan) -> Timestamp {
+    let tick = now.round_down(TICK) + TICK;
+    if tick + COMMIT_TIME <= next_round {
+        return tick;
+    }
+    // A round may begin at any time within its interval, so this wait costs no round.
+    let short = SHORT_TICK.min(interval / 4);
+    now.round_down(short) + short
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_round_waits_for_a_short_tick_if_the_usual_one_would_delay_the_next_round() {
+        let at = |millis| Timestamp::EPOCH + TimeSpan::from_millis(millis);
+        for (next_round, interval, tick) in
+            [(2000, 1000, 1500), (1500, 500, 1050), (750, 250, 1050), (1020, 20, 1015)]
+        {
+            assert_eq!(next_tick(at(1010), at(next_round), TimeSpan::from_millis(interval)), at(tick));
+        }
     }
 }

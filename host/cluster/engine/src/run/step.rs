@@ -19,7 +19,7 @@ use inquisitor_sources::keeps_listening;
 use inquisitor_values::text::bounded;
 use inquisitor_values::{Digest, Failure, InstrumentId, TimeSpan, Timestamp};
 
-use super::blocks::tick;
+use super::blocks::next_tick;
 use super::context::Run;
 use super::leases::is_poll;
 use super::losses::RoundLosses;
@@ -449,9 +449,11 @@ impl Run<'_> {
         // Other rounds do not wait, because a crash before their commit would cost more than one measurement.
         let may_wait = reads_pushed_rows || self.leases.term(finished.step).is_some();
         let is_due = async {
-            if may_wait {
+            if may_wait && let Some(interval) = plan.probe_interval(step) {
+                let now = self.clock.now();
+                let wait = next_tick(now, next_round, interval).since(now);
                 tokio::select! {
-                    () = tick(self.clock.now(), next_round) => {}
+                    () = tokio::time::sleep(wait.into()) => {}
                     _ = self.signals.stopped() => {}
                 }
             }
