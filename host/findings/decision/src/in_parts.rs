@@ -139,9 +139,9 @@ impl Pass<'_> {
 }
 
 fn shortest_interval(evidence: &Evidence<'_, '_>, part: &Part, quantity: &str) -> Option<TimeSpan> {
-    let Evidence { plan, table, judged, channels, .. } = *evidence;
+    let Evidence { table, judged, channels, .. } = *evidence;
     let mut traces = traces_by(table, table.runs(), judged, table.quantity_named(quantity)?, |row| {
-        channels.subject_of(plan, table, row)
+        channels.subject_of(table, row)
     });
     traces.retain(|(_, trace)| part.has(table.instruments[trace.instrument as usize]));
     traces.iter().filter_map(|(_, trace)| trace.sampling_interval).min()

@@ -178,7 +178,7 @@ impl<'a> Numbers<'a> {
         });
         let rows = runs.flat_map(|run| {
             let instrument = table.instruments[table.instrument(run.start) as usize];
-            let subject = channels.subject_of(self.plan, table, run.start).unwrap_or(instrument);
+            let subject = channels.subject_of(table, run.start).unwrap_or(instrument);
             run.map(move |row| (row, instrument, subject))
         });
         rows.filter(move |(row, ..)| is_meant(row)).map(|(row, instrument, subject)| Number {

@@ -5,14 +5,15 @@
 //! and position. The columns borrow times and values from the input, so the rows of a series take memory only
 //! if they are converted or corrected.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
 use inquisitor_model::reserved::Reserved;
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_statistics::column::Column;
-use inquisitor_values::{InstrumentId, Timestamp};
+use inquisitor_values::{InstrumentId, SubjectName, Timestamp};
 
 use crate::duplicates::StandIns;
 
@@ -62,6 +63,10 @@ pub(crate) struct Table<'a> {
     /// For each row, its position in the observation minus its row number, with wrapping arithmetic. This
     /// difference is stored because, unlike the position, it is the same for all rows of a series.
     offset: Column<'a, u32>,
+    /// The channels, each with the name of its subject.
+    channels: Vec<(&'a str, SubjectName)>,
+    /// For each row, the index of its channel in `channels`.
+    channel: Column<'a, Option<u32>>,
     /// For each row, the index of its quantity in `quantities`.
     pub(crate) quantity: Column<'a, u32>,
     /// For each row, the index of its unit in `units`.
@@ -143,6 +148,8 @@ impl<'a> Table<'a> {
             rows_by_instrument: BTreeMap::new(),
             source: Column::default(),
             offset: Column::default(),
+            channels: Vec::new(),
+            channel: Column::default(),
             quantity: Column::default(),
             unit: Column::default(),
             raw: Column::default(),
@@ -154,7 +161,7 @@ impl<'a> Table<'a> {
             uncertainty: Column::default(),
             shared: Column::default(),
         };
-        table.fill();
+        table.fill(plan);
         table
     }
 
@@ -167,7 +174,8 @@ impl<'a> Table<'a> {
         self.duplicates.get(&(quantity, id)).copied().unwrap_or(id)
     }
 
-    fn fill(&mut self) {
+    fn fill(&mut self, plan: &Plan) {
+        let mut channels = ChannelNames::default();
         let mut quantities = Names::default();
         let mut units = Names::default();
         for (source, (one, rank)) in (0..).zip(self.sources.clone()) {
@@ -184,7 +192,8 @@ impl<'a> Table<'a> {
                 let number = reading.value.as_f64();
                 let confidence = reading.confidence;
                 let is_number = number.is_some();
-                self.describe(&Run { source, position, quantity, unit, is_number, confidence }, 1);
+                let channel = channels.id(plan, &one.instrument, &reading.attributes);
+                self.describe(&Run { source, position, channel, quantity, unit, is_number, confidence }, 1);
                 self.raw.push(number.unwrap_or(f64::NAN));
                 self.raw_uncertainty.push(reading.uncertainty.map_or(f64::NAN, stated));
                 self.time.push(reading.time.unwrap_or(one.time));
@@ -202,7 +211,11 @@ impl<'a> Table<'a> {
                 let unit = units.id(&series.unit);
                 self.widen_record((rank, quantity), &series.attributes);
                 let confidence = series.confidence;
-                self.describe(&Run { source, position, quantity, unit, is_number: true, confidence }, n);
+                let channel = channels.id(plan, &one.instrument, &series.attributes);
+                self.describe(
+                    &Run { source, position, channel, quantity, unit, is_number: true, confidence },
+                    n,
+                );
                 self.push_numbers(series, one.time);
                 position += u32::try_from(n).unwrap_or(u32::MAX);
             }
@@ -210,6 +223,7 @@ impl<'a> Table<'a> {
             let rows = first..self.rows().end;
             self.rows_by_instrument.entry(&one.instrument).or_default().push(rows);
         }
+        self.channels = channels.list;
         self.quantities = quantities.list;
         self.units = units.list;
         self.value = self.raw.clone();
@@ -229,6 +243,7 @@ impl<'a> Table<'a> {
     fn describe(&mut self, run: &Run, rows: usize) {
         self.offset.repeat(run.position.wrapping_sub(self.rows().end), rows);
         self.source.repeat(run.source, rows);
+        self.channel.repeat(run.channel, rows);
         self.quantity.repeat(run.quantity, rows);
         self.unit.repeat(run.unit, rows);
         self.numeric.repeat(run.is_number, rows);
@@ -345,7 +360,13 @@ impl<'a> Table<'a> {
     }
 
     pub(crate) fn channel(&self, row: Row) -> Option<&'a str> {
-        Reserved(self.attributes(row)).channel()
+        Some(self.channel_and_subject(row)?.0)
+    }
+
+    /// Returns a row's channel, and the name that it has as a subject.
+    pub(crate) fn channel_and_subject(&self, row: Row) -> Option<(&'a str, &SubjectName)> {
+        let (channel, subject) = &self.channels[self.channel[row as usize]? as usize];
+        Some((channel, subject))
     }
 
     /// Returns the time that counts for a reading when silent instruments are detected. It is the reading's
@@ -394,6 +415,7 @@ struct Run {
     source: u32,
     /// The position of the run's first row in its observation.
     position: u32,
+    channel: Option<u32>,
     quantity: u32,
     unit: u32,
     is_number: bool,
@@ -416,6 +438,30 @@ impl<'a> Names<'a> {
         self.list.push(name);
         self.ids.insert(name, id);
         id
+    }
+}
+
+/// Interns channels, so that the name of each one's subject is made only once.
+#[derive(Default)]
+struct ChannelNames<'a> {
+    list: Vec<(&'a str, SubjectName)>,
+    /// By instrument and channel.
+    ids: HashMap<(&'a str, &'a str), u32>,
+}
+
+impl<'a> ChannelNames<'a> {
+    fn id(
+        &mut self,
+        plan: &Plan,
+        instrument: &'a str,
+        attributes: &'a BTreeMap<String, Value>,
+    ) -> Option<u32> {
+        let channel = Reserved(attributes).channel()?;
+        let id = self.ids.entry((instrument, channel)).or_insert_with(|| {
+            self.list.push((channel, plan.channel_name(instrument, channel)));
+            u32::try_from(self.list.len() - 1).unwrap_or(u32::MAX)
+        });
+        Some(*id)
     }
 }
 

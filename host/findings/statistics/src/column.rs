@@ -24,6 +24,7 @@ pub trait Cell: Copy + Default + PartialEq + 'static {
 
 impl Cell for bool {}
 impl Cell for u32 {}
+impl Cell for Option<u32> {}
 impl Cell for Timestamp {}
 impl Cell for usize {}
 

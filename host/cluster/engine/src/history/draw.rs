@@ -190,7 +190,11 @@ impl History {
         self.last_finding = None;
         if plan.belief.is_none() && has_answer && has_read_all {
             let until_due = if is_due { third } else { third - more };
-            let until = Timestamp::from_nanos(now.as_nanos().saturating_add(until_due));
+            let mut until = Timestamp::from_nanos(now.as_nanos().saturating_add(until_due));
+            if self.is_short {
+                // It drops only summarized rounds, so its summary is due after a number of rounds, and not at a time.
+                until = Timestamp::MAX;
+            }
             self.last_finding = Some(LastFinding { status, until, memory_since: 0 });
         }
         Some(finding)

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use inquisitor_manifest::plan::Plan;
 use inquisitor_values::Timestamp;
 
 use super::known::{Channels, names, stated_count};
@@ -26,7 +25,6 @@ impl Revision<'_> {
 /// Returns for the subjects of a quantity the time from the edit that added each until the edit that removed it. A subject
 /// without an entry answers for all time. `edits_of` gives the times at which an instrument began to read differently, in order.
 pub(crate) fn times_of_channels<'s>(
-    plan: &Plan,
     channels: &'s Channels,
     table: &Table<'_>,
     quantity: &str,
@@ -35,7 +33,7 @@ pub(crate) fn times_of_channels<'s>(
     let mut times = BTreeMap::new();
     for id in channels.with_several(quantity) {
         let Some(edits) = edits_of(id) else { continue };
-        let revisions = revisions(plan, channels, table, quantity, id, edits);
+        let revisions = revisions(channels, table, quantity, id, edits);
         for subject in channels.subjects(quantity, id) {
             if channels.missing(quantity, subject).is_some() {
                 continue;
@@ -57,7 +55,6 @@ fn revision_at(edits: &[Timestamp], time: Timestamp) -> usize {
 }
 
 fn revisions<'s>(
-    plan: &Plan,
     channels: &'s Channels,
     table: &Table<'s>,
     quantity: &str,
@@ -66,7 +63,7 @@ fn revisions<'s>(
 ) -> Vec<Revision<'s>> {
     let mut revisions = vec![Revision::default(); edits.len() + 1];
     for run in table.runs().filter(|run| names(table, run.start) == (quantity, id)) {
-        let own = channels.subject_of(plan, table, run.start);
+        let own = channels.subject_of(table, run.start);
         let stated = stated_count(table, run.start);
         for row in run {
             let revision = &mut revisions[revision_at(edits, table.time[row as usize])];

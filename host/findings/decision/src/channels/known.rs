@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::finding::Unjudged;
 use inquisitor_model::reserved::Reserved;
-use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{SubjectName, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -36,14 +35,14 @@ struct OfInstrument {
 
 impl OfInstrument {
     /// Adds the channel of a row, if it is within the limits. `room` counts down from [`MAX_CHANNELS`].
-    fn add(&mut self, subject: SubjectName, channel: &str, time: Timestamp, room: &mut usize) {
-        if self.subjects.contains_key(&subject) {
+    fn add(&mut self, subject: &SubjectName, channel: &str, time: Timestamp, room: &mut usize) {
+        if self.subjects.contains_key(subject) {
             return;
         }
         let cost = usize::from(!self.subjects.is_empty());
         if channel.len() <= MAX_NAME_BYTES && cost <= *room {
             *room -= cost;
-            self.subjects.insert(subject, time);
+            self.subjects.insert(subject.clone(), time);
         } else {
             self.has_refused = true;
         }
@@ -70,15 +69,18 @@ impl Channels {
         let used: usize = known.map(|one| one.subjects.len().saturating_sub(1)).sum();
         let mut room = MAX_CHANNELS.saturating_sub(used);
         let mut is_judged = BTreeMap::new();
-        for row in runs_of_period(plan, table) {
-            let Some(channel) = table.channel(row) else { continue };
-            let (quantity, id) = names(table, row);
+        let rows = Vec::from_iter(runs_of_period(plan, table).filter(|row| table.channel(*row).is_some()));
+        for rows in rows.chunk_by(|one, next| names(table, *one) == names(table, *next)) {
+            let (quantity, id) = names(table, rows[0]);
             if !*is_judged.entry((quantity, id)).or_insert_with(|| is_judged_by_channel(plan, quantity, id)) {
                 continue;
             }
             let own = self.0.entry(quantity.to_owned()).or_default().entry(id.to_owned()).or_default();
-            own.add(plan.channel_name(id, channel), channel, table.heard(row), &mut room);
-            own.stated = own.stated.max(stated_count(table, row));
+            for &row in rows {
+                let Some((channel, subject)) = table.channel_and_subject(row) else { continue };
+                own.add(subject, channel, table.heard(row), &mut room);
+                own.stated = own.stated.max(stated_count(table, row));
+            }
         }
         if !self.is_empty() {
             self.note_unnamed(plan, table);
@@ -153,15 +155,12 @@ impl Channels {
     }
 
     /// Returns the subject of a row, or `None` if its channel exceeds a limit.
-    pub(crate) fn subject_of<'s>(&'s self, plan: &Plan, table: &Table<'s>, row: Row) -> Option<&'s str> {
+    pub(crate) fn subject_of<'s>(&'s self, table: &Table<'s>, row: Row) -> Option<&'s str> {
         let (quantity, id) = names(table, row);
         if let Some(own) = self.several(quantity, id)
-            && let Some(channel) = table.channel(row)
+            && let Some((_, subject)) = table.channel_and_subject(row)
         {
-            return own
-                .subjects
-                .get_key_value(&plan.channel_name(id, channel))
-                .map(|(subject, _)| subject.as_str());
+            return own.subjects.get_key_value(subject).map(|(subject, _)| subject.as_str());
         }
         Some(id)
     }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Center, Requirement};
 use inquisitor_values::SubjectName;
 
@@ -25,7 +24,6 @@ pub struct Comparison {
 /// Returns the comparisons of each instrument or channel, in the order of their times. A reading is left out if no other instrument
 /// has readings around its time. Readings that an axiom has excluded take part, because a disagreement may be why.
 pub(super) fn compare(
-    plan: &Plan,
     table: &Table<'_>,
     channels: &Channels,
     asked: &Requirement,
@@ -48,7 +46,7 @@ pub(super) fn compare(
 
     let mut all = BTreeMap::new();
     for own in &groups {
-        let Some(subject) = channels.subject_of(plan, table, own.rows[0]) else { continue };
+        let Some(subject) = channels.subject_of(table, own.rows[0]) else { continue };
         let mut comparisons = Vec::new();
         for row in &own.rows {
             let time = table.time[*row as usize];

@@ -88,7 +88,7 @@ fn follow_requirement<'t>(
     }
     courses.subjects.extend(refused.into_iter().map(|finding| unjudged(finding.subject)));
     if let Some(within) = limits.agree_within {
-        courses.comparisons = compare(plan, table, channels, asked, within);
+        courses.comparisons = compare(table, channels, asked, within);
         let shared = inputs.iter().filter(|input| input.ids.len() > 1);
         courses.peers = shared.flat_map(|input| &input.ids).map(|id| (*id).into()).collect();
     }

@@ -231,8 +231,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         let is_input = |id: &str| inputs.iter().any(|input| input.with_channels.contains(id));
         let edits_of =
             |id: &str| carryover.channel_edits.get(self.plan.earlier.instrument(id)).filter(|_| is_input(id));
-        let channel_times =
-            &times_of_channels(self.plan, self.channels, self.table, &asked.quantity, edits_of);
+        let channel_times = &times_of_channels(self.channels, self.table, &asked.quantity, edits_of);
         let mut judge = Judge {
             evidence: self,
             carryover,

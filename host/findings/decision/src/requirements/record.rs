@@ -140,7 +140,7 @@ impl<'t, 'a> Record<'t, 'a> {
         let is_repeated = clock.is_some() || plan.calendar().is_some();
         let probe_interval = |id: &str| plan.instruments.get(id)?.probe_interval.filter(|_| is_repeated);
         let has_period = clock.is_some() || asked.from.and(asked.until).is_some();
-        let subject_of = |row| channels.subject_of(plan, table, row);
+        let subject_of = |row| channels.subject_of(table, row);
         let traces = if has_period && needed.iter().all(|id| probe_interval(id).is_some()) {
             traces_by(table, needed.iter().flat_map(|id| table.runs_of(id)), judged, quantity, subject_of)
         } else {
@@ -344,7 +344,7 @@ impl<'t, 'a> Record<'t, 'a> {
     ) -> impl Iterator<Item = (Row, Option<usize>)> {
         let is_its = |row: Row| {
             (self.table.instrument(row), self.table.quantity[row as usize]) == self.of
-                && evidence.channels.subject_of(evidence.plan, self.table, row) == Some(self.subject)
+                && evidence.channels.subject_of(self.table, row) == Some(self.subject)
         };
         evidence.judged.excluded().filter(move |(row, _)| is_its(*row))
     }
