@@ -1,7 +1,6 @@
 //! A host under load over HTTP, compared with baselines in the same run:
 //! - durable submits against a bare redb loop that syncs every commit, and one with group commit;
 //! - reads against a bare axum handler that returns the same bytes;
-//! - a thousand meters that are each read every second;
 //! - start, memory, and the speed of reads with 10,000 inquiries;
 //! - disk and memory of 10,000 inquiries, and of 100,000 under retention.
 //!
@@ -10,8 +9,6 @@
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
 mod bare;
-mod instruments;
-mod meters;
 mod storage;
 mod wrk;
 
@@ -62,17 +59,11 @@ fn main() {
         Extent { seconds: 3, inquiries: 10_000, events: 100_000 }
     };
     let folder = tempfile::tempdir().unwrap();
-    // The argument `instruments` leaves out the other parts, which take minutes.
-    if !std::env::args().any(|argument| argument == "instruments") {
-        start(folder.path());
-        submits(folder.path(), &extent);
-        reads(folder.path(), &extent);
-        growth(folder.path(), &extent);
-        storage::measure(folder.path(), extent.inquiries);
-    }
-    for is_monitored in [true, false] {
-        instruments::observe(folder.path(), if short { 5 } else { 60 }, is_monitored);
-    }
+    start(folder.path());
+    submits(folder.path(), &extent);
+    reads(folder.path(), &extent);
+    growth(folder.path(), &extent);
+    storage::measure(folder.path(), extent.inquiries);
 }
 
 fn server(folder: &Path, options: &[&str]) -> Server {

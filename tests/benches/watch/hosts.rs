@@ -1,7 +1,7 @@
 //! One host or a cluster of the release binary, and what it has used.
 
 use inquisitor_tests::cluster::Cluster;
-use inquisitor_tests::http::{Request, ask};
+use inquisitor_tests::http::{Answer, Request, ask};
 use inquisitor_tests::server::{API_KEY, PATIENCE};
 use inquisitor_tests::usage::{bytes_written, processor_time, proportional_mib};
 use inquisitor_tests::worker::metric;
@@ -39,19 +39,19 @@ impl Hosts {
     }
 
     pub(crate) fn submit(&self, manifest: &Value) {
-        self.ask("POST", "/v1/inquiries", manifest.to_string().as_bytes());
+        self.ask("POST", "/v1/inquiries", "application/yaml", &manifest.to_string());
     }
 
     pub(crate) fn get(&self, path: &str) -> Value {
-        self.ask("GET", path, b"")
+        self.ask("GET", path, "", "").json()
     }
 
-    fn ask(&self, method: &str, path: &str, body: &[u8]) -> Value {
-        let headers = [("X-Inquisitor-Key", API_KEY), ("Content-Type", "application/yaml")];
-        let request = Request { method, path, headers: &headers, body };
+    pub(crate) fn ask(&self, method: &str, path: &str, content_type: &str, body: &str) -> Answer {
+        let headers = [("X-Inquisitor-Key", API_KEY), ("Content-Type", content_type)];
+        let request = Request { method, path, headers: &headers, body: body.as_bytes() };
         let answer = ask(self.cluster.address(0), &request, PATIENCE).unwrap();
         assert!(answer.is_good(), "{path}: {}", answer.json());
-        answer.json()
+        answer
     }
 
     pub(crate) fn processes(&self) -> Vec<u32> {

@@ -9,7 +9,7 @@
 //! - `year`: the chart of one sensor's year;
 //! - `history`: importing a year of 20 and of 200 sensors, its report, and a remote read.
 //!
-//! Arguments choose among these. `WATCH_SECONDS` shortens the run, and `WATCH_MEMBERS=3` runs the first three on a cluster.
+//! Arguments choose among these. `WATCH_SECONDS` shortens the run, and `WATCH_MEMBERS=3` runs the first three and `wide` on a cluster.
 //! `cargo xtask bench watch` provides Prometheus and the binary.
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
@@ -17,7 +17,6 @@ mod connected;
 mod drivers;
 mod history;
 mod hosts;
-#[path = "../server/meters.rs"]
 mod meters;
 mod polled;
 mod sensors;
@@ -71,7 +70,7 @@ fn main() {
     }
     if wants("wide") {
         for watches in [1, 10] {
-            wide::run(watches, seconds);
+            wide::run(members, watches, seconds);
         }
     }
     if wants("drivers") {

@@ -3,22 +3,20 @@
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use inquisitor_tests::http::{Request, ask};
-use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
-use inquisitor_tests::usage::{bytes_written, processor_time};
 use jiff::Timestamp;
 use serde_json::json;
 
-use crate::{SETTLING, submit};
+use crate::hosts::{Hosts, Used};
+use crate::{SETTLING, with_limits};
 
 const SENSORS: u64 = 1000;
 const ROWS_IN_A_REQUEST: u64 = 100;
 const BETWEEN_REQUESTS: Duration = Duration::from_secs(60 * ROWS_IN_A_REQUEST / SENSORS);
 
-pub(crate) fn run(watches: u64, seconds: u64) {
+pub(crate) fn run(members: usize, watches: u64, seconds: u64) {
     let own = SENSORS / watches;
-    println!("{watches} × {own} pushed sensors, for {seconds} s");
-    let server = Server::release(&inquisitor_tests::target(), &[]);
+    println!("{watches} × {own} pushed sensors, for {seconds} s; members: {members}");
+    let hosts = Hosts::start(members, &[]);
     for watch in 0..watches {
         let types = json!({ "time": "timestamp", "sensor": "text", "temperature": "number" });
         let instrument = |number: u64| {
@@ -28,16 +26,14 @@ pub(crate) fn run(watches: u64, seconds: u64) {
         };
         let instruments = Vec::from_iter((watch * own..(watch + 1) * own).map(instrument));
         let source = json!({ "type": "push", "parameters": { "types": types } });
-        submit(
-            &server,
+        hosts.submit(&with_limits(
             json!({ "id": format!("w{watch}"), "substrate": { "source": source }, "instruments": instruments }),
-        );
+        ));
     }
     sleep(SETTLING);
 
     let began = Instant::now();
-    let time_before = processor_time(server.process());
-    let bytes_before = bytes_written(server.process());
+    let before = Used::by(&hosts.processes());
     let requests = seconds.div_ceil(BETWEEN_REQUESTS.as_secs());
     for request in 0..requests {
         let first = request * ROWS_IN_A_REQUEST % SENSORS;
@@ -50,20 +46,19 @@ pub(crate) fn run(watches: u64, seconds: u64) {
         };
         let body = String::from_iter((first..first + ROWS_IN_A_REQUEST).map(row));
         let path = format!("/v1/manifests/w{}/rows", first / own);
-        let headers = [("X-Inquisitor-Key", API_KEY), ("Content-Type", "application/jsonl")];
-        let push = Request { method: "POST", path: &path, headers: &headers, body: body.as_bytes() };
-        assert!(ask(server.url().trim_start_matches("http://"), &push, PATIENCE).unwrap().is_good());
+        hosts.ask("POST", &path, "application/jsonl", &body);
         sleep((BETWEEN_REQUESTS * (request as u32 + 1)).saturating_sub(began.elapsed()));
     }
     let rows = (requests * ROWS_IN_A_REQUEST) as f64;
+    let used = Used::by(&hosts.processes());
     println!(
         "  for each row, {:.0} µs of a processor and {:.0} bytes written; {:.0} MiB",
-        (processor_time(server.process()) - time_before) / rows * 1e6,
-        (bytes_written(server.process()) - bytes_before) / rows,
-        server.resident_mib()
+        (used.seconds - before.seconds) / rows * 1e6,
+        (used.bytes - before.bytes) / rows,
+        hosts.resident_mib()
     );
 
-    let time_before = processor_time(server.process());
-    server.ask("GET", "/", b"").unwrap();
-    println!("  the page \"Now\": {:.2} s of a processor", processor_time(server.process()) - time_before);
+    hosts.ask("GET", "/", "", "");
+    let page_seconds = Used::by(&hosts.processes()).seconds - used.seconds;
+    println!("  the page \"Now\": {page_seconds:.2} s of a processor");
 }

@@ -6,7 +6,7 @@
 //! Needs `wrk` and the release binary; `cargo xtask bench workers` provides both.
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
-#[path = "../server/meters.rs"]
+#[path = "../watch/meters.rs"]
 mod meters;
 #[allow(dead_code, reason = "the benchmark of the server uses the rest")]
 #[path = "../server/wrk.rs"]
