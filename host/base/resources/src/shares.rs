@@ -130,6 +130,13 @@ impl Shares {
         }
     }
 
+    /// Returns the number of requests that wait.
+    pub fn waiting(&self) -> usize {
+        let state = self.state();
+        let requests = state.turns.iter().flat_map(|(_, queue)| queue);
+        requests.filter(|request| !request.ready.is_closed()).count()
+    }
+
     /// Returns the number of units that are taken.
     pub fn taken(&self) -> usize {
         self.state().taken
@@ -418,7 +425,9 @@ mod tests {
         assert!(!share.resize(7));
         let mut other: Waits<'_> = Box::pin(memory.wait(Some("b"), 4));
         assert!(poll(&mut other).is_none());
+        assert_eq!(memory.waiting(), 1);
         assert!(share.resize(4));
+        assert_eq!(memory.waiting(), 0);
         assert!(poll(&mut other).is_some());
         drop(share);
         assert_eq!(memory.taken(), 0);

@@ -71,6 +71,11 @@ impl Engine {
         &self.driver.concluder.vitals
     }
 
+    /// Returns a warning for the operator if this host has lately skipped many polls for lack of time.
+    pub fn overload(&self) -> Option<String> {
+        self.driver.concluder.overload.warning()
+    }
+
     /// Returns the pool of executors on other hosts. While the pool is empty, every attempt runs on this
     /// host.
     pub fn pool(&self) -> &Arc<Pool> {

@@ -37,6 +37,7 @@ mod engine;
 mod error;
 mod files;
 mod history;
+mod overload;
 mod periods;
 pub mod placement;
 pub mod plugin_state;

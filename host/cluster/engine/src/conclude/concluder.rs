@@ -24,6 +24,7 @@ use crate::commit::{commit, load};
 use crate::error::EngineError;
 use crate::history::load::{add_rounds, behind, readings_memory};
 use crate::history::{HistoryLocation, Inheritances, Occasion};
+use crate::overload::Overload;
 use crate::series::spans::{Calendars, OpenPeriods};
 use crate::signals::{Signals, Stop};
 use crate::vitals::Vitals;
@@ -44,6 +45,7 @@ pub(crate) struct Concluder {
     pub(crate) long_ranges: Shares,
     pub(crate) clock: Clock,
     pub(crate) vitals: Arc<Vitals>,
+    pub(crate) overload: Overload,
     /// Locked during the refill of a running inquiry. After an outage, all watches of a site need one at the same time.
     pub(crate) refills: tokio::sync::Mutex<()>,
     pub(super) inheritances: Inheritances,
@@ -68,6 +70,7 @@ impl Concluder {
             long_ranges: Shares::with_least(1, 1),
             clock,
             vitals: Arc::default(),
+            overload: Overload::default(),
             refills: tokio::sync::Mutex::default(),
             inheritances: Inheritances::default(),
             calendars: Calendars::default(),

@@ -49,6 +49,7 @@ pub(super) async fn observe<'a>(
         archiver,
         running: RunningSteps::new(),
         busy,
+        in_time: BTreeSet::new(),
         last_ledger_entry: None,
         readings_since_entry: 0,
     };
@@ -81,6 +82,8 @@ struct Observing<'a> {
     running: RunningSteps<'a>,
     /// The steps that run a round, or that have not had their first.
     busy: BTreeSet<usize>,
+    /// The polls whose last round took less than their interval. If they miss a round, the host is the cause.
+    in_time: BTreeSet<usize>,
     /// `None` causes an entry at once, because an earlier run of this inquiry may have recorded rounds that are not in
     /// the ledger yet.
     last_ledger_entry: Option<Timestamp>,
@@ -151,8 +154,12 @@ impl Observing<'_> {
         }
 
         let until = self.schedule.begin(position, round);
-        if let rounds @ 1.. = missed(so_far.round, round) {
+        let rounds = missed(so_far.round, round);
+        if rounds > 0 {
             run.emit(Event::Missed { step: step.name.clone(), rounds });
+        }
+        if self.in_time.remove(&position) {
+            self.updates.concluder.overload.note_poll(rounds);
         }
         if let Some(missing) = self.progress.missing_need(step) {
             self.skip(position, round, skip_reason(&plan.steps, missing)).await?;
@@ -226,6 +233,13 @@ impl Observing<'_> {
                 instrument,
                 &recorded.record.result,
             );
+        }
+        let plan = &self.run.inquiry.plan;
+        if recorded.record.result.is_completed()
+            && !plan.only_reads_pushed_rows(step)
+            && plan.probe_interval(step).is_some_and(|interval| recorded.record.usage.wall < interval)
+        {
+            self.in_time.insert(position);
         }
         self.updates.is_early &= recorded.round == 0;
         if !matches!(recorded.added, Added::Nothing) {

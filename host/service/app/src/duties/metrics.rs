@@ -110,7 +110,10 @@ async fn sample(app: &App) {
     gauges.workers.set(gauge(app.execution.workers.connected().len() as u64));
     let step_slots = if app.why_no_step_runs().is_some() { 0 } else { app.execution.engine.step_slots() };
     gauges.step_slots.set(gauges.leader.get() * gauge(step_slots as u64));
-    gauges.steps_waiting.set(gauge(app.execution.engine.pool().capacity().waiting as u64));
+    // If no other host runs steps, attempts wait in the executor.
+    let waiting =
+        app.execution.engine.pool().capacity().waiting + app.execution.executor.call_slots().waiting();
+    gauges.steps_waiting.set(gauge(waiting as u64));
     if app.config.worker_credentials.is_some() {
         app.metrics.member(WORKER_PREFIX);
     }

@@ -116,6 +116,7 @@ pub async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Stora
                 .to_owned(),
         );
     }
+    warnings.extend(app.execution.engine.overload());
     let members = app.conductor.probe_members().await.into_iter().map(member).collect();
     let status = HostStatus {
         workers: workers.collect(),
