@@ -69,6 +69,8 @@ pub struct LocalExecutor {
 #[derive(Default)]
 struct Progress {
     running: Running,
+    /// When the call got its turn and its slot, if that is the start of the attempt.
+    started: Option<Timestamp>,
     /// The value for [`StepRecord::data_written`]. It is set even if the instrument does not read the data.
     data_written: Option<Timestamp>,
     files: Vec<FileRead>,
@@ -354,7 +356,7 @@ impl LocalExecutor {
                 report,
                 progress.recording,
                 progress.state_place,
-                started,
+                progress.started.unwrap_or(started),
             )
             .await?;
             Ok(StepRecord {
@@ -416,6 +418,11 @@ impl LocalExecutor {
             granted.serial.is_empty() && granted.exclusive.is_empty()
         };
         let _slot = self.call_slots.wait((!is_counted).then_some(tenant), 1).await;
+        // Readings arrive at the start of their round. So a wait of the host must not look like a silence of the device.
+        if opening.is_none() {
+            progress.started = Some(Timestamp::now());
+        }
+        let call = &Call { started: progress.started.unwrap_or(call.started), ..*call };
         let preparing = self.requests.prepare(call, self.sandbox.kept_setup(attempt), state, opening);
         let prepared = tokio::time::timeout(timeout, preparing).await;
         let prepared =
