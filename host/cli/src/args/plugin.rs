@@ -295,7 +295,7 @@ pub(crate) struct PluginCapture {
     #[arg(long, value_name = "NUMBER")]
     pub(crate) round: Option<u32>,
 
-    /// Capture the round that opened the instrument's latest alarm instead.
+    /// Capture the latest round whose value opened an alarm instead.
     #[arg(long, conflicts_with = "round")]
     pub(crate) alarm: bool,
 

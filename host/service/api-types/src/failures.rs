@@ -44,7 +44,7 @@ pub struct CaptureQuery {
     pub instrument: Option<String>,
     /// A round of this inquiry. Defaults to the instrument's latest failure, also from before an edit.
     pub round: Option<u32>,
-    /// Whether to capture the round that opened the instrument's latest alarm, in place of its latest failure.
+    /// Whether to capture the latest round whose value opened an alarm, in place of the instrument's latest failure.
     pub alarm: Option<bool>,
 }
 
