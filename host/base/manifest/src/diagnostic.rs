@@ -118,6 +118,8 @@ codes! {
     IgnoredField = "ignored-field", Warning;
     /// A step that runs later than its position in the manifest suggests.
     LateStep = "late-step", Warning;
+    /// A cleanup that an early end of the inquiry would hold back.
+    ConditionalCleanup = "conditional-cleanup", Warning;
     /// No such plugin is installed.
     PluginNotInstalled = "plugin-not-installed", Error;
     /// The host has the plugin but has not loaded it yet.

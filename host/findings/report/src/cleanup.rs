@@ -25,6 +25,14 @@ pub fn cleanup_failed_again(step: &str, instrument: &str, inquiry: &InquiryId, f
     )
 }
 
+/// Explains why a procedure does not begin. The cleanup `step` of an earlier inquiry depends on another step, and is not done.
+pub fn cleanup_needs_person(step: &str, instrument: &str, inquiry: &InquiryId) -> String {
+    format!(
+        "the cleanup `{step}` of inquiry {inquiry} is not done, and the host does not repeat a cleanup with `depends_on`; make \
+         `{instrument}` safe, and say so on the page Now"
+    )
+}
+
 /// Returns the warning for each cleanup step that failed, in the order of the steps.
 pub fn failed_cleanups(steps: &[StepOutcome]) -> Vec<String> {
     let mut warnings = Vec::new();

@@ -75,7 +75,7 @@ use crate::attachments::Attachments;
 pub use crate::audience::{Audience, as_option, label_of};
 pub use crate::chart::{Chart, Line, Plot, chart, check_chart, point_chart};
 pub use crate::checks::CheckTable;
-pub use crate::cleanup::{cleanup_failed_again, failed_cleanup, failed_cleanups};
+pub use crate::cleanup::{cleanup_failed_again, cleanup_needs_person, failed_cleanup, failed_cleanups};
 pub use crate::console::{console_summary, short_summary};
 use crate::document::Properties;
 pub use crate::files::about_file;

@@ -141,6 +141,48 @@ fn a_host_begins_no_procedure_until_a_failed_cleanup_has_succeeded() {
 }
 
 #[test]
+fn a_cleanup_whose_safeguard_has_failed_is_left_to_a_person() {
+    let bench = Bench::new();
+    let relay = Relay::unplugged();
+    let cluster = cluster_for(1, &bench);
+    assert_eq!(cluster.run(0, ["tenant", "set", "default", "--add", "--allow-tcp", &relay.address]).code, 0);
+    let file = cluster.folder().join("sweep.yaml");
+    std::fs::write(&file, relay.manifest(&bench).replace("switch-off,", "switch-off, depends_on: [open],"))
+        .unwrap();
+    let test = |serial: &str| until_ended(&cluster, 0, &submit(&cluster, 0, &file, serial));
+    assert!(test("A")["failed_cleanups"][1].as_str().unwrap().contains("it depends on `open`"));
+    assert!(!bench.with(|state| has_cleaned_up(state)));
+    connect(&bench, 0.0, None);
+    relay.plug_in();
+    assert!(test("B")["message"].as_str().unwrap().contains("does not repeat"));
+    assert!(bench.with(|state| state.commands.is_empty()));
+}
+
+#[test]
+fn after_a_crash_a_cleanup_still_depends_on_the_check_that_it_names() {
+    for (most_volts, is_sent) in [(-1, false), (1, true)] {
+        let bench = Bench::new();
+        let mut cluster = cluster_for(1, &bench);
+        let check = format!(
+            "{{ name: safe, type: measurement, instrument: meter, expect: {{ voltage: {{ max: {most_volts}, unit: V }} }} }}"
+        );
+        let text = manifest(&bench, Some(Ending::Cancel))
+            .replace("  phases:\n", &format!("  phases:\n    - {{ name: first, steps: [{check}] }}\n"))
+            .replace("switch-off,", "switch-off, depends_on: [safe],");
+        let file = cluster.folder().join("sweep.yaml");
+        std::fs::write(&file, text).unwrap();
+        connect(&bench, 0.0, Some(3));
+        let id = submit(&cluster, 0, &file, "A");
+        bench.until("the reading after the check", |state| state.commands.len() > 3);
+        cluster.kill(0);
+        connect(&bench, 0.0, None);
+        cluster.start_member(0);
+        let ended = until_ended(&cluster, 0, &id);
+        assert_eq!(bench.with(|state| has_cleaned_up(state)), is_sent, "{ended}");
+    }
+}
+
+#[test]
 fn a_reader_that_blocks_the_progress_does_not_hold_back_the_cleanup() {
     let bench = Bench::new();
     let desk = Desk::new();

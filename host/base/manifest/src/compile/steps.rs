@@ -121,6 +121,7 @@ impl<'a> Compiler<'a> {
             self.note_ignored(source);
         }
         self.note_late(&sources);
+        self.note_conditional_cleanups(&sources);
         if !self.check_size(&sources) {
             return None;
         }
@@ -152,14 +153,17 @@ impl<'a> Compiler<'a> {
             let is_repeated = first < steps.len();
             for (part, (name, action)) in self.expand(source).into_iter().enumerate() {
                 owners.push(unit);
-                let needs = needs.next().unwrap_or_default();
+                let mut needs = needs.next().unwrap_or_default();
+                if template.is_cleanup {
+                    // The host's own work protects nothing, and is not done before a cleanup if the inquiry ends early.
+                    needs.retain(|needed| sources[owners[*needed]].work.is_on_bench());
+                }
                 steps.push(PlannedStep {
                     name,
                     phase: source.phase.name.clone(),
                     action,
                     after: after.next().unwrap_or_default(),
-                    // No failure of another step may keep a cleanup from running.
-                    needs: if template.is_cleanup { Vec::new() } else { needs },
+                    needs,
                     point: source.point,
                     sends: sends.clone(),
                     repeats: if is_repeated { Some(first + part) } else { None },
@@ -332,6 +336,13 @@ impl<'a> Compiler<'a> {
                 &format!("{what} is the host's work and asks no instrument"),
             );
         }
+        if step.break_on_failure && !source.work.is_on_bench() {
+            self.ignored(
+                source,
+                Step::BREAK_ON_FAILURE,
+                &format!("{what} calls no instrument, so it never fails"),
+            );
+        }
         if step.at_most_once && source.work != Work::SelfTest {
             self.ignored(
                 source,
@@ -354,8 +365,24 @@ impl<'a> Compiler<'a> {
             self.ignored(
                 source,
                 Step::BREAK_ON_FAILURE,
-                "every cleanup step runs, even if another one fails",
+                "a failed cleanup holds back only the cleanup steps that name it in `depends_on`",
             );
+        }
+    }
+
+    /// Warns about a cleanup that depends on a step of the test, because any early end then holds it back.
+    fn note_conditional_cleanups(&mut self, sources: &[Source<'a>]) {
+        let of_test =
+            sources.iter().filter(|source| source.work.is_on_bench() && source.work != Work::Cleanup);
+        let of_test: HashSet<&str> = of_test.map(Source::name).collect();
+        for source in sources.iter().filter(|source| source.work == Work::Cleanup) {
+            let mut needed = source.step.iter().flat_map(|(_, step)| &step.depends_on);
+            let Some(needed) = needed.find(|name| of_test.contains(name.as_str())) else { continue };
+            let message = format!("this cleanup is not sent if {} fails or is never reached", quote(needed));
+            let help = "if it must always be sent, leave `depends_on` out; a cleanup runs last in any case";
+            let at = self.at(source).and_then(|step| step.get(Step::DEPENDS_ON));
+            let path = format!("{}.{}", source.path(), Step::DEPENDS_ON);
+            self.complain(at, &path, Code::ConditionalCleanup, message, Some(help.to_owned()));
         }
     }
 

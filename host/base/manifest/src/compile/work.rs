@@ -51,6 +51,11 @@ impl Work {
         matches!(self, Self::SelfTest | Self::Observe { .. } | Self::Cleanup)
     }
 
+    /// Returns whether the work calls instruments or asks the operator.
+    pub(super) fn is_on_bench(self) -> bool {
+        !matches!(self, Self::Analyze | Self::Report | Self::Close)
+    }
+
     pub(super) fn rank(self) -> Rank {
         match self {
             Self::SelfTest | Self::Observe { .. } | Self::Ask => Rank::Observe,

@@ -3,6 +3,7 @@
 mod access;
 mod belief;
 mod certificates;
+mod execution;
 mod monitoring;
 mod procedure;
 mod requirements;
@@ -17,7 +18,7 @@ use crate::pattern;
 use crate::spec::{
     Analysis, Arbitration, Axiom, Calibration, CalibrationPoint, Engine, Falsification, Instrument,
     MAX_INSTRUMENTS, Manifest, Method, Phase, Protocol, Reporting, StatisticalTest, Step, Substrate,
-    WrittenArbitration, WrittenExecution, WrittenSubstrate,
+    WrittenArbitration, WrittenSubstrate,
 };
 use crate::text_rule::suggest;
 use crate::tree::At;
@@ -50,10 +51,7 @@ impl<'m> Rules<'m> {
             self.arbitration(at, &path.field(Manifest::ARBITRATION));
         }
         self.pushed(body, path);
-        if let Some(history) = body.at(&[Manifest::EXECUTION, WrittenExecution::HISTORY]) {
-            let path = path.field(Manifest::EXECUTION);
-            self.history(history, &path.field(WrittenExecution::HISTORY));
-        }
+        self.execution(body, path);
         self.reports(body, path);
         self.destinations(body, path);
         self.capabilities(body, Manifest::CAPABILITIES, path);
@@ -312,17 +310,6 @@ impl<'m> Rules<'m> {
         {
             check(instrument.source.as_ref(), Some(at), Instrument::SOURCE, &instruments.index(index));
         }
-    }
-
-    fn history(&mut self, at: At<'_>, path: &Path<'_>) {
-        if self.manifest.instruments.iter().any(|instrument| instrument.probe_interval.is_some()) {
-            return;
-        }
-        let message =
-            "`history` has no effect: no instrument has a probeInterval, so every step is observed once"
-                .to_owned();
-        let help = "leave it out, or give an instrument a probeInterval".to_owned();
-        self.push(at, Code::IgnoredField, path, message, Some(help));
     }
 
     fn destinations(&mut self, body: At<'_>, path: &Path<'_>) {

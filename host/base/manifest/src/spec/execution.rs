@@ -93,7 +93,7 @@ pub(crate) struct Concurrency {
 
 /// How failed attempts are retried.
 #[derive(Default, Declared)]
-struct RetryPolicy {
+pub(crate) struct RetryPolicy {
     /// The maximum number of attempts for a step. The default is 1.
     #[field(value = integer(1..=10))]
     max_attempts: Option<u32>,
@@ -135,7 +135,7 @@ impl WrittenExecution {
 
 /// Checks before the first step.
 #[derive(Declared)]
-pub(super) struct Validation {
+pub(crate) struct Validation {
     /// Checks to make.
     #[field(value = list(0..=MAX_DECLARATIONS), default)]
     preflight_checks: Vec<PreflightCheck>,

@@ -33,7 +33,7 @@ const SWEEP: &str = r#"
   { name: sweep, for_each: { t: { values: [1, 2.5, 1], unit: Cel } }, steps: [
     { name: set, type: diagnostic, instrument: a, parameters: { commands: ["T {{t}}"] } },
     { name: read, type: measurement, instrument: a, wait: 1s } ] },
-  { name: end, steps: [{ name: "off", type: cleanup, instrument: a, parameters: { commands: ["OFF"] }, depends_on: [read] }] }"#;
+  { name: end, steps: [{ name: "off", type: cleanup, instrument: a, parameters: { commands: ["OFF"] } }] }"#;
 
 #[test]
 fn a_sweep_repeats_its_steps_and_each_reading_needs_its_own_setting() {
@@ -54,6 +54,15 @@ fn a_sweep_repeats_its_steps_and_each_reading_needs_its_own_setting() {
     assert_eq!(repeats, [None, None, Some(0), Some(1), Some(0), Some(1), None]);
     assert_eq!(parameters(&plan, 2), json!({ "commands": ["T 2.5"] }));
     assert!(plan.steps[6].is_cleanup && plan.holds_devices() && !plan.resumes());
+}
+
+#[test]
+fn a_cleanup_needs_the_calls_that_it_names_but_not_the_work_of_the_host() {
+    let phases =
+        SWEEP.replace("{ name: end, steps: [", "{ name: end, steps: [{ name: sum, type: analysis }, ");
+    let plan =
+        plan(&with_phases(&phases.replace("type: cleanup,", "type: cleanup, depends_on: [read, sum],")), &[]);
+    assert_eq!(plan.steps[7].needs, [1, 3, 5]);
 }
 
 #[test]

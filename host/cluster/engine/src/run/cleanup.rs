@@ -1,6 +1,6 @@
 //! Leaves the devices safe when an inquiry ends, however it ends.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use inquisitor_executor::{Attempt, Devices, LONGEST_ENDING, LocalExecutor};
@@ -9,8 +9,8 @@ use inquisitor_journal::saved::{FailedCleanup, SavedKind};
 use inquisitor_journal::{Applied, Command, Inquiry, StepResult};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_model::cause::SkipReason;
-use inquisitor_values::Digest;
 use inquisitor_values::text::bounded;
+use inquisitor_values::{Digest, Failure};
 use tokio_util::sync::CancellationToken;
 
 use super::context::Run;
@@ -29,7 +29,7 @@ impl Run<'_> {
     }
 
     /// Runs each cleanup step that has no record yet, in the order of the plan. No signal stops this, and a step
-    /// that fails does not stop the next. Returns whether any cleanup step has failed.
+    /// that fails holds back only those that depend on it. Returns whether any cleanup step has failed or was held back.
     ///
     /// An inquiry that never began has changed no device, so it cleans up only if `is_forced`.
     pub(crate) async fn clean_up(&mut self, is_forced: bool) -> Result<bool, EngineError> {
@@ -54,6 +54,9 @@ impl Run<'_> {
             None => None,
         };
         let mut progress = Progress::new(&stored, HistoryLocation::Stored);
+        if cleanup_steps(&inquiry.plan).any(|(_, step)| !step.needs.is_empty()) {
+            self.note_failed_checks(&stored, &mut progress).await;
+        }
         for (position, step) in cleanup_steps(&inquiry.plan) {
             let so_far = progress.of_step(position);
             if progress.done.contains_key(&position) {
@@ -61,6 +64,10 @@ impl Run<'_> {
             }
             if successor.as_ref().is_some_and(|next| cleans_up_too(&next.plan, &inquiry.plan, step)) {
                 self.skip(position, 0, so_far, SkipReason::WatchEdited).await?;
+            } else if let Some(message) = held_back(&inquiry.plan, step, |needed| progress.went_well(needed))
+            {
+                let result = StepResult::Failed(Failure::Failed { message });
+                progress.note(step, &mut self.record_without_call(position, 0, so_far, result).await?);
             } else if let Some(mut recorded) =
                 self.step(position, 0, so_far, progress.state(step), None).await?
             {
@@ -73,11 +80,17 @@ impl Run<'_> {
     /// Calls the cleanup steps on this host without recording them, because the journal cannot store anything. The
     /// next driver runs and records them again.
     pub(crate) async fn clean_up_unrecorded(&self) {
-        for (_, step) in cleanup_steps(&self.inquiry.plan) {
-            if let Some(failure) =
-                call_unrecorded(self.executor, self.inquiry, step, self.observer.clone()).await
-            {
-                self.report_failed_cleanup(step, &failure);
+        let plan = &self.inquiry.plan;
+        // Nothing can be looked up, so only the steps of this loop count as having succeeded.
+        let mut sent = BTreeSet::new();
+        for (position, step) in cleanup_steps(plan) {
+            let failure = match held_back(plan, step, |needed| sent.contains(&needed)) {
+                None => call_unrecorded(self.executor, self.inquiry, step, self.observer.clone()).await,
+                held => held,
+            };
+            match failure {
+                Some(failure) => self.report_failed_cleanup(step, &failure),
+                None => drop(sent.insert(position)),
             }
         }
     }
@@ -140,6 +153,15 @@ impl Run<'_> {
             failure: failure.to_owned(),
         });
     }
+}
+
+/// Returns why a cleanup step must not be sent, if it depends on a step that has not succeeded.
+fn held_back(plan: &Plan, step: &PlannedStep, has_succeeded: impl Fn(usize) -> bool) -> Option<String> {
+    let missing = step.needs.iter().find(|needed| !has_succeeded(**needed))?;
+    let name = &plan.steps[*missing].name;
+    Some(format!(
+        "it was held back, because it depends on `{name}`, which did not succeed; a person must do it"
+    ))
 }
 
 /// Calls a cleanup step on this host, without a lease or a record. Returns why it failed, if it did.

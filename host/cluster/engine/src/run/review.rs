@@ -2,13 +2,14 @@
 
 use std::borrow::Cow;
 
-use inquisitor_journal::{StepRecord, StepResult};
+use inquisitor_journal::{Inquiry, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_model::cause::SkipReason;
 use inquisitor_model::finding::Decision;
 
 use super::context::Run;
 use super::progress::{Done, Progress};
+use super::safeguards::Safeguards;
 use super::settings::may_be_outvoted;
 use crate::error::EngineError;
 use crate::history::load::outcome;
@@ -57,6 +58,18 @@ impl Run<'_> {
             self.danger(position, record, progress)
         };
         Ok(reason.map(|reason| Stop::Halted { reason }))
+    }
+
+    /// Judges all recorded steps anew, and marks those that did not pass. A record does not say whether its checks passed.
+    pub(super) async fn note_failed_checks(&mut self, stored: &Inquiry, progress: &mut Progress) {
+        self.safeguards.judge = Safeguards::new(&stored.plan).judge;
+        for (&position, state) in &stored.steps {
+            let Some(record) = &state.record else { continue };
+            // Readings that cannot be read have not passed, and must not stop the other cleanups.
+            if !self.has_passed(position, record).await.unwrap_or(false) && record.result.is_completed() {
+                progress.done.insert(position, Done::WithFailedCheck);
+            }
+        }
     }
 
     async fn has_passed(&self, position: usize, record: &StepRecord) -> Result<bool, EngineError> {

@@ -357,6 +357,17 @@ impl Run<'_> {
             true => StepResult::Failed(not_repeated("the attempt was interrupted")),
             false => StepResult::Skipped { reason },
         };
+        self.record_without_call(position, round, so_far, result).await
+    }
+
+    /// Records the result of a round that does not call its instrument.
+    pub(super) async fn record_without_call(
+        &self,
+        position: usize,
+        round: u32,
+        so_far: StepProgress,
+        result: StepResult,
+    ) -> Result<Recorded, EngineError> {
         let number = so_far.attempts + 1;
         // The lease names the executor that may have crashed on this step, so that the next driver also knows
         // which executor is suspected.
