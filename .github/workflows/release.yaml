@@ -52,7 +52,7 @@ jobs:
           - { runner: ubuntu-24.04, target: x86_64-unknown-linux-gnu }
           - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-gnu }
     runs-on: ${{ matrix.runner }}
-    # The Dockerfile builds in the same image. A binary built on the runner itself would need a newer glibc.
+    # The Dockerfile builds in the same image. C code that is compiled with newer headers cannot be linked against glibc 2.28.
     container: rust:1.95-bookworm
     timeout-minutes: 90
     permissions:

@@ -20,6 +20,7 @@ mod process;
 mod profile;
 mod screenshot;
 mod test;
+mod zig;
 
 use std::path::{Path, PathBuf};
 

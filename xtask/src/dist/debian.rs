@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::process::Command;
 
-use super::Platform;
+use super::{Platform, glibc};
 use crate::files::{copy, read};
-use crate::process::{output, run, succeeds};
+use crate::process::{run, succeeds};
 
 /// The script that writes a backup and deletes old ones. The chart's CronJob runs it too.
 const BACKUP_SCRIPT: &str = "deployments/kubernetes/helm/inquisitor/files/scripts/backup.sh";
@@ -33,14 +33,12 @@ pub(super) fn build(repository: &Path, prefix: &Path, architecture: &str, file: 
     std::fs::rename(usr.join("share/doc/inquisitor/LICENSE"), usr.join("share/doc/inquisitor/copyright"))?;
     std::fs::rename(usr.join("share/zsh/site-functions"), usr.join("share/zsh/vendor-completions"))?;
 
-    // The binary was linked against the C library of this machine's Debian release, whose version is printed as `glibc 2.36`.
-    let libc = output(Command::new("getconf").arg("GNU_LIBC_VERSION"))?;
     let control = root.join("DEBIAN/control");
     let filled = String::from_utf8(read(&control)?)?
         // A tilde sorts a release candidate before its release.
         .replace("@VERSION@", &env!("CARGO_PKG_VERSION").replace('-', "~"))
         .replace("@ARCHITECTURE@", architecture)
-        .replace("@LIBC@", libc.trim_start_matches("glibc").trim());
+        .replace("@LIBC@", &format!("2.{}", glibc::OLDEST));
     std::fs::write(&control, filled)?;
 
     run(Command::new("chmod").args(["-R", "u=rwX,go=rX"]).arg(&root))?;

@@ -2,6 +2,7 @@
 
 mod archive;
 mod debian;
+mod glibc;
 mod platform;
 mod tools;
 mod wheel_tag;
@@ -81,7 +82,7 @@ pub(crate) fn build(repository: &Path, profile: Profile, platform: &Platform) ->
     write_checksum(&sdk_wheel)?;
 
     let mut cli_wheel = None;
-    if let Some(tag) = wheel_tag::of(platform, &prefix.join("bin").join(platform.binary_name()))? {
+    if let Some(tag) = wheel_tag::of(platform) {
         let file = wheels::cli(repository, platform, &tag, &prefix, &dist)?;
         write_checksum(&file)?;
         cli_wheel = Some(file);

@@ -6,6 +6,7 @@ use std::process::Command;
 use anyhow::bail;
 use inquisitor_needs::no_target;
 
+use super::glibc;
 use crate::peers::{self, Program};
 use crate::plugins::target_dir;
 use crate::process::{cargo, output, run};
@@ -76,6 +77,11 @@ impl Platform {
         self.tuple().ends_with("-apple-darwin")
     }
 
+    /// The architecture, if the platform is Linux with glibc on x86-64 or arm64.
+    pub(super) fn linux_architecture(&self) -> Option<&str> {
+        self.tuple().strip_suffix("-unknown-linux-gnu").filter(|name| ["x86_64", "aarch64"].contains(name))
+    }
+
     pub(super) fn binary_name(&self) -> &'static str {
         if self.is_windows() { "inquisitor.exe" } else { "inquisitor" }
     }
@@ -83,7 +89,14 @@ impl Platform {
     /// Build the binary, and return its path.
     pub(super) fn build(&self, repository: &Path, profile: Profile) -> anyhow::Result<PathBuf> {
         let mut build = cargo(repository);
-        build.args(profile.build_arguments());
+        build.args([
+            "rustc",
+            "--locked",
+            "--package=inquisitor",
+            "--bin=inquisitor",
+            "--profile",
+            profile.name(),
+        ]);
         let mut folder = target_dir(repository);
         if !matches!(self, Self::Native(_)) {
             build.args(["--target", self.tuple()]);
@@ -96,8 +109,15 @@ impl Platform {
             // The wheel's tag promises this version, for the code in C too.
             build.env("MACOSX_DEPLOYMENT_TARGET", format!("{OLDEST_MACOS}.0"));
         }
+        if let Some(architecture) = self.linux_architecture() {
+            glibc::link_against_oldest(repository, architecture, &mut build)?;
+        }
         run(&mut build)?;
-        Ok(profile.binary_in(&folder).with_file_name(self.binary_name()))
+        let binary = profile.binary_in(&folder).with_file_name(self.binary_name());
+        if self.linux_architecture().is_some() {
+            glibc::check(&binary)?;
+        }
+        Ok(binary)
     }
 
     /// A command that runs a binary of this machine's platform, or one for arm64 under qemu.

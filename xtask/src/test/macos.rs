@@ -9,9 +9,8 @@ use inquisitor_needs::no_target;
 
 use super::rust::no_clippy;
 use crate::parts::part;
-use crate::peers;
-use crate::plugins::target_dir;
-use crate::process::{forget_own_package, path_with, run};
+use crate::process::{forget_own_package, run};
+use crate::zig;
 
 const TARGET: &str = "aarch64-apple-darwin";
 
@@ -22,16 +21,11 @@ pub(super) fn obstacle(repository: &Path) -> anyhow::Result<Option<String>> {
 
 pub(super) fn run_macos(repository: &Path) -> anyhow::Result<()> {
     part("lints for macOS", || {
-        let programs = peers::environment(repository, "python/zig", "tests/macos-requirements.txt")?;
-        let cache = target_dir(repository).join("zig");
-        let mut zigbuild = Command::new(programs.join("cargo-zigbuild"));
+        let mut zigbuild = Command::new("cargo-zigbuild");
         forget_own_package(&mut zigbuild);
+        zig::provide(repository, &mut zigbuild)?;
         run(zigbuild
             .args(["clippy", "--locked", "--package=inquisitor", "--target", TARGET, "--", "-D", "warnings"])
-            .current_dir(repository)
-            .env("PATH", path_with(vec![programs])?)
-            .env("CARGO_ZIGBUILD_CACHE_DIR", &cache)
-            .env("ZIG_GLOBAL_CACHE_DIR", &cache)
-            .env("ZIG_LOCAL_CACHE_DIR", &cache))
+            .current_dir(repository))
     })
 }
