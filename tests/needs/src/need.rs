@@ -27,6 +27,8 @@ pub enum Need {
     Namespaces,
     /// A NATS server.
     Nats,
+    /// The reverse proxy nginx.
+    Nginx,
     /// Node.js and npm, in a version that can build plugins.
     Node,
     /// The binary of the last release, which `INQUISITOR_TEST_OLD_BINARY` names.
@@ -64,6 +66,7 @@ impl Need {
         Self::Mounts,
         Self::Namespaces,
         Self::Nats,
+        Self::Nginx,
         Self::Node,
         Self::OldRelease,
         Self::OlderRelease,
@@ -118,6 +121,7 @@ impl Need {
                 &[Program { name: "ip", package: "iproute2" }, Program { name: "nft", package: "nftables" }]
             }
             Self::Nats => &[Program { name: "nats-server", package: "nats-server" }],
+            Self::Nginx => &[Program { name: "nginx", package: "nginx-light" }],
             Self::Node => {
                 &[Program { name: "node", package: "nodejs" }, Program { name: "npm", package: "npm" }]
             }

@@ -9,6 +9,7 @@ pub mod failures;
 pub mod imports;
 pub mod inquiries;
 pub mod keys;
+pub mod late;
 pub mod ledger;
 pub mod manifests;
 pub mod page;

@@ -33,6 +33,16 @@ pub enum ClientError {
         /// The beginning of the response body.
         body: String,
     },
+    /// A proxy in front of the host answered instead of it.
+    #[error("a proxy at {server} answered {status}: {refusal}")]
+    Proxy {
+        /// The address of the host.
+        server: String,
+        /// The HTTP status.
+        status: u16,
+        /// What the status means.
+        refusal: ProxyRefusal,
+    },
     /// No connection was made.
     #[error("cannot reach {server}: {}; {}", printable(reason), cause.hint())]
     Unreachable {
@@ -95,6 +105,37 @@ fn root_cause(error: &reqwest::Error) -> String {
         inner = source;
     }
     inner.to_string()
+}
+
+/// Why a proxy gave no answer of the host.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum ProxyRefusal {
+    /// Status 413.
+    #[error(
+        "the request is too large for it; raise `client_max_body_size` in nginx, or the annotation \
+         `nginx.ingress.kubernetes.io/proxy-body-size` of an Ingress"
+    )]
+    TooLarge,
+    /// Status 502 or 503.
+    #[error("it reaches no host that can answer; is the host running, and is it ready?")]
+    NoHost,
+    /// Status 504.
+    #[error(
+        "it stopped waiting for the host, which may still do the work; raise `proxy_read_timeout` in nginx, or the \
+         annotation `nginx.ingress.kubernetes.io/proxy-read-timeout` of an Ingress"
+    )]
+    TimedOut,
+}
+
+impl ProxyRefusal {
+    pub(crate) fn of(status: u16) -> Option<Self> {
+        match status {
+            413 => Some(Self::TooLarge),
+            502 | 503 => Some(Self::NoHost),
+            504 => Some(Self::TimedOut),
+            _ => None,
+        }
+    }
 }
 
 /// Why no connection was made.

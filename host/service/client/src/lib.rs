@@ -7,6 +7,7 @@
 
 mod error;
 mod events;
+mod late;
 mod patience;
 
 use std::path::Path;
@@ -16,12 +17,12 @@ use anyhow::Context as _;
 use futures::future::BoxFuture;
 use inquisitor_values::text::cut;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, RETRY_AFTER};
-use reqwest::{Certificate, Method, Response, StatusCode, Url};
+use reqwest::{Certificate, Method, RequestBuilder, Response, StatusCode, Url};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-pub use error::{ClientError, ConnectFailure, explained};
+pub use error::{ClientError, ConnectFailure, ProxyRefusal, explained};
 pub use events::{Following, HostEvent};
 
 /// The maximum size of a response that is read into memory, in bytes. Pages of readings are the largest
@@ -146,6 +147,7 @@ impl Client {
     /// If the key is not allowed in a header, or the certificates cannot be read.
     pub fn new(options: ClientOptions<'_>) -> anyhow::Result<Self> {
         let mut headers = HeaderMap::new();
+        headers.insert(inquisitor_api_types::late::ALLOW, HeaderValue::from_static("1"));
         if let Some(key) = options.key {
             let mut value = HeaderValue::try_from(format!("Bearer {key}"))
                 .context("the key holds characters that no key has")?;
@@ -375,20 +377,19 @@ impl Client {
     }
 
     async fn once_within(&self, request: &Request, patience: Duration) -> Result<Response, Failed> {
-        let sent = self
-            .http
-            .request(request.method.clone(), request.url.clone())
-            .headers(request.headers.clone())
-            .body(request.body.clone())
-            .send();
-        let response = match tokio::time::timeout(patience, sent).await {
-            Err(_) => {
-                return Err(ClientError::TimedOut { server: self.shown.clone(), after: patience }.into());
-            }
-            Ok(Err(error)) => return Err(ClientError::of_transport(&self.shown, &error).into()),
-            Ok(Ok(response)) => response,
+        let builder = self.http.request(request.method.clone(), request.url.clone());
+        self.exchange(builder.headers(request.headers.clone()).body(request.body.clone()), patience).await
+    }
+
+    /// Sends a request, and waits at most `patience` for the status of its answer.
+    async fn exchange(&self, request: RequestBuilder, patience: Duration) -> Result<Response, Failed> {
+        let answered = async {
+            let response =
+                request.send().await.map_err(|error| ClientError::of_transport(&self.shown, &error))?;
+            late::unwrapped(&self.shown, response).await
         };
-        self.checked(response).await
+        let timed_out = |_| ClientError::TimedOut { server: self.shown.clone(), after: patience };
+        self.checked(tokio::time::timeout(patience, answered).await.map_err(timed_out)??).await
     }
 
     /// Returns the response if its status is a success. Otherwise returns the error that the response
@@ -407,7 +408,14 @@ impl Client {
         let body = self.whole(response).await?;
         let error = match serde_json::from_slice(&body) {
             Ok(problem) => ClientError::Problem(Box::new(problem)),
-            Err(_) => strange(&url, status, &body),
+            // A host that lacks the memory for an answer sends only its status.
+            Err(_) if body.is_empty() && retry_after.is_some() => strange(&url, status, &body),
+            Err(_) => match ProxyRefusal::of(status.as_u16()) {
+                Some(refusal) => {
+                    ClientError::Proxy { server: self.shown.clone(), status: status.as_u16(), refusal }
+                }
+                None => strange(&url, status, &body),
+            },
         };
         Err(Failed { error, retry_after })
     }
@@ -424,13 +432,8 @@ impl Client {
     ) -> BoxFuture<'_, Result<JsonResponse, ClientError>> {
         Box::pin(async move {
             let url = request.url.clone();
-            let sent =
-                self.http.request(request.method, request.url).headers(request.headers).body(body).send();
-            let response = match tokio::time::timeout(patience, sent).await {
-                Err(_) => return Err(ClientError::TimedOut { server: self.shown.clone(), after: patience }),
-                Ok(Err(error)) => return Err(ClientError::of_transport(&self.shown, &error)),
-                Ok(Ok(response)) => self.checked(response).await.map_err(|failed| failed.error)?,
-            };
+            let builder = self.http.request(request.method, request.url).headers(request.headers).body(body);
+            let response = self.exchange(builder, patience).await.map_err(|failed| failed.error)?;
             let status = response.status();
             let headers = response.headers().clone();
             let body = self.whole(response).await?;
@@ -515,7 +518,8 @@ fn is_passing(error: &ClientError) -> bool {
             // retry.
             problem.status == 503 || (problem.status == 429 && problem.retry_after.is_some())
         }
-        ClientError::NotAHost { status, .. } => matches!(status, 502..=504),
+        ClientError::NotAHost { status, .. } => *status == 503,
+        ClientError::Proxy { refusal, .. } => *refusal != ProxyRefusal::TooLarge,
         ClientError::Unreachable { cause, .. } => !cause.is_of_certificate(),
         ClientError::Broken { .. } => true,
         ClientError::TimedOut { .. } | ClientError::BadName(_) | ClientError::NotUnderstood { .. } => false,
@@ -526,9 +530,10 @@ fn in_mebibytes(bytes: usize) -> String {
     format!("{:.2} MiB", bytes as f64 / f64::from(1 << 20))
 }
 
+/// Returns the error for an answer that is not a host's. It quotes the beginning of the body, unless that is markup.
 fn strange(url: &Url, status: StatusCode, body: &[u8]) -> ClientError {
     let text = String::from_utf8_lossy(body);
-    let body = cut(text.trim(), MAX_STRANGE);
+    let body = if text.trim_start().starts_with('<') { String::new() } else { cut(text.trim(), MAX_STRANGE) };
     ClientError::NotAHost { url: url.to_string(), status: status.as_u16(), body }
 }
 

@@ -131,11 +131,13 @@ pub(crate) fn service(app: &Arc<App>, pages: Router<Arc<App>>) -> Router {
     let is_text = DefaultPredicate::new()
         .and(SizeAbove::new(listen::COMPRESSED_FROM))
         .and(NotForContentType::const_new("application/wasm"))
-        .and(NotForContentType::const_new("application/x-tar"));
+        .and(NotForContentType::const_new("application/x-tar"))
+        .and(|_, _, headers: &HeaderMap, _: &http::Extensions| !headers.contains_key(listen::UNBUFFERED));
     let around_all = ServiceBuilder::new()
         .option_layer(cors::cross_origin(&app.config.origins))
         .map_request(listen::gzip_or_plain)
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest).compress_when(is_text))
+        .layer(from_fn(listen::answer_late))
         .layer(from_fn(listen::outermost))
         .layer(from_fn(listen::linger))
         .layer(from_fn_with_state(app.metrics.http.clone(), listen::count))

@@ -5,6 +5,7 @@
 //! - `turns`: which connection is served next.
 //! - `sender`: tells a worker which principal sent a forwarded request.
 //! - `linger`: discards the remaining body of a refused request.
+//! - `late`: begins the answer to a slow request.
 //! - `reset`: shows a client of HTTP/1.0 that a response was cut off.
 //! - `counting`: the metrics of requests.
 //! - `tls`: certificates, and reloading them.
@@ -17,6 +18,7 @@ mod answers;
 mod body;
 mod connection;
 mod counting;
+mod late;
 mod layers;
 mod linger;
 pub(crate) mod prefix;
@@ -30,6 +32,7 @@ pub(crate) use accept::{bind, run};
 pub(crate) use answers::{COMPRESSED_FROM, accepts_gzip, gzip_or_plain, weighed};
 pub(crate) use body::reserve;
 pub(crate) use counting::count;
+pub(crate) use late::{UNBUFFERED, answer_late};
 pub use layers::{RequestId, bounded};
 pub(crate) use layers::{outermost, panics};
 pub(crate) use linger::linger;

@@ -130,7 +130,7 @@ async fn events(
     let headers = response.headers_mut();
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     // Ask proxies not to buffer the response, because buffering would delay events.
-    headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
+    headers.insert(crate::listen::UNBUFFERED, HeaderValue::from_static("no"));
     Ok(response)
 }
 
