@@ -1,9 +1,10 @@
 //! Sets up the program's own log, which goes to standard error, and its traces. The log lines of instruments
 //! are part of an inquiry's results, so they are not written to this log.
 //!
-//! [`json`] writes machine-readable log lines. [`traces`] sends spans to a collector.
+//! [`json`] writes machine-readable log lines. [`queue`] keeps a host from waiting for its log. [`traces`] sends spans to a collector.
 
 mod json;
+mod queue;
 mod traces;
 
 use std::io;
@@ -12,6 +13,7 @@ use anyhow::Context as _;
 use tracing::level_filters::LevelFilter;
 use tracing_subscriber::filter::{FilterExt as _, FilterFn, filter_fn};
 use tracing_subscriber::fmt::format::JsonFields;
+use tracing_subscriber::fmt::writer::BoxMakeWriter;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{EnvFilter, Layer as _};
@@ -21,13 +23,26 @@ use crate::environment::TRACES_HEADERS;
 use crate::secret::Secret;
 use crate::settings::Settings;
 use json::JsonLines;
+use queue::LineQueue;
 pub(crate) use traces::Across;
 use traces::Traces;
 
-/// Keeps tracing active. When it is dropped, the remaining spans are sent to the collector.
+/// Keeps tracing active. When it is dropped, the remaining spans are sent to the collector, and the remaining lines are
+/// written.
 #[must_use = "traces end when it is dropped"]
 pub(crate) struct Guard {
-    _traces: Option<Traces>,
+    traces: Option<Traces>,
+    queue: Option<LineQueue>,
+}
+
+impl Drop for Guard {
+    fn drop(&mut self) {
+        // Ending the traces may log a line.
+        self.traces = None;
+        if let Some(queue) = &self.queue {
+            queue.drain();
+        }
+    }
 }
 
 /// Starts logging, and also tracing for `run` and `serve`. The settings come from flags, the environment and
@@ -53,7 +68,15 @@ pub(crate) fn start(cli: &Cli, settings: &Settings) -> anyhow::Result<Guard> {
             anyhow::bail!("log-format `{other}` in the configuration: json or text is meant")
         }
     };
-    let lines = tracing_subscriber::fmt::layer().with_writer(|| OneLine(std::io::stderr()));
+    let mut queue = None;
+    let mut writer = BoxMakeWriter::new(|| OneLine(io::stderr()));
+    if matches!(cli.command, Command::Serve(_)) {
+        let tell = |dropped| tracing::warn!(dropped, "log lines were dropped, because nobody read them");
+        let started = LineQueue::start(io::stderr(), tell).context("cannot start the thread of the log")?;
+        queue = Some(started.clone());
+        writer = BoxMakeWriter::new(move || OneLine(started.clone()));
+    }
+    let lines = tracing_subscriber::fmt::layer().with_writer(writer);
     let lines = match format {
         LogFormat::Json => lines
             .fmt_fields(JsonFields::new())
@@ -73,7 +96,7 @@ pub(crate) fn start(cli: &Cli, settings: &Settings) -> anyhow::Result<Guard> {
         .with(lines.with_filter(shown))
         .with(traces.as_ref().map(Traces::layer))
         .init();
-    Ok(Guard { _traces: traces })
+    Ok(Guard { traces, queue })
 }
 
 /// Writes each event as one line. Line breaks within an event are escaped, so that untrusted text cannot

@@ -1,8 +1,13 @@
 //! Resolves host names.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr, ToSocketAddrs as _};
 use std::time::Duration;
+
+use inquisitor_resources::bulkhead::Bulkhead;
+
+/// While a name server is down, each lookup blocks its thread for up to half a minute.
+static LOOKUPS: Bulkhead = Bulkhead::new(128);
 
 /// An error in resolving a host name to an address that may be connected to.
 #[derive(Debug, thiserror::Error)]
@@ -23,7 +28,10 @@ pub(crate) async fn resolve(
     port: u16,
     timeout: Duration,
 ) -> Result<Vec<SocketAddr>, LookupError> {
-    let lookup = tokio::net::lookup_host((host.trim_matches(['[', ']']), port));
-    let found = tokio::time::timeout(timeout, lookup).await.map_err(|_| LookupError::Timeout)?;
-    Ok(found.map_err(LookupError::Dns)?.collect())
+    let host = host.trim_matches(['[', ']']).to_owned();
+    if let Ok(address) = host.parse::<IpAddr>() {
+        return Ok(vec![SocketAddr::new(address, port)]);
+    }
+    let found = LOOKUPS.run(timeout, move || (host, port).to_socket_addrs()).await;
+    Ok(found.map_err(|_| LookupError::Timeout)?.map_err(LookupError::Dns)?.collect())
 }

@@ -3,6 +3,7 @@
 //! This crate knows nothing about inquiries or plugins. Start with [`shares`].
 
 pub mod blocking;
+pub mod bulkhead;
 pub mod memory;
 pub mod recent;
 pub mod reservation;

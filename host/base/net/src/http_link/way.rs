@@ -2,12 +2,14 @@
 
 use std::io;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use hyper_util::client::proxy::matcher::Intercept;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use super::error::HttpError;
+use crate::lookup::resolve;
 
 /// The largest head of a proxy's answer, in bytes.
 const MAX_ANSWER: usize = 16 << 10;
@@ -46,8 +48,10 @@ async fn tunnel(proxy: &Intercept, target: &str) -> io::Result<TcpStream> {
     if uri.scheme_str() != Some("http") {
         return Err(io::Error::other("the address in HTTPS_PROXY must begin with `http://`"));
     }
-    let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
-    let mut stream = TcpStream::connect((host, uri.port_u16().unwrap_or(80))).await?;
+    // The caller has a time limit.
+    let addresses =
+        resolve(uri.host().unwrap_or_default(), uri.port_u16().unwrap_or(80), Duration::MAX).await;
+    let mut stream = TcpStream::connect(&addresses.map_err(io::Error::other)?[..]).await?;
     let mut request = format!("CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n");
     if let Some(login) = proxy.basic_auth().and_then(|value| value.to_str().ok()) {
         request += &format!("Proxy-Authorization: {login}\r\n");

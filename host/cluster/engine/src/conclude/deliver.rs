@@ -18,8 +18,8 @@ use inquisitor_manifest::spec::{Destination, Parameters};
 use inquisitor_net::Egress;
 use inquisitor_net::http::{error_text, retry_after};
 use inquisitor_net::redact::Redactor;
-use inquisitor_resources::blocking::spawn_blocking;
-use inquisitor_resources::memory::MemoryPool;
+use inquisitor_resources::bulkhead::Bulkhead;
+use inquisitor_resources::memory::{LITTLE, MemoryPool};
 use inquisitor_sources::Host;
 use inquisitor_sources::s3::{Keys, signed_put};
 use inquisitor_values::TenantName;
@@ -36,6 +36,9 @@ const ATTEMPTS: u64 = 4;
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// The longest `Retry-After` delay that is honoured. If the store asks for a longer delay, the upload fails.
 const MAX_WAIT: Duration = Duration::from_secs(30);
+
+/// A folder on a dead network share blocks each thread that touches it.
+static FOLDERS: Bulkhead = Bulkhead::new(32);
 
 /// Delivers the reports of all inquiries.
 pub(crate) struct Destinations {
@@ -90,8 +93,12 @@ impl Destinations {
             // Reserve memory for one copy of the report per destination, because each connection may hold
             // one.
             let weight = (bytes.len() * destinations.len()) >> 20;
-            let memory = &self.memory;
-            let _room = memory.wait(Some(&inquiry.bounds.tenant), weight.min(memory.whole() / 2)).await;
+            let mut _room = None;
+            if weight > 0 {
+                // A destination may hang, so it must not hold the memory for small tasks, with which alarms are judged.
+                let amount = weight.min(self.memory.whole() / 2).max(LITTLE + 1);
+                _room = Some(self.memory.wait(Some(&inquiry.bounds.tenant), amount).await);
+            }
             let sent = destinations.iter().map(|to| self.deliver_to(inquiry, *to, name, &bytes));
             let began = Instant::now();
             let sent = tokio::time::timeout(left, join_all(sent))
@@ -204,24 +211,31 @@ impl Destinations {
         (name, partial): (String, String),
         report: Bytes,
     ) -> Result<(), String> {
-        let base = inquiry.base_dir.as_ref().map(Path::new);
-        let folder = self.folder(&path, &inquiry.bounds.tenant, base).map_err(|error| error.to_string())?;
-        spawn_blocking(move || {
+        let root = self.artifact_root.clone();
+        let tenant = inquiry.bounds.tenant.clone();
+        let base_dir = inquiry.base_dir.clone().map(PathBuf::from);
+        let write = move || {
+            let folder = folder(root.as_deref(), &path, &tenant, base_dir.as_deref())
+                .map_err(|error| error.to_string())?;
             folder.replace(&name, &partial, &report).map_err(|error| format!("{name} {error}"))
-        })
-        .await
-        .map_err(|error| error.to_string())?
+        };
+        FOLDERS.run(DELIVERY, write).await.map_err(|error| format!("the folder does not answer: {error}"))?
     }
+}
 
-    /// Opens the folder of a destination, and creates it if it is missing. Secrets in `path` must already be
-    /// resolved.
-    fn folder(&self, path: &str, tenant: &TenantName, base_dir: Option<&Path>) -> Result<Folder, Refusal> {
-        if let Some(root) = &self.artifact_root {
-            return destination_folder(root, tenant, path, Folder::make);
-        }
-        let folder = base_dir.map_or_else(|| path.into(), |base| base.join(path));
-        std::fs::create_dir_all(&folder)
-            .map_err(|error| Refusal::Unavailable(format!("cannot make the folder: {error}")))?;
-        Folder::open(&folder).map_err(|error| Refusal::of(path, &error))
+/// Opens the folder of a destination, and creates it if it is missing. Secrets in `path` must already be
+/// resolved. Blocking.
+fn folder(
+    root: Option<&Path>,
+    path: &str,
+    tenant: &TenantName,
+    base_dir: Option<&Path>,
+) -> Result<Folder, Refusal> {
+    if let Some(root) = root {
+        return destination_folder(root, tenant, path, Folder::make);
     }
+    let folder = base_dir.map_or_else(|| path.into(), |base| base.join(path));
+    std::fs::create_dir_all(&folder)
+        .map_err(|error| Refusal::Unavailable(format!("cannot make the folder: {error}")))?;
+    Folder::open(&folder).map_err(|error| Refusal::of(path, &error))
 }

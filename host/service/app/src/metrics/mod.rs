@@ -13,6 +13,7 @@ mod gauges;
 mod http;
 mod labels;
 mod leases;
+mod log;
 mod worker;
 
 use std::sync::Arc;
@@ -34,6 +35,7 @@ use gauges::Gauges;
 pub use http::{Http, PendingRequest};
 use labels::PluginLabels;
 use leases::Leases;
+pub use log::DROPPED_LOG_LINES;
 pub use worker::WorkerMetrics;
 
 /// The ways in which an inquiry can end: first the verdicts, then the reasons for ending without a finding.
@@ -126,6 +128,7 @@ impl Metrics {
     /// Fails if a metric's name is invalid or duplicated. The tests would catch such a mistake.
     pub fn new() -> Result<Arc<Self>, prometheus::Error> {
         let registry = Registry::new();
+        registry.register(Box::new(DROPPED_LOG_LINES.clone()))?;
         let add = Families { registry: &registry };
         let metrics = Self {
             validations: add.counter(

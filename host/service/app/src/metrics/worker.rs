@@ -12,7 +12,7 @@ use super::Metrics;
 use super::families::Families;
 
 /// A worker exports only the metric families whose names begin with one of these prefixes.
-const EXPORTED: [&str; 8] = [
+const EXPORTED: [&str; 9] = [
     "process_",
     "inquisitor_build_info",
     "inquisitor_instrument_",
@@ -20,6 +20,7 @@ const EXPORTED: [&str; 8] = [
     "inquisitor_leased_steps_running",
     "inquisitor_tls_reload_failures_total",
     "inquisitor_http_panics_total",
+    "inquisitor_log_lines_dropped_total",
     "inquisitor_worker_",
 ];
 
