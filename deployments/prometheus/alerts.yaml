@@ -340,6 +340,23 @@ groups:
 
   - name: inquisitor-resources
     rules:
+      - alert: InquisitorLedgerForked
+        expr: inquisitor_ledger_forked{job="inquisitor"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has another ledger than its cluster"
+          description: A member was started from an older copy, and the cluster has lost changes that it had confirmed. Export the ledger of this member, repeat the lost changes, and start the member with an empty data directory.
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorledgerforked
+      - alert: InquisitorLogLinesDropped
+        expr: sum by (job, namespace, instance) (increase(inquisitor_log_lines_dropped_total{job="inquisitor"}[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has dropped {{ $value | humanize }} log lines"
+          description: Nothing reads the host's standard error, or the reader is too slow. Watches go on.
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorloglinesdropped
       - alert: InquisitorDataEphemeral
         expr: inquisitor_data_ephemeral{job="inquisitor"} == 1
         for: 1m
@@ -422,10 +439,14 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the files open that it may"
           description: Connections are not closed, or there are very many clients.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitormanyopenfiles
+      # kube-prometheus-stack drops the limit that cAdvisor reports, and has that of kube-state-metrics instead.
       - alert: InquisitorMemoryHigh
         expr: |
           max by (namespace, pod) (container_memory_working_set_bytes{container="inquisitor"})
-            / max by (namespace, pod) (container_spec_memory_limit_bytes{container="inquisitor"} > 0) > 0.9
+            / (
+              max by (namespace, pod) (kube_pod_container_resource_limits{container="inquisitor", resource="memory"})
+              or max by (namespace, pod) (container_spec_memory_limit_bytes{container="inquisitor"} > 0)
+            ) > 0.9
         for: 10m
         labels:
           severity: warning

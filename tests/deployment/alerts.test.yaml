@@ -61,6 +61,21 @@ tests:
       - {series: 'container_spec_memory_limit_bytes{container="inquisitor", pod="inquisitor-0", namespace="n"}', values: '2000x120'}
     silent: 119m
 
+  - name: a differing ledger, an unread log, and a memory limit that only kube-state-metrics reports
+    interval: 1m
+    input_series:
+      - {series: 'inquisitor_ledger_forked{job="inquisitor", instance="m0", namespace="n"}', values: '0x4 1x20'}
+      - {series: 'inquisitor_log_lines_dropped_total{job="inquisitor", instance="m0", namespace="n"}', values: '0x4 90x20'}
+      - {series: 'container_memory_working_set_bytes{container="inquisitor", pod="inquisitor-0", namespace="n"}', values: '1950x20'}
+      - {series: 'kube_pod_container_resource_limits{container="inquisitor", pod="inquisitor-0", namespace="n", resource="memory"}', values: '2000x20'}
+      - {series: 'kube_pod_container_resource_limits{container="inquisitor", pod="inquisitor-0", namespace="n", resource="cpu"}', values: '4000x20'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: InquisitorLedgerForked, exp_alerts: []}
+      - {eval_time: 7m, alertname: InquisitorLedgerForked, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor, instance: m0, namespace: n}}]}
+      - {eval_time: 4m, alertname: InquisitorLogLinesDropped, exp_alerts: []}
+      - {eval_time: 7m, alertname: InquisitorLogLinesDropped, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor, instance: m0, namespace: n}}]}
+      - {eval_time: 15m, alertname: InquisitorMemoryHigh, exp_alerts: [{exp_labels: {severity: warning, pod: inquisitor-0, namespace: n}}]}
+
   - name: no leader, first one member and then all
     interval: 1m
     input_series:

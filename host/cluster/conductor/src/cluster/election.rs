@@ -26,11 +26,18 @@ use crate::raft::is_majority;
 const SPREAD: u32 = 4;
 
 /// Answers another member's Pre-Vote request.
-pub(crate) fn answer(running: &Running, links: &Links, from: u64, asked: &PreVote) -> PreVoteReply {
+pub(crate) fn answer(
+    node: &Node,
+    running: &Running,
+    links: &Links,
+    from: u64,
+    asked: &PreVote,
+) -> PreVoteReply {
     let timeout = links.config.election_timeout;
     let has_leader =
         running.leads() || links.contacts.leader().is_some_and(|heard| heard.elapsed() < timeout);
-    let is_ahead = running.raft.data_metrics().borrow().last_log > asked.last_log;
+    let is_ahead = running.raft.data_metrics().borrow().last_log > asked.last_log
+        || node.histories.lacks_committed(asked.last_log);
     let is_member = running.membership().membership().get_node(&from).is_some();
     // Only a member that has a leader may report that the asking member was removed. Without a leader, this
     // member's view of the membership may be out of date.
@@ -84,7 +91,7 @@ pub(crate) async fn run(node: Arc<Node>, links: Arc<Links>) {
         // A pre-vote does not raise the term, so it may be repeated soon.
         spread = after_timeout();
         pause = short + jitter(short);
-        match would_win(running, &links).await {
+        match would_win(&node, running, &links).await {
             Some(true) => {
                 tracing::info!("no leader is heard; this member stands for election");
                 if running.raft.trigger().elect().await.is_err() {
@@ -107,7 +114,7 @@ pub(crate) async fn stand_soon(node: Arc<Node>, links: Arc<Links>) {
     let Some(running) = node.running() else { return };
     let begun = Instant::now();
     while begun.elapsed() < 2 * timeout && !running.leads() {
-        if would_win(running, &links).await == Some(true) {
+        if would_win(&node, running, &links).await == Some(true) {
             // An error means that Raft has stopped.
             let _ = running.raft.trigger().elect().await;
             return;
@@ -118,10 +125,13 @@ pub(crate) async fn stand_soon(node: Arc<Node>, links: Arc<Links>) {
 
 /// Asks the other voters whether this member would win an election. Returns `None` if a voter reports that
 /// this member was removed from the cluster.
-async fn would_win(running: &Running, links: &Links) -> Option<bool> {
+async fn would_win(node: &Node, running: &Running, links: &Links) -> Option<bool> {
     let membership = running.membership();
     let mut granted = BTreeSet::from([running.id]);
     let asked = PreVote { last_log: running.raft.data_metrics().borrow().last_log };
+    node.histories.first_round.wait().await;
+    // A member that must not lead still asks, because the answers tell it whether it was removed.
+    let may_lead = !node.histories.is_apart() && !node.histories.lacks_committed(asked.last_log);
     let question = Question::new(wire::PRE_VOTE, &asked, links.config.election_timeout);
     let others = running.other_voters();
     let mut replies: FuturesUnordered<_> = others
@@ -135,7 +145,7 @@ async fn would_win(running: &Running, links: &Links) -> Option<bool> {
         if is_majority(membership.membership(), &granted) {
             // A majority would vote for this member. An election is only needed if the member has not become
             // the leader meanwhile.
-            return Some(!running.leads());
+            return Some(may_lead && !running.leads());
         }
         match replies.next().await {
             Some((id, Ok(reply))) if reply.granted => {

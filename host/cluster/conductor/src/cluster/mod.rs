@@ -8,6 +8,7 @@
 //!   leadership over.
 //! - `commit`, `forward`, `propose`: commands, on any member and in batches; `reads`, `read_index`: linearizable reads.
 //! - `switch`, `pending_switch`: switching to a later data format once all members read it.
+//! - `compare`, `histories`: noticing a member that was started from an older copy.
 //! - `fetch`, `transfers`: blobs between members.
 //! - `clocks`: the offsets of the members' clocks; `present`: findings that the leader computes on request.
 //! - `steps`, `worker`: running steps on other members for the leader.
@@ -15,12 +16,14 @@
 pub(crate) mod claims;
 pub(crate) mod clocks;
 pub(crate) mod commit;
+pub(crate) mod compare;
 pub(crate) mod config;
 pub(crate) mod duties;
 pub(crate) mod election;
 pub(crate) mod fetch;
 pub(crate) mod forming;
 pub(crate) mod forward;
+pub(crate) mod histories;
 pub(crate) mod identity;
 pub(crate) mod members;
 pub(crate) mod network;

@@ -13,6 +13,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
 use crate::cluster::forward::Forwarder;
+use crate::cluster::histories::Histories;
 use crate::cluster::identity::Identity;
 use crate::cluster::network::links::Links;
 use crate::cluster::network::wire::{Consent, Target};
@@ -84,6 +85,7 @@ pub(crate) struct Node {
     pub(crate) published: Published,
     /// The links to the other members, or `None` for a single member.
     pub(crate) links: Option<Arc<Links>>,
+    pub(crate) histories: Histories,
     /// Runs the attempts that the leader leases to this member.
     pub(crate) worker: Slot,
     /// Answers the workers that connect to this member.
@@ -124,6 +126,7 @@ impl Node {
             transfers: Transfers::default(),
             published,
             links,
+            histories: Histories::default(),
             worker: Slot::default(),
             worker_handler: OnceLock::new(),
             present_source: OnceLock::new(),

@@ -10,15 +10,17 @@ use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::cluster::fetch;
+use crate::cluster::histories::contradicts;
 use crate::cluster::identity::show_id;
 use crate::cluster::network::links::Links;
 use crate::cluster::network::wire::{self, ProposeReply, SnapshotPiece, SnapshotReply};
 use crate::cluster::node::{Node, Running};
 use crate::cluster::receiving::Receiver;
-use crate::cluster::{present, relief, steps, switch};
+use crate::cluster::{compare, fetch, present, relief, steps, switch};
 use crate::command::logged::Logged;
 use crate::raft::TypeConfig;
+
+const DIFFERS: &str = "the two members have different ledgers";
 
 /// The request handler of a cluster member.
 pub(crate) struct Service {
@@ -56,6 +58,16 @@ impl Service {
         }
         let (from, rest) = self.sender(peer, &path, &bytes).await?;
         let running = self.node.running().ok_or_else(|| busy("this member has not joined yet"))?;
+        if path == wire::COMPARE {
+            return encode(
+                &compare::answer(&self.node, message(rest)?).await.map_err(|error| failed(&error))?,
+            );
+        }
+        // A starting member must know whose history it shares before it takes entries or gives a vote.
+        self.node.histories.first_round.wait().await;
+        if self.node.histories.differs_from(from) {
+            return Err(busy(DIFFERS));
+        }
         match path.as_str() {
             wire::APPEND => {
                 self.snapshots.forget_stalled();
@@ -63,11 +75,18 @@ impl Service {
             }
             wire::VOTE => {
                 let request: VoteRequest<u64> = message(rest)?;
+                if self.node.histories.lacks_committed(request.last_log_id) {
+                    return Err(busy("the candidate lacks entries that are committed"));
+                }
                 encode(&running.raft.vote(request).await.map_err(|error| failed(&error))?)
             }
-            wire::PRE_VOTE => {
-                encode(&crate::cluster::election::answer(running, &self.links, from, &message(rest)?))
-            }
+            wire::PRE_VOTE => encode(&crate::cluster::election::answer(
+                &self.node,
+                running,
+                &self.links,
+                from,
+                &message(rest)?,
+            )),
             wire::SNAPSHOT => self.snapshot(running, rest).await,
             wire::ELECT => {
                 if running.leader().is_some_and(|leader| leader.id != from) {
@@ -170,6 +189,12 @@ impl Service {
     }
 
     async fn append(&self, running: &Running, request: AppendEntriesRequest<TypeConfig>) -> HandlerResult {
+        // openraft would pass over such entries, and apply the following ones to a state of another history.
+        let applied = running.raft.data_metrics().borrow().last_applied;
+        let mut ids = request.entries.iter().map(|entry| entry.log_id).chain(request.prev_log_id);
+        if ids.any(|id| contradicts(id, applied)) {
+            return Err(busy(DIFFERS));
+        }
         let reply = running.raft.append_entries(request).await.map_err(|error| failed(&error))?;
         if !matches!(reply, AppendEntriesResponse::HigherVote(_)) {
             self.links.contacts.heard_leader();

@@ -22,7 +22,7 @@ use crate::cluster::network::wire;
 use crate::cluster::node::{MemberStage, Node, Running};
 use crate::cluster::receiving::Receiver;
 use crate::cluster::service::Service;
-use crate::cluster::{duties, election, members, rejoin, relief, switch, transfer};
+use crate::cluster::{compare, duties, election, members, rejoin, relief, switch, transfer};
 use crate::error::{ConductorError, Result, chain};
 use crate::raft::Member;
 use crate::state::store::StateStore;
@@ -145,6 +145,7 @@ async fn take_part(
     tokio::join!(
         learns_cluster,
         switch::shun_older(node.clone(), links.clone()),
+        compare::run(node.clone(), links.clone()),
         election::run(node.clone(), links.clone()),
         members::settle(node.clone(), links.clone()),
         duties::run(node.clone(), links.clone()),

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use super::Conductor;
+use crate::cluster::compare::APART;
 use crate::cluster::identity::show_id;
 use crate::cluster::network::contacts::{Contact, Contacts};
 use crate::cluster::network::links::BLOCKED;
@@ -147,10 +148,18 @@ impl Conductor {
         let Some(running) = self.node.running() else { return obstacles };
         if let Some(error) = running.has_stopped() {
             obstacles.push(format!("this member has stopped: {error}"));
+        } else if let Some(problem) = self.differing_ledger() {
+            obstacles.push(problem.to_owned());
         } else if self.node.stage() == MemberStage::Member && !self.has_leader(running) {
             obstacles.push(self.no_leader(running));
         }
         obstacles
+    }
+
+    /// Returns a message if this member's ledger differs from another member's, and no majority is known to have the same.
+    /// Such a member signs nothing, and takes no part in the cluster.
+    pub fn differing_ledger(&self) -> Option<&'static str> {
+        self.node.histories.is_apart().then_some(APART)
     }
 
     /// Returns the message for a missing leader. It lists the problems with members that do not answer,
@@ -160,8 +169,11 @@ impl Conductor {
         let contacts: Vec<Contact> =
             running.other_voters().iter().map(|other| links.contacts.of(other.id)).collect();
         let advice = contacts.iter().any(|contact| contact.is_unreachable).then_some(BLOCKED);
-        let problems: Vec<&str> =
+        let mut problems: Vec<&str> =
             contacts.iter().filter_map(|contact| contact.problem.as_deref()).chain(advice).collect();
+        if self.node.histories.lacks_committed(running.raft.data_metrics().borrow().last_log) {
+            problems.push("this member lacks committed entries, and votes only for a member that has them");
+        }
         match problems.is_empty() {
             true => "there is no leader".to_owned(),
             false => format!("there is no leader: {}", problems.join("; ")),

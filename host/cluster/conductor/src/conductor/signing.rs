@@ -31,8 +31,11 @@ impl Conductor {
     /// Signs a checkpoint of this ledger.
     ///
     /// # Errors
-    /// As for [`Self::origin`].
+    /// As for [`Self::origin`], and if this member has a [differing ledger](Self::differing_ledger).
     pub fn sign(&self, checkpoint: Checkpoint) -> Result<SignedCheckpoint, JournalError> {
+        if let Some(problem) = self.differing_ledger() {
+            return Err(JournalError::Unavailable(problem.to_owned()));
+        }
         Ok(SignedCheckpoint::new(&self.origin()?, checkpoint, &self.signer))
     }
 

@@ -42,6 +42,8 @@ impl Parts {
         let id = node.identity().node_id;
         if node.links.is_some() {
             self.log_store.act_as(id);
+            let log_store = self.log_store.clone();
+            blocking(move || log_store.remember_commits()).await?;
         }
         let log = self.log_store.shared();
         let network = Network { id, links: node.links.clone(), log: log.clone() };

@@ -11,6 +11,7 @@
 
 pub(crate) mod compact;
 mod entries;
+mod last_commit;
 mod leading;
 mod tables;
 #[cfg(test)]
@@ -21,8 +22,8 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::ops::{Bound, RangeBounds};
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use inquisitor_values::DataFormat;
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
@@ -33,6 +34,7 @@ use tokio::sync::{oneshot, watch};
 
 use crate::error::{ConductorError, Result};
 use crate::log::entries::{decode_entry, encode_entry};
+use crate::log::last_commit::LastCommit;
 use crate::log::leading::Leading;
 use crate::log::tables::{COMMITTED, ENTRIES, FACTS, PURGED, VOTE};
 use crate::log::writer::{Op, Owner, Writer};
@@ -75,6 +77,8 @@ pub(crate) struct Shared {
     /// The number of bytes that have been purged from the log. Subtracting it from `appended` gives the
     /// approximate size of the remaining entries.
     purged: AtomicU64,
+    /// Only a member of a cluster has this file.
+    last_commit: OnceLock<LastCommit>,
 }
 
 /// The end of the log and its metadata, kept in memory.
@@ -284,6 +288,7 @@ impl RaftLog {
             recent: Mutex::new(recent),
             writer: Writer::start(weak.clone()),
             purged: AtomicU64::new(0),
+            last_commit: OnceLock::new(),
         });
         Ok(Self { shared, format: None })
     }
@@ -336,6 +341,23 @@ impl RaftLog {
         {
             vote.committed = false;
         }
+    }
+
+    /// Takes over the last commit that this member knew of when it was killed, and notes each further one. Blocking.
+    pub(crate) fn remember_commits(&self) -> Result<()> {
+        let path = self.shared.store.path();
+        let file = LastCommit::open(path).map_err(ConductorError::io("open a file beside", path))?;
+        let known = self.shared.recent().committed;
+        if let Some(id) = file.read().filter(|id| Some(*id) > known) {
+            // The file may be older than this log.
+            let stored = self.shared.stored(id.index, id.index + 1, 0)?;
+            if stored.first().is_some_and(|(entry, _)| entry.log_id == id) {
+                self.shared.recent().committed = Some(id);
+            }
+        }
+        file.write(self.shared.recent().committed);
+        self.shared.last_commit.get_or_init(|| file);
+        Ok(())
     }
 
     pub(crate) fn shared(&self) -> Arc<Shared> {
@@ -448,6 +470,9 @@ impl RaftLogStorage<TypeConfig> for RaftLog {
         let value = encode(&id)?;
         self.shared.writer.send(Op::Fact { name: COMMITTED, value, done: None })?;
         self.shared.recent().committed = Some(id);
+        if let Some(file) = self.shared.last_commit.get() {
+            file.write(committed);
+        }
         Ok(())
     }
 

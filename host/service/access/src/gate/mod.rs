@@ -26,6 +26,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use inquisitor_conductor::Conductor;
+use inquisitor_journal::JournalError;
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_policy::{Access, DEFAULT_TENANT, Role, Tenant};
 use inquisitor_values::{TenantName, Timestamp};
@@ -147,6 +148,10 @@ impl Gate {
     /// Authenticates a request, and counts it against its tenant's rate limits. The request counts as in
     /// progress until the returned slot is dropped.
     pub fn enter(&self, credentials: SentCredentials<'_>, request_id: &str) -> Result<(Principal, Slot)> {
+        // Such a member may know other keys and other data than its cluster.
+        if let Some(problem) = self.conductor.differing_ledger() {
+            return Err(JournalError::Unavailable(problem.to_owned()).into());
+        }
         if let SentCredentials::NoKey { session: Some(cookie), .. } = credentials
             && self.asks_for_key()
             && let Some(principal) = person::authenticate(&self.conductor, cookie, request_id)

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_conductor::Volume;
 use inquisitor_journal::execution::WORKER_PREFIX;
+use inquisitor_resources::bulkhead::Bulkhead;
 use inquisitor_values::Timestamp;
 
 use crate::metrics::gauge;
@@ -14,6 +15,10 @@ use crate::state::App;
 /// How long the metrics text is cached. The cache limits the cost of scrapes, which anybody may request at
 /// any rate.
 const REUSE_FOR: Duration = Duration::from_millis(100);
+
+/// The folder for reports may be a network share that does not answer.
+static REPORT_FOLDER: Bulkhead = Bulkhead::new(1);
+const FOLDER_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// All metrics of the host, in the text format of Prometheus.
 pub async fn scrape(app: &App) -> Result<Bytes> {
@@ -85,7 +90,9 @@ async fn sample(app: &App) {
                 gauges.store_used_bytes.with_label_values(&[store]).set(gauge(bytes));
             }
             gauges.volume("data", sizes.volume);
-            if let Some(Ok(volume)) = app.config.artifact_dir.as_deref().map(Volume::of) {
+            if let Some(folder) = app.config.artifact_dir.clone()
+                && let Ok(Ok(volume)) = REPORT_FOLDER.run(FOLDER_TIMEOUT, move || Volume::of(&folder)).await
+            {
                 gauges.volume("artifacts", volume);
             }
         }
@@ -106,6 +113,7 @@ async fn sample(app: &App) {
         Err(error) => tracing::warn!(%error, "the metrics lack the damage of the stores"),
     }
     gauges.voters_reachable.set(gauge(app.conductor.reachable_voters() as u64));
+    gauges.ledger_forked.set(app.conductor.differing_ledger().is_some().into());
     gauges.data_ephemeral.set(app.config.is_data_ephemeral.into());
     gauges.workers.set(gauge(app.execution.workers.connected().len() as u64));
     let step_slots = if app.why_no_step_runs().is_some() { 0 } else { app.execution.engine.step_slots() };

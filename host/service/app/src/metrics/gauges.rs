@@ -20,6 +20,7 @@ pub struct Gauges {
     pub(crate) voters: IntGauge,
     pub(crate) voters_reachable: IntGauge,
     pub(crate) data_ephemeral: IntGauge,
+    pub(crate) ledger_forked: IntGauge,
     pub(crate) workers: IntGauge,
     pub(crate) step_slots: IntGauge,
     pub(crate) steps_waiting: IntGauge,
@@ -102,6 +103,7 @@ impl Gauges {
                 "inquisitor_raft_voters_reachable",
                 "Voters that answer the leader, which counts itself; 0 on other members.",
             )?,
+            ledger_forked: add.gauge("inquisitor_ledger_forked", "1 if this member has another ledger than its cluster.")?,
             data_ephemeral: add.gauge(
                 "inquisitor_data_ephemeral",
                 "1 if the data directory lies on the container's own file system.",

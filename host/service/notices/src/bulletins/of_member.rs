@@ -1,5 +1,5 @@
-//! The conditions of one member: it reaches no leader, it leads and cannot write, its disk is filling up, or its
-//! data are damaged.
+//! The conditions of one member: it reaches no leader, it leads and cannot write, its disk is filling up, its
+//! data are damaged, or its ledger differs from the others'.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -20,6 +20,9 @@ const NO_LEADER_AFTER: Duration = Duration::from_secs(120);
 const CANNOT_WRITE_AFTER: Duration = Duration::from_secs(10);
 /// How long a disk must have room before that is told. Free space goes up and down as files are compacted.
 const ROOM_AFTER: Duration = Duration::from_secs(60);
+
+/// How long a ledger must not be known to differ before that is told. A member that restarts must first compare again.
+const SAME_LEDGER_AFTER: Duration = Duration::from_secs(60);
 
 /// The member that sends bulletins about itself.
 pub struct Member {
@@ -56,6 +59,7 @@ pub(crate) struct MemberConditions {
     no_leader: Lasting,
     cannot_write: Lasting,
     low_disk: Lasting,
+    differing_ledger: Lasting,
 }
 
 /// Returns the condition, unless it has lasted less than `wait`.
@@ -66,7 +70,13 @@ fn after(wait: Duration, lasted: Duration, bulletin: Bulletin) -> Option<Conditi
 impl MemberConditions {
     pub(crate) fn new(name: &str) -> Self {
         let name = printable(name).to_string();
-        Self { name, no_leader: Lasting::new(), cannot_write: Lasting::new(), low_disk: Lasting::new() }
+        Self {
+            name,
+            no_leader: Lasting::new(),
+            cannot_write: Lasting::new(),
+            low_disk: Lasting::new(),
+            differing_ledger: Lasting::new(),
+        }
     }
 
     /// Returns the conditions whose state is known.
@@ -75,12 +85,20 @@ impl MemberConditions {
         conductor: &Conductor,
         executor: &LocalExecutor,
     ) -> Vec<Condition<'static>> {
+        if conductor.differing_ledger().is_some() {
+            // The other conditions would only follow from this one.
+            return Vec::from_iter(self.ledger(true));
+        }
         let has_leader = matches!(timeout(ANSWER_TIMEOUT, conductor.linearize()).await, Ok(Ok(())));
         let disk = executor.disk();
         let is_full = disk.is_full(Work::Watch);
         let leads = conductor.leads_in().is_some();
-        let all =
-            [self.leader(has_leader), self.writing(is_full, leads, has_leader), self.disk(disk.is_low())];
+        let all = [
+            self.ledger(false),
+            self.leader(has_leader),
+            self.writing(is_full, leads, has_leader),
+            self.disk(disk.is_low()),
+        ];
         let mut conditions: Vec<_> = all.into_iter().flatten().collect();
         if let Ok(report) = conductor.storage_report().await {
             let bulletins =
@@ -145,6 +163,20 @@ impl MemberConditions {
 
     fn writing_id(&self) -> String {
         format!("cannot write at {}", self.name)
+    }
+
+    fn ledger(&mut self, differs: bool) -> Option<Condition<'static>> {
+        let name = &self.name;
+        let id = format!("differing ledger at {name}");
+        let lasted = self.differing_ledger.note(differs);
+        if !differs {
+            let subject = format!("Inquisitor on {name} has the ledger of its cluster again");
+            return after(SAME_LEDGER_AFTER, lasted, Bulletin::over(id, Urgency::Critical, subject));
+        }
+        let subject = format!("Inquisitor on {name} has another ledger than its cluster");
+        let advice = "A member was started from an older copy of its data, so the cluster has lost changes that it had \
+                      confirmed. A revoked key may work again. See \"A member from an older copy\" in the manual.";
+        after(Duration::ZERO, lasted, Bulletin::begun(id, Urgency::Critical, subject, advice))
     }
 
     fn leader(&mut self, has_leader: bool) -> Option<Condition<'static>> {

@@ -8,12 +8,14 @@
 use bytes::Bytes;
 use inquisitor_journal::Applied;
 use inquisitor_journal::execution::{Assignment, Offer};
+use inquisitor_ledger::Hash;
 use inquisitor_peer::Protocol;
 use inquisitor_values::{DataFormat, InquiryId, default_at_end};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use crate::cluster::histories::Position;
 use crate::command::change::MAX_COMMAND_BYTES;
 use crate::raft::{LogId, Member, Raft, SnapshotMeta, Vote};
 use crate::storage::format::PROTOCOL;
@@ -42,6 +44,9 @@ pub(crate) const SWITCH_FORMAT: &str = "/cluster/switch-format";
 pub(crate) const FORMAT_CONSENT: &str = "/cluster/format-consent";
 /// Asks a member what its clock shows. Older releases (up to data format 9) refuse this request.
 pub(crate) const CLOCK: &str = "/cluster/clock";
+/// Asks a member for a [`CompareReply`]. The message is the size of the sender's ledger. Older releases (up to data format
+/// 11) refuse this request.
+pub(crate) const COMPARE: &str = "/cluster/compare";
 /// Asks a member whether it could do the work of a leader. Older releases (up to data format 9) refuse this request.
 pub(crate) const CAN_LEAD: &str = "/cluster/can-lead";
 /// Asks the leader for the present finding of an inquiry. Older releases (up to data format 9) refuse this request.
@@ -84,7 +89,7 @@ const MAX_APPEND_BYTES: u64 = 2 * MAX_COMMAND_BYTES as u64 + FRAME_BYTES;
 pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
     match path {
         HELLO | JOIN | ELECT | VOTE | PRE_VOTE | READ_INDEX | CHANGE_MEMBERS | SWITCH_FORMAT | STEP_RUN
-        | STEP_OFFER | STEP_PORTS | BACKFILL | CLOCK | CAN_LEAD | PRESENT | FORMAT_CONSENT => {
+        | STEP_OFFER | STEP_PORTS | BACKFILL | CLOCK | CAN_LEAD | PRESENT | FORMAT_CONSENT | COMPARE => {
             Some(FRAME_BYTES)
         }
         APPEND => Some(MAX_APPEND_BYTES),
@@ -201,6 +206,13 @@ pub(crate) struct PreVoteReply {
     pub(crate) granted: bool,
     /// False when the asking member was removed from the cluster.
     pub(crate) is_member: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct CompareReply {
+    pub(crate) position: Position,
+    /// The root of the ledger at the size that was asked for, or `None` if the ledger is smaller.
+    pub(crate) root: Option<Hash>,
 }
 
 /// The header that precedes the bytes of one piece of a snapshot.

@@ -11,3 +11,4 @@ mod harness;
 mod kills;
 mod members;
 mod net;
+mod older_copy;
