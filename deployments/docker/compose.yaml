@@ -8,9 +8,8 @@ name: inquisitor
 
 x-member: &member
   image: ghcr.io/wadelabs/inquisitor:v0.1.0
-  build:
-    context: ../..
-    dockerfile: deployments/docker/Dockerfile
+  # The first member builds the image for all three.
+  pull_policy: never
   environment: &environment
     LOG_LEVEL: info
     LOG_FORMAT: json
@@ -37,6 +36,9 @@ x-member: &member
 services:
   inquisitor-0:
     <<: *member
+    build:
+      context: ../..
+      dockerfile: deployments/docker/Dockerfile
     hostname: inquisitor-0
     environment: { <<: *environment, RAFT_NODE_ID: inquisitor-0 }
     ports: ["127.0.0.1:8000:8000"]

@@ -1,5 +1,6 @@
 """What several files of checks share."""
 
+import os
 import subprocess
 from functools import cache
 
@@ -9,6 +10,9 @@ import chart
 
 # Every file of values/ and the chart's defaults.
 MATRIX = ["defaults", *sorted(path.stem for path in (chart.HERE / "values").glob("*.yaml"))]
+
+# No package registry has the stack's chart, so these tests need a checkout of it.
+collect_ignore = [] if "INQUISITOR_TEST_PROMETHEUS_STACK" in os.environ else ["test_prometheus_stack.py"]
 
 
 @cache

@@ -161,7 +161,7 @@ def test_compose_mounts_what_there_is() -> None:
                 assert (DOCKER / source).exists(), f"{name}: {source}"
             else:
                 assert source in compose()["volumes"], f"{name}: {source}"
-    build = compose()["services"]["inquisitor-0"]["build"]
+    (build,) = [service["build"] for service in compose()["services"].values() if "build" in service]
     assert (DOCKER / build["context"]).resolve() == chart.REPOSITORY.resolve()
     assert (chart.REPOSITORY / build["dockerfile"]).is_file()
 

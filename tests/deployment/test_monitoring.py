@@ -207,6 +207,14 @@ def test_the_objects_of_the_prometheus_operator() -> None:
     assert dashboard["metadata"]["labels"]["grafana_dashboard"] == "1"
 
 
+def test_one_value_makes_the_objects_that_the_stack_selects() -> None:
+    objects = chart.render({"metrics": {"prometheusStack": "stack"}})
+    for kind in ("ServiceMonitor", "PrometheusRule"):
+        (made,) = chart.of_kind(objects, kind)
+        assert made["metadata"]["labels"]["release"] == "stack"
+    assert any("grafana_dashboard" in item["metadata"]["labels"] for item in chart.of_kind(objects, "ConfigMap"))
+
+
 def panels(dashboard: Path) -> list[dict]:
     """Every panel of the dashboard that shows data."""
     return [panel for panel in json.loads(dashboard.read_text())["panels"] if panel["type"] != "row"]

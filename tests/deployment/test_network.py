@@ -55,12 +55,30 @@ def test_names_are_resolved_and_nothing_else_is_reached() -> None:
     objects = rendered("defaults")
     for protocol in ("UDP", "TCP"):
         assert allowed(objects, "egress", 53, pod({"k8s-app": "kube-dns"}, DNS), protocol)
-        assert allowed(objects, "egress", 53, {"ip": "169.254.20.10"}, protocol), "NodeLocal DNSCache"
+        for address in ("169.254.20.10", "169.254.25.10", "10.96.0.10"):
+            assert allowed(objects, "egress", 53, {"ip": address}, protocol), "NodeLocal DNSCache"
+        assert allowed(objects, "egress", 5353, pod({}, {"kubernetes.io/metadata.name": "openshift-dns"}), protocol)
     assert not allowed(objects, "egress", 53, {"ip": "8.8.8.8"}, "UDP")
     for port in (80, 443, 5432, 6443, 8000):
         assert not allowed(objects, "egress", port, {"ip": "192.0.2.1"})
         assert not allowed(objects, "egress", port, pod(STRANGER))
     assert not allowed(objects, "egress", 80, {"ip": "169.254.169.254"}), "the metadata of the cloud"
+
+
+def test_the_prometheus_of_the_stack_is_let_in_from_any_namespace() -> None:
+    objects = chart.render({"metrics": {"prometheusStack": "stack"}})
+    labels = {"app.kubernetes.io/name": "prometheus", "app.kubernetes.io/managed-by": "prometheus-operator"}
+    monitoring = {"kubernetes.io/metadata.name": "monitoring"}
+    assert allowed(objects, "ingress", 8000, pod(labels, monitoring))
+    assert not allowed(objects, "ingress", 8000, pod(STRANGER, monitoring))
+
+
+def test_the_ingress_passes_large_and_slow_requests_unless_the_values_say_otherwise() -> None:
+    prefix = "nginx.ingress.kubernetes.io/"
+    ingress = {"enabled": True, "hosts": [{"host": "example.org"}], "annotations": {prefix + "proxy-read-timeout": "90"}}
+    (made,) = chart.of_kind(chart.render({"ingress": ingress}), "Ingress")
+    annotations = made["metadata"]["annotations"]
+    assert (annotations[prefix + "proxy-body-size"], annotations[prefix + "proxy-read-timeout"]) == ("0", "90")
 
 
 def test_what_is_granted_is_reached() -> None:

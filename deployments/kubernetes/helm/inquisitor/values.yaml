@@ -316,7 +316,7 @@ ingress:
   enabled: false
   # -- Class of the Ingress.
   className: ""
-  # -- Annotations of the Ingress.
+  # -- Annotations of the Ingress. They override those that the chart sets for large and slow requests through ingress-nginx.
   annotations: {}
   # -- Hosts, such as `[{host: inquisitor.example.org, paths: [{path: /, pathType: Prefix}]}]`. `paths` is optional.
   hosts: []
@@ -345,13 +345,22 @@ networkPolicy:
   from: []
   # -- Additional clients that may reach port 8000. List your Prometheus here.
   metricsFrom: []
-  # -- Name servers that the pods may reach. The address is that of NodeLocal DNSCache.
+  # -- Name servers that the pods may reach on port 53. The private ranges are for NodeLocal DNSCache, which listens on a
+  # link-local address or on that of the DNS Service. If the list is empty, every address is allowed.
   dns:
     - namespaceSelector:
         matchLabels:
           kubernetes.io/metadata.name: kube-system
     - ipBlock:
-        cidr: 169.254.20.10/32
+        cidr: 169.254.0.0/16
+    - ipBlock:
+        cidr: 10.0.0.0/8
+    - ipBlock:
+        cidr: 100.64.0.0/10
+    - ipBlock:
+        cidr: 172.16.0.0/12
+    - ipBlock:
+        cidr: 192.168.0.0/16
   # -- Egress rules for devices, databases and other services. Without a rule, an instrument reaches nothing, whatever its
   # manifest grants.
   egress: []
@@ -369,6 +378,9 @@ telemetry:
   otlpEndpoint: ""
 
 metrics:
+  # -- Name of the Helm release of kube-prometheus-stack. It turns on the ServiceMonitors, the alerts and the dashboards, gives
+  # them the label `release`, and lets the stack's Prometheus through the network policy.
+  prometheusStack: ""
   # -- Create Services with `prometheus.io` annotations. The ServiceMonitors need these Services too.
   service: true
   serviceMonitor:

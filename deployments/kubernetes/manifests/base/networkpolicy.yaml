@@ -53,4 +53,21 @@ spec:
             matchLabels:
               kubernetes.io/metadata.name: kube-system
         - ipBlock:
-            cidr: 169.254.20.10/32
+            cidr: 169.254.0.0/16
+        - ipBlock:
+            cidr: 10.0.0.0/8
+        - ipBlock:
+            cidr: 100.64.0.0/10
+        - ipBlock:
+            cidr: 172.16.0.0/12
+        - ipBlock:
+            cidr: 192.168.0.0/16
+    - ports:
+        - protocol: UDP
+          port: 5353
+        - protocol: TCP
+          port: 5353
+      to:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: openshift-dns

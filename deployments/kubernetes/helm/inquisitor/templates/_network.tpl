@@ -13,12 +13,17 @@
 {{- else if eq .Values.service.type "ClusterIP" -}}
 {{- $from = list (dict (ternary "namespaceSelector" "podSelector" (or .Values.ingress.enabled .Values.httpRoute.enabled)) dict) -}}
 {{- end -}}
+{{- $scrapers := $policy.metricsFrom -}}
+{{- if .Values.metrics.prometheusStack -}}
+{{- $labels := dict "app.kubernetes.io/name" "prometheus" "app.kubernetes.io/managed-by" "prometheus-operator" -}}
+{{- $scrapers = append $scrapers (dict "namespaceSelector" dict "podSelector" (dict "matchLabels" $labels)) -}}
+{{- end -}}
 - ports:
     - protocol: TCP
       port: 8000
   {{- with $from }}
   from:
-    {{- toYaml (concat . $policy.metricsFrom) | nindent 4 }}
+    {{- toYaml (concat . $scrapers) | nindent 4 }}
   {{- end }}
 {{- end -}}
 
@@ -40,6 +45,16 @@
   to:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+{{- /* A policy sees the port of the pod, and OpenShift's name servers do not listen on 53. */}}
+- ports:
+    - protocol: UDP
+      port: 5353
+    - protocol: TCP
+      port: 5353
+  to:
+    - namespaceSelector:
+        matchLabels:
+          kubernetes.io/metadata.name: openshift-dns
 {{- with .Values.networkPolicy.egress }}
 {{ toYaml . }}
 {{- end }}

@@ -1,7 +1,10 @@
 {{- include "inquisitor.defaults" . }}
 {{- $name := include "inquisitor.fullname" . }}
+{{- $stack := .Values.metrics.prometheusStack }}
+{{- /* The stack's Prometheus selects only objects with this label. */}}
+{{- $selected := ternary (dict "release" $stack) dict (not (empty $stack)) }}
 {{- with .Values.metrics.serviceMonitor }}
-{{- if .enabled }}
+{{- if or .enabled $stack }}
 {{- $monitors := dict "metrics" $name }}
 {{- if $.Values.api.enabled }}{{ $_ := set $monitors "api-metrics" (printf "%s-api" $name) }}{{ end }}
 {{- range $component, $monitor := $monitors }}
@@ -13,7 +16,7 @@ metadata:
   name: {{ $monitor }}
   namespace: {{ $.Release.Namespace }}
   labels:
-    {{- include "inquisitor.labelsWith" (dict "root" $ "labels" .labels) | nindent 4 }}
+    {{- include "inquisitor.labelsWith" (dict "root" $ "labels" (merge dict (default dict .labels) $selected)) | nindent 4 }}
 spec:
   # The rules and the dashboard know members and workers by job="inquisitor".
   jobLabel: app
@@ -51,7 +54,7 @@ metadata:
   name: {{ $name }}-measurements
   namespace: {{ $.Release.Namespace }}
   labels:
-    {{- include "inquisitor.labelsWith" (dict "root" $ "labels" .labels) | nindent 4 }}
+    {{- include "inquisitor.labelsWith" (dict "root" $ "labels" (merge dict (default dict .labels) $selected)) | nindent 4 }}
 spec:
   selector:
     matchLabels:
@@ -83,7 +86,7 @@ spec:
 {{- end }}
 {{- end }}
 {{- with .Values.metrics.prometheusRule }}
-{{- if .enabled }}
+{{- if or .enabled $stack }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -91,13 +94,13 @@ metadata:
   name: {{ $name }}
   namespace: {{ $.Release.Namespace }}
   labels:
-    {{- include "inquisitor.labelsWith" (dict "root" $ "labels" .labels) | nindent 4 }}
+    {{- include "inquisitor.labelsWith" (dict "root" $ "labels" (merge dict (default dict .labels) $selected)) | nindent 4 }}
 spec:
   {{- $.Files.Get "files/alerts.yaml" | nindent 2 }}
 {{- end }}
 {{- end }}
 {{- with .Values.metrics.dashboard }}
-{{- if .enabled }}
+{{- if or .enabled $stack }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -105,7 +108,7 @@ metadata:
   name: {{ $name }}-dashboard
   namespace: {{ $.Release.Namespace }}
   labels:
-    {{- include "inquisitor.labelsWith" (dict "root" $ "labels" .labels) | nindent 4 }}
+    {{- include "inquisitor.labelsWith" (dict "root" $ "labels" (merge dict (default dict .labels) $selected)) | nindent 4 }}
 data:
   inquisitor.json: |
     {{- $.Files.Get "files/dashboard.json" | nindent 4 }}
