@@ -13,6 +13,7 @@ from mail import MailServer
 from reader import Reader
 from simulation import SimulatedHost
 from story import Alarm, Look, Reading, Sensor, Story
+from stuck import StuckReaders
 from world import END, MINUTE
 
 WATCH = "lab"
@@ -20,13 +21,14 @@ WHO_IS_TOLD = {"tell.early": "now", "tell.late": "now", "tell.on-call": "15min"}
 
 
 def play(world, folder):
-    host = SimulatedHost(folder, world.start)
-    try:
-        host.boot()
-        with MailServer(host) as mail_server, Broker(host) if world.has_broker else nullcontext() as broker:
-            return _Laboratory(world, host, mail_server, broker).live()
-    finally:
-        host.kill()
+    with StuckReaders() if world.seed % 3 == 1 else nullcontext() as stuck:
+        host = SimulatedHost(folder, world.start, stuck=stuck)
+        try:
+            host.boot()
+            with MailServer(host) as mail_server, Broker(host) if world.has_broker else nullcontext() as broker:
+                return _Laboratory(world, host, mail_server, broker).live()
+        finally:
+            host.kill()
 
 
 class _Laboratory:

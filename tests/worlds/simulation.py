@@ -38,7 +38,8 @@ class Response:
 class SimulatedHost:
     """`inquisitor serve`, with its data and its log in `folder`. `now` counts the seconds since `start`."""
 
-    def __init__(self, folder, start, step=STEP):
+    def __init__(self, folder, start, step=STEP, stuck=None):
+        self.stuck = stuck
         self.step = step
         self.folder = folder
         self.start = start
@@ -73,7 +74,11 @@ class SimulatedHost:
         }
         command = [BINARY, "serve", "--http-listen", self.address, "--address-file", address_file]
         with (self.folder / "log").open("a") as log:
-            self.process = subprocess.Popen(command, env=environment, stdout=log, stderr=log)
+            output = log
+            if self.stuck:
+                command += self.stuck.options
+                output = self.stuck.log
+            self.process = subprocess.Popen(command, env=environment, stdout=output, stderr=output)
         # Nothing can wake the host before it listens, so its timers take real time.
         self._wait_for(lambda: address_file.exists() and address_file.read_text(), real_seconds=SHORT_STEP)
         self.address = urlsplit(address_file.read_text().strip()).netloc
