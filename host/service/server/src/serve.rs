@@ -132,7 +132,7 @@ async fn run(config: ServerConfig, parts: Parts, shutdown: BoxFuture<'static, ()
         _ => app.config.shutdown_timeout.saturating_sub(CLOSING),
     };
     finish(server, stop, duties, patience).await;
-    if matches!(ended, Err(ServerError::Stopped(_))) {
+    if matches!(ended, Err(ServerError::Stopped(_))) && !conductor.must_rejoin() {
         member_notices(&app, &bulletins).tell_of_stop().await;
     }
     ended

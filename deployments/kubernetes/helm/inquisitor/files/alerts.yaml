@@ -347,7 +347,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has another ledger than its cluster"
-          description: A member was started from an older copy, and the cluster has lost changes that it had confirmed. Export the ledger of this member, repeat the lost changes, and start the member with an empty data directory.
+          description: A member was started from an older copy, and the cluster has lost changes that it had confirmed. Stop this member and back it up, repeat the lost changes, and start the member with an empty data directory.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorledgerforked
       - alert: InquisitorLogLinesDropped
         expr: sum by (job, namespace, instance) (increase(inquisitor_log_lines_dropped_total{job="inquisitor"}[15m])) > 0

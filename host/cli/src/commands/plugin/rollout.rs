@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use inquisitor_api_types::plugins::Plugin;
 use inquisitor_api_types::rollouts::{Outdated, Rollout};
+use inquisitor_client::ClientError;
 use inquisitor_report::printable;
 use reqwest::Method;
 
@@ -44,7 +45,13 @@ pub(crate) async fn run(
     let request = client.request(Method::POST, &["v1", "plugins", &args.reference, "rollout"], &query)?;
     let answer =
         host::noting_if_slow("note: the host tries the version", client.upload(request, "".into(), PATIENCE))
-            .await?;
+            .await;
+    if let Err(ClientError::Broken { .. } | ClientError::TimedOut { .. }) = answer {
+        print::note(
+            "note: the rollout may go on; the same command with --dry-run lists the watches that have not moved",
+        );
+    }
+    let answer = answer?;
     let rollout: Rollout = answer.typed()?;
     print::result(global.output, &answer.value, || Ok(text(&rollout, &plugin.version)))?;
     if let Some(failure) = &rollout.failure {

@@ -21,7 +21,7 @@ const INTERVAL: Duration = Duration::from_secs(2);
 
 /// Says what a member is told whose history no majority shares.
 pub(crate) const APART: &str = "this member's ledger differs from another member's, because a member was started from an older \
-    copy of its data; save its ledger with `inquisitor ledger export --data-dir`, and start it with an empty data directory";
+    copy of its data; stop it, save its data with `inquisitor backup create FILE --data-dir DIRECTORY`, and start it with an empty data directory";
 
 /// Compares for as long as the member runs.
 pub(crate) async fn run(node: Arc<Node>, links: Arc<Links>) {

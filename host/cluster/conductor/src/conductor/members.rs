@@ -162,6 +162,18 @@ impl Conductor {
         self.node.histories.is_apart().then_some(APART)
     }
 
+    /// Returns the names of the voters whose ledger differs from this member's.
+    pub fn members_with_other_ledger(&self) -> Vec<String> {
+        let mut others = self.node.running().map(Running::other_voters).unwrap_or_default();
+        others.retain(|other| self.node.histories.differs_from(other.id));
+        others.into_iter().map(|other| other.member.name).collect()
+    }
+
+    /// Returns whether this member has stopped only to join its cluster as a new disk.
+    pub fn must_rejoin(&self) -> bool {
+        self.node.must_rejoin.initialized()
+    }
+
     /// Returns the message for a missing leader. It lists the problems with members that do not answer,
     /// because those are the cause.
     fn no_leader(&self, running: &Running) -> String {

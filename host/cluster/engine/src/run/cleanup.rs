@@ -160,7 +160,7 @@ fn held_back(plan: &Plan, step: &PlannedStep, has_succeeded: impl Fn(usize) -> b
     let missing = step.needs.iter().find(|needed| !has_succeeded(**needed))?;
     let name = &plan.steps[*missing].name;
     Some(format!(
-        "it was held back, because it depends on `{name}`, which did not succeed; a person must do it"
+        "it was held back, because it depends on `{name}`, which did not succeed; a person must see to `{name}` first"
     ))
 }
 

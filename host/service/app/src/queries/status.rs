@@ -117,6 +117,12 @@ pub async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Stora
         );
     }
     warnings.extend(app.execution.engine.overload());
+    for name in app.conductor.members_with_other_ledger() {
+        warnings.push(format!(
+            "the member `{name}` has another ledger, so the cluster has lost changes that it had confirmed; see \"A member \
+             from an older copy\" in the manual"
+        ));
+    }
     let members = app.conductor.probe_members().await.into_iter().map(member).collect();
     let status = HostStatus {
         workers: workers.collect(),

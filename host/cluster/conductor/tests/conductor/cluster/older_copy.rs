@@ -65,6 +65,7 @@ async fn a_killed_member_that_has_what_the_others_lost_stays_apart_until_it_gets
     until("the fork is noticed", async || cluster.member("a").differing_ledger().is_some()).await;
     assert!(cluster.member("a").sign(Checkpoint::empty()).is_err());
     assert!(cluster.member("a").obstacles().concat().contains("empty data directory"));
+    until("the others know", async || cluster.member("b").members_with_other_ledger() == ["a"]).await;
     cluster.submit("b", "last").await;
     assert!(cluster.has("a", "late").await && !cluster.has("a", "last").await);
 
