@@ -93,10 +93,11 @@ fn a_long_rollout_is_reported_through_the_proxy() {
     push("8.0.0");
     let query = json!({ "ask": "READ?", "quantity": "temperature", "unit": "Cel", "accuracy": 0.1 });
     let parameters = json!({ "address": address, "queries": [query] });
-    let probe = json!({ "type": "mine", "probeInterval": "70s", "parameters": parameters, "capabilities": { "tcp": [address] } });
+    let probe = json!({ "type": "mine", "probeInterval": "1min", "parameters": parameters, "capabilities": { "tcp": [address] } });
     let id = submit(&host, &json!({ "id": "fridge", "instruments": [probe] }).to_string(), &[]);
     host.until("a round", || proxy.run(&["inquiry", "logs", &id, "execution/mine"]).stdout.find("completed"));
 
+    // After one failed round, the rollout waits for a second.
     push("9.0.0");
     is_plugged_in.store(false, Ordering::SeqCst);
     let rollout = proxy.run(&["plugin", "rollout", "mine@9.0.0"]);

@@ -30,6 +30,6 @@ pub use self::egress::{Egress, Guarded};
 pub use self::gate::{Gate, Secured};
 pub use self::grants::{Grants, HostHeaders, InvalidHeader};
 pub use self::http::StreamedResponse;
-pub use self::lookup::LookupError;
+pub use self::lookup::{LookupError, resolve};
 pub use self::stream::Stream;
 pub use self::trust::{Trust, TrustError, explain_tls_error};

@@ -23,11 +23,11 @@ pub enum LookupError {
     Prohibited,
 }
 
-pub(crate) async fn resolve(
-    host: &str,
-    port: u16,
-    timeout: Duration,
-) -> Result<Vec<SocketAddr>, LookupError> {
+/// Returns the addresses of a name, or the address that `host` spells.
+///
+/// # Errors
+/// If the name has no address, or the lookup takes longer than `timeout`.
+pub async fn resolve(host: &str, port: u16, timeout: Duration) -> Result<Vec<SocketAddr>, LookupError> {
     let host = host.trim_matches(['[', ']']).to_owned();
     if let Ok(address) = host.parse::<IpAddr>() {
         return Ok(vec![SocketAddr::new(address, port)]);

@@ -8,6 +8,7 @@ mod clocks;
 mod connect;
 mod datagrams;
 mod link;
+mod lookup;
 mod paths;
 mod random;
 mod serial;

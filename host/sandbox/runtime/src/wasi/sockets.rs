@@ -10,12 +10,22 @@ use wasmtime_wasi::p2::bindings::sockets::{tcp_create_socket, udp_create_socket}
 use wasmtime_wasi::p2::{DynPollable, SocketError, SocketResult, TcpSocket, UdpSocket};
 use wasmtime_wasi::sockets::WasiSocketsView;
 
+use super::lookup::Lookup;
 use crate::guest::Guest;
 use crate::handles::{FEW_SOCKETS, MAX_SOCKETS};
 
 impl Guest {
     pub(crate) fn open_sockets(&mut self) -> usize {
         self.table.iter_mut().filter(|entry| entry.is::<TcpSocket>() || entry.is::<UdpSocket>()).count()
+    }
+
+    fn start_lookup(
+        &mut self,
+        network: &Resource<Network>,
+        name: &str,
+    ) -> SocketResult<Resource<ResolveAddressStream>> {
+        self.table.get(network)?;
+        Ok(Resource::new_own(self.table.push(Lookup::start(name)?)?.rep()))
     }
 
     /// Checks that the session is below its limit on sockets. Only open sockets count, so closing one allows
@@ -75,12 +85,7 @@ impl ip_name_lookup::Host for Guest {
             _ => self.wasi.gate.serial_address(&name),
         };
         if let Some(address) = stand_in {
-            // Given a literal IP address, wasmtime returns that address without querying a name server.
-            return ip_name_lookup::Host::resolve_addresses(
-                &mut self.sockets(),
-                network,
-                address.to_string(),
-            );
+            return self.start_lookup(&network, &address.to_string());
         }
         // Let an IP address pass here. If it is not granted, it is refused when the guest connects, so that
         // the denial can name the port.
@@ -90,7 +95,7 @@ impl ip_name_lookup::Host for Guest {
         }
         let known = self.wasi.handed_over.as_ref().and_then(|connection| connection.resolve(&name));
         let asked = known.map_or_else(|| name.clone(), |address| address.to_string());
-        let stream = ip_name_lookup::Host::resolve_addresses(&mut self.sockets(), network, asked)?;
+        let stream = self.start_lookup(&network, &asked)?;
         self.wasi.lookups.insert(stream.rep(), name);
         Ok(stream)
     }
@@ -102,24 +107,24 @@ impl ip_name_lookup::HostResolveAddressStream for Guest {
         stream: Resource<ResolveAddressStream>,
     ) -> SocketResult<Option<IpAddress>> {
         let rep = stream.rep();
-        let next =
-            ip_name_lookup::HostResolveAddressStream::resolve_next_address(&mut self.sockets(), stream)?;
-        if let (Some(address), Some(name)) = (&next, self.wasi.lookups.get(&rep)) {
-            self.wasi.gate.resolved(name, address_of(address));
+        let next = self.table.get_mut(&Resource::<Lookup>::new_borrow(rep))?.next_address()?;
+        if let (Some(address), Some(name)) = (next, self.wasi.lookups.get(&rep)) {
+            self.wasi.gate.resolved(name, address);
         }
-        Ok(next)
+        Ok(next.map(IpAddress::from))
     }
 
     fn subscribe(
         &mut self,
         stream: Resource<ResolveAddressStream>,
     ) -> wasmtime::Result<Resource<DynPollable>> {
-        ip_name_lookup::HostResolveAddressStream::subscribe(&mut self.sockets(), stream)
+        wasmtime_wasi::p2::subscribe(&mut self.table, Resource::<Lookup>::new_borrow(stream.rep()))
     }
 
     fn drop(&mut self, stream: Resource<ResolveAddressStream>) -> wasmtime::Result<()> {
         self.wasi.lookups.remove(&stream.rep());
-        ip_name_lookup::HostResolveAddressStream::drop(&mut self.sockets(), stream)
+        self.table.delete(Resource::<Lookup>::new_own(stream.rep()))?;
+        Ok(())
     }
 }
 
