@@ -178,7 +178,8 @@ impl Drop for Follows {
 
 /// Checks that each step has one final record in the ledger. Returns the executors of the last leases.
 async fn recorded_once(cluster: &Cluster, inquiry: &str, steps: usize) -> BTreeSet<String> {
-    let member = cluster.members.values().next().unwrap();
+    // A follower may not have applied the last entries yet.
+    let member = cluster.member(&cluster.leader().await);
     let entries = member.inquiry_entries(&InquiryId::new(inquiry), 0, 1000).await.unwrap();
     let mut recorded = Vec::new();
     for (_, entry) in entries {
