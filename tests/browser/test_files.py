@@ -35,6 +35,28 @@ def test_a_question_about_a_file_is_answered_by_a_button(page):
     expect(page.locator("#answer")).to_contain_text("Within limits")
 
 
+def test_a_new_kind_of_file_is_confirmed_once_with_a_changed_column(page):
+    rows = "".join(f"2026-03-02 08:{minute}0,5.{minute},50.{minute * 7 % 10}\n" for minute in range(6))
+    export = f"Time (UTC),Shelf (°C),Aux\n{rows}".encode()
+    page.goto("/check")
+    drop(page, {"first.csv": export})
+    table = page.locator("#result .layout")
+    expect(table.get_by_role("row", name="Aux")).to_contain_text("50 to 50.8")
+    table.get_by_label("Role of Aux").select_option("judged")
+    table.get_by_label("Scale of Aux").fill("°F")
+    table.get_by_label("Scale of Aux").press("Tab")
+    expect(page.locator("#result dl")).to_contain_text("°F")
+    check(page)
+    expect(page.locator("#answer")).to_contain_text("Out of limits")
+
+    page.goto("/check")
+    drop(page, {"second.csv": export})
+    expect(page.locator("#result dl")).to_contain_text("first")
+    expect(table).to_have_count(0)
+    check(page)
+    expect(page.locator("#answer")).to_contain_text("Out of limits")
+
+
 def test_a_check_without_limits_says_so_and_keeps_its_files(page):
     page.goto("/check")
     drop(page, contents(LOGGERS[0]))

@@ -10,6 +10,7 @@ mod environment;
 mod exit;
 mod host;
 mod input;
+mod layouts;
 mod ledger_key;
 mod logging;
 mod new_file;

@@ -29,6 +29,7 @@ pub(crate) struct Settings {
     pub(crate) artifact_dir: Option<PathBuf>,
     pub(crate) plugin_dir: Vec<PathBuf>,
     pub(crate) cache_dir: Option<PathBuf>,
+    pub(crate) layout_dir: Option<PathBuf>,
     pub(crate) secret_dir: Option<PathBuf>,
     pub(crate) allow_secret: Vec<String>,
     pub(crate) allow_read: Vec<PathBuf>,

@@ -5,6 +5,7 @@ mod answer;
 mod columns;
 mod generated;
 mod guesses;
+mod layouts;
 mod loggers;
 mod report;
 
@@ -229,10 +230,9 @@ fn two_columns_that_fit_are_a_question() {
 }
 
 #[test]
-fn dates_that_fit_two_orders_are_a_question_if_the_order_matters() {
+fn dates_that_fit_two_orders_are_a_question() {
     let desk = Desk::new().file("a.csv", "Time,Temp\n03/02/2026 08:00,4.5\n03/02/2026 08:10,4.6\n");
-    assert_eq!(desk.run(&format!("check a.csv {FRIDGE}")).code, 0);
-    let asked = desk.run(&format!("check a.csv {FRIDGE} --from 2026-03-02T08:00:00Z"));
+    let asked = desk.run(&format!("check a.csv {FRIDGE}"));
     assert_eq!(asked.code, 2, "{}", asked.stdout);
     assert!(
         asked.stderr.contains("--date-order dmy") && asked.stderr.contains("03/02/2026 08:10,4.6"),

@@ -12,7 +12,7 @@ use crate::path::Path;
 use crate::rules::Rules;
 use crate::shape::{Form, Object, Shape};
 use crate::source::{Source, Span};
-use crate::spec::{Calibration, Instrument, Manifest, Phase, Protocol, Step, Substrate};
+use crate::spec::{Calibration, Instrument, LAYOUT, Manifest, Phase, Protocol, Step, Substrate};
 use crate::tree::{At, Document, Tree};
 use crate::{pattern, secret, yaml};
 
@@ -204,6 +204,29 @@ impl Parsed {
         for path in paths {
             let result = read(&path);
             self.certificates.insert(path, result);
+        }
+        self
+    }
+
+    /// Returns whether a source has the parameter `layout`.
+    pub fn names_layout(&self) -> bool {
+        self.manifest.iter().flat_map(Manifest::sources).any(|source| source.layout().is_some())
+    }
+
+    /// Replaces the name in each source's `layout` parameter by the layout itself, so that the plan keeps its meaning
+    /// when somebody changes the layout. A name for which `find` returns `None` stays, and is a mistake.
+    #[must_use]
+    pub fn with_layouts(mut self, mut find: impl FnMut(&str) -> Option<serde_json::Value>) -> Self {
+        let Some(manifest) = &mut self.manifest else { return self };
+        let of_instruments = manifest.instruments.iter_mut().filter_map(|one| one.source.as_mut());
+        for source in manifest.substrate.iter_mut().chain(of_instruments) {
+            let files = source.files();
+            let name = source.layout().and_then(serde_json::Value::as_str).filter(|_| !files.is_empty());
+            if let Some(layout) = name.and_then(&mut find) {
+                let mut parameters = source.parameters().clone();
+                parameters.insert(LAYOUT.to_owned(), layout);
+                *source = Substrate::of_files(files, parameters);
+            }
         }
         self
     }

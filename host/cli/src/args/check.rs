@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{ArgGroup, Args, ValueHint};
 use inquisitor_check::Options;
 
+use super::layout::LayoutFolder;
 use super::plugin_sources::PluginSources;
 
 /// Check that the readings in logger exports stayed within limits.
@@ -12,6 +13,8 @@ use super::plugin_sources::PluginSources;
 /// Reads text files (CSV and the like), workbooks and JSON lines as loggers write them. Each logger is an instrument, and so is
 /// each sensor of a file that has a column of sensor names. The command writes a manifest and runs it like `inquisitor run`.
 /// With --server or --context, it submits the manifest and the files to that host.
+///
+/// At a terminal, the command first shows how it reads a new kind of file, and saves your answer as a layout.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("asked").args(["min", "max", "limits", "max_mkt", "humidity_min", "humidity_max"]).required(true).multiple(true))]
 #[command(args_override_self = true)]
@@ -47,6 +50,17 @@ pub(crate) struct Check {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) bundle: Option<PathBuf>,
 
+    /// Show how the files are read and ask for confirmation, also if a layout recognizes them.
+    #[arg(long, help_heading = "Layouts")]
+    pub(crate) review: bool,
+
+    /// Save how the files are read as a layout of this name, without a question. They must be of one kind.
+    #[arg(long, value_name = "NAME", value_parser = layout_name, help_heading = "Layouts")]
+    pub(crate) save_layout: Option<String>,
+
+    #[command(flatten)]
+    pub(crate) layouts: LayoutFolder,
+
     #[command(flatten)]
     pub(crate) stamping: super::proof::Stamping,
 
@@ -67,3 +81,7 @@ pub(crate) struct Check {
 }
 
 const RUNNING: &str = "Running";
+
+fn layout_name(text: &str) -> Result<String, String> {
+    inquisitor_substrate::layout::check_name(text).map(|()| text.to_owned())
+}

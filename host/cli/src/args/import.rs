@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 use inquisitor_check::Reading;
 
+use super::layout::LayoutFolder;
 use super::plugin_sources::PluginSources;
 
 /// Add the history of an earlier system to a watch.
@@ -47,6 +48,9 @@ pub(crate) struct Import {
 
     #[command(flatten)]
     pub(crate) reading: Reading,
+
+    #[command(flatten)]
+    pub(crate) layouts: LayoutFolder,
 
     #[command(flatten, next_help_heading = "Running")]
     pub(crate) sources: PluginSources,

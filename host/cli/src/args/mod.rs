@@ -10,6 +10,7 @@ pub(crate) mod import;
 pub(crate) mod inputs;
 pub(crate) mod inquiry;
 pub(crate) mod key;
+pub(crate) mod layout;
 pub(crate) mod ledger;
 pub(crate) mod monitoring;
 pub(crate) mod plugin;
@@ -209,6 +210,7 @@ pub(crate) enum LogFormat {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     Check(Box<Check>),
+    Layout(layout::LayoutArgs),
     Run(Run),
     Validate(Validate),
     Example(Example),

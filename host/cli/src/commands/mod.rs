@@ -14,6 +14,7 @@ mod export;
 mod import;
 mod inquiry;
 mod key;
+mod layout;
 mod ledger;
 mod logs;
 mod man;
@@ -52,6 +53,7 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
     let remote = &cli.remote;
     match &cli.command {
         Command::Check(check) => block_on(check::run(global, settings, remote, check))?,
+        Command::Layout(args) => block_on(layout::run(global, settings, remote, args))?,
         Command::Run(run) => block_on(run::run(global, settings, run))?,
         Command::Validate(validate) => block_on(validate::run(global, settings, validate))?,
         Command::Example(args) => example::run(global, args),

@@ -12,6 +12,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::args::{Global, Output, Validate};
+use crate::layouts::LayoutStore;
 use crate::settings::Settings;
 use crate::{exit, host, input, print};
 
@@ -59,7 +60,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Validate) -
                 continue;
             }
         };
-        let validated = checked(&runtime, &catalogue, &manifest, None).await;
+        let validated = checked(&runtime, &catalogue, &manifest, None, settings).await?;
         let diagnostics = &validated.diagnostics;
         if diagnostics.has_errors() {
             code = code.max(exit::ERROR);
@@ -80,22 +81,30 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Validate) -
 
 /// Validates a manifest against the plugins of this machine. `inputs` has the values of the manifest's inputs.
 /// With `None`, an input needs no value, and the plan must not be run.
+///
+/// # Errors
+/// If the manifest names a layout, and the folder of layouts cannot be read.
 pub(crate) async fn checked(
     runtime: &Runtime,
     catalogue: &Catalogue,
     manifest: &input::Text,
     inputs: Option<&BTreeMap<String, String>>,
-) -> Validated {
-    let parsed = match inputs {
+    settings: &Settings,
+) -> anyhow::Result<Validated> {
+    let mut parsed = match inputs {
         Some(inputs) => manifest.parsed().with_inputs(inputs.clone()),
         None => manifest.parsed().allow_missing_inputs(),
     };
+    if parsed.names_layout() {
+        let layouts = LayoutStore::open(None, settings)?.all();
+        parsed = parsed.with_layouts(|name| layouts.parameter(name));
+    }
     let mut validated = validate_parsed(parsed, catalogue);
     if validated.diagnostics.has(Code::PluginNotLoaded) {
         host::load_used(catalogue, runtime, &validated).await;
         validated = validate_parsed(validated.parsed, catalogue);
     }
-    catalogue.check_scripts(runtime, default_tenant_name(), validated).await
+    Ok(catalogue.check_scripts(runtime, default_tenant_name(), validated).await)
 }
 
 /// Renders the diagnostics as readable text, with the relevant source underlined.

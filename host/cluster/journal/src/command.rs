@@ -337,6 +337,11 @@ impl Command {
             // Every release reads a decision. An operator must be able to remove the member that holds up an upgrade, and
             // that request is recorded first.
             Self::Decide { .. } => DataFormat::UNNAMED,
+            Self::Authorized { change, .. } => change.format().max(DataFormat::PREVIOUS),
+            Self::Save { kind: SavedKind::Layout, .. } => DataFormat::NEWEST,
+            Self::Submit { plan, .. } if plan.sources().any(|source| source.layout().is_some()) => {
+                DataFormat::NEWEST
+            }
             _ => DataFormat::PREVIOUS,
         }
     }

@@ -49,6 +49,8 @@ pub enum SavedKind {
     WithdrawnVersion,
     /// A person who may sign in to no tenant.
     Bar,
+    /// How one kind of file is read. This exists since data format 12.
+    Layout,
 }
 
 impl SavedKind {
@@ -82,6 +84,7 @@ impl SavedKind {
             Self::Trial => "trials of plugins",
             Self::WithdrawnVersion => "withdrawn versions",
             Self::Bar => "barred people",
+            Self::Layout => "layouts",
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The limits that the options set for each quantity.
 
 use anyhow::bail;
-use inquisitor_columns::Unit;
+use inquisitor_columns::{Unit, quantity_in};
 use inquisitor_manifest::show_duration;
 use inquisitor_model::{format, units};
 use inquisitor_report::Audience;
@@ -12,9 +12,13 @@ use crate::allowance::Allowance;
 use crate::options::Options;
 
 pub(crate) const HUMIDITY: &str = "humidity";
+/// The divisors of rates and densities. Other texts after a slash may be places, as in `Shelf R/L`.
+const DIVISORS: [&str; 9] = ["s", "sec", "min", "h", "m2", "m²", "ft²", "m3", "m³"];
 /// The quantities that can be inferred from a unit. Each is paired with one of its units.
 const QUANTITIES: [(&str, &str); 4] =
     [("temperature", "K"), ("pressure", "Pa"), ("mass", "g"), ("voltage", "V")];
+
+const CONCENTRATIONS: [&str; 2] = ["[ppm]", "[ppb]"];
 
 /// Words that name a quantity only at the end of a column's name, unlike in `Current value`. Each has one of its units.
 const LAST_WORDS: [(&str, &str); 5] =
@@ -213,8 +217,37 @@ impl<'o> Asked<'o> {
         }
     }
 
+    /// Returns whether one unit is percent, and the other is ppm or ppb. They convert to each other, but seldom
+    /// measure the same thing.
+    pub(crate) fn is_other_ratio(&self, stated: Option<&str>) -> bool {
+        let Some((stated, wanted)) = stated.zip(self.unit) else { return false };
+        (stated == "%" && CONCENTRATIONS.contains(&wanted))
+            || (wanted == "%" && CONCENTRATIONS.contains(&stated))
+    }
+
+    /// Returns the quantity under which a layout lists a column that is judged against these limits.
+    pub(crate) fn quantity_of_column(&self, name: &str, stated: Option<&str>) -> &'static str {
+        match (self.quantity, self.unit.or(stated)) {
+            (Some(quantity), _) => quantity,
+            (None, Some(unit)) if CONCENTRATIONS.contains(&unit) => "concentration",
+            (None, Some("%")) if quantity_in(name) == Some(HUMIDITY) => HUMIDITY,
+            (None, Some(unit)) => quantity_of(unit).unwrap_or("value"),
+            (None, None) => quantity_in(name).unwrap_or("value"),
+        }
+    }
+
+    /// Returns whether a name ends in a rate or a density such as `sL/min`, while the limits are no quotient or ratio.
+    fn is_other_quotient(&self, name: &str) -> bool {
+        let is_plain = |unit: &str| !unit.contains('/') && !units::is_comparable(unit, "%");
+        let divisor = name.rsplit_once('/').map(|(_, last)| last.trim_end_matches([')', ']']));
+        self.unit.is_some_and(is_plain) && divisor.is_some_and(|divisor| DIVISORS.contains(&divisor))
+    }
+
     /// Compares the quantity with which a name ends, as in `CH1 Current`, with the unit of the limits.
     pub(crate) fn compare_name(&self, name: &str) -> Unit {
+        if self.is_other_quotient(name) {
+            return Unit::Differs;
+        }
         // A thermometer calls its latest reading the current one. Many quantities can be given in percent or decibels.
         let applies = self.quantity == Some("voltage")
             || (self.unit.is_some()

@@ -1,38 +1,46 @@
-//! Chooses the columns of a logger export that hold the readings, based on the role that was detected for
-//! each column. Asks the user about any doubtful column that could change the verdict.
+//! Chooses the columns of a logger export that hold the readings.
+//!
+//! The rule is that **unknown is not "other"**. A column of numbers is left out only by an option, by a layout, or because
+//! what it states is understood and is something else. Any other column leads to a question.
 
 use std::collections::BTreeSet;
 
 use inquisitor_columns::{
     Fit, Unit, best, fit, is_calculated, is_counter, is_limit, named, names_sensors, quantity_in,
 };
-use inquisitor_model::{format, units};
+use inquisitor_model::format;
 use inquisitor_report::Audience;
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType, Source};
 use inquisitor_substrate::description::Description;
 use inquisitor_substrate::file::unit_in_name;
-use inquisitor_substrate::roles::{Role, is_statistic};
+use inquisitor_substrate::layout::{ColumnUse, LayoutColumn};
+use inquisitor_substrate::roles::Role;
 
-use crate::asked::{Asked, HUMIDITY, converted};
+use crate::asked::{Asked, HUMIDITY};
 use crate::cells::has_cells;
 use crate::options::{Options, selects};
 use crate::question::{Choice, Question};
 use crate::survey::Survey;
 
-/// The distance from a limit beyond which values count as far away. If a column's quantity is unknown and all
-/// its values are far from the limit, the column is assumed to hold a different quantity. The distance must
-/// exceed both this constant and twice the limit's absolute value.
-const FAR: f64 = 100.0;
-
-/// The columns of one logger export, except the columns that the user ignores.
+/// The columns of one logger export.
 pub(crate) struct Columns<'e> {
     all: &'e [ColumnInfo],
-    used: Vec<&'e ColumnInfo>,
-    description: &'e Description,
+    /// The columns that neither an option nor the layout ignores.
+    pub(crate) used: Vec<&'e ColumnInfo>,
+    pub(crate) description: &'e Description,
     source: &'e dyn Source,
     audience: Audience,
-    /// The largest correction that an option adds to a reading.
-    offset: f64,
+}
+
+/// The columns that may hold one quantity.
+#[derive(Default)]
+pub(crate) struct Selection<'e> {
+    /// The columns that are judged, unless the user says otherwise. Their extremes are not listed.
+    pub(crate) readings: Vec<&'e ColumnInfo>,
+    /// The columns of which nothing says whether they are readings too.
+    pub(crate) unknown: Vec<&'e ColumnInfo>,
+    /// Whether an option or the layout has named the readings.
+    pub(crate) is_given: bool,
 }
 
 impl<'e> Columns<'e> {
@@ -42,28 +50,43 @@ impl<'e> Columns<'e> {
         description: &'e Description,
         source: &'e dyn Source,
     ) -> Self {
-        let ignored: Vec<&ColumnInfo> =
-            options.reading.ignore_column.iter().flat_map(|name| called(all, description, name)).collect();
-        Self {
-            all,
-            used: all.iter().filter(|column| !ignored.contains(column)).collect(),
-            description,
-            source,
-            audience: options.audience,
-            offset: options.offset.iter().map(|one| one.value.abs()).fold(0.0, f64::max),
+        let selected =
+            |names: &[String]| Vec::from_iter(names.iter().flat_map(|name| called(all, description, name)));
+        let ignored = selected(&options.reading.ignore_column);
+        let named = [selected(&options.reading.column), selected(&options.humidity_column)].concat();
+        let mut columns = Self { all, used: Vec::new(), description, source, audience: options.audience };
+        for column in all {
+            // An option overrules the layout, also for the extremes of the column that it names.
+            let is_named = named.iter().any(|main| *main == column || columns.is_extreme_of(column, main));
+            let is_left_out = columns.in_layout(column).is_some_and(|own| own.role == ColumnUse::Ignored);
+            if !ignored.contains(&column) && (is_named || !is_left_out) {
+                columns.used.push(column);
+            }
         }
+        columns
     }
 
-    fn role(&self, column: &ColumnInfo) -> &Role {
+    pub(crate) fn role(&self, column: &ColumnInfo) -> &Role {
         let role = self.description.roles.iter().find(|(name, _)| *name == column.name);
         role.map_or(&Role::Unknown, |(_, role)| role)
     }
 
+    /// Returns what the file's layout says about a column.
+    pub(crate) fn in_layout(&self, column: &ColumnInfo) -> Option<&'e LayoutColumn> {
+        self.description.layout.as_ref()?.layout.column(&column.name)
+    }
+
+    fn asks_which(&self) -> bool {
+        self.description.layout.as_ref().is_some_and(|applied| applied.layout.ask_which)
+    }
+
+    fn is_extreme_of(&self, column: &ColumnInfo, main: &ColumnInfo) -> bool {
+        matches!(self.role(column), Role::Extreme(of) if *of == main.name)
+    }
+
     /// Returns the columns that hold the minima, maxima and means of the same sensor as `main`.
     pub(crate) fn extremes(&self, main: &ColumnInfo) -> Vec<&'e ColumnInfo> {
-        let is_its =
-            |column: &&ColumnInfo| matches!(self.role(column), Role::Extreme(of) if *of == main.name);
-        self.used.iter().copied().filter(is_its).collect()
+        self.used.iter().copied().filter(|column| self.is_extreme_of(column, main)).collect()
     }
 
     /// Returns the columns that the user selected with this quantity's column option.
@@ -71,6 +94,30 @@ impl<'e> Columns<'e> {
         let named: Vec<&ColumnInfo> =
             asked.columns.1.iter().flat_map(|name| called(self.all, self.description, name)).collect();
         self.used.iter().copied().filter(|column| named.contains(column)).collect()
+    }
+
+    /// Returns the columns that the layout lists as readings of this quantity.
+    fn listed_for(&self, asked: &Asked<'_>) -> Vec<&'e ColumnInfo> {
+        // Limits without a unit are for whatever the user's layout lists, if that is one quantity.
+        let is_any = asked.quantity.or(asked.unit).is_none();
+        if is_any && self.asks_which() {
+            return Vec::new();
+        }
+        let mut listed = Vec::new();
+        let mut quantities = BTreeSet::new();
+        for &column in &self.used {
+            let Some(own) = self.in_layout(column).filter(|own| own.role == ColumnUse::Reading) else {
+                continue;
+            };
+            let quantity = asked.quantity_of_column(&column.name, unit_of(column));
+            if asked.compare(unit_of(column)) != Unit::Differs
+                && (is_any || own.quantity.as_deref().is_none_or(|own| own == quantity))
+            {
+                listed.push(column);
+                quantities.insert(own.quantity.as_deref().unwrap_or(quantity));
+            }
+        }
+        if quantities.len() > 1 { Vec::new() } else { listed }
     }
 
     /// Rates how well a column fits the quantity. If the column's own name and unit are inconclusive, uses
@@ -84,7 +131,7 @@ impl<'e> Columns<'e> {
     }
 
     fn own_fit(&self, column: &ColumnInfo, asked: &Asked<'_>) -> Fit {
-        let name = caption(self.description, column);
+        let name = caption(self.description, &column.name);
         let unit = match asked.compare(unit_of(column)) {
             Unit::Unknown => asked.compare_name(name),
             stated => stated,
@@ -96,7 +143,7 @@ impl<'e> Columns<'e> {
         match self.role(column) {
             Role::Label if is_numeric(column) => Fit::No,
             _ if is_excluded => Fit::No,
-            Role::Unknown if asked.quantity == Some(HUMIDITY) && self.has_strange_unit(column) => Fit::No,
+            _ if quantity.is_some() && asked.is_other_ratio(unit_of(column)) => Fit::No,
             // The values have overruled the name.
             Role::Measurement | Role::Unknown | Role::Extreme(_)
                 if is_limit(name) || is_calculated(name) || is_counter(name) =>
@@ -111,71 +158,52 @@ impl<'e> Columns<'e> {
         }
     }
 
-    fn has_strange_unit(&self, column: &ColumnInfo) -> bool {
-        self.description
-            .strange_units
-            .iter()
-            .any(|(name, unit)| *name == column.name && unit.chars().count() > 2)
-    }
-
-    fn survey(&self, columns: &[&ColumnInfo]) -> Result<Vec<Survey>, Question> {
+    pub(crate) fn survey(&self, columns: &[&ColumnInfo]) -> Result<Vec<Survey>, Question> {
         let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
         Survey::of(self.source, &names)
             .map_err(|error| Question::new(self.audience.explain(&error.explanation())))
     }
 
-    /// If no time column was detected, asks the user about any column that may hold the times.
-    pub(crate) fn check_times(&self, asked: &Asked<'_>) -> Result<(), Question> {
-        if self.description.time_column.is_some() {
-            return Ok(());
-        }
-        let question = |column: &ColumnInfo, text: &str| {
-            let answers = ["time-column", "ignore-column"].map(|option| Choice::new(option, [&column.name]));
-            Err(Question {
-                answers: answers.into(),
-                ..Question::new(format!("the column \"{}\" {text}", column.name))
-            })
-        };
-        // Ask about repeated dates only for temperature and humidity, which are monitored over time. For
-        // other quantities, such as weights, dates usually identify batches.
-        let is_watched = matches!(asked.quantity, Some("temperature" | HUMIDITY));
-        if let Some(dates) = self.used.iter().find(|column| is_watched && *self.role(column) == Role::Time) {
-            return question(
-                dates,
-                "has the same date in several rows. Is this one record over time, in which gaps count?",
-            );
-        }
+    /// Returns the columns that hold a quantity, and those that may.
+    pub(crate) fn select(&self, asked: &Asked<'_>) -> Selection<'e> {
         let named = self.named_by(asked);
-        let numeric = || self.used.iter().copied().filter(|column| is_numeric(column));
-        let may_be_clock = |column: &&ColumnInfo| {
-            let is_duration = column.unit.as_deref().is_some_and(|unit| units::is_comparable(unit, "s"));
-            (is_duration || matches!(self.role(column), Role::Unknown | Role::Other))
-                && !(named.contains(column) || is_counter(&column.name) || numeric().count() == 1)
+        let listed = self.listed_for(asked);
+        let is_choice_open = named.is_empty() && self.asks_which();
+        let (given, is_open): (_, &dyn Fn(&ColumnInfo) -> bool) = if !named.is_empty() {
+            let heading = |column: &ColumnInfo| self.description.hints.namesakes.get(&column.name);
+            let is_named =
+                |name: &String| asked.columns.1.iter().any(|own| own.trim().eq_ignore_ascii_case(name));
+            (named, &move |column| heading(column).is_some_and(is_named))
+        } else if !listed.is_empty() {
+            (listed, &|column| self.in_layout(column).is_none())
+        } else {
+            return self.detect(asked);
         };
-        let others: Vec<&ColumnInfo> = numeric().filter(may_be_clock).collect();
-        match others.iter().zip(self.survey(&others)?).find(|(_, survey)| survey.is_clock_with_gap()) {
-            Some((column, _)) => {
-                question(column, "rises like a time, and has a gap. Does it hold the times of the rows?")
-            }
-            None => Ok(()),
+        let is_extreme = |column: &ColumnInfo| given.iter().any(|main| self.is_extreme_of(column, main));
+        let Selection { readings: likely, unknown, .. } = self.detect(asked);
+        let others = likely.into_iter().chain(unknown);
+        let readings = Vec::from_iter(given.iter().copied().filter(|column| !is_extreme(column)));
+        Selection {
+            unknown: others
+                .filter(|column| is_open(column) && !given.contains(column) && !is_extreme(column))
+                .collect(),
+            is_given: !(is_choice_open && readings.len() > 1),
+            readings,
         }
     }
 
-    /// Returns the columns of this file that the user selected by option. If the user selected none, returns
-    /// the one column that fits best. The result is empty if no column fits.
-    pub(crate) fn choose(&self, asked: &Asked<'_>) -> Result<Vec<&'e ColumnInfo>, Question> {
-        let named = self.named_by(asked);
-        if !named.is_empty() {
-            let is_extreme =
-                |column: &ColumnInfo| named.iter().any(|main| self.extremes(main).contains(&column));
-            return checked(named.iter().copied().filter(|column| !is_extreme(column)).collect(), asked);
-        }
-        let has_main =
-            |column: &ColumnInfo| self.used.iter().any(|main| self.extremes(main).contains(&column));
+    /// Selects the columns by what they state.
+    pub(crate) fn detect(&self, asked: &Asked<'_>) -> Selection<'e> {
+        let has_main = |column: &ColumnInfo| self.used.iter().any(|main| self.is_extreme_of(column, main));
         let is_candidate = |column: &&ColumnInfo| {
             has_readings(column) && !has_main(column) && self.fit(column, asked) != Fit::No
         };
-        let mut candidates: Vec<&ColumnInfo> = self.used.iter().copied().filter(is_candidate).collect();
+        let (mut unknown, mut candidates): (Vec<&ColumnInfo>, Vec<&ColumnInfo>) = self
+            .used
+            .iter()
+            .copied()
+            .filter(is_candidate)
+            .partition(|column| asked.is_other_ratio(unit_of(column)));
         // If the limits name no quantity and no column states their unit, any other quantity is a likely candidate too.
         let is_unit_stated = asked.unit.is_some()
             && candidates.iter().any(|column| asked.compare(unit_of(column)) == Unit::Fits);
@@ -189,45 +217,55 @@ impl<'e> Columns<'e> {
         }
         let fits: Vec<Fit> = candidates.iter().map(|column| self.fit(column, asked)).collect();
         let best = best(&fits);
-        if asked.is_beside && !fits.contains(&Fit::Stated) {
-            return Ok(Vec::new());
+        if asked.is_beside {
+            // The main quantity has asked about the unknown columns.
+            let stated = candidates.into_iter().filter(|column| self.fit(column, asked) == Fit::Stated);
+            return Selection { readings: stated.collect(), ..Selection::default() };
         }
-        // Also choose numeric columns that look like probes. The name of a second probe often contains
-        // neither a unit nor the quantity.
+        // The name of a second probe often contains neither a unit nor the quantity.
         let is_probe = |column: &ColumnInfo| {
             column.kind == ColumnType::Number
-                && !asked.is_beside
                 && (asked.quantity.or(asked.unit).is_none() || names_sensors(&column.name))
         };
-        let mut chosen = Vec::new();
-        let mut unknown = Vec::new();
+        let mut readings = Vec::new();
         for (at, column) in candidates.into_iter().enumerate() {
-            (if best.contains(&at) || is_probe(column) { &mut chosen } else { &mut unknown }).push(column);
-        }
-        if let Some(question) = self.about_failed_probes(&chosen, asked) {
-            return Err(question);
-        }
-        let doubtful = match chosen.first().filter(|_| !asked.is_beside) {
-            Some(first) => self.doubtful(&unknown, asked, first.unit.as_deref())?,
-            None => Vec::new(),
-        };
-        match (chosen.as_slice(), doubtful.as_slice()) {
-            ([] | [_], []) => checked(chosen, asked),
-            ([only], _) => {
-                let names = || doubtful.iter().map(|column| caption(self.description, column));
-                let listed = Vec::from_iter(names().map(|name| format!("\"{name}\""))).join(", ");
-                let only = caption(self.description, only);
-                let text = format!(
-                    "nothing says what the values in {listed} are. Are they readings, like those in \"{only}\"?"
-                );
-                let answers = vec![
-                    Choice::new(asked.columns.0, [only].into_iter().chain(names())),
-                    Choice::new("ignore-column", names()),
-                ];
-                Err(Question { answers, likely: Some(1), ..Question::new(text) })
+            if best.contains(&at) || is_probe(column) {
+                readings.push(column);
+            } else {
+                unknown.push(column);
             }
-            _ => Err(self.which(&chosen, &doubtful, asked, fits.contains(&Fit::Stated))),
         }
+        Selection { readings, unknown, is_given: false }
+    }
+
+    /// Returns the columns to judge, or a question if they are in doubt. The result is empty if no column fits.
+    pub(crate) fn choose(&self, asked: &Asked<'_>) -> Result<Vec<&'e ColumnInfo>, Question> {
+        let Selection { readings, unknown, is_given } = self.select(asked);
+        if !is_given {
+            if let Some(question) = self.about_failed_probes(&readings, asked) {
+                return Err(question);
+            }
+            if readings.len() > 1 {
+                return Err(self.which(&readings, &unknown, asked));
+            }
+        }
+        if readings.is_empty() || unknown.is_empty() {
+            return checked(readings, asked);
+        }
+        let captions = |columns: &[&'e ColumnInfo]| {
+            Vec::from_iter(columns.iter().map(|column| caption(self.description, &column.name)))
+        };
+        let quoted = |columns: &[&'e ColumnInfo]| format!("\"{}\"", captions(columns).join("\", \""));
+        let text = format!(
+            "nothing says what the values in {} are. Are they readings, like those in {}?",
+            quoted(&unknown),
+            quoted(&readings)
+        );
+        let answers = vec![
+            Choice::new(asked.columns.0, [captions(&readings), captions(&unknown)].concat()),
+            Choice::new("ignore-column", captions(&unknown)),
+        ];
+        Err(Question { answers, likely: Some(1), ..Question::new(text) })
     }
 
     /// Returns a question if a column of texts is numbered like a chosen one. Its probe may have failed throughout.
@@ -251,16 +289,10 @@ impl<'e> Columns<'e> {
         Some(Question::guess(text, answers))
     }
 
-    fn which(
-        &self,
-        chosen: &[&ColumnInfo],
-        doubtful: &[&ColumnInfo],
-        asked: &Asked<'_>,
-        is_any_stated: bool,
-    ) -> Question {
-        let several = &[chosen, doubtful].concat();
+    fn which(&self, chosen: &[&ColumnInfo], unknown: &[&ColumnInfo], asked: &Asked<'_>) -> Question {
+        let several = &[chosen, unknown].concat();
         let answer = |columns: &[&ColumnInfo]| {
-            Choice::new(asked.columns.0, columns.iter().map(|column| caption(self.description, column)))
+            Choice::new(asked.columns.0, columns.iter().map(|column| caption(self.description, &column.name)))
         };
         let text = format!(
             "{} columns may hold {}. Which of them should be checked?",
@@ -268,13 +300,14 @@ impl<'e> Columns<'e> {
             asked.in_words()
         );
         let mut question = Question::guess(text, several.chunks(1).map(answer).collect());
+        let is_any_stated = chosen.iter().any(|column| self.fit(column, asked) == Fit::Stated);
         let is_one_quantity = is_any_stated || asked.quantity.or(asked.unit).is_some();
         let units: BTreeSet<&str> = several.iter().filter_map(|column| unit_of(column)).collect();
         question.may_add_other_values = chosen.iter().any(|column| self.fit(column, asked) != Fit::Stated);
         if is_one_quantity && (units.len() < 2 || asked.unit.is_some()) {
             question.likely = Some(question.answers.len());
             question.answers.push(answer(chosen));
-            if !doubtful.is_empty() {
+            if !unknown.is_empty() {
                 question.answers.push(answer(several));
             }
         }
@@ -283,44 +316,6 @@ impl<'e> Columns<'e> {
             question.likely = None;
         }
         question
-    }
-
-    /// Returns the columns that may be readings in `unit`, and that might not conform if they were. Flags and codes
-    /// are no readings, and neither are values that are all far from the limits.
-    fn doubtful(
-        &self,
-        columns: &[&'e ColumnInfo],
-        asked: &Asked<'_>,
-        unit: Option<&str>,
-    ) -> Result<Vec<&'e ColumnInfo>, Question> {
-        let margin = asked.accuracy.unwrap_or(0.0) + self.offset;
-        let lowest_max = [asked.max, asked.max_mkt].into_iter().flatten().reduce(f64::min);
-        let min = asked.min.map(|min| converted(min + margin, asked.unit, unit));
-        let max = lowest_max.map(|max| converted(max - margin, asked.unit, unit));
-        let is_doubtful = |column: &ColumnInfo, survey: &Survey| {
-            let name = caption(self.description, column);
-            let Some((least, greatest)) =
-                survey.range.filter(|_| survey.is_measured || is_statistic(name) || names_sensors(name))
-            else {
-                return false;
-            };
-            let is_near = |limit: f64| (least - limit).max(limit - greatest) <= FAR.max(2.0 * limit.abs());
-            // On a side without a limit, a wrapped value or a code may hide among the others.
-            let may_hide_more = survey.has_holes || min.is_none() || max.is_none();
-            min.is_some_and(|min| (least < min || may_hide_more) && is_near(min))
-                || max.is_some_and(|max| (greatest > max || may_hide_more) && is_near(max))
-        };
-        let all = self.with_extremes(columns);
-        let surveyed = all.iter().zip(self.survey(&all)?);
-        let found: Vec<_> =
-            surveyed.filter(|(one, survey)| is_doubtful(one, survey)).map(|(one, _)| one).collect();
-        let has_doubtful =
-            |column: &&'e ColumnInfo| self.with_extremes(&[column]).iter().any(|one| found.contains(&one));
-        Ok(columns.iter().copied().filter(has_doubtful).collect())
-    }
-
-    fn with_extremes(&self, columns: &[&'e ColumnInfo]) -> Vec<&'e ColumnInfo> {
-        columns.iter().flat_map(|column| [vec![*column], self.extremes(column)].concat()).collect()
     }
 
     /// Returns the question to ask the user when no column of the file matches the requested quantity.
@@ -368,9 +363,9 @@ fn checked<'c>(chosen: Vec<&'c ColumnInfo>, asked: &Asked<'_>) -> Result<Vec<&'c
 }
 
 /// Returns the name of a column, with the other line of a header of two lines.
-fn caption<'c>(description: &'c Description, column: &'c ColumnInfo) -> &'c str {
-    let own = description.captions.iter().find(|(name, _)| *name == column.name);
-    own.map_or(&column.name, |(_, caption)| caption)
+pub(crate) fn caption<'c>(description: &'c Description, column: &'c str) -> &'c str {
+    let own = description.captions.iter().find(|(name, _)| name == column);
+    own.map_or(column, |(_, caption)| caption)
 }
 
 /// Returns the columns that an option value selects. The value is tried as a name, then as a column number,
@@ -382,7 +377,18 @@ pub(crate) fn called<'c>(
 ) -> Vec<&'c ColumnInfo> {
     let names: Vec<&str> = columns.iter().map(|column| column.name.as_str()).collect();
     let numbered = || wanted.parse::<usize>().ok()?.checked_sub(1);
-    let captioned: Vec<_> = columns.iter().filter(|column| caption(description, column) == wanted).collect();
+    // Where the header repeats its names, another line names the channels, perhaps by numbers such as `0001`.
+    let is_channel = |column: &ColumnInfo| {
+        let heading = description.hints.namesakes.get(&column.name);
+        let is_position = numbered().is_some() && !wanted.starts_with('0');
+        !is_position
+            && heading
+                .is_some_and(|heading| caption(description, &column.name) == format!("{wanted} {heading}"))
+    };
+    let captioned: Vec<_> = columns
+        .iter()
+        .filter(|column| caption(description, &column.name) == wanted || is_channel(column))
+        .collect();
     if !captioned.is_empty() && !names.contains(&wanted) {
         return captioned;
     }
@@ -392,7 +398,7 @@ pub(crate) fn called<'c>(
     columns
         .iter()
         .filter(|column| {
-            has_readings(column) && selects(wanted, &[&column.name, caption(description, column)])
+            has_readings(column) && selects(wanted, &[&column.name, caption(description, &column.name)])
         })
         .collect()
 }
@@ -407,6 +413,6 @@ fn unit_of(column: &ColumnInfo) -> Option<&str> {
     column.unit.as_deref().or_else(|| unit_in_name(&column.name).filter(|_| !is_numeric(column)))
 }
 
-fn is_numeric(column: &ColumnInfo) -> bool {
+pub(crate) fn is_numeric(column: &ColumnInfo) -> bool {
     matches!(column.kind, ColumnType::Number | ColumnType::Integer)
 }

@@ -9,18 +9,19 @@ use inquisitor_model::{format, units};
 use inquisitor_report::{Audience, printable};
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType, MAX_BATCH_ROWS, Selection, Source, SourceError};
 use inquisitor_substrate::description::Description;
+use inquisitor_substrate::layout::ColumnUse;
 use serde_json::Value;
 
 use crate::asked::{Asked, HUMIDITY};
 use crate::cells::Sensor;
-use crate::columns::Columns;
+use crate::columns::{Columns, is_numeric};
 use crate::far_values::Readings;
 use crate::files::Input;
-use crate::guesses::Guesses;
+use crate::guesses::{self, Guesses};
 use crate::options::{Each, Options, Purpose};
 use crate::question::{Choice, Question};
 use crate::reader::{self, Opened};
-use crate::sensors;
+use crate::{sensors, timeless};
 
 /// The files of a check.
 pub struct Files {
@@ -40,7 +41,7 @@ pub struct Export {
     pub input: Input,
     /// Its name for messages.
     pub shown: String,
-    /// The reader's parameters that come from options of the command.
+    /// The reader's parameters that come from options of the command, and from the file's layout.
     pub(crate) given: Parameters,
     pub(crate) description: Description,
     pub(crate) columns: Vec<ColumnInfo>,
@@ -125,7 +126,7 @@ impl Export {
         is_alone: bool,
         purpose: Purpose,
     ) -> Result<(), Question> {
-        let columns = Columns::new(&self.columns, options, &self.description, self.source.as_ref());
+        let columns = self.columns(options);
         let guesses = Guesses {
             source: self.source.as_ref(),
             description: &self.description,
@@ -134,8 +135,7 @@ impl Export {
         };
         let mut records = Vec::<Record>::new();
         let mut notes = Vec::new();
-        self.ask(Ok(guesses.about_layout()))?;
-        columns.check_times(&all[0]).map_err(|question| self.question(question))?;
+        self.check_table(&all[0], options)?;
         for (position, asked) in all.iter().enumerate() {
             let mut chosen = columns.choose(asked).map_err(|question| self.question(question))?;
             let is_named = !chosen.is_empty();
@@ -155,7 +155,9 @@ impl Export {
                 {
                     let extremes = columns.extremes(column);
                     let unstated = [column].into_iter().chain(extremes.iter().copied()).filter(|one| {
-                        one.unit.is_none() || self.description.hints.units.contains_key(&one.name)
+                        one.unit.is_none()
+                            || self.description.hints.units.contains_key(&one.name)
+                            || self.has_confirmed_unit(&one.name)
                     });
                     let is_stated_in_rows = unit.is_some() && column.unit.is_none();
                     let mut record = Record {
@@ -171,8 +173,11 @@ impl Export {
                         has_given_unit: false,
                     };
                     notes.extend(self.give_unit(&mut record, asked, options, is_alone));
-                    let may_be_share =
-                        || asked.quantity == Some(HUMIDITY) && (self.is_workbook || record.unit.is_none());
+                    let may_be_share = || {
+                        asked.quantity == Some(HUMIDITY)
+                            && !self.has_confirmed_unit(&column.name)
+                            && (self.is_workbook || record.unit.is_none())
+                    };
                     self.check_unit(
                         &record,
                         asked,
@@ -206,6 +211,58 @@ impl Export {
         Ok(())
     }
 
+    pub(crate) fn columns(&self, options: &Options) -> Columns<'_> {
+        Columns::new(&self.columns, options, &self.description, self.source.as_ref())
+    }
+
+    /// Asks if the table may lie elsewhere in the file, or may have times that were not recognized.
+    pub(crate) fn check_table(&self, asked: &Asked<'_>, options: &Options) -> Result<(), Question> {
+        self.ask(Ok(guesses::about_table(&self.description, options)))?;
+        timeless::check(&self.columns(options), asked).map_err(|question| self.question(question))
+    }
+
+    fn has_confirmed_unit(&self, column: &str) -> bool {
+        self.description.layout.as_ref().is_some_and(|applied| applied.units.iter().any(|own| own == column))
+    }
+
+    /// Returns the columns of numbers that the file's layout ignores, and that no option has chosen.
+    pub(crate) fn left_out_by_layout(&self) -> impl Iterator<Item = &str> {
+        let is_read =
+            |name: &String| self.records.iter().any(|one| one.column == *name || one.extremes.contains(name));
+        let is_ignored = |name: &str| {
+            let own = self.description.layout.as_ref().and_then(|applied| applied.layout.column(name));
+            own.is_some_and(|own| own.role == ColumnUse::Ignored)
+        };
+        let names = self.columns.iter().filter(|column| is_numeric(column)).map(|column| &column.name);
+        names.filter(move |name| is_ignored(name) && !is_read(name)).map(String::as_str)
+    }
+
+    /// Returns the text in the place of a column's unit, if that text is not understood.
+    pub(crate) fn unknown_unit(&self, column: &str, asked: &Asked<'_>) -> Option<&String> {
+        let Description { strange_units, hints, .. } = &self.description;
+        // Beside a temperature or a humidity, a word usually names the place, and the values show a wrong scale.
+        let word = hints
+            .unknown_units
+            .get(column)
+            .filter(|_| !matches!(asked.quantity, Some("temperature" | HUMIDITY)));
+        let strange = strange_units.iter().find(|(name, _)| name == column).map(|(_, unit)| unit);
+        strange.or(word).filter(|word| asked.unit != Some(word.trim_matches(['(', '[', ']', ')'])))
+    }
+
+    /// Returns the unit that `--file-unit` gives to a column. `has_unit` says whether the column states one.
+    pub(crate) fn given_unit(
+        &self,
+        has_unit: bool,
+        asked: &Asked<'_>,
+        options: &Options,
+        is_alone: bool,
+    ) -> Option<String> {
+        let fits = |given: &&Each<crate::Unit>| asked.compare(Some(&given.value.code)) != Unit::Differs;
+        let fitting: Vec<_> = options.reading.file_unit.iter().filter(fits).cloned().collect();
+        let given = Each::find(&fitting, &self.input.names())?;
+        if !has_unit || given.name.is_some() || is_alone { Some(given.value.code.clone()) } else { None }
+    }
+
     /// Returns the first guess about the values of a record that may matter.
     fn guess_about(
         &self,
@@ -220,8 +277,9 @@ impl Export {
         if let Some(question) = all_columns().find_map(|column| guesses.about_mark(column, unit, asked)) {
             return Ok(Some(question));
         }
-        let is_unstated =
-            !record.has_given_unit && (record.unit.is_none() || guesses.has_guessed_unit(column));
+        let is_unstated = !record.has_given_unit
+            && !self.has_confirmed_unit(column)
+            && (record.unit.is_none() || guesses.has_guessed_unit(column));
         if let Some(unit) = unit.filter(|_| is_unstated)
             && let scales @ [_, ..] = &guesses.scales((column, sensor), unit, asked)?[..]
         {
@@ -260,9 +318,7 @@ impl Export {
 
     /// Returns the question to ask when no file has a record of a quantity.
     pub(crate) fn none_fits(&self, asked: &Asked<'_>, options: &Options) -> Question {
-        self.question(
-            Columns::new(&self.columns, options, &self.description, self.source.as_ref()).none_fits(asked),
-        )
+        self.question(self.columns(options).none_fits(asked))
     }
 
     /// Applies `--file-unit` to a record. Returns a note if the option overrides the unit that the file
@@ -274,15 +330,11 @@ impl Export {
         options: &Options,
         is_alone: bool,
     ) -> Option<String> {
-        let fits = |given: &&Each<crate::Unit>| asked.compare(Some(&given.value.code)) != Unit::Differs;
-        let fitting: Vec<_> = options.reading.file_unit.iter().filter(fits).cloned().collect();
-        let given = Each::find(&fitting, &self.input.names())
-            .filter(|given| record.unit.is_none() || given.name.is_some() || is_alone)?;
-        let code = &given.value.code;
-        let stated = record.unit.replace(given.value.code.clone());
+        let code = self.given_unit(record.unit.is_some(), asked, options, is_alone)?;
+        let stated = record.unit.replace(code.clone());
         record.has_given_unit = true;
         record.unstated = record.extremes.iter().chain([&record.column]).cloned().collect();
-        let stated = stated.filter(|stated| stated != code)?;
+        let stated = stated.filter(|stated| *stated != code)?;
         Some(format!(
             "the file states the unit {}, and {} is used instead",
             format::unit(&stated),
@@ -299,16 +351,7 @@ impl Export {
         is_alone: bool,
         may_be_share: bool,
     ) -> Result<(), Question> {
-        let Description { strange_units, hints, .. } = &self.description;
-        // Beside a temperature or a humidity, a word usually names the place, and the values show a wrong scale.
-        let word = hints
-            .unknown_units
-            .get(&record.column)
-            .filter(|_| !matches!(asked.quantity, Some("temperature" | HUMIDITY)));
-        let strange = strange_units.iter().find(|(column, _)| *column == record.column).map(|(_, unit)| unit);
-        let strange = strange.or(word).filter(|word| {
-            record.unit.is_none() && asked.unit != Some(word.trim_matches(['(', '[', ']', ')']))
-        });
+        let strange = self.unknown_unit(&record.column, asked).filter(|_| record.unit.is_none());
         let own = asked.unit.map(format::unit);
         let (text, choices): (String, Vec<&str>) = match strange {
             _ if record.has_given_unit => return Ok(()),

@@ -13,7 +13,7 @@ use crate::asked::{Asked, converted};
 use crate::cells::{Sensor, each_cell};
 use crate::question::{Choice, Question};
 
-/// No temperature changes by more kelvins than this between two rows.
+/// No temperature changes by more kelvins than this between two rows, unless it keeps rising or falling.
 const MAX_JUMP: f64 = 50.0;
 /// The largest number of values that an answer lists.
 const MAX_LISTED: usize = 16;
@@ -76,23 +76,41 @@ impl Readings<'_> {
     /// Returns a turned value that separates the far values from the others, if there are any.
     fn boundary(&self, limit: f64, sign: f64) -> Result<Option<f64>, SourceError> {
         let kelvin = if self.unit == Some(FAHRENHEIT) { 1.8 } else { 1.0 };
+        let mut nearest = f64::INFINITY;
         let mut nearest_far = f64::INFINITY;
-        let mut previous: Option<f64> = None;
-        self.each_value(|value| {
+        // The last four turned values. The step between the middle ones is examined.
+        let mut window: Option<[f64; 4]> = None;
+        let mut visit = |value: f64| {
             let turned = sign * value;
-            let before = previous.replace(turned).unwrap_or(turned);
-            let outer = turned.max(before);
-            let step = (turned - before).abs();
-            let has_jumped = self.is_temperature && step.min(outer - limit) > MAX_JUMP * kelvin;
+            let [_, earlier, from, to] = window.unwrap_or([turned; 4]);
+            window = Some([earlier, from, to, turned]);
+            let outer = from.max(to);
+            let step = (to - from).abs();
+            // An oven heats up in several similar steps, but a probe fails at once.
+            let is_ramp = [from - earlier, turned - to].iter().any(|other| other / (to - from) > 0.5);
+            let has_jumped = self.is_temperature && !is_ramp && step.min(outer - limit) > MAX_JUMP * kelvin;
             let has_wrapped = wrap_above(sign * outer).is_some_and(|wrap| step > 0.9 * wrap);
             if has_jumped || has_wrapped {
                 nearest_far = nearest_far.min(outer);
             }
-            let is_too_far = self.is_temperature && turned - limit > MAX_DISTANCE * kelvin;
-            if is_too_far || (ERROR_CODES.contains(&value) && turned > limit) {
+            if ERROR_CODES.contains(&value) && turned > limit {
                 nearest_far = nearest_far.min(turned);
             }
+            nearest = nearest.min(turned);
+        };
+        let mut last = None;
+        self.each_value(|value| {
+            visit(value);
+            last = Some(value);
         })?;
+        // The last step has no value after it.
+        if let Some(last) = last {
+            visit(last);
+        }
+        // A probe that has failed throughout shows no jump, and never comes near the limit.
+        if self.is_temperature && nearest - limit > MAX_DISTANCE * kelvin {
+            nearest_far = nearest;
+        }
         // Values drift while they are wrong, so leave them some room.
         let room = (nearest_far - limit) / 10.0;
         Ok(if nearest_far.is_finite() && room > 0.0 { Some(nearest_far - room) } else { None })

@@ -32,6 +32,31 @@ const ZONES: [&str; 6] = [
     "Pacific/Auckland",
 ];
 
+/// Returns a question if the table may be another part of the file than the one that was read.
+pub(crate) fn about_table(description: &Description, options: &Options) -> Option<Question> {
+    let hints = &description.hints;
+    let skipped = description.parameters.get("skip_rows")?.as_u64()?;
+    let skip = |rows: u64| Choice::new("read", [format!("skip_rows={rows}")]);
+    if !hints.unexplained.is_empty() {
+        let text = format!(
+            "the table seems to begin in line {}, but most lines of numbers do not fit it. If the lines below hold readings, \
+                 give their `skip_rows` and `delimiter` with {}. Are they something else?",
+            skipped + 1,
+            options.name("read")
+        );
+        let first_lines =
+            hints.unexplained.iter().map(|(number, line)| format!("{number}: {line}")).collect();
+        return Some(Question { first_lines, answers: vec![skip(skipped)], ..Question::new(text) });
+    }
+    let earlier = hints.earlier_table?;
+    let text = format!(
+        "tables begin in the lines {} and {}. Which of them holds the readings?",
+        earlier + 1,
+        skipped + 1
+    );
+    Some(Question::guess(text, vec![skip(skipped), skip(earlier)]))
+}
+
 /// One opened file.
 pub(crate) struct Guesses<'a> {
     pub(crate) source: &'a dyn Source,
@@ -42,31 +67,6 @@ pub(crate) struct Guesses<'a> {
 }
 
 impl Guesses<'_> {
-    /// Returns a question if the table may be another part of the file than the one that was read.
-    pub(crate) fn about_layout(&self) -> Option<Question> {
-        let hints = &self.description.hints;
-        let skipped = self.description.parameters.get("skip_rows")?.as_u64()?;
-        let skip = |rows: u64| Choice::new("read", [format!("skip_rows={rows}")]);
-        if !hints.unexplained.is_empty() {
-            let text = format!(
-                "the table seems to begin in line {}, but most lines of numbers do not fit it. If the lines below hold readings, \
-                 give their `skip_rows` and `delimiter` with {}. Are they something else?",
-                skipped + 1,
-                self.options.name("read")
-            );
-            let first_lines =
-                hints.unexplained.iter().map(|(number, line)| format!("{number}: {line}")).collect();
-            return Some(Question { first_lines, answers: vec![skip(skipped)], ..Question::new(text) });
-        }
-        let earlier = hints.earlier_table?;
-        let text = format!(
-            "tables begin in the lines {} and {}. Which of them holds the readings?",
-            earlier + 1,
-            skipped + 1
-        );
-        Some(Question::guess(text, vec![skip(skipped), skip(earlier)]))
-    }
-
     /// Returns the first guess about the times that may matter.
     pub(crate) fn about_times(&self, asked: &Asked<'_>) -> Result<Option<Question>, SourceError> {
         let options = self.options;

@@ -12,10 +12,12 @@ use serde_json::{Value, json};
 
 use crate::asked::{self, Asked};
 use crate::cells::Sensor;
+use crate::columns::caption;
 use crate::export::{Export, Record};
 use crate::files::Input;
 use crate::loggers::Logger;
 use crate::options::{Each, Options, selects};
+use crate::reader;
 
 /// The maximum number of characters in an id that is built from the names of a file, a column and a sensor.
 const MAX_ID: usize = 120;
@@ -159,7 +161,7 @@ impl<'e> Named<'e> {
         }
         // Write the detected options only into a saved manifest. Otherwise the run detects them again, so
         // that the report can list its assumptions.
-        let mut parameters = first.given.clone();
+        let mut parameters = self.given();
         for (name, value) in first.description.parameters.iter().filter(|_| is_saved) {
             if self.logger.0.iter().all(|(export, _)| export.description.parameters.get(name) == Some(value))
             {
@@ -218,6 +220,24 @@ impl<'e> Named<'e> {
         Ok((instrument, feed))
     }
 
+    /// Returns the parameters that the options and layouts give to the files of this logger.
+    fn given(&self) -> Parameters {
+        let mut parameters = Parameters::new();
+        for (export, _) in &self.logger.0 {
+            reader::merge(&mut parameters, &export.given);
+        }
+        // One number cannot lead to headers in different lines, so the reader has to find them.
+        if self
+            .logger
+            .0
+            .iter()
+            .any(|(export, _)| export.given.get("skip_rows") != parameters.get("skip_rows"))
+        {
+            parameters.remove("skip_rows");
+        }
+        parameters
+    }
+
     fn calibration(&self, asked: &Asked<'_>, unit: Option<&str>, options: &Options) -> Option<Value> {
         let mut calibration = Value::Null;
         if let Some(offset) = Each::find(&options.offset, &self.names()).filter(|_| !asked.is_beside) {
@@ -248,7 +268,7 @@ fn id(logger: &Logger<'_>, all: &[Export], is_one_logger: bool) -> String {
     if export.records.iter().any(|other| other.asked == record.asked && other.column != record.column) {
         let position = export.columns.iter().position(|column| column.name == record.column);
         let too_long = position.filter(|_| record.column.chars().count() > MAX_COLUMN_IN_ID);
-        parts.push(too_long.map_or_else(|| record.column.clone(), |at| format!("column {}", at + 1)));
+        parts.push(too_long.map_or_else(|| column_name(export, record), |at| format!("column {}", at + 1)));
     }
     let name = match &export.description.logger.serial {
         Some(serial) if logger.0.len() > 1 => serial.clone(),
@@ -261,6 +281,20 @@ fn id(logger: &Logger<'_>, all: &[Export], is_one_logger: bool) -> String {
     }
     parts.extend((record.asked > 0 && !is_told_apart).then(|| "humidity".to_owned()));
     as_name(&parts.join("/"))
+}
+
+/// Returns the name of a record's column. A name that the header repeats says nothing, so such a record is named by the
+/// words that the captions of its columns share.
+fn column_name(export: &Export, record: &Record) -> String {
+    let description = &export.description;
+    if !description.hints.namesakes.contains_key(&record.column) {
+        return record.column.clone();
+    }
+    let is_shared = |word: &&str| {
+        record.extremes.iter().all(|one| caption(description, one).split(' ').any(|own| own == *word))
+    };
+    let shared = Vec::from_iter(caption(description, &record.column).split(' ').filter(is_shared));
+    if shared.is_empty() { record.column.clone() } else { shared.join(" ") }
 }
 
 /// Converts a text to a name that a manifest accepts. A long text is shortened in the middle.

@@ -5,6 +5,8 @@
 //! columns and sensors (`columns`, `sensors`) for each quantity that has limits (`asked`). It then groups the
 //! files by logger (`loggers`). Whatever a file leaves open becomes a question (`guesses`, `far_values`).
 //!
+//! Before that, [`proposals`] shows how each new kind of file would be read, so that the user can confirm it as a layout.
+//!
 //! [`open`] answers those questions that cannot change the verdict (`settle`, `preview`). [`write()`] writes the
 //! manifest, which is run by the same code as any other manifest.
 
@@ -23,12 +25,14 @@ mod named;
 mod options;
 mod period;
 mod preview;
+mod proposal;
 mod question;
 mod reader;
 mod reading;
 mod sensors;
 mod settle;
 mod survey;
+mod timeless;
 
 pub use self::asked::quantity_of;
 pub use self::export::{Export, Files, Record};
@@ -37,5 +41,6 @@ pub use self::manifest::{Written, write};
 pub use self::named::NamedLimits;
 pub use self::options::{Each, Loggers, Options, Purpose, Reading, Unit, accuracy};
 pub use self::preview::preview;
+pub use self::proposal::{Change, Proposal, Review, ShownColumn, ShownRole, proposals};
 pub use self::question::{Choice, Question};
 pub use self::settle::open;

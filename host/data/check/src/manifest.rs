@@ -156,7 +156,7 @@ pub(crate) fn compose(purpose: Purpose, files: &Files) -> anyhow::Result<(Writte
             .map(|asked| json!({ "quantity": asked.quantity, "frozen": show_duration(longest) }));
         json!({ "axioms": Vec::from_iter(axioms) })
     };
-    let report = |format| json!({ "artifacts": [artifact(format, files, &not_read)] });
+    let report = |format| json!({ "artifacts": [artifact(format, files, &not_read, purpose)] });
     let author = options.author.clone().map(|author| ("author", author.into()));
     let manifest = Manifest {
         name: name(exports),
@@ -169,6 +169,9 @@ pub(crate) fn compose(purpose: Purpose, files: &Files) -> anyhow::Result<(Writte
     };
     let limits = options.limits.map(|named| format!("the limits are those of {}", named.source()));
     let mut notes = Vec::from_iter(limits);
+    if exports.iter().any(|export| export.description.layout.is_some()) {
+        notes.extend(layouts(exports).iter().map(|one| format!("layout: {one}")));
+    }
     notes.extend(not_read.iter().map(|one| format!("not read: {one}")));
     notes.extend(
         files
@@ -181,7 +184,7 @@ pub(crate) fn compose(purpose: Purpose, files: &Files) -> anyhow::Result<(Writte
 
 /// Builds the manifest's entry for the report. If every time in the files has its own UTC offset,
 /// `--time-zone` sets the zone in which the report shows times. The report would otherwise show them in UTC.
-fn artifact(format: &str, files: &Files, not_read: &[String]) -> Value {
+fn artifact(format: &str, files: &Files, not_read: &[String], purpose: Purpose) -> Value {
     let Files { options, exports, assumed, .. } = files;
     let has_offsets = exports.iter().all(|export| export.description.zone == Zone::InEachTime);
     let is_zone = |name: &String| has_offsets && DateTimeParser::new().parse_time_zone(name).is_ok();
@@ -195,11 +198,35 @@ fn artifact(format: &str, files: &Files, not_read: &[String]) -> Value {
         ("product", options.product.clone()),
         ("note", options.note.clone()),
         ("limits", options.limits.map(|named| named.source().to_owned())),
+        ("layout", Some(layouts(exports).join("; ")).filter(|_| !purpose.is_for_older_host)),
         ("not_read", not_read.reduce(|a, b| format!("{a}, {b}"))),
         ("assumed", assumed.iter().map(|one| as_name(one)).reduce(|a, b| format!("{a}; {b}"))),
     ];
     let parameters: Value = texts.into_iter().filter_map(|(name, text)| Some((name, text?))).collect();
     json!({ "type": "compliance_report", "format": format, "parameters": parameters })
+}
+
+/// Says by which layouts the files are read, and which columns those leave out.
+fn layouts(exports: &[Export]) -> Vec<String> {
+    let mut groups: BTreeMap<Option<&str>, Vec<&Export>> = BTreeMap::new();
+    for export in exports {
+        let name = export.description.layout.as_ref().map(|applied| applied.layout.name.as_str());
+        groups.entry(name).or_default().push(export);
+    }
+    let mut all = Vec::new();
+    for (name, group) in &groups {
+        let mut text = name.unwrap_or("none, so nobody has confirmed how the columns are read").to_owned();
+        let left_out = Vec::from_iter(group[0].left_out_by_layout().map(|column| format!("\"{column}\"")));
+        if !left_out.is_empty() {
+            text += &format!(", which leaves out {}", as_name(&left_out.join(", ")));
+        }
+        if groups.len() > 1 {
+            let files = Vec::from_iter(group.iter().map(|export| export.shown.as_str()));
+            text += &format!(" ({})", as_name(&files.join(", ")));
+        }
+        all.push(text);
+    }
+    all
 }
 
 /// Returns the unit of the limits. This is the unit from the options, or else the one unit that the files

@@ -2,6 +2,7 @@
 
 use clap::{Args, ValueEnum};
 use inquisitor_report::Audience;
+use inquisitor_substrate::layout::Layouts;
 use inquisitor_units::{Place, code_of};
 use inquisitor_values::TimeSpan;
 use serde_json::Value;
@@ -91,7 +92,7 @@ pub struct Options {
     pub max_gap: Option<TimeSpan>,
 
     /// Accept each unreadable row whose neighbours are at most this far apart, such as `20min`, or whose own
-    /// time is readable. [default: an unreadable row prevents VERIFIED]
+    /// time is readable, unless it could hold a number beyond a limit. [default: an unreadable row prevents VERIFIED]
     #[arg(long, value_parser = duration, value_name = "DURATION", help_heading = PERIOD)]
     pub max_loss: Option<TimeSpan>,
 
@@ -162,6 +163,14 @@ pub struct Options {
 #[allow(missing_docs)]
 #[derive(Debug, Clone, Default, Args)]
 pub struct Reading {
+    /// The layout by which all files must be read, or `none`. [default: the layout that recognizes a file]
+    #[arg(long, value_name = "NAME", help_heading = READING)]
+    pub layout: Option<String>,
+
+    /// The layouts that may recognize a file.
+    #[arg(skip)]
+    pub layouts: Layouts,
+
     /// A column to read: its name, its number from 1, or a pattern such as 'Probe *'. Repeatable.
     #[arg(long, value_name = "NAME", help_heading = READING)]
     pub column: Vec<String>,
@@ -194,7 +203,7 @@ pub struct Reading {
     #[arg(long, value_name = "ORDER", value_parser = ["dmy", "mdy", "ymd"], help_heading = READING)]
     pub date_order: Option<String>,
 
-    /// The date of the first row, for files that have only times of day. [default: the date above the table]
+    /// The date of the first row, for files whose times have no date or no year. [default: the date above the table]
     #[arg(long, value_parser = date, value_name = "DATE", help_heading = READING)]
     pub date: Option<jiff::civil::Date>,
 
@@ -275,6 +284,8 @@ pub struct Purpose {
     pub tag: Option<&'static str>,
     /// Whether the user wants a verdict. Otherwise the readings themselves are kept, so every guess matters.
     pub wants_verdict: bool,
+    /// Whether the manifest may be run by a release without layouts, whose reports cannot name one.
+    pub is_for_older_host: bool,
 }
 
 /// Whether several files come from one logger.
@@ -333,6 +344,14 @@ pub struct Unit {
 }
 
 impl Unit {
+    /// Parses a unit as a user types it.
+    ///
+    /// # Errors
+    /// Returns how to write a unit.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        unit(text)
+    }
+
     /// Returns the unit in which a quantity is measured. `code` is its UCUM code.
     pub fn of(quantity: &str, code: &str) -> Self {
         Self { code: code.to_owned(), is_humidity: code == "%" && quantity.contains("humidity") }

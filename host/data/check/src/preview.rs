@@ -18,6 +18,7 @@ use inquisitor_model::loss::Loss;
 use inquisitor_model::reading::{Observation, Observed, RECORD_FROM, RECORD_UNTIL, Series, Value};
 use inquisitor_model::reserved::HOLDS;
 use inquisitor_substrate::batch::Source;
+use inquisitor_substrate::layout::Layouts;
 use inquisitor_substrate::lost::{Marker, Timeline};
 use inquisitor_values::Timestamp;
 
@@ -28,7 +29,8 @@ use crate::manifest::compose;
 use crate::options::Purpose;
 use crate::reader;
 
-pub(crate) const PURPOSE: Purpose = Purpose { report: None, is_saved: false, tag: None, wants_verdict: true };
+pub(crate) const PURPOSE: Purpose =
+    Purpose { report: None, is_saved: false, tag: None, wants_verdict: true, is_for_older_host: false };
 
 /// The number of readings beyond the limits that a preview lists.
 const MAX_ROWS: usize = 3;
@@ -62,7 +64,10 @@ pub(crate) async fn of(files: &Files) -> anyhow::Result<Preview> {
         let step = plan.steps.iter().find(|step| is_reading(&step.action));
         let mut parts = Vec::new();
         for input in &feed.inputs {
-            parts.push((input.name.clone(), reader::parse(input, &feed.parameters).await?));
+            parts.push((
+                input.name.clone(),
+                reader::parse(input, &feed.parameters, &Layouts::default()).await?,
+            ));
         }
         let source = match &parts[..] {
             [(_, only)] => only.clone(),

@@ -16,6 +16,8 @@ pub struct Question {
     pub rows: Vec<String>,
     /// The possible answers.
     pub answers: Vec<Choice>,
+    /// Whether the answer is the date of the first row, which the user has to type.
+    pub asks_for_date: bool,
     /// If the answers are all plausible ways to read a file, the position of the most likely one. It is assumed if
     /// all answers give the same verdict.
     pub likely: Option<usize>,
@@ -35,7 +37,8 @@ pub struct Choice {
 }
 
 impl Choice {
-    pub(crate) fn new(option: &str, values: impl IntoIterator<Item = impl ToString>) -> Self {
+    /// Returns the answer that gives an option these values.
+    pub fn new(option: &str, values: impl IntoIterator<Item = impl ToString>) -> Self {
         let values = values.into_iter().map(|value| value.to_string()).collect();
         Self { option: option.to_owned(), values, leads_to: None }
     }
@@ -62,7 +65,7 @@ impl Question {
 
     /// Returns whether there is nothing to choose, apart from leaving the file out.
     pub fn is_mistake(&self) -> bool {
-        self.answers.iter().all(|answer| answer.option == "skip")
+        !self.asks_for_date && self.answers.iter().all(|answer| answer.option == "skip")
     }
 
     /// Returns the question with its answers numbered from 1, for a user who can type a number.

@@ -6,13 +6,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::explanation::{Explanation, Piece};
 use inquisitor_model::units::is_comparable;
 use inquisitor_report::{Audience, as_option};
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::{Source, SourceError};
 use inquisitor_substrate::description::{Zone, ZoneOrigin};
+use inquisitor_substrate::layout::{self, Applied, ColumnUse, Layouts};
 use inquisitor_substrate::table::{Format, Table};
-use inquisitor_values::Setting;
+use inquisitor_values::{Parameter, Setting};
 use serde_json::Value;
 
 use crate::files::Input;
@@ -25,7 +27,7 @@ const WORKBOOK_TIME: Duration = Duration::from_secs(120);
 /// An open file.
 pub(crate) struct Opened {
     pub(crate) source: Arc<dyn Source>,
-    /// The reader's parameters that come from the options of the check.
+    /// The reader's parameters that come from the options of the check, and from the file's layout.
     pub(crate) given: Parameters,
     pub(crate) is_workbook: bool,
     /// A note for the user if an option overrides something that the file states.
@@ -34,6 +36,10 @@ pub(crate) struct Opened {
 
 /// Opens a file with the given options. The text of an error does not include the file's name.
 pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, OpenError> {
+    let layouts = &match options.reading.layout.as_deref() {
+        None => options.reading.layouts.clone(),
+        Some(name) => options.reading.layouts.named(name).cloned().map(Layouts::from).unwrap_or_default(),
+    };
     let format = Table::of_content(&input.name, &Parameters::new(), &content(input)?)
         .ok()
         .flatten()
@@ -54,7 +60,8 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
     if !options.reading.null_value.is_empty() {
         given.insert("null_values".to_owned(), options.reading.null_value.clone().into());
     }
-    let mut source = with_types(input, &mut given, options.reading.time_column.as_slice(), "timestamp").await;
+    let mut source =
+        with_types(input, layouts, &mut given, options.reading.time_column.as_slice(), "timestamp").await;
     // Reopen the file with the ignored columns declared as text, but only if one of them was detected as the
     // time column, or if the file failed to open. Otherwise the ignored columns keep their types, so that
     // their roles are detected correctly.
@@ -66,14 +73,18 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
     if !options.reading.ignore_column.is_empty()
         && time.ok().is_none_or(|time| time.as_deref().is_some_and(is_ignored))
     {
-        source = with_types(input, &mut given, &options.reading.ignore_column, "text").await;
+        source = with_types(input, layouts, &mut given, &options.reading.ignore_column, "text").await;
     }
-    if let Some(elapsed) = source.as_ref().ok().and_then(|source| source.description()?.hints.elapsed)
+    if let Some(description) = source.as_ref().ok().and_then(|source| source.description())
+        && let Some(elapsed) = description.hints.elapsed
+        && description.layout.is_none_or(|applied| {
+            applied.layout.column(&elapsed).is_none_or(|own| own.role != ColumnUse::Reading)
+        })
         && !is_ignored(&elapsed)
         && options.unit.as_ref().is_none_or(|unit| !is_comparable(&unit.code, "s"))
         && !options.reading.column.contains(&elapsed)
     {
-        source = with_types(input, &mut given, &[elapsed], "timestamp").await;
+        source = with_types(input, layouts, &mut given, &[elapsed], "timestamp").await;
     }
     let mut note = None;
     if let Some(zone) = &options.reading.time_zone {
@@ -86,16 +97,54 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
         }
         if !matches!(stated, Some(Zone::InEachTime | Zone::NoTimes)) {
             given.insert("time_zone".to_owned(), zone.as_str().into());
-            source = parse(input, &given).await;
+            source = parse(input, &given, layouts).await;
         }
     }
-    Ok(Opened { source: source?, given, is_workbook: format == Some(Format::Workbook), note })
+    let source = source?;
+    match (source.description().and_then(|description| description.layout), &options.reading.layout) {
+        (Some(applied), _) => add_layout(input, applied, &mut given).await,
+        (None, Some(name)) if name != layout::NONE => {
+            let message =
+                format!("the layout {name} does not recognize this file, because its header differs");
+            return Err(OpenError::Malformed {
+                path: input.name.clone(),
+                message: message.into(),
+                is_row: false,
+            });
+        }
+        (None, _) => {}
+    }
+    Ok(Opened { source, given, is_workbook: format == Some(Format::Workbook), note })
+}
+
+/// Adds the parameters that read a file as its layout does. The manifest of a check then needs no layout.
+async fn add_layout(input: &Input, applied: Applied, given: &mut Parameters) {
+    merge(given, &applied.parameters);
+    // The parameter would overrule dates that show their order, which a layout must not do.
+    if let Some(order) = applied.layout.parameters.get("date_order")
+        && let Err(OpenError::Ambiguous { choices, .. }) = parse(input, given, &Layouts::default()).await
+        && matches!(choices.first(), Some(Setting::DateOrder { .. }))
+    {
+        given.insert("date_order".to_owned(), order.clone());
+    }
+}
+
+/// Adds the parameters, and the entries of maps such as `types`, that `target` lacks.
+pub(crate) fn merge(target: &mut Parameters, more: &Parameters) {
+    for (name, value) in more {
+        if let (Value::Object(own), Value::Object(entries)) =
+            (target.entry(name).or_insert_with(|| value.clone()), value)
+        {
+            merge(own, entries);
+        }
+    }
 }
 
 /// Opens the file with each of `columns` declared as type `kind`. Columns that this file lacks are skipped,
 /// because the user may have meant them for other files.
 async fn with_types(
     input: &Input,
+    layouts: &Layouts,
     given: &mut Parameters,
     columns: &[String],
     kind: &str,
@@ -111,7 +160,7 @@ async fn with_types(
         parameters
     };
     let mut parameters = declaring(&mut columns.iter());
-    let mut source = parse(input, &parameters).await;
+    let mut source = parse(input, &parameters, layouts).await;
     if let (Err(OpenError::Parameters(problems)), [_, ..]) = (&source, columns) {
         let pointer =
             |name: &String| format!("/parameters/types/{}", name.replace('~', "~0").replace('/', "~1"));
@@ -120,7 +169,7 @@ async fn with_types(
                 .iter()
                 .filter(|name| problems.iter().all(|problem| problem.pointer != pointer(name))),
         );
-        source = parse(input, &parameters).await;
+        source = parse(input, &parameters, layouts).await;
     }
     *given = parameters;
     source
@@ -130,30 +179,40 @@ fn content(input: &Input) -> Result<File, OpenError> {
     Ok(inquisitor_substrate::find(&input.file.to_string_lossy(), Some(Path::new("")))?.0)
 }
 
-pub(crate) async fn parse(input: &Input, parameters: &Parameters) -> Result<Arc<dyn Source>, OpenError> {
-    inquisitor_sources::open_file(content(input)?, &input.name, parameters, WORKBOOK_TIME).await
+pub(crate) async fn parse(
+    input: &Input,
+    parameters: &Parameters,
+    layouts: &Layouts,
+) -> Result<Arc<dyn Source>, OpenError> {
+    inquisitor_sources::open_file(content(input)?, &input.name, parameters, layouts.clone(), WORKBOOK_TIME)
+        .await
 }
 
 /// Converts the reader's error from opening a file to a question. `shown` is the file's name for messages.
 /// The text refers to options of the check instead of parameters of the manifest.
 pub(crate) fn refusal(shown: &str, error: OpenError, audience: Audience) -> Question {
     let about_file = |text: String| Question::new(format!("{shown}: {text}"));
+    let explained = |message: &Explanation| {
+        let asks_for_date = message.pieces().contains(&Piece::Parameter(Parameter::Date));
+        Question { asks_for_date, ..about_file(audience.explain(message)) }
+    };
     match error {
         OpenError::Ambiguous { choices, message, first_lines, .. } => {
             let options = choices.iter().filter_map(as_option);
             let answers = options.map(|(option, values)| Choice::new(option, &values)).collect();
-            // A sheet is a part of the file, and no way to read it.
-            let is_guess =
-                !choices.is_empty() && !choices.iter().any(|one| matches!(one, Setting::Sheet { .. }));
+            // A sheet is a part of the file, and no way to read it. A report shows dates, so their order always matters.
+            let is_guess = choices
+                .first()
+                .is_some_and(|one| !matches!(one, Setting::Sheet { .. } | Setting::DateOrder { .. }));
             let likely = if is_guess { Some(0) } else { None };
-            Question { first_lines, answers, likely, ..about_file(audience.explain(&message)) }
+            Question { first_lines, answers, likely, ..explained(&message) }
         }
         OpenError::Parameters(problems) => {
             let lines: Vec<String> =
                 problems.iter().map(|problem| audience.explain(&problem.with_name())).collect();
             about_file(lines.join("; "))
         }
-        OpenError::Malformed { message, .. } => about_file(audience.explain(&message)),
+        OpenError::Malformed { message, .. } => explained(&message),
         other => Question::new(other.to_string()),
     }
 }

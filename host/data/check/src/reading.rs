@@ -1,6 +1,7 @@
 //! Reads all files of a check in one way, which the options determine.
 
 use inquisitor_report::printable;
+use inquisitor_substrate::layout::NONE;
 
 use crate::asked::Asked;
 use crate::export::{Export, Files};
@@ -8,6 +9,62 @@ use crate::files::Input;
 use crate::options::{Options, Purpose, selects};
 use crate::question::{Choice, Question};
 use crate::{columns, loggers};
+
+/// The opened files, before their records are found.
+pub(crate) struct Opened {
+    pub(crate) exports: Vec<Export>,
+    not_read: Vec<String>,
+    /// The question about each file that could not be opened.
+    pub(crate) questions: Vec<Question>,
+}
+
+/// Opens the files.
+///
+/// # Errors
+/// Returns a mistake in the options.
+pub(crate) async fn open(inputs: &[Input], options: &Options, is_saved: bool) -> Result<Opened, Question> {
+    let reading = &options.reading;
+    if let Some(unused) =
+        reading.skip.iter().find(|name| !inputs.iter().any(|input| selects(name, &input.names())))
+    {
+        return Err(Question::new(format!("{} {unused} matches no file", options.name("skip"))));
+    }
+    if reading.sheet.windows(2).any(|pair| pair[0] != pair[1]) {
+        return Err(Question::new(format!(
+            "a check reads one sheet; give {} once, and check each sheet by itself",
+            options.name("sheet")
+        )));
+    }
+    if let Some(name) =
+        reading.layout.as_ref().filter(|name| *name != NONE && reading.layouts.named(name).is_none())
+    {
+        return Err(Question::new(format!(
+            "there is no layout {name}; `inquisitor layout list` shows the layouts"
+        )));
+    }
+    let mut opened = Opened { exports: Vec::new(), not_read: Vec::new(), questions: Vec::new() };
+    for input in inputs {
+        match input.why_left_out(inputs, options) {
+            Some(why) => opened.not_read.push(format!("{} ({why})", printable(&input.name))),
+            None => match Export::open(input, options, is_saved).await {
+                Ok(export) => opened.exports.push(export),
+                Err(question) => opened.questions.push(or_skip(question, input, inputs)),
+            },
+        }
+    }
+    if opened.questions.is_empty() {
+        check_names(&opened.exports, options)?;
+    }
+    Ok(opened)
+}
+
+/// Offers to leave out one of several files, if its question has no other answer.
+fn or_skip(mut question: Question, input: &Input, all: &[Input]) -> Question {
+    if all.len() > 1 && question.answers.is_empty() {
+        question.answers.push(Choice::new("skip", [&input.name]));
+    }
+    question
+}
 
 /// Opens the files and finds their records. The error has the first question about each file, and is never empty.
 pub(crate) async fn read(
@@ -17,42 +74,12 @@ pub(crate) async fn read(
 ) -> Result<Files, Vec<Question>> {
     let mistake = |text: String| vec![Question::new(text)];
     let asked = Asked::all(options).map_err(|error| mistake(error.to_string()))?;
-    if let Some(unused) =
-        options.reading.skip.iter().find(|name| !inputs.iter().any(|input| selects(name, &input.names())))
-    {
-        return Err(mistake(format!("{} {unused} matches no file", options.name("skip"))));
-    }
-    if options.reading.sheet.windows(2).any(|pair| pair[0] != pair[1]) {
-        return Err(mistake(format!(
-            "a check reads one sheet; give {} once, and check each sheet by itself",
-            options.name("sheet")
-        )));
-    }
-    let mut exports = Vec::new();
-    let mut not_read = Vec::new();
-    let mut questions = Vec::new();
-    let or_skip = |mut question: Question, input: &Input| {
-        question.answers.extend(
-            (inputs.len() > 1 && question.answers.is_empty()).then(|| Choice::new("skip", [&input.name])),
-        );
-        question
-    };
-    for input in inputs {
-        match input.why_left_out(inputs, options) {
-            Some(why) => not_read.push(format!("{} ({why})", printable(&input.name))),
-            None => match Export::open(input, options, purpose.is_saved).await {
-                Ok(export) => exports.push(export),
-                Err(question) => questions.push(or_skip(question, input)),
-            },
-        }
-    }
-    if questions.is_empty() {
-        check_names(&exports, options).map_err(|question| vec![question])?;
-    }
+    let Opened { mut exports, mut not_read, mut questions } =
+        open(inputs, options, purpose.is_saved).await.map_err(|question| vec![question])?;
     let is_alone = exports.len() + questions.len() == 1;
     for export in &mut exports {
         let question = export.find_records(&asked, options, is_alone, purpose).err();
-        questions.extend(question.map(|question| or_skip(question, &export.input)));
+        questions.extend(question.map(|question| or_skip(question, &export.input, inputs)));
     }
     if !questions.is_empty() {
         return Err(questions);

@@ -1,24 +1,20 @@
-//! Summaries of the values in columns. The check uses them to decide whether a column of unknown meaning, or
-//! an error code, could change the verdict.
+//! Summaries of the values in columns.
 
 use inquisitor_decision::INTERVALS_SEEN;
-use inquisitor_substrate::batch::{MAX_BATCH_ROWS, Selection, Source, SourceError};
+use inquisitor_substrate::batch::{ColumnValues, MAX_BATCH_ROWS, Selection, Source, SourceError};
 
-use crate::cells::number;
+use crate::cells::{is_present, number};
 
 /// How many differences between consecutive values are kept to find a column's usual step.
 const MAX_STEPS: usize = 4096;
 
-/// A summary of one column of numbers.
+/// A summary of one column of numbers or times.
 #[derive(Default)]
 pub(crate) struct Survey {
-    /// The least and the greatest value.
+    /// The least and the greatest number.
     pub(crate) range: Option<(f64, f64)>,
-    /// Whether the values look like measurements: they are neither a flag of 0 and 1, nor one constant whole
-    /// number.
-    pub(crate) is_measured: bool,
-    /// Whether a row has no value.
-    pub(crate) has_holes: bool,
+    /// The earliest and the latest time.
+    pub(crate) period: Option<(i64, i64)>,
     last: f64,
     rises: bool,
     falls: bool,
@@ -35,37 +31,60 @@ impl Survey {
         }
         let columns = columns.iter().map(|name| (*name).to_owned()).collect();
         let mut rows = source.open(&Selection { columns, ..Selection::default() })?;
-        while let Some(batch) = rows.next(MAX_BATCH_ROWS)? {
+        loop {
+            let batch = match rows.next(MAX_BATCH_ROWS) {
+                Ok(Some(batch)) => batch,
+                // The run reports the rest of a malformed file as a loss.
+                Ok(None) | Err(SourceError::Malformed(_)) => return Ok(all),
+                Err(error) => return Err(error),
+            };
             for (survey, column) in all.iter_mut().zip(&batch.columns) {
-                for row in 0..batch.rows {
-                    match number(column, row) {
-                        Some(value) => survey.add(value),
-                        None => survey.has_holes = true,
+                for row in (0..batch.rows).filter(|row| is_present(column, *row)) {
+                    match (&column.values, number(column, row)) {
+                        (ColumnValues::Timestamp(times), _) => survey.add_time(times[row]),
+                        (_, Some(value)) => survey.add(value),
+                        _ => {}
                     }
                 }
             }
         }
-        Ok(all)
+    }
+
+    fn add_time(&mut self, time: i64) {
+        let (first, last) = self.period.unwrap_or((time, time));
+        self.period = Some((first.min(time), last.max(time)));
     }
 
     fn add(&mut self, value: f64) {
-        let (least, greatest) = self.range.unwrap_or((value, value));
-        let (least, greatest) = (least.min(value), greatest.max(value));
-        self.is_measured |= value.fract() != 0.0 || (least < greatest && (least, greatest) != (0.0, 1.0));
         if self.range.is_some() && value != self.last {
-            *(if value > self.last { &mut self.rises } else { &mut self.falls }) = true;
+            self.rises |= value > self.last;
+            self.falls |= value < self.last;
             let step = (value - self.last).abs();
             self.longest_step = self.longest_step.max(step);
-            self.steps.extend((self.steps.len() < MAX_STEPS).then_some(step));
+            if self.steps.len() < MAX_STEPS {
+                self.steps.push(step);
+            }
         }
-        (self.range, self.last) = (Some((least, greatest)), value);
+        let (least, greatest) = self.range.unwrap_or((value, value));
+        self.range = Some((least.min(value), greatest.max(value)));
+        self.last = value;
     }
 
-    /// Returns whether the column could be a clock with a gap: its values only rise or only fall, and their
-    /// longest step is much longer than most steps.
-    pub(crate) fn is_clock_with_gap(&self) -> bool {
+    /// Returns whether the values only rise or only fall.
+    pub(crate) fn is_monotonic(&self) -> bool {
+        self.rises != self.falls && self.steps.len() > 2
+    }
+
+    /// Returns whether most steps are equal, as those of a clock are.
+    pub(crate) fn is_even(&self) -> bool {
+        let is_like_first = |step: &&f64| (**step - self.steps[0]).abs() <= 1e-6 * self.steps[0];
+        10 * self.steps.iter().filter(is_like_first).count() >= 9 * self.steps.len()
+    }
+
+    /// Returns whether the longest step is much longer than most steps.
+    pub(crate) fn has_gap(&self) -> bool {
         let shorter =
             self.steps.iter().filter(|step| INTERVALS_SEEN as f64 * **step < self.longest_step).count();
-        self.rises != self.falls && self.steps.len() > 2 && 2 * shorter > self.steps.len()
+        2 * shorter > self.steps.len()
     }
 }

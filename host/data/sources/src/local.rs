@@ -14,6 +14,7 @@ use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_substrate::OpenError;
 use inquisitor_substrate::batch::Source;
 use inquisitor_substrate::file::{Opened, Origin, declare_nested_times};
+use inquisitor_substrate::layout::Layouts;
 use inquisitor_substrate::table::Table;
 
 use crate::shared::parse::one_table;
@@ -41,7 +42,7 @@ pub fn open_local(
     }
 }
 
-/// Parses a finished file of any format. `timeout` limits the processor time for converting a table that is not text.
+/// Parses a finished file of any format, by the first of the `layouts` that recognizes it. `timeout` limits the processor time for converting a table that is not text.
 ///
 /// # Errors
 /// If the parameters are wrong, or the file does not match them or cannot be read.
@@ -49,6 +50,7 @@ pub async fn open_file(
     mut file: File,
     path: &str,
     parameters: &Parameters,
+    layouts: Layouts,
     timeout: Duration,
 ) -> Result<Arc<dyn Source>, OpenError> {
     let table = Table::of_content(path, parameters, &file).map_err(OpenError::Parameters)?;
@@ -64,7 +66,7 @@ pub async fn open_file(
     let parameters = parameters.clone();
     let parsed = spawn_blocking(move || {
         inquisitor_substrate::read(
-            Opened::new(file, &name, Origin::Finished),
+            Opened::new(file, &name, Origin::Finished).with_layouts(layouts),
             &parameters,
             table.map(|table| table.format),
         )
@@ -97,7 +99,7 @@ pub async fn open_contents(
             file.rewind().map(|()| file)
         });
         let file = written.map_err(|error| failed(&error))?;
-        parts.push((path.clone(), open_file(file, path, &parameters, timeout).await?));
+        parts.push((path.clone(), open_file(file, path, &parameters, Layouts::default(), timeout).await?));
     }
     one_table(parts)
 }

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use crate::guess::Guess;
 use crate::hints::Hints;
+use crate::layout::Applied;
 use crate::roles::Role;
 
 /// A snapshot of what is known about a source. The counts are zero until a reader has reached the end.
@@ -39,6 +40,9 @@ pub struct Description {
     /// What the file says beyond what the reader has applied.
     #[serde(skip)]
     pub hints: Hints,
+    /// The layout by which the file is read, if one has recognized it.
+    #[serde(skip)]
+    pub layout: Option<Applied>,
     /// The header and the first rows as written in the file, without control characters. Long lines are
     /// truncated.
     pub first_lines: Vec<String>,

@@ -18,6 +18,7 @@ mod error;
 pub mod file;
 pub mod guess;
 pub mod hints;
+pub mod layout;
 pub mod lost;
 pub mod movement;
 pub mod parameters;

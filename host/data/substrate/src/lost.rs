@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use inquisitor_model::cause::Cause;
 use inquisitor_model::legacy;
-use inquisitor_model::loss::{Loss, Part};
+use inquisitor_model::loss::{Loss, Part, PossibleValues};
 use inquisitor_values::Timestamp;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
@@ -39,13 +39,25 @@ pub struct Marker {
     pub has_all_labels: bool,
     /// The columns whose values are lost. `None` means that any column may be affected.
     pub columns: Option<BTreeSet<String>>,
+    /// The numbers that the lost cells could stand for. They are not stored, because only the reader of stored rows
+    /// knows which columns its instrument uses.
+    #[serde(skip)]
+    pub could_be: PossibleValues,
 }
 
 impl Marker {
     /// Creates a marker for rows whose labels and columns are unknown. A [`Timeline`] assigns the time span
     /// later.
     pub fn new(cause: Cause) -> Self {
-        Self { from: 0, until: 0, cause, labels: BTreeMap::new(), has_all_labels: false, columns: None }
+        Self {
+            from: 0,
+            until: 0,
+            cause,
+            labels: BTreeMap::new(),
+            has_all_labels: false,
+            columns: None,
+            could_be: PossibleValues::default(),
+        }
     }
 
     /// Returns the marker that a stored row is, or `None` for an ordinary row.
@@ -57,6 +69,7 @@ impl Marker {
     fn absorb(&mut self, other: Self) {
         self.from = self.from.min(other.from);
         self.until = self.until.max(other.until);
+        self.could_be.merge(&other.could_be);
         self.has_all_labels &= other.has_all_labels && self.labels == other.labels;
         self.labels.retain(|name, label| other.labels.get(name) == Some(&*label));
         match (&mut self.columns, other.columns) {
@@ -80,12 +93,9 @@ impl Marker {
 
 impl From<Marker> for Loss {
     fn from(marker: Marker) -> Self {
-        Self::new(
-            Part::Message,
-            Timestamp::from_nanos(marker.from),
-            Timestamp::from_nanos(marker.until),
-            marker.cause,
-        )
+        let from = Timestamp::from_nanos(marker.from);
+        let until = Timestamp::from_nanos(marker.until);
+        Self { could_be: marker.could_be, ..Self::new(Part::Message, from, until, marker.cause) }
     }
 }
 
@@ -270,6 +280,7 @@ mod tests {
             labels: labels.into_iter().map(|(name, label)| (name.to_owned(), label.to_owned())).collect(),
             has_all_labels: true,
             columns: Some(BTreeSet::from(["level".to_owned()])),
+            could_be: PossibleValues::default(),
         }
     }
 

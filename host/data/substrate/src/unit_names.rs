@@ -16,15 +16,15 @@ const PREFIXES: [(&str, &str); 17] = [
 const PREFIXED: &[&str] = &[
     "nV", "uV", "mV", "V", "kV", "pA", "nA", "uA", "mA", "A", "kA", "nW", "uW", "mW", "W", "kW", "MW", "uOhm", "mOhm", "Ohm",
     "kOhm", "MOhm", "GOhm", "Hz", "kHz", "MHz", "GHz", "ns", "us", "ms", "s", "ug", "mg", "g", "kg", "Pa", "kPa", "MPa",
-    "mbar", "bar", "um", "mm", "m", "km", "uL", "mL", "L", "mN", "N", "kN",
+    "mbar", "bar", "um", "mm", "m", "km", "uL", "mL", "L", "mN", "N", "kN", "A.h", "mA.h", "uA.h", "mW.h", "MW.h",
 ];
 
 /// Names in the singular that the table of spellings lacks.
 #[rustfmt::skip]
-const NAMES: [(&str, &str); 16] = [
+const NAMES: [(&str, &str); 17] = [
     ("second", "s"), ("minute", "min"), ("pascal", "Pa"), ("meter", "m"), ("metre", "m"), ("liter", "L"), ("litre", "L"),
     ("newton", "N"), ("feet", "[ft_i]"), ("ft", "[ft_i]"), ("inch", "[in_i]"), ("lb", "[lb_av]"), ("pound", "[lb_av]"),
-    ("oz", "[oz_av]"), ("ounce", "[oz_av]"), ("dbm", "dB[mW]"),
+    ("oz", "[oz_av]"), ("ounce", "[oz_av]"), ("dbm", "dB[mW]"), ("ah", "A.h"),
 ];
 
 /// Returns the UCUM code of a unit's symbol or name.
@@ -61,6 +61,11 @@ fn by_name(text: &str) -> Option<&'static str> {
             || code_of(name, Place::Advice).or(code_of(name, Place::Prefixed)).filter(|_| name.len() > 2);
         own.or_else(shared)
     })
+}
+
+/// Returns the UCUM codes that a symbol may stand for if its case is lost, such as `mW` and `MW` for `mw`.
+pub(crate) fn in_any_case(symbol: &str) -> impl Iterator<Item = &'static str> {
+    PREFIXED.iter().copied().filter(move |code| code.eq_ignore_ascii_case(symbol))
 }
 
 /// Also reads a quotient of units, such as `mS/cm`. Other UCUM codes are too often words.

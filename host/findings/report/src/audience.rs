@@ -39,7 +39,7 @@ const LABELS: &[(&str, &str)] = &[
     ("column", "Columns"), ("ignore-column", "Ignored columns"), ("file-unit", "Scale of the files"), ("time-column", "Time column"),
     ("time-format", "Time format"), ("time-zone", "Time zone"), ("date-order", "Date order"), ("date", "Day of the first row"),
     ("null-value", "Missing readings"),
-    ("sheet", "Sheet"), ("skip", "Skipped files"), ("read", "Reader settings"),
+    ("layout", "Layout"), ("sheet", "Sheet"), ("skip", "Skipped files"), ("read", "Reader settings"),
     ("author", "Author"), ("shipment", "Shipment"), ("room", "Room"), ("product", "Product"), ("note", "Note"),
 ];
 

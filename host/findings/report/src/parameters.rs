@@ -22,12 +22,13 @@ pub(crate) struct ArtifactOptions {
 }
 
 /// The parameters that are printed on the first page of a report, each with its label.
-const FACTS: [(&str, &str); 7] = [
+const FACTS: [(&str, &str); 8] = [
     ("shipment", "Shipment"),
     ("room", "Room"),
     ("product", "Product"),
     ("note", "Note"),
     ("limits", "Source of the limits"),
+    ("layout", "Layout of the files"),
     ("not_read", "Not read"),
     ("assumed", "Assumed, without effect on the result"),
 ];

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use inquisitor_manifest::spec::time_zone_named;
-use inquisitor_model::files::Zone;
+use inquisitor_model::files::{FileRead, Zone};
 use inquisitor_values::{TimeSpan, Timestamp};
 use jiff::ZonedDateTime;
 use jiff::tz::TimeZone;
@@ -48,9 +48,20 @@ impl Times {
     /// Creates a formatter whose time zone is `wanted`, or else the zone of the files if they have exactly
     /// one, or else UTC. If no file has a zone, times are shown as written, because their offset is unknown.
     pub fn of(steps: &[StepOutcome], wanted: Option<TimeZone>) -> Self {
-        let zones = || steps.iter().flat_map(|step| &step.files).map(|file| &file.zone);
-        let has_other = zones().any(|zone| !matches!(zone, Zone::AsWritten | Zone::NoTimes))
-            || steps.iter().any(|step| step.readings > 0 && step.files.is_empty());
+        let files = Vec::from_iter(steps.iter().flat_map(|step| &step.files));
+        let has_other_readings = steps.iter().any(|step| step.readings > 0 && step.files.is_empty());
+        Self::of_files(&files, has_other_readings, wanted)
+    }
+
+    /// Creates a formatter that shows the times of one file as a report about it would.
+    pub fn of_file(file: &FileRead) -> Self {
+        Self::of_files(&[file], false, None)
+    }
+
+    fn of_files(files: &[&FileRead], has_other_readings: bool, wanted: Option<TimeZone>) -> Self {
+        let zones = || files.iter().map(|file| &file.zone);
+        let has_other =
+            has_other_readings || zones().any(|zone| !matches!(zone, Zone::AsWritten | Zone::NoTimes));
         let written = match (zones().any(|zone| *zone == Zone::AsWritten), has_other) {
             (false, _) => Written::None,
             (true, true) => Written::Some,
@@ -63,7 +74,7 @@ impl Times {
         };
         let names: BTreeSet<String> = zones().filter_map(name).collect();
         let only = names.first().filter(|_| names.len() == 1).and_then(|name| time_zone_named(name));
-        let has_elapsed = steps.iter().flat_map(|step| &step.files).any(elapsed::has_elapsed_times);
+        let has_elapsed = files.iter().copied().any(elapsed::has_elapsed_times);
         Self { zone: wanted.or(only).unwrap_or(TimeZone::UTC), written, has_elapsed }
     }
 

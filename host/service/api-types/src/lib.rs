@@ -10,6 +10,7 @@ pub mod imports;
 pub mod inquiries;
 pub mod keys;
 pub mod late;
+pub mod layouts;
 pub mod ledger;
 pub mod manifests;
 pub mod page;

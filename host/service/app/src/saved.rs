@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_journal::sign_off::SignedReport;
+use inquisitor_substrate::layout::FileLayout;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -93,4 +94,13 @@ pub(crate) struct WithdrawnVersion {}
 
 impl Savable for WithdrawnVersion {
     const KIND: SavedKind = SavedKind::WithdrawnVersion;
+}
+
+/// A layout that a tenant keeps on the host.
+#[derive(Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct SavedLayout(pub(crate) FileLayout);
+
+impl Savable for SavedLayout {
+    const KIND: SavedKind = SavedKind::Layout;
 }

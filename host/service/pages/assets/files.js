@@ -25,7 +25,10 @@
     if (responseURL !== new URL(address, location).href) return location.assign(responseURL);
     const part = response?.getElementById("problem") ?? response?.getElementById("result");
     if (!part) return complain(`The host answered with status ${status}. Try again.`);
+    // The result may replace the field in which the user has just changed a column.
+    const focused = result.contains(document.activeElement) && document.activeElement.name;
     result.replaceChildren(...(part.id === "problem" ? [part] : part.childNodes));
+    if (focused) form.elements[focused]?.focus();
     if (status >= 400) result.scrollIntoView({ block: "nearest" });
   }
 
@@ -85,9 +88,11 @@
   // These fields change how the files are read.
   const reading = [
     "file", "unit", "limits", "loggers", "time-zone", "date-order", "time-column", "time-format", "column", "ignore-column",
-    "humidity-column", "file-unit", "null-value", "sheet", "skip", "read",
+    "humidity-column", "file-unit", "null-value", "sheet", "skip", "read", "date", "layout", "review-layouts", "humidity-min",
+    "humidity-max", "max-mkt",
   ];
-  form.onchange = ({ target }) => act !== upload && reading.includes(target.name) && act("read");
+  const changesReading = (field) => reading.includes(field.name) || result.contains(field);
+  form.onchange = ({ target }) => act !== upload && changesReading(target) && act("read");
 
   // A button that answers a question about a file fills its field.
   result.onclick = ({ target }) => {

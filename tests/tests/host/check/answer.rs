@@ -19,7 +19,7 @@ fn a_passing_file_gets_its_verdict_what_was_read_and_each_assumption() {
 }
 
 /// Runs a command at a terminal on which `typed` is typed. Returns the exit code and what the terminal shows.
-fn at_a_terminal(desk: &Desk, words: &str, typed: &'static str) -> (Option<i32>, String) {
+pub(super) fn at_a_terminal(desk: &Desk, words: &str, typed: &'static str) -> (Option<i32>, String) {
     let (sender, screen) = mpsc::channel();
     let terminal = cable(move |mut user| {
         user.write_all(typed.as_bytes())?;
@@ -33,6 +33,7 @@ fn at_a_terminal(desk: &Desk, words: &str, typed: &'static str) -> (Option<i32>,
     let open = || File::from(rustix::fs::open(terminal.path.as_str(), flags, Mode::empty()).unwrap());
     let status = inquisitor()
         .current_dir(desk.0.path())
+        .env("XDG_CONFIG_HOME", desk.0.path())
         .args(words.split(' '))
         .stdin(open())
         .stdout(open())
@@ -46,7 +47,7 @@ fn at_a_terminal(desk: &Desk, words: &str, typed: &'static str) -> (Option<i32>,
 fn a_number_answers_a_question_at_a_terminal() {
     let desk = Desk::new().logger("a.csv", "Temp", 8, &[4.5, 4.6]).logger("b.csv", "Temp", 11, &[4.7, 4.8]);
     let command = format!("check a.csv b.csv {FRIDGE}");
-    let (code, shown) = at_a_terminal(&desk, &command, "0\n3\nyes\n2\n");
+    let (code, shown) = at_a_terminal(&desk, &command, "\n0\n3\nyes\n2\n");
     assert_eq!(code, Some(0), "{shown}");
     assert!(
         shown.contains("1) --loggers one") && shown.contains("Continuing with --loggers separate"),

@@ -45,7 +45,7 @@ fn an_unknown_column_is_a_question_only_if_it_could_change_the_verdict() {
         ("Window", ["8", "9", "9"], 2),
         ("Probe 2", ["9", "9", "9"], 2),
         ("Window", ["5.5", "6.3", "5.6"], 0),
-        ("Raw", ["1551", "1553", "1552"], 0),
+        ("Raw", ["1551", "1553", "1552"], 2),
         ("DO (mg/l)", ["10.4", "10.5", "10.3"], 0),
     ] {
         let rows = values.map(|value| format!("5.1,{value}"));

@@ -1,6 +1,7 @@
 //! The real binary gives the verdicts that the check's questions announce, and one of them is the true one. The files
 //! come from the generator of the crate `check`.
 
+#[allow(dead_code, reason = "the tests of that crate use the rest")]
 #[path = "../../../../host/data/check/tests/exports/export.rs"]
 mod export;
 #[path = "../../../../host/data/check/tests/exports/truth.rs"]
@@ -40,9 +41,14 @@ fn hunt(seeds: Range<u64>) {
     for seed in seeds {
         let mut dice = Dice::new(seed);
         let truth = Truth::new(&mut dice);
-        let desk = Desk::new().file("d.csv", &export::write(&truth, &mut dice));
+        let written = export::write(&truth, &mut dice);
+        let desk = Desk::new().file("d.csv", &written.text);
         let (.., expected) = VERDICTS.iter().find(|(verdict, ..)| *verdict == truth.verdict).unwrap();
-        let codes = codes(&desk, &format!("check d.csv {}", truth.options));
+        let mut command = format!("check d.csv {}", truth.options);
+        if desk.run(&command).stderr.contains("has no year") {
+            command += &format!(" --date {}", written.first_day);
+        }
+        let codes = codes(&desk, &command);
         assert!(
             codes.contains(expected),
             "seed {seed}: {} gives {codes:?}\n{}",

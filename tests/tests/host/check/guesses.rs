@@ -53,13 +53,12 @@ fn neither_a_flag_nor_a_second_probe_names_sensors() {
 
 #[test]
 fn a_guess_that_changes_nothing_is_noted_also_in_the_report() {
-    let rows = "Time,Temp (°C)\n03/02/2026 08:00,5.0\n03/02/2026 08:10,5.2\n03/02/2026 08:20,5.1\n";
-    let desk = Desk::new().file("a.csv", rows);
+    let desk = Desk::new().file("a.csv", &table("Temp (°C),Window", &["5.0,5.5", "5.2,6.3", "5.1,5.6"]));
     let ended = desk.run(&format!("check a.csv {FRIDGE} --report r.md"));
-    assert!(ended.code == 0 && ended.stderr.contains("note: assumed --date-order dmy"), "{}", ended.stderr);
-    assert!(desk.read("r.md").contains("date-order dmy"));
-    // With a period, the order decides whether there are any readings.
-    assert_eq!(desk.run(&format!("check a.csv {FRIDGE} --from '2026-02-03 08:00'")).code, 2);
+    assert!(ended.code == 0 && ended.stderr.contains("assumed --ignore-column Window"), "{}", ended.stderr);
+    assert!(desk.read("r.md").contains("ignore-column Window"));
+    // With a lower limit, that column decides the verdict.
+    assert_eq!(desk.run("check a.csv --min 2 --max 6 --unit °C").code, 2);
 }
 
 #[test]

@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 use super::{MAX_FILES, Parameters};
 use crate::declare::{Declared, Others, TextRule, ValueKind, Words, list_of, one_or_many, shorthand};
 
+/// The parameter of a `file` source that names its layout. In a plan, it holds the whole layout.
+pub const LAYOUT: &str = "layout";
+
 /// Where the data come from.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
 #[tagged(what = "source type", about = "The type of source.")]
@@ -234,6 +237,11 @@ impl Substrate {
     /// instrument.
     pub fn is_of_instrument(&self) -> bool {
         matches!(self, Self::Stream { parameters, .. } if parameters.contains_key(OF_INSTRUMENT))
+    }
+
+    /// Returns the value of the parameter [`LAYOUT`].
+    pub fn layout(&self) -> Option<&serde_json::Value> {
+        self.parameters().get(LAYOUT)
     }
 
     /// Returns the source's parameters.

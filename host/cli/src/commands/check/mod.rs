@@ -3,8 +3,10 @@
 //! [`inquisitor_check`] writes a manifest. The manifest then goes through the same code as with `run` or
 //! `submit`.
 
+mod confirm;
 mod folder;
 mod outputs;
+mod prompt;
 mod questions;
 
 use std::collections::BTreeMap;
@@ -13,19 +15,21 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
-use inquisitor_check::{Input, Purpose, Written};
+use inquisitor_check::{Files, Input, Purpose, Review, Written};
+use inquisitor_client::Client;
 use inquisitor_manifest::secret;
 use inquisitor_report::{Audience, printable};
 use itertools::Itertools as _;
 
 use self::outputs::Outputs;
-use self::questions::Unanswered;
+use self::questions::{Dialogue, Unanswered};
 use super::run::{self, Delivery};
 use super::{download, export, submit, watch};
 use crate::args::check::Check;
 use crate::args::remote::Remote;
 use crate::args::{Global, Run};
 use crate::connection::connect;
+use crate::layouts::LayoutStore;
 use crate::new_file::{NewFile, is_pdf};
 use crate::print::View;
 use crate::settings::Settings;
@@ -37,7 +41,12 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &Check,
 ) -> anyhow::Result<ExitCode> {
-    let (outputs, inputs, manifest) = match prepare(global, remote, args).await {
+    let client = if remote.is_named() { Some(connect(remote, settings)?) } else { None };
+    let mut layouts = LayoutStore::open(args.layouts.layout_dir.as_deref(), settings)?;
+    if let Some(client) = &client {
+        layouts.add_host(client).await?;
+    }
+    let (outputs, inputs, manifest) = match prepare(global, args, &layouts, client.as_ref()).await {
         Ok(prepared) => prepared,
         Err(error) => {
             match error.downcast_ref::<Unanswered>() {
@@ -56,7 +65,7 @@ pub(crate) async fn run(
     let view = if args.verbose { View::Full(Audience::Flags) } else { View::Short { is_kept } };
     // A terminal's progress bars vanish at the end. Lines of progress would stay, and bury a short answer.
     let quiet = args.quiet || !(args.verbose || std::io::stderr().is_terminal());
-    if !remote.is_named() {
+    let Some(client) = client else {
         let local = Run {
             manifest: manifest.name.clone().into(),
             inputs: Default::default(),
@@ -73,8 +82,7 @@ pub(crate) async fn run(
             sources: args.sources.clone(),
         };
         return run::execute(global, settings, &local, manifest, Delivery { view, report }).await;
-    }
-    let client = connect(remote, settings)?;
+    };
     let bundle = args.bundle.as_deref().map(NewFile::bundle).transpose()?;
     let mut files = BTreeMap::new();
     for input in &inputs {
@@ -104,10 +112,11 @@ pub(crate) async fn run(
 /// once.
 async fn prepare(
     global: &Global,
-    remote: &Remote,
     args: &Check,
+    layouts: &LayoutStore,
+    host: Option<&Client>,
 ) -> anyhow::Result<(Outputs, Vec<Input>, input::Text)> {
-    if remote.is_named() && args.data_dir.is_some() && std::env::var_os("DATA_DIR").is_none() {
+    if host.is_some() && args.data_dir.is_some() && std::env::var_os("DATA_DIR").is_none() {
         bail!("--data-dir is for a check on this machine; leave it out, or leave out --server and --context");
     }
     let files = folder::expand(&args.files)?;
@@ -118,9 +127,14 @@ async fn prepare(
     if report.zip(carrier).is_some_and(|(report, carrier)| report != carrier) {
         bail!("--bundle names a PDF, which is the report; leave out --report, or let it name a PDF too");
     }
-    let purpose =
-        Purpose { report: report.or(carrier), is_saved: args.save.is_some(), tag: None, wants_verdict: true };
-    let files = questions::open(global.output, &inputs, &args.options, purpose).await?;
+    let purpose = Purpose {
+        report: report.or(carrier),
+        is_saved: args.save.is_some(),
+        tag: None,
+        wants_verdict: true,
+        is_for_older_host: layouts.has_older_host,
+    };
+    let files = open(global, args, &inputs, purpose, layouts, host).await?;
     let Written { text, assumptions, notes } = inquisitor_check::write(purpose, &files)?;
     let differs =
         |path: &&PathBuf| path.is_file() && std::fs::read(path).is_ok_and(|old| old != text.as_bytes());
@@ -140,4 +154,49 @@ async fn prepare(
     let name = args.save.as_ref().map_or_else(|| "<check>".to_owned(), |path| path.display().to_string());
     let manifest = input::Text { name, text, folder: outputs.folder.clone() };
     Ok((outputs, files.exports.into_iter().map(|export| export.input).collect(), manifest))
+}
+
+/// Opens the files. A user at a terminal first confirms how each new kind is read, which is then saved as a layout.
+async fn open(
+    global: &Global,
+    args: &Check,
+    inputs: &[Input],
+    purpose: Purpose,
+    layouts: &LayoutStore,
+    host: Option<&Client>,
+) -> anyhow::Result<Files> {
+    let mut options = args.options.clone();
+    options.reading.layouts = layouts.all();
+    let mut dialogue = Dialogue::new(global.output, inputs, options);
+    if args.review && !dialogue.can_ask {
+        bail!("--review needs a terminal; --save-layout NAME saves how the options read the files");
+    }
+    let mut accepted = Vec::new();
+    if let Some(name) = &args.save_layout {
+        // Nobody sees the table, so the options must have answered every question.
+        dialogue.open(&mut [], purpose).await?;
+        accepted = dialogue.proposals(Review::All).await?;
+        let [only] = accepted.as_mut_slice() else {
+            bail!("--save-layout saves one layout, and the files are of {} kinds", accepted.len());
+        };
+        only.layout.name.clone_from(name);
+    } else if dialogue.can_ask {
+        accepted = dialogue.proposals(if args.review { Review::All } else { Review::New }).await?;
+    }
+    if args.review || args.save_layout.is_none() {
+        accepted = dialogue.confirm(accepted).await?;
+    }
+    let files = dialogue.open(&mut accepted, purpose).await?;
+    for proposal in &accepted {
+        match layouts.save(&proposal.layout, host).await {
+            Err(error) if args.save_layout.is_none() => {
+                print::note(&format!(
+                    "warning: the layout {} is used, but not saved: {error:#}",
+                    proposal.layout.name
+                ));
+            }
+            saved => saved?,
+        }
+    }
+    Ok(files)
 }

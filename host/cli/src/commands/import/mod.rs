@@ -20,6 +20,7 @@ use crate::args::Global;
 use crate::args::import::Import;
 use crate::args::remote::Remote;
 use crate::connection::connect;
+use crate::layouts::LayoutStore;
 use crate::settings::Settings;
 use crate::{exit, print};
 
@@ -31,9 +32,11 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let client = connect(remote, settings)?;
     let finding = finding(&client, &args.id).await?;
+    let mut layouts = LayoutStore::open(args.layouts.layout_dir.as_deref(), settings)?;
+    layouts.add_host(&client).await?;
     let prepared = async {
         let target = Target::choose(&finding, args)?;
-        let all = read::series(global, settings, args, &target).await?;
+        let all = read::series(global, settings, args, &target, layouts.all()).await?;
         anyhow::Ok((target, all))
     };
     let (target, all) = match prepared.await {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
-use inquisitor_check::{Input, Options, Purpose, Unit, Written};
+use inquisitor_check::{Input, Options, Purpose, Reading, Unit, Written};
 use inquisitor_engine::{Drive, Submission, observed_in, outcomes};
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::{Inquiry, Journal};
@@ -13,6 +13,7 @@ use inquisitor_model::reading::Series;
 use inquisitor_model::units::Converter;
 use inquisitor_policy::Recordings;
 use inquisitor_report::{Audience, Times, cause_in_words, printable};
+use inquisitor_substrate::layout::Layouts;
 use itertools::Itertools as _;
 
 use super::target::Target;
@@ -31,11 +32,12 @@ pub(super) async fn series(
     settings: &Settings,
     args: &Import,
     target: &Target<'_>,
+    layouts: Layouts,
 ) -> anyhow::Result<Vec<Series>> {
-    let manifest = manifest(args, target).await?;
+    let manifest = manifest(args, target, layouts).await?;
     let runtime = host::runtime(args.sources.cache_dir.as_deref(), settings)?;
     let catalogue = host::catalogue(&runtime, &args.sources, settings).await?;
-    let validated = validate::checked(&runtime, &catalogue, &manifest, None).await;
+    let validated = validate::checked(&runtime, &catalogue, &manifest, None, settings).await?;
     let Some(plan) = validated.plan.clone() else {
         bail!(validate::rendered(&validated, print::color_stderr(global)));
     };
@@ -60,7 +62,11 @@ pub(super) async fn series(
 }
 
 /// Writes the manifest, and prints the assumptions that were made.
-async fn manifest(args: &Import, Target { asked, .. }: &Target<'_>) -> anyhow::Result<input::Text> {
+async fn manifest(
+    args: &Import,
+    Target { asked, .. }: &Target<'_>,
+    layouts: Layouts,
+) -> anyhow::Result<input::Text> {
     let unit = asked.written_unit.as_ref().unwrap_or(&asked.unit);
     let converter = Converter::between(&asked.unit, unit)?;
     let options = Options {
@@ -69,7 +75,7 @@ async fn manifest(args: &Import, Target { asked, .. }: &Target<'_>) -> anyhow::R
         unit: Some(Unit::of(&asked.quantity, unit)),
         accuracy: args.accuracy,
         sensor: Vec::from_iter(args.sensor.clone()),
-        reading: args.reading.clone(),
+        reading: Reading { layouts, ..args.reading.clone() },
         audience: Audience::Flags,
         ..Options::default()
     };
@@ -77,13 +83,15 @@ async fn manifest(args: &Import, Target { asked, .. }: &Target<'_>) -> anyhow::R
     let name =
         file.file_name().and_then(|name| name.to_str()).context("the file's name is not UTF-8")?.to_owned();
     let inputs = [Input { file: file.clone(), name: name.clone(), path_in_manifest: name }];
-    let purpose = Purpose { report: None, is_saved: false, tag: None, wants_verdict: false };
+    let purpose =
+        Purpose { report: None, is_saved: false, tag: None, wants_verdict: false, is_for_older_host: false };
     let files = match inquisitor_check::open(&inputs, &options, purpose).await {
         Ok(files) => files,
         Err(questions) => bail!(questions.iter().join("\nerror: ")),
     };
-    let Written { text, assumptions, .. } = inquisitor_check::write(purpose, &files)?;
-    for note in assumptions.iter().chain(files.exports.iter().flat_map(|export| &export.notes)) {
+    let Written { text, assumptions, notes } = inquisitor_check::write(purpose, &files)?;
+    for note in assumptions.iter().chain(&notes).chain(files.exports.iter().flat_map(|export| &export.notes))
+    {
         print::note(&printable(&format!("note: {note}")));
     }
     if args.accuracy.is_none() && asked.risk.is_some() {

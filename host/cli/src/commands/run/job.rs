@@ -83,7 +83,8 @@ impl Job {
         let catalogue = host::catalogue(&runtime, &sources, settings).await?;
         let manifest =
             input::Text { name: self.name.clone(), text: self.text.clone(), folder: self.folder.clone() };
-        let validated = validate::checked(&runtime, &catalogue, &manifest, Some(&self.inputs)).await;
+        let validated =
+            validate::checked(&runtime, &catalogue, &manifest, Some(&self.inputs), settings).await?;
         Ok(Compiled { runtime, catalogue, validated })
     }
 

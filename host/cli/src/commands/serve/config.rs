@@ -108,6 +108,7 @@ pub(super) fn effective(
         data_dir,
         artifact_dir: either(&args.artifact_dir, &settings.artifact_dir),
         plugin_dir: all(&args.sources.plugin_dir, &settings.plugin_dir),
+        layout_dir: None,
         cache_dir: either(&args.sources.cache_dir, &settings.cache_dir)
             .or_else(|| Some(settings::default_cache_dir())),
         secret_dir: either(&args.secret_dir, &settings.secret_dir),

@@ -84,7 +84,7 @@ pub(super) async fn check(
 }
 
 /// Parses the manifest, and gives it what the submission gave it: the names of its files, the values of its
-/// inputs and the data of its certificates. All of these come from the plan, and the verification prints them.
+/// inputs, its layouts and the data of its certificates. All of these come from the plan, and the verification prints them.
 fn as_submitted(manifest: &[u8], plan: &Plan) -> Parsed {
     let paths: BTreeSet<String> = plan.sources().flat_map(Substrate::files).map(|file| file.path).collect();
     let names_in = |folder: &str| {
@@ -95,7 +95,13 @@ fn as_submitted(manifest: &[u8], plan: &Plan) -> Parsed {
         found.map(|(_, calibration)| calibration.clone()).ok_or(CertificateError::Foreign)
     };
     let inputs = plan.inputs.iter().map(|input| (input.name.clone(), input.text())).collect();
-    parse_bytes(MANIFEST, manifest).with_files(names_in).with_certificates(certificate).with_inputs(inputs)
+    let layout =
+        |name: &str| plan.sources().filter_map(Substrate::layout).find(|one| one["name"] == name).cloned();
+    parse_bytes(MANIFEST, manifest)
+        .with_files(names_in)
+        .with_certificates(certificate)
+        .with_layouts(layout)
+        .with_inputs(inputs)
 }
 
 /// Removes the parts of a plan that cannot be derived from its manifest. These are the digests of the files

@@ -16,22 +16,41 @@ const FLAGS: [&str; 6] = ["Sensor OK", "Door", "Low temperature reached", "Pump"
 /// A name, and a cell for each row.
 type Column = (String, Vec<String>);
 
+/// An export, and what its owner knows about it.
+pub(super) struct Written {
+    pub(super) text: String,
+    /// The position of each probe's column, with the unit of its numbers.
+    pub(super) probes: Vec<(usize, &'static str)>,
+    pub(super) first_day: String,
+}
+
 struct Writer<'t> {
     truth: &'t Truth,
     dice: &'t mut Dice,
     has_decimal_comma: bool,
     preamble: Vec<String>,
+    first_day: String,
+    /// The unit of each probe's numbers.
+    units: Vec<&'static str>,
 }
 
-pub(super) fn write(truth: &Truth, dice: &mut Dice) -> String {
+pub(super) fn write(truth: &Truth, dice: &mut Dice) -> Written {
     let delimiter = dice.one_of(&[',', ',', ';', ';', '\t']);
     let has_decimal_comma = delimiter != ',' && dice.one_in(2);
-    let mut writer = Writer { truth, dice, has_decimal_comma, preamble: Vec::new() };
+    let mut writer = Writer {
+        truth,
+        dice,
+        has_decimal_comma,
+        preamble: Vec::new(),
+        first_day: String::new(),
+        units: Vec::new(),
+    };
     if writer.dice.one_in(4) {
         writer.preamble.push("Logger export".to_owned());
         writer.preamble.push(format!("Serial number{delimiter}EF7120"));
     }
     let mut values = writer.probes();
+    let of_probes = values[..truth.probes.len()].to_vec();
     for other in writer.others() {
         values.insert(writer.dice.below(values.len() + 1), other);
     }
@@ -43,6 +62,8 @@ pub(super) fn write(truth: &Truth, dice: &mut Dice) -> String {
         columns.insert(0, writer.column(name, |row| (row + 1).to_string()));
     }
 
+    let positions = (0..columns.len()).filter(|at| of_probes.contains(&columns[*at]));
+    let probes = positions.zip(writer.units).collect();
     let join = |cells: Vec<&String>| {
         let quoted =
             |cell: &&String| if cell.contains(delimiter) { format!("\"{cell}\"") } else { (*cell).clone() };
@@ -53,7 +74,7 @@ pub(super) fn write(truth: &Truth, dice: &mut Dice) -> String {
     lines.extend(
         (0..truth.minutes.len()).map(|row| join(columns.iter().map(|(_, cells)| &cells[row]).collect())),
     );
-    lines.join("\n") + "\n"
+    Written { text: lines.join("\n") + "\n", probes, first_day: writer.first_day }
 }
 
 impl Writer<'_> {
@@ -90,6 +111,7 @@ impl Writer<'_> {
         };
         let style = self.dice.below(12);
         let mut columns: Vec<Column> = Vec::new();
+        let has_equal_names = self.dice.one_in(8);
         for values in &self.truth.probes {
             let names = match self.dice.below(3) {
                 0 if subject.is_temperature() => &TEMPERATURES,
@@ -106,12 +128,24 @@ impl Writer<'_> {
                     || subject == Subject::Current
                     || self.dice.one_in(2));
             let is_unit_in_cells = has_unit && (subject == Subject::Current || style == 0);
-            if is_unit_in_cells && self.truth.probes.len() == 1 && style >= 8 {
+            self.units.push(match subject {
+                Subject::Current if has_unit => "A",
+                Subject::Current => "mA",
+                _ => unit,
+            });
+            let damaged_row = self.truth.damaged_row.filter(|_| columns.is_empty());
+            if is_unit_in_cells && self.truth.probes.len() == 1 && style >= 8 && damaged_row.is_none() {
                 let cells = self.column("Value", |row| self.decimal(values[row]));
                 return vec![cells, self.column("Unit", |_| "A".to_owned())];
             }
-            let name =
-                if has_unit && !is_unit_in_cells { format!("{name} ({unit})") } else { (*name).to_owned() };
+            let name = match columns.first() {
+                Some((first, _)) if has_equal_names => first.clone(),
+                Some(_) if subject == Subject::Air && !has_unit && style == 3 => {
+                    format!("{name} (ppm vs. ref.)")
+                }
+                _ if has_unit && !is_unit_in_cells => format!("{name} ({unit})"),
+                _ => (*name).to_owned(),
+            };
             columns.push(self.column(&name, |row| {
                 let value = values[row];
                 let text = match subject {
@@ -123,6 +157,7 @@ impl Writer<'_> {
                     _ => self.decimal(value),
                 };
                 match style {
+                    _ if damaged_row == Some(row) => format!("*{text} (door)"),
                     _ if is_unit_in_cells => format!("{text} {unit}"),
                     1 if !text.starts_with('-') && subject != Subject::Air => format!("+  {text}"),
                     2 if subject != Subject::Air => text.chars().map(full_width).collect(),
@@ -168,8 +203,9 @@ impl Writer<'_> {
         let minutes = &self.truth.minutes;
         let time =
             |row: usize| (start + SignedDuration::from_mins(minutes[row])).to_zoned_datetime(zone.clone());
+        self.first_day = time(0).date().to_string();
         let name = self.dice.one_of(&["Time", "Time", "Timestamp", "Zeit", "Fecha", "日時"]);
-        let patterns: &[(&str, &str)] = match self.dice.below(11) {
+        let patterns: &[(&str, &str)] = match self.dice.below(13) {
             0 => return vec![self.column(name, |row| time(row).timestamp().to_string())],
             1 => return vec![self.column(name, |row| time(row).timestamp().as_second().to_string())],
             2 => return vec![self.column(name, |row| minutes[row].to_string())],
@@ -179,6 +215,8 @@ impl Writer<'_> {
             6 => &[(name, "%m/%d/%Y %I:%M %p")],
             7 => &[("Date", "%d/%m/%Y"), ("Time", "%H:%M:%S")],
             8 => &[("Day", "%-d"), ("Month", "%-m"), ("Year", "%Y"), ("Time", "%H:%M")],
+            9 => &[(name, "%b %d %H:%M:%S")],
+            10 => &[("Day", "%d"), ("Month", "%m"), ("Hour", "%H"), ("Min", "%M")],
             _ => {
                 let date = time(0).strftime(self.dice.one_of(&["%Y-%m-%d", "Date: %d.%m.%Y"]));
                 self.preamble.push(date.to_string());

@@ -1,5 +1,5 @@
 //! A seeded hunt for wrong verdicts. A seed makes up readings, and writes them as an export. The check must give the
-//! true verdict, or ask a question with an answer that does.
+//! true verdict, or ask a question with an answer that does. After one confirmation, it must give the true verdict.
 //!
 //! The verdicts are those of the check's preview, which is fast. The end-to-end tests put such files through the real
 //! binary. `INQUISITOR_SEEDS=100..200` chooses other seeds.
@@ -7,19 +7,23 @@
 #![allow(missing_docs, clippy::unwrap_used, reason = "a panic is how a test fails")]
 
 mod export;
+mod layouts;
+mod makers;
+mod rules;
 mod shapes;
 mod truth;
 
 use std::ops::Range;
-use std::path::PathBuf;
 
 use clap::{Args as _, Command, FromArgMatches as _};
-use inquisitor_check::{Input, Options, Purpose};
+use inquisitor_check::{Choice, Input, Options, Purpose};
 use inquisitor_report::shell_word;
+use tempfile::TempDir;
 
 use self::truth::{Dice, Truth};
 
-const PURPOSE: Purpose = Purpose { report: None, is_saved: false, tag: None, wants_verdict: true };
+const PURPOSE: Purpose =
+    Purpose { report: None, is_saved: false, tag: None, wants_verdict: true, is_for_older_host: false };
 
 /// Columns that state another quantity than any subject has.
 const NEVER_OFFERED: [&str; 5] =
@@ -32,15 +36,39 @@ struct Path {
     verdict: String,
 }
 
-/// Follows every answer to every question. Returns an error if there is no way to a verdict.
-async fn paths(file: PathBuf, options: &str) -> Result<Vec<Path>, String> {
-    let inputs = [Input { file, name: "d.csv".into(), path_in_manifest: "d.csv".into() }];
+/// Files in a temporary folder.
+struct Folder {
+    inputs: Vec<Input>,
+    /// The user's answer if the check asks for the date of the first row.
+    first_day: String,
+    _folder: TempDir,
+}
+
+impl Folder {
+    fn with(contents: &[impl AsRef<[u8]>]) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let mut inputs = Vec::new();
+        for (content, letter) in contents.iter().zip('d'..) {
+            let name = format!("{letter}.csv");
+            let file = folder.path().join(&name);
+            std::fs::write(&file, content).unwrap();
+            inputs.push(Input { file, name: name.clone(), path_in_manifest: name });
+        }
+        Self { inputs, first_day: "2026-03-14".to_owned(), _folder: folder }
+    }
+}
+
+fn options(words: &str) -> Options {
     let command = Options::augment_args(Command::new("check").no_binary_name(true));
-    let options = Options::from_arg_matches(&command.get_matches_from(options.split(' '))).unwrap();
+    Options::from_arg_matches(&command.get_matches_from(words.split(' '))).unwrap()
+}
+
+/// Follows every answer to every question. Returns an error if there is no way to a verdict.
+async fn paths(folder: &Folder, options: Options) -> Result<Vec<Path>, String> {
     let mut pending = vec![(options, String::new(), None)];
     let mut paths = Vec::new();
     while let Some((options, answers, announced)) = pending.pop() {
-        match inquisitor_check::open(&inputs, &options, PURPOSE).await {
+        match inquisitor_check::open(&folder.inputs, &options, PURPOSE).await {
             Ok(files) => {
                 let verdict = inquisitor_check::preview(&files)
                     .await
@@ -51,6 +79,10 @@ async fn paths(file: PathBuf, options: &str) -> Result<Vec<Path>, String> {
                     return Err(format!("{answers} gives {verdict}, which the question did not announce"));
                 }
                 paths.push(Path { answers, verdict: verdict.to_string() });
+            }
+            Err(questions) if questions[0].asks_for_date && !answers.contains("--date ") => {
+                let dated = options.with(&Choice::new("date", [&folder.first_day])).unwrap();
+                pending.push((dated, format!("{answers} --date {}", folder.first_day), None));
             }
             Err(questions) if questions[0].answers.is_empty() => {
                 return Err(format!("{answers}: {}", questions[0]));
@@ -77,16 +109,21 @@ async fn paths(file: PathBuf, options: &str) -> Result<Vec<Path>, String> {
 async fn try_seed(seed: u64) -> Result<bool, String> {
     let mut dice = Dice::new(seed);
     let truth = Truth::new(&mut dice);
-    let text = export::write(&truth, &mut dice);
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("d.csv");
-    std::fs::write(&file, &text).unwrap();
-    let story =
-        |breach: String| format!("seed {seed}: {} is {}, but {breach}\n{text}", truth.options, truth.verdict);
-    let paths = paths(file, &truth.options).await.map_err(story)?;
-    let Some(right) = paths.iter().find(|path| path.verdict == truth.verdict) else {
-        return Err(story(format!("the check gives {paths:?}")));
+    let written = export::write(&truth, &mut dice);
+    let folder = Folder { first_day: written.first_day.clone(), ..Folder::with(&[&written.text]) };
+    let story = |breach: String| {
+        format!("seed {seed}: {} is {}, but {breach}\n{}", truth.options, truth.verdict, written.text)
     };
+    let found = paths(&folder, options(&truth.options)).await.map_err(story)?;
+    let Some(right) = found.iter().find(|path| path.verdict == truth.verdict) else {
+        return Err(story(format!("the check gives {found:?}")));
+    };
+    let confirmed = layouts::confirmed(&folder, options(&truth.options), &written.probes).await;
+    let found = paths(&folder, confirmed.map_err(story)?).await.map_err(story)?;
+    let asks_about_columns = |path: &Path| path.answers.contains("-column") || path.answers.contains("-unit");
+    if found.iter().any(asks_about_columns) || found.iter().all(|path| path.verdict != truth.verdict) {
+        return Err(story(format!("after a confirmation, the check gives {found:?}")));
+    }
     Ok(!right.answers.is_empty())
 }
 

@@ -3,7 +3,7 @@
 use inquisitor_needs::seeds;
 
 use super::truth::Dice;
-use super::{Path, paths};
+use super::{Folder, Path, options, paths};
 
 const ROWS: usize = 24;
 
@@ -106,10 +106,8 @@ fn limits(unit: &str, max: f64, dice: &mut Dice) -> String {
     format!("--min {} --max {} --unit {unit}", 4.0 * factor + offset, max * factor + offset)
 }
 
-async fn outcome(content: &[u8], options: &str) -> Result<Vec<Path>, String> {
-    let file = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&file, content).unwrap();
-    paths(file.path().to_owned(), options).await
+pub(super) async fn outcome(content: &[u8], words: &str) -> Result<Vec<Path>, String> {
+    paths(&Folder::with(&[content]), options(words)).await
 }
 
 #[tokio::test]

@@ -61,6 +61,8 @@ pub(super) struct Truth {
     pub(super) minutes: Vec<i64>,
     /// The readings of each probe.
     pub(super) probes: Vec<Vec<f64>>,
+    /// The row in which the first probe is beyond a limit, and whose cell is damaged.
+    pub(super) damaged_row: Option<usize>,
     pub(super) options: String,
     pub(super) verdict: &'static str,
 }
@@ -80,7 +82,7 @@ impl Truth {
         let rows = 24 + dice.below(30);
         let has_allowance = dice.one_in(3);
         let mut is_falsified = false;
-        let mut probes = Vec::new();
+        let mut probes: Vec<Vec<f64>> = Vec::new();
         for _ in 0..dice.one_of(&[1, 1, 2, 2, 3]) {
             // An excursion of two rows is within the allowance of an hour, and one of nine rows is not.
             let length = dice.one_of(&[0, 0, 0, 0, 2, 9]);
@@ -97,12 +99,17 @@ impl Truth {
         // A gap comes after all excursions.
         let gap = if dice.one_in(8) { 170 } else { 0 };
         let minutes = (0..rows as i64).map(|row| row * INTERVAL + if row > 21 { gap } else { 0 }).collect();
-        let verdict = match (is_falsified, gap) {
-            (true, _) => "FALSIFIED",
-            (false, 0) => "VERIFIED",
-            (false, _) => "INCONCLUSIVE",
+        let damaged_row = if dice.one_in(8) { Some(20) } else { None };
+        let verdict = match (is_falsified, gap, damaged_row) {
+            (true, ..) => "FALSIFIED",
+            (false, 0, None) => "VERIFIED",
+            (false, ..) => "INCONCLUSIVE",
         };
-        let options = format!("{limits}{}", if has_allowance { " --allow-in-total 1h" } else { "" });
-        Self { subject, minutes, probes, options, verdict }
+        let mut options = format!("{limits}{}", if has_allowance { " --allow-in-total 1h" } else { "" });
+        if let Some(row) = damaged_row {
+            probes[0][row] = beyond;
+            options += " --max-loss 1h";
+        }
+        Self { subject, minutes, probes, damaged_row, options, verdict }
     }
 }

@@ -85,7 +85,8 @@ impl Numbers {
     /// number.
     pub(super) fn value(&self, text: &[u8]) -> Value {
         let mut value = Value::of(text, self.mark);
-        if self.has_thousands && value == Value::Other {
+        // A number with both marks shows by itself which of them separates thousands.
+        if value == Value::Other && (self.has_thousands || text.contains(&self.mark)) {
             value = Value::with_thousands(text, self.mark).unwrap_or(value);
         }
         match value {
@@ -120,6 +121,14 @@ pub(super) enum Notation {
 }
 
 impl Syntax {
+    /// Returns the names that the rows have given their values so far, or `None` for delimited text.
+    pub(super) fn names(&self) -> Option<&[String]> {
+        match self {
+            Self::Delimited(_) => None,
+            Self::Named { members, .. } => Some(&members.names),
+        }
+    }
+
     pub(super) fn rows(&self, input: Input) -> Result<RawRows, SourceError> {
         let (parser, preamble) = match self {
             Self::Delimited(layout) => (Parser::Delimited(Delimited::new(input, layout)?), 0),

@@ -14,6 +14,7 @@
 //! A [`message`] goes through the same steps up to `cells`.
 
 mod binary;
+mod blocks;
 mod cells;
 mod content;
 mod delimited;
@@ -31,6 +32,7 @@ mod options;
 mod origin;
 mod plain;
 mod points;
+mod possible;
 mod record;
 mod records;
 mod shape;
@@ -39,7 +41,7 @@ mod time;
 mod value;
 mod window;
 
-pub use self::detect::unit_in_name;
+pub use self::detect::{mentions_time, unit_in_name};
 pub use self::limits::{MAX_COLUMNS, MAX_LINE_BYTES, MAX_SKIPPED_ROWS, SAMPLE_ROWS};
 pub use self::options::TextFormat;
 pub use self::origin::Origin;
@@ -56,11 +58,13 @@ use parking_lot::Mutex;
 use self::content::{Content, Store};
 use self::detect::refusal::Refusal;
 use self::dialect::Dialect;
+use self::options::LayoutChoice;
 use self::records::FileRecords;
 use crate::ahead::ReadAhead;
 use crate::batch::{ColumnInfo, Rows, Selection, Source, SourceError};
 use crate::description::Description;
 use crate::error::OpenError;
+use crate::layout::Layouts;
 use crate::lost::{Lost, Marker, Timeline};
 use crate::parameters::{ExplainedProblem, for_manifest};
 use crate::reader::Reader;
@@ -77,12 +81,28 @@ pub struct Opened<'a> {
     pub(crate) is_sheet: bool,
     /// Set to stop reading when the rows are not needed any more.
     pub(crate) stop: Arc<AtomicBool>,
+    /// The layouts that may recognize the file, unless the parameters name one.
+    pub(crate) layouts: Layouts,
 }
 
 impl<'a> Opened<'a> {
     /// Wraps an open file. `name` is the file's name in error messages. Its extension may select the format.
     pub fn new(file: File, name: &'a str, origin: Origin) -> Self {
-        Self { file, path: name, start: 0, origin, is_sheet: false, stop: Arc::default() }
+        Self {
+            file,
+            path: name,
+            start: 0,
+            origin,
+            is_sheet: false,
+            stop: Arc::default(),
+            layouts: Layouts::default(),
+        }
+    }
+
+    /// Reads the file by the first of these layouts that recognizes it, if any.
+    #[must_use]
+    pub fn with_layouts(self, layouts: Layouts) -> Self {
+        Self { layouts, ..self }
     }
 
     /// Makes all reading end soon after `stop` is set. This is how reading is cancelled on a thread that
@@ -137,9 +157,12 @@ pub(crate) fn read(
     parameters: &Parameters,
     amend: impl FnOnce(&mut Description),
 ) -> Result<Arc<dyn Source>, OpenError> {
-    let Opened { file, path, start, origin, is_sheet, stop } = opened;
-    let options = options::read(path, parameters, origin).map_err(OpenError::Parameters)?;
-    let options = options::Options { is_sheet, ..options };
+    let Opened { file, path, start, origin, is_sheet, stop, layouts } = opened;
+    let mut options = options::read(path, parameters, origin).map_err(OpenError::Parameters)?;
+    options.is_sheet = is_sheet;
+    if let LayoutChoice::Any(candidates) = &mut options.layouts {
+        *candidates = layouts;
+    }
     let content =
         Content { store: Store::File(Arc::new(file)), range: start..u64::MAX, encoding: None, stop };
     read_content(content, path, origin, (parameters, &options), amend)

@@ -4,11 +4,12 @@
 use std::path::Path;
 
 use encoding_rs::Encoding;
-use inquisitor_manifest::spec::Parameters;
+use inquisitor_manifest::spec::{LAYOUT, Parameters};
 use inquisitor_model::explanation::Explanation;
 use inquisitor_values::{Parameter, Setting};
 use jiff::fmt::strtime;
 use jiff::tz::TimeZone;
+use serde::Deserialize as _;
 use serde_json::Value;
 
 use super::limits::{MAX_COLUMNS, MAX_SKIPPED_ROWS};
@@ -19,6 +20,7 @@ use super::time::zone::NamedZone;
 use super::time::{COUNTS, Format};
 use super::value::other_mark;
 use crate::batch::ColumnType;
+use crate::layout::{FileLayout, Layouts};
 use crate::parameters::{ExplainedProblem, Reader, check_unit, one_of, position_of, rfc3339, shown};
 
 /// The syntax of a text with rows.
@@ -64,6 +66,18 @@ pub(super) struct Options {
     /// Columns that are joined to form an additional column.
     pub(super) join: Option<Vec<String>>,
     pub(super) times: TimeOptions,
+    /// The keys that become columns, if each row is a block of lines.
+    pub(super) blocks: Option<Vec<String>>,
+    pub(super) layouts: LayoutChoice,
+}
+
+/// The layouts by which a file may be read.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) enum LayoutChoice {
+    /// The first of these that recognizes the file, or none.
+    Any(Layouts),
+    /// The layout that a manifest names.
+    Required(Box<FileLayout>),
 }
 
 /// The options for parsing times, as given in the parameters.
@@ -73,7 +87,7 @@ pub(super) struct TimeOptions {
     pub(super) order: Option<DateOrder>,
     pub(super) zone: Option<NamedZone>,
     pub(super) since: Option<Start>,
-    /// The date of the first row, in days since 1970, if the rows have only times of day.
+    /// The date of the first row, in days since 1970, if the rows have no date or no year.
     pub(super) date: Option<i64>,
     /// The name of a time-related parameter, if one is set. In that case, some column must contain times.
     pub(super) parameter: Option<&'static str>,
@@ -102,9 +116,11 @@ const COMMON: &[&str] = &[
     "encoding",
     "skip_rows",
     "decimal",
+    LAYOUT,
 ];
 /// Additional parameters that apply only to delimited text.
-const OF_TEXT: &[&str] = &["delimiter", "comment", "has_header", "headers", "unit_rows", "thousands"];
+const OF_TEXT: &[&str] =
+    &["delimiter", "comment", "has_header", "headers", "unit_rows", "thousands", "blocks"];
 
 /// The maximum length of a time pattern in bytes. The pattern is applied to each row.
 const MAX_PATTERN: usize = 64;
@@ -184,15 +200,41 @@ pub(super) fn read(
         mark: decimal.or(thousands.map(other_mark)),
         has_thousands: thousands.is_some(),
         join,
+        blocks: reader.names("blocks", MAX_COLUMNS).filter(|keys| !keys.is_empty()),
+        layouts: layout(&mut reader),
         encoding: encoding(&mut reader),
         skip_rows: reader.whole("skip_rows", 0..=MAX_SKIPPED_ROWS),
         unit_rows: reader.whole("unit_rows", 0..=MAX_UNIT_ROWS as u64).map(|rows| rows as usize),
     };
+    if origin == Origin::Live {
+        for name in [LAYOUT, "blocks"].into_iter().filter(|name| parameters.contains_key(*name)) {
+            reader.problem(name, "is only for a `file` source");
+        }
+    }
     if options.has_header == Some(false) && options.unit_rows.is_some_and(|rows| rows > 0) {
         let message = Explanation::from("counts the rows below a header; without one, use ");
         reader.problem("unit_rows", message.then(Parameter::SkipRows));
     }
     if reader.problems.is_empty() { Ok(options) } else { Err(reader.problems) }
+}
+
+/// Reads the layout of a manifest. Its name has been replaced by its content if such a layout exists.
+fn layout(reader: &mut Reader<'_>) -> LayoutChoice {
+    let found = match reader.value(LAYOUT) {
+        None => return LayoutChoice::Any(Layouts::default()),
+        Some(Value::String(name)) => Err(format!(
+            "there is no layout {}; `inquisitor layout list` shows the layouts, and `inquisitor layout push` copies one to a host",
+            shown(name)
+        )),
+        Some(content) => FileLayout::deserialize(content).map_err(|error| error.to_string()),
+    };
+    match found.and_then(|layout| layout.check().map(|()| layout)) {
+        Ok(layout) => LayoutChoice::Required(Box::new(layout)),
+        Err(message) => {
+            reader.problem(LAYOUT, message);
+            LayoutChoice::Any(Layouts::default())
+        }
+    }
 }
 
 fn mark(reader: &mut Reader<'_>, name: &str) -> Option<u8> {
@@ -237,6 +279,9 @@ fn times(reader: &mut Reader<'_>, origin: Origin) -> TimeOptions {
     match &format {
         Some(Format::Pattern { has_offset: true, .. }) if has_zone => {
             reader.problem("time_zone", "the times say their offset themselves; leave it out");
+        }
+        Some(Format::Yearless(_)) if origin == Origin::Live => {
+            reader.problem("timestamp_format", "needs a year, such as `%Y`");
         }
         Some(Format::Pattern { has_offset: false, .. }) if !has_zone && origin == Origin::Live => {
             reader.problem(
@@ -294,10 +339,14 @@ fn of_pattern(pattern: &str) -> Option<Format> {
     const AFTERNOON: i64 = 1_771_248_840;
     let sample = jiff::Timestamp::from_second(AFTERNOON).ok()?.to_zoned_datetime(TimeZone::UTC);
     let written = strtime::format(pattern, &sample).ok().filter(|_| pattern.len() <= MAX_PATTERN)?;
-    let read = strtime::parse(pattern, written).ok()?;
+    let mut read = strtime::parse(pattern, written).ok()?;
+    let mut format = Format::Pattern { pattern: pattern.to_owned(), has_offset: read.offset().is_some() };
+    if read.to_datetime().is_err() && read.offset().is_none() {
+        read.set_year(Some(sample.year())).ok()?;
+        format = Format::Yearless(pattern.to_owned());
+    }
     let hour = read.to_datetime().ok()?.hour();
-    (hour == 0 || hour == sample.hour())
-        .then(|| Format::Pattern { pattern: pattern.to_owned(), has_offset: read.offset().is_some() })
+    if hour == 0 || hour == sample.hour() { Some(format) } else { None }
 }
 
 fn extension(path: &str) -> Option<String> {

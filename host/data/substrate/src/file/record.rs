@@ -97,6 +97,8 @@ pub(super) struct Fault {
     /// Set if the record is a stored loss marker. Holds the marker's cause, with the original location, and
     /// the marker's time span.
     pub(super) stored: Option<(Cause, (i64, i64))>,
+    /// The fields as they were split, which may be in the wrong columns.
+    pub(super) fields: Vec<Vec<u8>>,
 }
 
 impl Fault {
@@ -153,10 +155,12 @@ impl Record {
         self.resize(fields);
     }
 
-    /// Marks the record as lost. Only its position is kept.
+    /// Marks the record as lost. It keeps its position, and its fields move into the fault.
     pub(super) fn lose(&mut self, why: RowFault) {
+        let fields = (0..self.len()).map(|field| self.trimmed(field).to_vec()).collect();
         self.empty();
-        self.fault = Some(Box::new(Fault { why, columns: None, has_all_labels: false, stored: None }));
+        self.fault =
+            Some(Box::new(Fault { why, columns: None, has_all_labels: false, stored: None, fields }));
     }
 
     /// Returns the record's position in the file, for a message to the user.

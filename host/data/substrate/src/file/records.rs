@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use inquisitor_model::cause::{Cause, Excerpt, UnreadableRow};
 use inquisitor_model::explanation::Explanation;
+use inquisitor_model::loss::PossibleValues;
 use inquisitor_units::OVERLOAD;
 use parking_lot::Mutex;
 
@@ -14,7 +15,8 @@ use super::cells::{self, ColumnState, Unreadable};
 use super::dialect::{Column, Dialect, RawRows};
 use super::lines::malformed;
 use super::plain::{Plain, PlainRow, has_plain_numbers};
-use super::record::Record;
+use super::possible::Search;
+use super::record::{Fault, Record};
 use crate::batch::{ColumnType, Selection, SourceError};
 use crate::cell::{Cell, Gathering, Wanted};
 use crate::description::{ColumnRead, Description, Label, MAX_LABELS, MAX_PLACEHOLDER_LINES};
@@ -51,13 +53,13 @@ struct Losses {
 
 impl Losses {
     /// Records a loss for a row. Each row is counted only once, even if several of its cells are lost.
-    fn add(&mut self, row: u64, cause: Cause, span: Option<(i64, i64)>) {
+    fn add(&mut self, row: u64, cause: Cause, could_be: PossibleValues, span: Option<(i64, i64)>) {
         if std::mem::replace(&mut self.last, row) != row {
             self.count += 1;
             if self.count == 1 {
                 self.first = Some(cause.clone());
             }
-            self.timeline.add(Marker::new(cause), span);
+            self.timeline.add(Marker { could_be, ..Marker::new(cause) }, span);
         }
     }
 
@@ -193,10 +195,29 @@ impl FileRecords {
         true
     }
 
-    /// Marks the current row as lost.
-    fn lose(&mut self, row: UnreadableRow) {
+    /// Marks the current row as lost. `fault` is present if the row could not be split into its fields.
+    fn lose(&mut self, row: UnreadableRow, fault: Option<&Fault>) {
         let cause = UnreadableRow { place: Some(self.record.place()), ..row }.into();
-        self.losses.add(self.record.number, cause, self.time.map(|time| (time, time)));
+        self.losses.add(
+            self.record.number,
+            cause,
+            self.possible_values(fault),
+            self.time.map(|time| (time, time)),
+        );
+    }
+
+    /// Returns the numbers that the lost cells of the current row could stand for.
+    fn possible_values(&self, fault: Option<&Fault>) -> PossibleValues {
+        let mut search = Search::new(&self.dialect, &self.used);
+        if let Some(fault) = fault {
+            search.add_fault(fault);
+        }
+        for &column in &self.used {
+            if Some(column) != self.clock && (self.void.is_some() || self.read(column).is_err()) {
+                search.add_cell(column, self.record.trimmed(column));
+            }
+        }
+        search.finish()
     }
 
     /// Returns whether a cell matches a filter. The cell's text is compared as a label, whatever the type of
@@ -343,22 +364,28 @@ impl Records for FileRecords {
         if self.record.fault.is_none() && self.void.is_some() && !self.note_untimed() {
             return false;
         }
-        if let Some(fault) = self.record.fault.take() {
+        let fault = self.record.fault.take();
+        if let Some(fault) = &fault {
             if !self.used.iter().any(|column| fault.loses(&self.dialect.columns[*column].info.name)) {
                 return false;
             }
-            if let Some((cause, span)) = fault.stored {
-                self.losses.add(self.record.number, cause, Some(span));
+            if let Some((cause, span)) = &fault.stored {
+                self.losses.add(
+                    self.record.number,
+                    cause.clone(),
+                    self.possible_values(Some(fault)),
+                    Some(*span),
+                );
                 return false;
             }
-            self.void = Some(UnreadableRow::new(fault.why));
+            self.void = Some(UnreadableRow::new(fault.why.clone()));
         }
         self.losses.rows += 1;
         if let Some(time) = self.time {
             self.losses.timeline.pass(time);
         }
         if let Some(row) = &self.void {
-            self.lose(row.clone());
+            self.lose(row.clone(), fault.as_deref());
         }
         true
     }
@@ -400,7 +427,7 @@ impl Records for FileRecords {
             self.hold(column, held);
         }
         if let Some(why) = why {
-            self.lose(UnreadableRow::new(*why));
+            self.lose(UnreadableRow::new(*why), None);
         }
         Ok(bytes)
     }

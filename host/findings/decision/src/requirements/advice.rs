@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::mem::discriminant;
 
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::Axiom;
+use inquisitor_manifest::spec::{Axiom, Requirement};
 use inquisitor_model::finding::{Decision, Remedy};
 use inquisitor_model::loss::Span;
 use inquisitor_model::subject::Instruments as _;
@@ -13,6 +13,7 @@ use inquisitor_values::TimeSpan;
 use super::decision::{Cause, decide};
 use super::evidence::Evidence;
 use super::limits::Limits;
+use super::lost::may_be_beyond;
 use super::reasons::side_of;
 use super::record::Record;
 use super::subject::Judged;
@@ -26,15 +27,20 @@ const MAX_PLACEHOLDERS: usize = 5;
 pub(super) struct SubjectAdvice {
     /// The subject's name, if it has a usable reading.
     with_readings: Option<String>,
-    /// Whether the subject is undecided, and its instrument was overloaded.
-    has_overload: bool,
+    /// Whether the subject is undecided, and an overload or an unreadable cell may be beyond a limit.
+    may_hide_excursion: bool,
     /// For each loss of rows, the text of its cell, if that text may be a code for a missing reading.
     placeholders: Vec<Option<String>>,
     remedies: Vec<(f64, Remedy)>,
 }
 
 impl SubjectAdvice {
-    pub(super) fn of(evidence: &Evidence<'_, '_>, limits: &Limits, judged: &Judged<'_, '_, '_>) -> Self {
+    pub(super) fn of(
+        evidence: &Evidence<'_, '_>,
+        asked: &Requirement,
+        limits: &Limits,
+        judged: &Judged<'_, '_, '_>,
+    ) -> Self {
         let mut advice = Self::default();
         if judged.tally.samples > 0 {
             advice.with_readings = Some(judged.name.clone());
@@ -42,8 +48,8 @@ impl SubjectAdvice {
         if decide(&judged.causes) != Decision::Undecided {
             return advice;
         }
-        if judged.tally.has_overload {
-            return Self { has_overload: true, ..advice };
+        if judged.tally.has_overload || judged.lost.iter().any(|span| may_be_beyond(span, asked)) {
+            return Self { may_hide_excursion: true, ..advice };
         }
         if judged.tally.samples > 0 {
             let of_rows = judged.lost.iter().filter(|span| span.loss.is_of_rows());
@@ -58,8 +64,8 @@ impl SubjectAdvice {
 /// Returns the remedies for all undecided subjects together. If the subjects need different values for one
 /// setting, the remedy has the value that is enough for all of them.
 pub(super) fn of(plan: &Plan, subjects: &[SubjectAdvice]) -> Vec<Remedy> {
-    // If an instrument was overloaded, the true value is unknown, and no setting can make up for that.
-    if subjects.iter().any(|subject| subject.has_overload) {
+    // No setting can make up for a value that is unknown and may be beyond a limit.
+    if subjects.iter().any(|subject| subject.may_hide_excursion) {
         return Vec::new();
     }
     let mut all = Vec::new();

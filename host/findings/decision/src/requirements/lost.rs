@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use inquisitor_manifest::spec::Requirement;
 use inquisitor_model::finding::{Decision, Gap};
-use inquisitor_model::loss::{Losses, Span};
+use inquisitor_model::loss::{Losses, PossibleRange, Span};
+use inquisitor_model::units;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::decision::{Cause, decide};
@@ -19,7 +20,25 @@ use super::tally::Tally;
 pub(super) fn counting<'l>(losses: &'l Losses, asked: &Requirement, id: &str) -> Vec<&'l Span> {
     let from = asked.from.unwrap_or(Timestamp::MIN);
     let until = asked.until.unwrap_or(Timestamp::MAX);
-    losses.beyond(id, asked.max_loss).filter(|span| span.loss.touches(from, until)).collect()
+    let counts = |span: &&Span| Some(span.longest()) > asked.max_loss || may_be_beyond(span, asked);
+    losses.of(id).iter().filter(counts).filter(|span| span.loss.touches(from, until)).collect()
+}
+
+/// Returns whether an unreadable cell could be a number beyond a limit. Such a cell is evidence against conformity,
+/// so neither `max_loss` nor advice may accept it.
+pub(super) fn may_be_beyond(span: &Span, asked: &Requirement) -> bool {
+    span.loss.could_be.ranges().iter().any(|range| {
+        let Some((least, greatest)) = in_unit(range, asked.unit.as_deref()) else { return false };
+        asked.min.is_some_and(|min| least < min) || asked.max.is_some_and(|max| greatest > max)
+    })
+}
+
+/// Converts a range to the unit of the limits. Returns `None` if it belongs to another quantity.
+fn in_unit(range: &PossibleRange, unit: Option<&str>) -> Option<(f64, f64)> {
+    let Some((from, to)) = range.unit.as_deref().zip(unit) else {
+        return Some((range.least, range.greatest));
+    };
+    Some((units::convert(range.least, from, to).ok()?, units::convert(range.greatest, from, to).ok()?))
 }
 
 /// Returns whether data were lost between the readings at `after` and `before`, which turns that time into a

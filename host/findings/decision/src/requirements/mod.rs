@@ -280,7 +280,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
                     .iter()
                     .map(|record| RecordNotes::of(record, period, has_peers))
                     .collect(),
-                advice: SubjectAdvice::of(self, &limits, judged),
+                advice: SubjectAdvice::of(self, asked, &limits, judged),
             });
         }
         if self.clock.is_none() && !self.plan.is_continuous() && !is_derived {

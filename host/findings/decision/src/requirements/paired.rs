@@ -350,8 +350,10 @@ impl<'r> Paired<'r, '_, '_> {
         let mut ids: Vec<&str> = (0..self.terms.len()).flat_map(|term| selection.instruments(term)).collect();
         ids.sort_unstable();
         ids.dedup();
+        // The limits apply to a value that is computed from several cells, so they say nothing about one cell.
+        let unlimited = Requirement { min: None, max: None, ..self.asked.clone() };
         judged.add_losses(
-            ids.iter().flat_map(|id| lost::counting(self.evidence.losses, self.asked, id)).collect(),
+            ids.iter().flat_map(|id| lost::counting(self.evidence.losses, &unlimited, id)).collect(),
         );
         self.reasons(&judged, self.limits, unit)
     }

@@ -192,7 +192,8 @@ impl Losses {
         spans.sort_by_key(|span| span.loss.from);
     }
 
-    fn of(&self, instrument: &str) -> &[Span] {
+    /// Returns all losses of an instrument.
+    pub fn of(&self, instrument: &str) -> &[Span] {
         self.0.get(instrument).map_or(&[], Vec::as_slice)
     }
 

@@ -2,6 +2,8 @@
 
 mod all;
 mod one;
+mod possible;
 
 pub use self::all::{InstrumentLoss, Losses, LostData, Span, unreadable};
 pub use self::one::{Loss, MAX_LOSSES, Part};
+pub use self::possible::{PossibleRange, PossibleValues};

@@ -3,6 +3,7 @@
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use super::possible::PossibleValues;
 use crate::cause::Cause;
 use crate::legacy;
 
@@ -32,6 +33,9 @@ pub struct Loss {
     /// The length of the longest loss in nanoseconds, if this entry summarizes several losses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub longest: Option<TimeSpan>,
+    /// The numbers that the unreadable cells could stand for. No `max_loss` accepts one that is beyond a limit.
+    #[serde(default, skip_serializing_if = "PossibleValues::is_empty")]
+    pub could_be: PossibleValues,
 }
 
 /// The part of a source's data that was not read.
@@ -54,7 +58,16 @@ pub enum Part {
 impl Loss {
     /// Creates an unrecoverable loss of the data between `from` and `until`.
     pub fn new(what: Part, from: Timestamp, until: Timestamp, cause: Cause) -> Self {
-        Self { what, from, until: until.max(from), cause, is_recoverable: false, count: None, longest: None }
+        Self {
+            what,
+            from,
+            until: until.max(from),
+            cause,
+            is_recoverable: false,
+            count: None,
+            longest: None,
+            could_be: PossibleValues::default(),
+        }
     }
 
     /// Returns the length of the loss's time range.
@@ -119,9 +132,10 @@ impl Loss {
         self.from <= until && from <= self.until
     }
 
-    /// Extends the time range of this loss to include the range of `other`.
+    /// Extends the time range and the possible values of this loss to include those of `other`.
     pub(super) fn cover(&mut self, other: &Self) {
         (self.from, self.until) = (self.from.min(other.from), self.until.max(other.until));
         self.is_recoverable &= other.is_recoverable;
+        self.could_be.merge(&other.could_be);
     }
 }

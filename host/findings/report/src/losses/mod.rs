@@ -9,6 +9,8 @@ mod tests;
 mod words;
 
 use inquisitor_model::finding::{Finding, has_times};
+use inquisitor_model::format;
+use inquisitor_model::loss::PossibleRange;
 
 pub use self::cause::cause;
 pub(crate) use self::cause::fact;
@@ -41,10 +43,21 @@ pub(crate) fn unreadable<'a>(
         };
         // If the unreadable text may be a placeholder for a missing reading, omit the advice here. The
         // requirement's own advice already gives the complete setting for such placeholders.
-        let why =
+        let mut why =
             if loss.cause.may_be_placeholder() { fact(&loss.cause) } else { cause(&loss.cause, audience) };
+        for range in loss.could_be.ranges() {
+            why += &format!("; the reading could be {}", possible(range));
+        }
         rows.push(Unreadable { instrument: &one.instrument, when, why, number: loss.number() });
     }
     let number = rows.iter().fold(0_u64, |sum, row| sum.saturating_add(row.number));
     (rows, number)
+}
+
+fn possible(PossibleRange { least, greatest, unit }: &PossibleRange) -> String {
+    let mut numbers = format::plain(*least);
+    if least < greatest {
+        numbers += &format!(" to {}", format::plain(*greatest));
+    }
+    format::with_unit(&numbers, unit.as_deref().unwrap_or("1"))
 }

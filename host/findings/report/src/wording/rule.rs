@@ -175,7 +175,8 @@ fn unseen_time(than: &str, course: &str) -> String {
 fn lost_time(unless: &str) -> String {
     format!(
         "All time between two readings is also unseen if data were lost in it{unless}. An unreadable row or message \
-         prevents conformity in the same way, but does not end an excursion."
+         prevents conformity in the same way, but does not end an excursion. A cell that could be a number beyond a limit \
+         always prevents it."
     )
 }
 

@@ -47,6 +47,8 @@ pub enum Action {
     ReceiverTest,
     /// Saving and removing receivers.
     ReceiverManage,
+    /// Saving and removing the layouts of files.
+    LayoutManage,
     /// Reading entries, checkpoints and proofs.
     LedgerRead,
     /// Listing the declared manifests.
@@ -93,6 +95,7 @@ impl Action {
             ReceiverRead => "receiver.read",
             ReceiverTest => "receiver.test",
             ReceiverManage => "receiver.manage",
+            LayoutManage => "layout.manage",
             LedgerRead => "ledger.read",
             ManifestRead => "manifest.read",
             TenantRead => "tenant.read",
@@ -116,9 +119,8 @@ impl Action {
             AlarmAcknowledge | AlarmPause | CleanupAcknowledge | CheckRecord => {
                 &[Admin, Operator, Submitter, Responder]
             }
-            InquirySubmit | InquiryCancel | InquiryAnswer | InquiryPush | ReceiverTest | ReportSign => {
-                &[Admin, Operator, Submitter]
-            }
+            InquirySubmit | InquiryCancel | InquiryAnswer | InquiryPush | ReceiverTest | ReportSign
+            | LayoutManage => &[Admin, Operator, Submitter],
             InquiryRemove | InquiryImport | ReceiverManage => &[Admin, Operator],
             LedgerRead | ReceiverRead => &[Admin, Operator, Submitter, Auditor],
             ManifestRead => &[Admin, Operator, Auditor],
@@ -149,6 +151,7 @@ impl Action {
                 | CheckRecord
                 | ReceiverTest
                 | ReceiverManage
+                | LayoutManage
                 | TenantManage
                 | KeyManage
                 | HostManage

@@ -12,6 +12,7 @@ mod files;
 pub mod forms;
 pub mod imports;
 mod inputs;
+pub mod layouts;
 pub mod plugins;
 pub mod procedures;
 pub mod receivers;

@@ -13,11 +13,13 @@ use inquisitor_executor::catalogue::VersionChoice;
 use inquisitor_folder::confine::readable_files;
 use inquisitor_manifest::spec::Calibration;
 use inquisitor_manifest::{Code, Validated, parse_bytes, validate_parsed};
+use inquisitor_substrate::layout::Layouts;
 use inquisitor_values::{Digest, TenantName};
 
 use super::files::SentFiles;
 use super::inputs::Inputs;
 use crate::plugins::LOAD_TIMEOUT;
+use crate::queries::layouts;
 use crate::queries::plugins::withdrawn;
 use crate::state::{App, off_thread};
 
@@ -170,6 +172,8 @@ fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(TenantNam
         Some(known) => Ok(known.clone()),
         None => draft.files.certificate(path, app.config.base_dir(), allowed),
     });
+    let layouts = if parsed.names_layout() { layouts::usable(app, &name)? } else { Layouts::default() };
+    let parsed = parsed.with_layouts(|name| layouts.parameter(name));
     let versions =
         VersionChoice { preferred: draft.preferred.clone(), withdrawn: withdrawn(app, Some(&name))? };
     let mut validated = validate_parsed(parsed, &app.plugins.loaded()?.visible_to(&name).choosing(versions));

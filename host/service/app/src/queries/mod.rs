@@ -16,6 +16,7 @@ pub mod failures;
 pub mod history;
 pub mod inquiries;
 pub mod keys;
+pub mod layouts;
 pub mod ledger;
 pub mod manifests;
 pub mod measurements;

@@ -88,9 +88,13 @@ pub(super) fn groups() -> [Group; 7] {
         Group::folded(
             "How to read the files",
             [
+                text(
+                    "layout",
+                    "The layout that all files must have, or none. Empty: the one that recognizes a file",
+                ),
                 text("time-zone", "Of the loggers’ clocks, such as Europe/Berlin"),
                 text("date-order", "dmy, mdy or ymd"),
-                text("date", "For files with only times of day, such as 2026-03-02"),
+                text("date", "For files whose times have no date or no year, such as 2026-03-02"),
                 text("time-column", "The name of the column with the times"),
                 text("time-format", "Such as %d.%m.%Y %H:%M, or minutes"),
                 lines("column", "One name or number in each line"),

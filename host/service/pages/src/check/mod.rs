@@ -1,5 +1,6 @@
 //! The page "Check files": `inquisitor check` in a browser.
 
+mod confirmation;
 mod fields;
 mod reading;
 
@@ -15,12 +16,14 @@ use http::{HeaderMap, StatusCode};
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_app::App;
 use inquisitor_app::admission::{self, Draft, Replaces, SentFiles};
-use inquisitor_check::{Files, Options, Question};
+use inquisitor_app::queries::layouts;
+use inquisitor_check::{Input, Options, Purpose, Question};
 use inquisitor_policy::Origin;
 use inquisitor_report::{Audience, Times};
 use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::{HttpError, Result};
 
+use self::confirmation::{Confirmation, REVIEW, choices};
 use self::fields::{groups, label_of};
 use self::reading::Reading;
 pub(super) use self::reading::TAG;
@@ -36,30 +39,42 @@ struct Check {
     frame: Frame,
     form: Form,
     max_bytes: u64,
+    /// Whether the user may save layouts, and so is asked to confirm new kinds of files.
+    saves_layouts: bool,
+    outcome: Outcome,
+}
+
+/// The result of processing a form.
+#[derive(Default)]
+struct Outcome {
+    confirmations: Vec<Confirmation>,
     readings: Vec<Reading>,
     /// The files that are not read, each with the reason.
     not_read: Vec<String>,
     questions: Vec<Question>,
+    /// If the check can run, the text of its manifest, and the names of the files that it reads.
+    manifest: Option<(String, Vec<String>)>,
 }
 
-/// The result of processing a form.
-enum FormResult {
-    Read(Vec<Reading>, Vec<String>),
-    /// The text of the manifest, and the names of the files that it reads.
-    Manifest(String, Vec<String>),
+/// A form with its files, which may be processed on another thread.
+struct Request {
+    form: Form,
+    options: Options,
+    purpose: Purpose,
+    times: Times,
+    only_reads: bool,
+    saves_layouts: bool,
+}
+
+fn saves_layouts(app: &App, principal: &Principal) -> bool {
+    principal.may(Action::LayoutManage) && layouts::are_supported(app)
 }
 
 pub(super) async fn page(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
     app.gate.require(&principal, Action::InquirySubmit).await?;
     let max_bytes = app.config.max_body_bytes;
-    render(&Check {
-        frame,
-        form: Form::default(),
-        max_bytes,
-        readings: Vec::new(),
-        not_read: Vec::new(),
-        questions: Vec::new(),
-    })
+    let saves_layouts = saves_layouts(&app, &principal);
+    render(&Check { frame, form: Form::default(), max_bytes, saves_layouts, outcome: Outcome::default() })
 }
 
 /// Handles the submitted form: either shows how the files are read, or submits an inquiry that checks them.
@@ -70,33 +85,72 @@ pub(super) async fn submit(
     body: Body,
 ) -> Result<Response> {
     app.gate.require(&principal, Action::InquirySubmit).await?;
+    let tenant = app.gate.tenant_of(&principal, None)?;
     let max_bytes = app.config.max_body_bytes;
+    let saves_layouts = saves_layouts(&app, &principal);
     let form = Form::with_files(&headers, body, max_bytes).await?;
     let mut files = reading::named(&form.files);
     let only_reads = form.get("action") == "read";
-    let outcome = match complete(&form, only_reads) {
-        Ok(options) => {
-            let files = files.clone();
+    let mut outcome = match complete(&form, only_reads) {
+        Ok(mut options) => {
+            options.reading.layouts = layouts::usable(&app, &tenant)?;
+            let purpose = reading::purpose(!layouts::are_supported(&app));
             let times = frame.times.clone();
+            let request = Request { form: form.clone(), options, purpose, times, only_reads, saves_layouts };
+            let files = files.clone();
             let incoming = app.plugins.uploads.incoming.clone();
             let work = move || {
                 let folder = tempfile::tempdir_in(incoming)?;
-                let opened = reading::open(&files, &options, folder.path())?;
-                std::io::Result::Ok(opened.and_then(|opened| outcome(&opened, only_reads, &times)))
+                let inputs = reading::inputs(&files, folder.path())?;
+                std::io::Result::Ok(tokio::runtime::Handle::current().block_on(request.process(&inputs)))
             };
             app.in_turn(&principal, work).await?.map_err(|error| HttpError::internal(&error))?
         }
-        Err(text) => Err(mistake(text)),
+        Err(text) => Outcome { questions: mistake(text), ..Outcome::default() },
     };
-    let (status, readings, not_read, questions) = match outcome {
-        Ok(FormResult::Manifest(text, read)) => {
-            files.retain(|name, _| read.contains(name));
-            return run(&app, &principal, text, files).await;
+    if let Some((text, read)) = outcome.manifest.take() {
+        for confirmed in outcome.confirmations {
+            admission::layouts::save(&app, &principal, &tenant, confirmed.proposal.layout).await?;
         }
-        Ok(FormResult::Read(readings, not_read)) => (StatusCode::OK, readings, not_read, Vec::new()),
-        Err(questions) => (StatusCode::UNPROCESSABLE_ENTITY, Vec::new(), Vec::new(), questions),
+        files.retain(|name, _| read.contains(name));
+        return run(&app, &principal, text, files).await;
+    }
+    let status = if only_reads && outcome.questions.is_empty() {
+        StatusCode::OK
+    } else {
+        StatusCode::UNPROCESSABLE_ENTITY
     };
-    Ok((status, render(&Check { frame, form, max_bytes, readings, not_read, questions })?).into_response())
+    Ok((status, render(&Check { frame, form, max_bytes, saves_layouts, outcome })?).into_response())
+}
+
+impl Request {
+    /// Reads the files. This function blocks.
+    async fn process(mut self, inputs: &[Input]) -> Outcome {
+        let mut outcome = Outcome::default();
+        if let Err(questions) = self.fill(inputs, &mut outcome).await {
+            outcome.questions = questions;
+        }
+        outcome
+    }
+
+    async fn fill(&mut self, inputs: &[Input], outcome: &mut Outcome) -> Result<(), Vec<Question>> {
+        if self.saves_layouts {
+            outcome.confirmations = confirmation::all(inputs, &self.options, &self.form).await?;
+        }
+        for confirmation in &outcome.confirmations {
+            self.options.accept(&confirmation.proposal);
+        }
+        let files = inquisitor_check::open(inputs, &self.options, self.purpose).await?;
+        if !self.only_reads && outcome.confirmations.iter().all(|confirmation| confirmation.was_seen) {
+            let read = files.exports.iter().map(|export| export.input.name.clone()).collect();
+            outcome.manifest = Some((reading::manifest(&files, self.purpose).map_err(mistake)?, read));
+            return Ok(());
+        }
+        let readings = files.exports.iter().map(|export| Reading::of(export, &self.times));
+        outcome.readings = readings.collect::<Result<_, _>>().map_err(|question| vec![question])?;
+        outcome.not_read = files.not_read;
+        Ok(())
+    }
 }
 
 /// Returns the form's options, or an error if required input is missing.
@@ -110,16 +164,6 @@ fn complete(form: &Form, only_reads: bool) -> Result<Options, String> {
         return Err(format!("Type a limit into {min} or {max}, or choose {limits}."));
     }
     Ok(options)
-}
-
-fn outcome(files: &Files, only_reads: bool, times: &Times) -> Result<FormResult, Vec<Question>> {
-    if !only_reads {
-        let read = files.exports.iter().map(|export| export.input.name.clone()).collect();
-        return Ok(FormResult::Manifest(reading::manifest(files).map_err(mistake)?, read));
-    }
-    let readings = files.exports.iter().map(|export| Reading::of(export, times));
-    let readings = readings.collect::<Result<_, _>>().map_err(|question| vec![question])?;
-    Ok(FormResult::Read(readings, files.not_read.clone()))
 }
 
 fn mistake(text: String) -> Vec<Question> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use inquisitor_check::{Export, Files, Input, Options, Purpose, Question, Record};
+use inquisitor_check::{Export, Files, Input, Purpose, Question, Record};
 use inquisitor_manifest::spec::time_zone_named;
 use inquisitor_model::format;
 use inquisitor_report::{Audience, Times};
@@ -14,8 +14,11 @@ use inquisitor_values::Timestamp;
 const MAX_RECORDS: usize = 8;
 /// The tag of the inquiries that this page submits.
 pub(crate) const TAG: &str = "check";
-const PURPOSE: Purpose =
-    Purpose { report: Some("pdf"), is_saved: false, tag: Some(TAG), wants_verdict: true };
+
+/// `is_for_older_host` says whether a member of the cluster may run a release without layouts.
+pub(super) fn purpose(is_for_older_host: bool) -> Purpose {
+    Purpose { report: Some("pdf"), is_saved: false, tag: Some(TAG), wants_verdict: true, is_for_older_host }
+}
 
 /// A description of how an uploaded file was interpreted.
 pub(super) struct Reading {
@@ -42,27 +45,25 @@ pub(super) fn named(files: &[(String, Bytes)]) -> BTreeMap<String, Bytes> {
     named
 }
 
-/// Writes the uploaded files to `folder` and opens them, because the file readers need files on disk. This
-/// function blocks.
-pub(super) fn open(
+/// Writes the uploaded files to `folder`, because the file readers need files on disk. This function blocks.
+pub(super) fn inputs(
     files: &BTreeMap<String, Bytes>,
-    options: &Options,
     folder: &std::path::Path,
-) -> std::io::Result<Result<Files, Vec<Question>>> {
+) -> std::io::Result<Vec<Input>> {
     let mut inputs = Vec::new();
     for (number, (name, content)) in files.iter().enumerate() {
         let file = folder.join(number.to_string());
         std::fs::write(&file, content)?;
         inputs.push(Input { file, name: name.clone(), path_in_manifest: name.clone() });
     }
-    Ok(tokio::runtime::Handle::current().block_on(inquisitor_check::open(&inputs, options, PURPOSE)))
+    Ok(inputs)
 }
 
 /// Returns the manifest's text, or a message about the mistake in the options. It is also an error if the
 /// manifest needs an assumption, such as a time zone, because the finding's page could not show that
 /// assumption.
-pub(super) fn manifest(files: &Files) -> Result<String, String> {
-    let written = inquisitor_check::write(PURPOSE, files).map_err(|error| format!("{error:#}"))?;
+pub(super) fn manifest(files: &Files, purpose: Purpose) -> Result<String, String> {
+    let written = inquisitor_check::write(purpose, files).map_err(|error| format!("{error:#}"))?;
     match written.assumptions.first() {
         None => Ok(written.text),
         Some(note) => {
@@ -92,11 +93,13 @@ impl Reading {
         let missing =
             (missing > 0).then(|| format!("{} without a reading.", format::counted(missing, "cell")));
         let read = inquisitor_sources::file_read(&export.shown, description.clone(), None, usize::MAX);
+        let layout =
+            description.layout.as_ref().map(|applied| ("Layout".to_owned(), applied.layout.name.clone()));
         let facts =
             inquisitor_report::about_file(&[&read]).into_iter().map(|(name, text)| (name.to_owned(), text));
         let assumptions = description.assumptions.iter().map(|assumption| Audience::Form.explain(assumption));
         Ok(Self {
-            facts: facts.collect(),
+            facts: facts.chain(layout).collect(),
             name: export.shown.clone(),
             records,
             rows: description.rows,

@@ -227,6 +227,16 @@ pub(crate) fn prefers(headers: &HeaderMap, wanted: &str, usual: &str) -> bool {
     }
 }
 
+/// The query of an endpoint for what a tenant owns.
+#[derive(Debug, serde::Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(super) struct TenantQuery {
+    /// The tenant. Defaults to the key's tenant, or to `default` if the key has none.
+    #[param(max_length = 63)]
+    pub(super) tenant: Option<String>,
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

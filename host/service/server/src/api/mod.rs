@@ -20,6 +20,7 @@ mod inquiries;
 mod json;
 mod keys;
 mod large;
+mod layouts;
 mod ledger;
 mod manifests;
 mod measurements;
@@ -91,6 +92,7 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
         .merge(bundles::routes())
         .merge(alarms::routes())
         .merge(pauses::routes())
+        .merge(layouts::routes())
         .merge(receivers::routes())
         .merge(imports::routes())
         .merge(failures::routes())

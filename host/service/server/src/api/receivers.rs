@@ -10,13 +10,11 @@ use inquisitor_app::admission::receivers as admission;
 use inquisitor_app::queries::receivers;
 use inquisitor_manifest::spec::Receiver;
 use inquisitor_notices::NamedReceiver;
-use serde::Deserialize;
-use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::auth::{Caller, Named};
-use super::extract::{NoQuery, Path, Query};
+use super::extract::{NoQuery, Path, Query, TenantQuery};
 use super::json::Json;
 use super::problems::OfSomething;
 use super::revision;
@@ -28,15 +26,6 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(save, remove))
         .routes(routes!(test_named))
         .routes(routes!(test_inquiry))
-}
-
-#[derive(Debug, Deserialize, IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-struct TenantQuery {
-    /// The tenant. Defaults to the key's tenant, or to `default` if the key has none.
-    #[param(max_length = 63)]
-    tenant: Option<String>,
 }
 
 /// List the receivers of a tenant, and show which receivers are failing.

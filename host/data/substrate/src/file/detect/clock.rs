@@ -104,6 +104,8 @@ pub(super) struct Evidence<'a> {
     pub(super) origin: Origin,
     /// Whether the manifest declares the time column.
     pub(super) is_declared: bool,
+    /// The order that a layout gives to dates which do not show their own.
+    pub(super) preferred_order: Option<DateOrder>,
 }
 
 impl Evidence<'_> {
@@ -120,7 +122,7 @@ impl Evidence<'_> {
             Format::Written => !sample.cells(column).any(has_offset),
             Format::Pattern { has_offset, .. } => !has_offset,
             Format::Counted(_) => matches!(start, Some(Start::Shown(_))),
-            Format::Excel => true,
+            Format::Excel | Format::Yearless(_) => true,
         };
         let given = options.zone.clone().map(|zone| (zone, ZoneOrigin::Parameter));
         let named = given.or_else(|| stated_zone(name, column, self.layout).filter(|_| is_local));
@@ -204,6 +206,9 @@ impl Evidence<'_> {
 
     /// Returns the date of the first row in days since 1970, if the rows have only times of day.
     fn first_day(&self, description: &mut Description) -> Result<Option<i64>, Refusal> {
+        if matches!(self.times.format, Format::Yearless(_)) {
+            return Ok(self.options.date);
+        }
         let mut cells = self.sample.cells(self.times.columns[0]).filter_map(Written::scan);
         if self.times.format != Format::Written || cells.next().is_none_or(|written| written.date.is_some()) {
             return match self.options.date {
@@ -240,7 +245,7 @@ impl Evidence<'_> {
         }
         let mut votes = Votes::default();
         votes.see(text.as_bytes(), false, line);
-        votes.decide("the preamble", None, assumptions)
+        votes.decide("the preamble", self.preferred_order, assumptions)
     }
 
     fn start(&self, assumptions: &mut Vec<Explanation>) -> Result<Option<Start>, Refusal> {

@@ -2,7 +2,7 @@
 //! and the given options, and a given option always overrides detection. Every detected option is recorded in
 //! the description as a parameter.
 //!
-//! The steps run in this order: the `encoding`; the `format`; the `layout` of the first lines; the names,
+//! The steps run in this order: the `encoding`; the `recognition` of a saved layout; the `format`; the `layout` of the first lines; the names,
 //! `kinds` and `units` of the columns, from a sample of rows; the columns with `times`; the `order` of day,
 //! month and year in their dates; their zone and start (`clock`); the roles of the columns; and the `logger`.
 
@@ -19,6 +19,7 @@ mod logger;
 mod marks;
 pub(super) mod names;
 mod order;
+mod recognition;
 pub(super) mod refusal;
 mod roles;
 mod sample;
@@ -28,7 +29,7 @@ mod unit_words;
 mod units;
 
 pub(super) use self::columns::values;
-pub use self::names::unit as unit_in_name;
+pub use self::names::{mentions_time, unit as unit_in_name};
 use std::io::Read as _;
 use std::sync::Arc;
 
@@ -39,16 +40,19 @@ use serde_json::Value;
 use self::refusal::Refusal;
 use self::sample::Sample;
 use self::settings::Settings;
+use super::blocks;
 use super::content::{Content, whole_lines};
 use super::delimited::Layout;
 use super::dialect::{Dialect, Notation, Syntax};
 use super::limits::BUFFER_BYTES;
 use super::lines::{Lines, unreadable};
 use super::members::Members;
-use super::options::{self, Options, TextFormat};
+use super::options::{self, LayoutChoice, Options, TextFormat};
 use super::origin::Origin;
+use super::record::Delimiter;
 use super::supplied::Supplied;
 use crate::description::Description;
+use crate::layout::Signature;
 
 /// The number of lines and bytes within which the table must begin, not counting those that `skip_rows`
 /// skips.
@@ -89,10 +93,63 @@ pub(super) fn dialect(
     description: &mut Description,
 ) -> Result<Dialect, Refusal> {
     content.encoding = encoding(content, options, description)?;
-    let skip_rows = options.skip_rows.unwrap_or(0);
-    let input = Lines::skip(content.open(), skip_rows)?.0;
+    let mut options = options.clone();
+    if let Some((applied, amended)) = recognition::find(content, &description.parameters, &options, origin)? {
+        if matches!(options.layouts, LayoutChoice::Required(_)) {
+            description
+                .assumptions
+                .push(format!("The file is read by the layout {}.", applied.layout.name).into());
+        }
+        description.parameters.extend(applied.parameters.clone());
+        description.layout = Some(applied);
+        options = amended;
+    }
+    let Some(keys) = &options.blocks else { return of_rows(content, &options, origin, description) };
+    let blocks::Table { text, skip_rows } = blocks::read(content, keys)?;
+    *content = Content { stop: content.stop.clone(), ..Content::of(text.as_bytes()) };
+    let options = Options {
+        format: Some(TextFormat::Delimited),
+        delimiter: Some(Delimiter::COMMA),
+        has_header: Some(true),
+        skip_rows: Some(skip_rows),
+        unit_rows: Some(0),
+        ..options
+    };
+    let dialect = of_rows(content, &options, origin, description)?;
+    // These describe the rewritten text, and not the file.
+    description
+        .parameters
+        .retain(|name, _| !["delimiter", "skip_rows", "has_header"].contains(&name.as_str()));
+    Ok(dialect)
+}
+
+/// Returns the first bytes after the lines that `skip_rows` skips.
+fn start(content: &Content, options: &Options) -> Result<Vec<u8>, Refusal> {
+    let input = Lines::skip(content.open(), options.skip_rows.unwrap_or(0))?.0;
     let mut start = Vec::new();
     input.take(BUFFER_BYTES as u64).read_to_end(&mut start).map_err(|error| unreadable(&error))?;
+    Ok(start)
+}
+
+/// Returns the syntax of a format whose rows name their values, or `None` for delimited text.
+fn named_syntax(format: TextFormat, options: &Options, origin: Origin) -> Option<Syntax> {
+    let notation = match format {
+        TextFormat::Json => Notation::Json { is_growing: origin == Origin::Growing },
+        TextFormat::LineProtocol => Notation::Points { unit: None },
+        TextFormat::Delimited => return None,
+    };
+    let members = Members::new(options.columns.as_deref(), options.mark);
+    Some(Syntax::Named { notation, skip_rows: options.skip_rows.unwrap_or(0), members })
+}
+
+/// Detects the dialect of a text whose encoding is known.
+fn of_rows(
+    content: &mut Content,
+    options: &Options,
+    origin: Origin,
+    description: &mut Description,
+) -> Result<Dialect, Refusal> {
+    let start = start(content, options)?;
     description.first_lines = shown_lines(format::lines(&start));
     let format = format::of_file(&start, options, &mut description.parameters)?;
     // If the file is still growing, ignore a half-written last line. There are two exceptions. JSON needs no
@@ -104,19 +161,16 @@ pub(super) fn dialect(
     if is_growing && format != TextFormat::Json && !is_wide {
         content.range.end = whole_lines(&content.store).map_err(|error| unreadable(&error))?;
     }
-    let members = Members::new(options.columns.as_deref(), options.mark);
     let mut settings = Settings::default();
-    let mut syntax = match format {
-        TextFormat::Json => Syntax::Named { notation: Notation::Json { is_growing }, skip_rows, members },
-        TextFormat::LineProtocol => {
-            Syntax::Named { notation: Notation::Points { unit: None }, skip_rows, members }
-        }
-        TextFormat::Delimited => {
-            let head = head(content, skip_rows)?;
+    let mut syntax = match named_syntax(format, options, origin) {
+        Some(syntax) => syntax,
+        None => {
+            let head = head(content, options.skip_rows.unwrap_or(0))?;
             let mut layout = delimited(&head, options, description)?;
             if origin == Origin::Finished && !options.is_message {
                 settings = Settings::find(&head, &layout);
                 describe_coverage(&head, &layout, options, description);
+                description.hints.signature = Some(recognition::signature(&head, &layout));
             }
             layout.supplied = settings::dated_sections(&head, &layout)
                 .or(settings.time_base(&layout))
@@ -125,6 +179,9 @@ pub(super) fn dialect(
         }
     };
     let sample = Sample::read(content, &mut syntax)?;
+    if let Some(names) = syntax.names().filter(|_| origin == Origin::Finished) {
+        description.hints.signature = Some(Signature::Header(recognition::header_of_names(names)));
+    }
     columns::dialect(syntax, sample, &settings, options, origin, description)
 }
 
@@ -158,9 +215,9 @@ fn delimited(
     Ok(layout)
 }
 
-/// Notes what speaks against the layout, unless the parameters say where the table begins.
+/// Notes what speaks against the layout, unless the parameters or a saved layout say where the table begins.
 fn describe_coverage(head: &layout::Head, layout: &Layout, options: &Options, description: &mut Description) {
-    if options.skip_rows.is_none() {
+    if options.skip_rows.is_none() && description.layout.is_none() {
         let unexplained = coverage::unexplained(head, layout).into_iter().take(SHOWN_LINES);
         description.hints.unexplained =
             unexplained.map(|(number, line)| (*number, shown_line(line))).collect();

@@ -23,7 +23,7 @@ const QUALIFIERS: &[&str] = &[
 ];
 
 /// Returns whether a name mentions a time, as `Start time` does.
-pub(super) fn mentions_time(name: &str) -> bool {
+pub fn mentions_time(name: &str) -> bool {
     words(name).iter().any(|word| TIME_WORDS.contains(&word.as_str()) || word == "yyyy")
 }
 

@@ -2,14 +2,16 @@
 
 use inquisitor_columns::quantity_in;
 
+use super::names;
 use super::sample::Sample;
-use super::{names, units};
 use crate::batch::ColumnType;
-use crate::file::delimited::Layout;
 use crate::file::dialect::{Column, Numbers};
 use crate::file::value::Value;
 use crate::movement::Movement;
 use crate::roles::{Role, Sampled, find_extremes, names_other_quantity};
+
+/// Units that are understood, although no limit can be converted to them: relative units, and things that are counted.
+const OTHER_UNITS: [&str; 7] = ["a.u.", "r.u.", "counts", "events", "movements", "pulses", "steps"];
 
 /// What is known about the columns.
 pub(super) struct Evidence<'a> {
@@ -18,7 +20,6 @@ pub(super) struct Evidence<'a> {
     /// The number of leading columns that hold settings.
     pub(super) columns_beside: usize,
     pub(super) numbers: &'a Numbers,
-    pub(super) layout: Option<&'a Layout>,
     /// The columns that hold only 0 and 1 in the whole file.
     pub(super) flags: &'a [usize],
 }
@@ -77,9 +78,19 @@ impl Evidence<'_> {
             && (movement == Movement::Counts || self.flags.contains(&column) || self.has_row_names(column));
         match role {
             Role::Measurement | Role::Unknown if is_label => Role::Label,
-            Role::Unknown if self.has_own_unit(column, movement) => Role::Other,
+            Role::Unknown if self.states_other_unit(caption) => Role::Other,
             role => role,
         }
+    }
+
+    fn states_other_unit(&self, caption: &str) -> bool {
+        // A file that writes the scale of its temperatures means an angle by bare degrees.
+        let mut units = self.columns.iter().filter_map(|column| column.info.unit.as_deref());
+        let has_scale = units.any(inquisitor_units::is_temperature);
+        names::bracketed(caption).any(|text| {
+            OTHER_UNITS.contains(&text.to_lowercase().as_str())
+                || (has_scale && matches!(text, "degrees" | "°"))
+        })
     }
 
     /// Returns whether this is the first column, and the only one without a name. R and pandas write the numbers of rows
@@ -87,21 +98,5 @@ impl Evidence<'_> {
     fn has_row_names(&self, column: usize) -> bool {
         let is_unnamed = |at: usize| self.columns[at].info.name == format!("column {}", at + 1);
         column == 0 && self.columns.len() > 1 && is_unnamed(0) && !(1..self.columns.len()).any(is_unnamed)
-    }
-
-    /// Returns whether the header gives the column a unit that is not known. A word in brackets may also name the
-    /// place of a probe, as in `Probe (door)`, so it counts only if the values are no measurement.
-    fn has_own_unit(&self, column: usize, movement: Movement) -> bool {
-        let name = &self.columns[column].info.name;
-        let is_plural = |text: &str| text.ends_with('s') && text.chars().all(char::is_lowercase);
-        // A file that writes the scale of its temperatures means an angle by bare degrees.
-        let has_scale = self
-            .columns
-            .iter()
-            .filter_map(|one| one.info.unit.as_deref())
-            .any(inquisitor_units::is_temperature);
-        units::is_foreign(column, name, self.layout)
-            || (has_scale && names::bracketed(name).any(|text| matches!(text, "degrees" | "°")))
-            || (movement == Movement::Label && names::bracketed(name).any(is_plural))
     }
 }

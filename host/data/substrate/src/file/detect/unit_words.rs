@@ -10,7 +10,7 @@ use crate::file::delimited::Layout;
 use crate::file::dialect::Column;
 use crate::file::record::Record;
 use crate::file::supplied::ELAPSED;
-use crate::unit_names::{named, named_or_quotient};
+use crate::unit_names::{in_any_case, named, named_or_quotient};
 use crate::units::Conversion;
 use crate::words::words;
 
@@ -19,6 +19,17 @@ use crate::words::words;
 const ELECTRICAL: &[&str] = &[
     "voltage", "volt", "spannung", "potential", "supply", "power", "pwr", "bus", "rail", "cell", "input", "output", "in", "out",
     "signal", "value", "reading", "ch", "u", "v", "vin", "vout", "dc", "ac",
+];
+
+/// Base units, each with the words for its quantity.
+const SUBJECTS: [(&str, &[&str]); 7] = [
+    ("V", ELECTRICAL),
+    ("A", &["current", "curr", "i", "strom"]),
+    ("W", &["power", "p"]),
+    ("Pa", &["pressure", "press", "p"]),
+    ("g", &["mass", "weight"]),
+    ("Ohm", &["resistance", "r"]),
+    ("Hz", &["frequency", "freq", "f"]),
 ];
 
 pub(super) struct UnitWords<'a> {
@@ -123,19 +134,16 @@ fn in_name(name: &str) -> Option<String> {
     if name == ELAPSED {
         return Some("s".to_owned());
     }
-    // Programs write names such as `voltage_mv` in lower case.
-    match Vec::from_iter(name.rsplit(['_', ' ']).take(2))[..] {
-        [unit @ ("v" | "mv" | "uv" | "kv"), subject] if ELECTRICAL.contains(&subject) => {
-            return Some(unit.replace('v', "V"));
-        }
-        [unit @ ("a" | "ma" | "ua"), "current"] => return Some(unit.replace('a', "A")),
-        _ => {}
+    if let Some(unit) = in_name_without_case(name) {
+        return Some(unit);
     }
     let is_word = |text: &&str| text.starts_with(char::is_alphabetic) && !text.contains([' ', ':']);
     let in_brackets = names::bracketed(name).filter(|text| is_word(text) || named(text).is_some()).last();
     let outside = name.split(['(', '[']).next().unwrap_or_default().trim();
     let mut places = Vec::from_iter(in_brackets.map(|unit| (outside, unit)));
     places.extend([outside.rsplit_once([' ', '_']), outside.split_once('/')].into_iter().flatten());
+    // The name may begin with a formula in brackets, as in `[CH4]_ppm`.
+    places.extend(name.rsplit_once([' ', '_']).filter(|(subject, _)| subject.ends_with([']', ')'])));
     let is_unit = |(subject, text): &(&str, &str)| {
         let has = |known: &[&str]| words(subject).iter().any(|word| known.contains(&word.as_str()));
         let follows_number =
@@ -162,4 +170,22 @@ fn in_name(name: &str) -> Option<String> {
         None
     });
     known.or(in_brackets.filter(|text| named(text).is_none())).map(str::to_owned)
+}
+
+/// Programs write names such as `voltage_mv` or `CURRENT_MA` in one case. The quantity before the symbol tells its unit.
+fn in_name_without_case(name: &str) -> Option<String> {
+    if name != name.to_lowercase() && name != name.to_uppercase() {
+        return None;
+    }
+    let (subject, symbol) = name.rsplit_once(['_', ' '])?;
+    let subject = words(subject).pop()?;
+    let fits = |code: &&str| {
+        SUBJECTS.iter().any(|(base, quantity)| code.ends_with(base) && quantity.contains(&subject.as_str()))
+    };
+    match Vec::from_iter(in_any_case(symbol).filter(fits))[..] {
+        [] => None,
+        [only] => Some(only.to_owned()),
+        // Nobody understands this text, so it leads to a question.
+        ref several => Some(several.join(" or ")),
+    }
 }

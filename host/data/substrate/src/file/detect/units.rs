@@ -69,29 +69,6 @@ fn is_of_units(line: &Record) -> bool {
     (0..line.len().min(2)).any(|field| names::mentions_units(&line.text(field)))
 }
 
-/// Returns whether the header gives the column a unit that is not in the table of known units and is clearly
-/// not a temperature. This is the case for a UCUM code, for an abbreviation such as `r.U.`, for empty brackets,
-/// for a share or a quotient as in `lum/ft²`, and for any text without degrees in the row of units.
-pub(super) fn is_foreign(column: usize, name: &str, layout: Option<&Layout>) -> bool {
-    let is_code = |text: &str| {
-        let code = text.replace(['µ', 'μ'], "u").replace('^', "");
-        let is_unit = code.len() > 1 && code.contains(char::is_alphabetic) && ucum::validate(&code).is_ok();
-        let is_abbreviation = code.contains('.')
-            && !names::has_degrees(&code)
-            && code.split('.').all(|part| part.len() <= 1 && part.chars().all(char::is_alphabetic));
-        code.is_empty() || is_abbreviation || (is_unit && units::Conversion::between(&code, "K").is_none())
-    };
-    let has_units = |row: &&Record| (0..row.len()).any(|field| units::spelled(&row.text(field)).is_some());
-    let below =
-        layout.and_then(|layout| layout.unit_rows.first()).filter(has_units).map(|row| row.text(column));
-    names::bracketed(name).any(is_code)
-        || name.contains(['²', '³', '%'])
-        || name.rsplit_once('/').is_some_and(|(_, divisor)| {
-            units::spelled(divisor).is_some_and(|code| !inquisitor_units::is_temperature(code))
-        })
-        || below.is_some_and(|text| text.len() > 1 && !names::has_degrees(&text))
-}
-
 /// Returns the text in the header that looks like the column's unit. This is used for a column whose unit was
 /// not recognized.
 pub(super) fn strange(column: usize, names: &[&str], layout: Option<&Layout>) -> Option<String> {

@@ -198,7 +198,8 @@ impl Walk<'_> {
 
     /// Parses a stored loss marker, and turns the record into a faulty one that represents the lost rows.
     fn marker(&mut self, json: &str) {
-        let Ok(Marker { from, until, cause, labels, has_all_labels, columns }) = serde_json::from_str(json)
+        let Ok(Marker { from, until, cause, labels, has_all_labels, columns, .. }) =
+            serde_json::from_str(json)
         else {
             return;
         };
@@ -211,7 +212,8 @@ impl Walk<'_> {
         // unreadable row of that message.
         let why = RowFault::Refused { message: legacy::losses::sentence(&cause) };
         let stored = Some((cause, (from, until)));
-        self.record.fault = Some(Box::new(Fault { why, columns, has_all_labels, stored }));
+        self.record.fault =
+            Some(Box::new(Fault { why, columns, has_all_labels, stored, fields: Vec::new() }));
     }
 }
 

@@ -180,5 +180,6 @@ fn lose(record: &mut Record, point: &Point<'_>, members: &Members, problem: Poin
             .then(|| lost.iter().map(|field| members.names[*field].clone()).collect()),
         has_all_labels: point.unparsed.is_none(),
         stored: None,
+        fields: Vec::new(),
     }));
 }

@@ -50,6 +50,8 @@ pub(super) enum Format {
     Written,
     /// A format given by a `strftime` pattern.
     Pattern { pattern: String, has_offset: bool },
+    /// A `strftime` pattern without a year. The date of the first row gives the year.
+    Yearless(String),
     /// A number of units since 1970 or since a given start. The field is the length of the unit in
     /// nanoseconds.
     Counted(i64),
@@ -71,7 +73,7 @@ impl Format {
     pub(super) fn name(&self) -> Option<&str> {
         match self {
             Self::Written => None,
-            Self::Pattern { pattern, .. } => Some(pattern),
+            Self::Pattern { pattern, .. } | Self::Yearless(pattern) => Some(pattern),
             Self::Counted(unit) => COUNTS.iter().find(|(_, known)| known == unit).map(|(name, _)| *name),
             Self::Excel => Some("excel"),
         }
@@ -87,7 +89,7 @@ pub(super) struct Clock {
     pub(super) zone: Option<NamedZone>,
     /// The start from which numeric times are counted, in nanoseconds since the Unix epoch.
     pub(super) since: i64,
-    /// The date of the first row in days since 1970, if the rows have only times of day.
+    /// The date of the first row in days since 1970, if the rows have no date or no year.
     pub(super) first_day: Option<i64>,
     /// Whether letters such as `EST` give a time its offset. They do if nothing else states a zone.
     pub(super) reads_letters: bool,
@@ -97,7 +99,7 @@ pub(super) struct Clock {
 #[derive(Debug, Clone, Default)]
 pub(super) struct History {
     placer: Placer,
-    /// The local time of the last row, if the rows have only times of day.
+    /// The local time of the last row, if the rows have no date or no year.
     last_shown: Option<i64>,
     /// The last date in the usual form, and its midnight. Many rows in sequence have the same date.
     last_date: Option<([u8; 10], i64)>,
@@ -157,6 +159,13 @@ impl Clock {
                         .and_then(|clock| TimeZone::UTC.to_timestamp(clock))
                         .map_err(wrong)?,
                 )?
+            }
+            Format::Yearless(pattern) => {
+                let near = history.last_shown.or(self.first_day.map(|day| day.saturating_mul(DAY)));
+                let shown = near.and_then(|near| with_year(pattern, text, near));
+                let shown = shown.ok_or_else(|| CellProblem::OtherPattern { pattern: pattern.clone() })?;
+                history.last_shown = Some(shown);
+                shown
             }
             Format::Counted(unit) if let Some(passed) = scaled(text, *unit) => {
                 return self.since.checked_add(passed).ok_or(CellProblem::TimeOutOfRange);
@@ -232,6 +241,17 @@ impl Clock {
             (Some(_), None) => CellProblem::NoDateOrder,
         }
     }
+}
+
+/// Parses a local time without a year, and gives it the year that brings it nearest to the local time `near`.
+pub(super) fn with_year(pattern: &str, text: &[u8], near: i64) -> Option<i64> {
+    let mut parsed = strtime::parse(pattern, text).ok()?;
+    let year = TimeZone::UTC.to_datetime(Timestamp::from_nanosecond(near.into()).ok()?).year();
+    let in_year = |year: i16| {
+        parsed.set_year(Some(year)).ok()?;
+        nanoseconds(TimeZone::UTC.to_timestamp(parsed.to_datetime().ok()?).ok()?).ok()
+    };
+    (year - 1..=year + 1).filter_map(in_year).min_by_key(|shown| shown.abs_diff(near))
 }
 
 /// Returns whether digits that can also be read as a date are really a Unix time, such as `1772010112345`.

@@ -204,6 +204,7 @@ fn of_access(app: &App, entry: &Entry, mut event: Event) -> Option<Event> {
         }
         "key.manage" => "Made or withdrew an invitation".to_owned(),
         "receiver.manage" => format!("Saved or removed the receiver {resource}"),
+        "layout.manage" => format!("Saved or removed the layout {resource}"),
         "receiver.test" => "Sent a test message".to_owned(),
         "cleanup.acknowledge" => "Stated that a device is safe".to_owned(),
         "inquiry.answer" => "Answered a question".to_owned(),

@@ -1,6 +1,7 @@
 //! Detects which columns hold times, and which of those columns gives the time of each row.
 
 mod elapsed;
+mod yearless;
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -230,8 +231,17 @@ impl Search<'_> {
             let half = self.open().find(|column| *column == clock + 1 && self.mostly(*column, is_half));
             return [date, clock].into_iter().chain(half).collect();
         }
-        let mut parts: Vec<usize> = date.into_iter().collect();
-        for spellings in &names::PARTS[if date.is_some() { 3 } else { 0 }..] {
+        let mut parts =
+            self.named_parts(&names::PARTS[if date.is_some() { 3 } else { 0 }..], Vec::from_iter(date));
+        if date.is_none() && parts.len() == 3 {
+            parts.extend(with(Holds::Clocks).next());
+        }
+        if parts.len() < if date.is_some() { 2 } else { 3 } { Vec::new() } else { parts }
+    }
+
+    /// Adds the column of each of the `wanted` parts of a time to `parts`, up to the first one that is missing.
+    fn named_parts(&self, wanted: &[&[&str]], mut parts: Vec<usize>) -> Vec<usize> {
+        for spellings in wanted {
             let is_part = |column: &usize| {
                 matches!(words(self.name(*column)).as_slice(), [word] if spellings.contains(&word.as_str()))
                     && !parts.contains(column)
@@ -242,10 +252,7 @@ impl Search<'_> {
             let Some(part) = self.open().find(is_part) else { break };
             parts.push(part);
         }
-        if date.is_none() && parts.len() == 3 {
-            parts.extend(with(Holds::Clocks).next());
-        }
-        if parts.len() < if date.is_some() { 2 } else { 3 } { Vec::new() } else { parts }
+        parts
     }
 
     /// Finds the time columns and their format. Returns `None` if the rows have no times.
@@ -276,6 +283,7 @@ impl Search<'_> {
             Some(Format::Pattern { .. }) => {
                 columns.extend(self.open().filter(|column| self.fits_pattern(*column)));
             }
+            Some(Format::Yearless(_)) => {}
             Some(Format::Counted(_) | Format::Excel) => {
                 let is_counter = |column: &usize| {
                     names::may_be_epoch(self.name(*column))

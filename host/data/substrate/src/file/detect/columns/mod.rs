@@ -1,5 +1,7 @@
 //! Determines the columns of a table: their names, and the properties that the other detection steps find.
 
+mod declared;
+
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
@@ -74,6 +76,7 @@ pub(super) fn dialect(
     };
     if let Some(layout) = layout.filter(|_| options.columns.is_none()) {
         description.captions = captions::of(&names, layout);
+        description.hints.namesakes = captions::namesakes(&names, layout);
     }
     if layout.is_some_and(|layout| matches!(layout.supplied, Supplied::Elapsed { .. })) {
         names.push(ELAPSED.to_owned());
@@ -102,6 +105,10 @@ pub(super) fn dialect(
     }
     table.find_units(description);
     let Surveyed { votes, flags } = table.survey(times.as_ref(), &marks.open, description)?;
+    if !options.is_message {
+        table.note_stated_units();
+    }
+    table.declare_layout_units(description);
     table.declare_units(description);
     let time_column = times.as_ref().map(|times| times.columns[0]);
     table.find_case_sensitive_labels(time_column);
@@ -113,6 +120,7 @@ pub(super) fn dialect(
     if !options.is_message {
         table.describe_roles(&flags, settings.columns_beside, description);
     }
+    table.hide_ignored();
     let Table { columns, join, numbers, hints, .. } = table;
     description.hints = hints;
     if let Syntax::Named { members, .. } = &mut syntax {
@@ -238,8 +246,18 @@ impl Table<'_> {
         self.add(name, None);
     }
 
-    /// Applies the types from the `types` parameter to the columns that exist so far.
-    fn declare_types(&mut self) {
+    /// Joins the detected parts of a time, if there are any.
+    fn join_parts(&mut self, parts: Vec<usize>, description: &mut Description) {
+        if parts.is_empty() {
+            return;
+        }
+        let join: Vec<String> = parts.iter().map(|part| self.columns[*part].info.name.clone()).collect();
+        self.add_joined(parts, &join.join(" "));
+        description.parameters.insert("join".to_owned(), join.into());
+    }
+
+    /// Applies the types from the `types` parameter and from the layout to the columns that exist so far.
+    fn declare_types(&mut self, description: &mut Description) {
         for (name, kind) in &self.options.types {
             // In a message, a `Time` column that holds only the time of day is just one part of the declared
             // `time` column, so it does not get the declared type.
@@ -254,6 +272,9 @@ impl Table<'_> {
             if let Some(column) = self.position(name).filter(|column| !is_part(*column)) {
                 (self.columns[column].info.kind, self.columns[column].is_declared) = (*kind, true);
             }
+        }
+        if let Some(applied) = &mut description.layout {
+            self.declare_roles(applied);
         }
     }
 
@@ -277,12 +298,13 @@ impl Table<'_> {
     }
 
     fn find_times(&mut self, description: &mut Description) -> Result<Option<Times>, Refusal> {
-        self.declare_types();
+        self.declare_types(description);
         if self.options.is_message
             && self.options.types.iter().all(|(_, kind)| *kind != ColumnType::Timestamp)
         {
             return Ok(None);
         }
+        let may_lack_year = self.search().may_lack_year();
         if let Some(join) = &self.options.join {
             let position = |name: &String| {
                 let message = || {
@@ -293,18 +315,25 @@ impl Table<'_> {
                 self.position(name).ok_or_else(|| Refusal::malformed(message()))
             };
             self.add_joined(join.iter().map(position).collect::<Result<_, _>>()?, &join.join(" "));
-        } else if let parts @ [_, ..] = self.search().parts().as_slice() {
-            let join: Vec<String> = parts.iter().map(|part| self.columns[*part].info.name.clone()).collect();
-            self.add_joined(parts.to_vec(), &join.join(" "));
-            description.parameters.insert("join".to_owned(), join.into());
+        } else {
+            self.join_parts(self.search().parts(), description);
         }
-        self.declare_types();
+        // Columns such as `Year`, `Month` and `Day` have a date only together.
+        let may_lack_year = may_lack_year && (self.join.is_empty() || self.options.join.is_some());
+        if may_lack_year {
+            self.join_parts(self.search().parts_without_year(), description);
+        }
+        self.declare_types(description);
         if !self.options.is_message {
             self.check_names()?;
         }
         let has_start = self.layout.is_some_and(|layout| stated_start(&layout.preamble).is_some());
         let search = self.search();
-        let times = search.times(has_start, &mut description.assumptions)?.or_else(|| {
+        let mut times = if may_lack_year { search.times_without_year()? } else { None };
+        if times.is_none() {
+            times = search.times(has_start, &mut description.assumptions)?;
+        }
+        let times = times.or_else(|| {
             let nested = Search { is_nested: true, needs_name: true, ..search };
             nested.times(has_start, &mut description.assumptions).ok()?
         });
@@ -410,11 +439,17 @@ impl Table<'_> {
             let Column { info, unit_column, .. } = &mut self.columns[*column];
             let is_generic = values.len() == 1 && names::is_generic(&info.name);
             let is_flag = self.sample.cells(*column).all(|text| matches!(text, b"0" | b"1"));
+            let listed = description.layout.as_ref().and_then(|applied| applied.layout.column(&info.name));
+            // A unit that the preamble merely mentions is a guess, which a layout overrules.
+            if stated.is_none() && listed.is_some_and(|own| own.unit.is_some()) {
+                continue;
+            }
+            let is_listed = listed.is_some_and(|own| own.quantity.as_deref() == Some("temperature"));
             if info.unit.is_none()
                 && !(is_flag && stated.is_none())
                 && unit_column.is_none()
                 && self.hints.units.get(&info.name).is_none_or(|own| own == unit)
-                && (is_generic || names::is_temperature(&info.name))
+                && (is_generic || is_listed || names::is_temperature(&info.name))
             {
                 info.unit = Some(unit.to_owned());
                 if stated.is_none() {
@@ -558,8 +593,13 @@ impl Table<'_> {
         let below = layout.iter().flat_map(|layout| &layout.unit_rows).map(|row| row.text(times.columns[0]));
         let stated = names::date_order(&info.name)
             .or_else(|| below.into_iter().find_map(|text| names::date_order(&text)));
+        let preferred = declared::date_order(description);
         let order = votes
-            .decide(&format!("column {}", shown(&info.name)), stated, &mut description.assumptions)?
+            .decide(
+                &format!("column {}", shown(&info.name)),
+                stated.or(preferred),
+                &mut description.assumptions,
+            )?
             .or(options.order);
         Evidence {
             times,
@@ -569,6 +609,7 @@ impl Table<'_> {
             options,
             origin: *origin,
             is_declared: *is_declared,
+            preferred_order: preferred,
         }
         .clock(order, description)
     }
@@ -583,13 +624,12 @@ impl Table<'_> {
                 || search.has_times(column)
                 || search.is_too_fine(column)
         };
-        let Self { sample, numbers, layout, hints, .. } = self;
+        let Self { sample, numbers, hints, .. } = self;
         let mut columns = self.columns.clone();
         for Column { info, .. } in columns.iter_mut().filter(|column| column.info.unit.is_none()) {
             info.unit = hints.units.get(&info.name).cloned();
         }
-        let evidence =
-            roles::Evidence { sample, columns: &columns, columns_beside, numbers, layout: *layout, flags };
+        let evidence = roles::Evidence { sample, columns: &columns, columns_beside, numbers, flags };
         description.roles = evidence.roles(&description.captions, is_time);
         let without_unit = (0..names.len()).filter(|column| columns[*column].info.unit.is_none());
         let strange =

@@ -1,0 +1,148 @@
+//! The three rules that hold for every file, each with the files that once broke it.
+
+use super::shapes::outcome;
+
+/// A table with a row every ten minutes. `cells` gives the cells after the time for the row with this number.
+fn table(header: &str, rows: usize, cells: impl Fn(usize) -> String) -> String {
+    let mut text = format!("{header}\n");
+    for row in 0..rows {
+        let minutes = row * 10;
+        let day = 14 + minutes / 1440;
+        text += &format!("2026-03-{day} {:02}:{:02}:00,{}\n", minutes / 60 % 24, minutes % 60, cells(row));
+    }
+    text
+}
+
+/// A value that moves by up to `scatter` around `usual`.
+fn near(usual: f64, scatter: f64, row: usize) -> String {
+    format!("{:.2}", usual + scatter * (row as f64 / 2.0).sin())
+}
+
+/// Returns each way to a verdict, as the answers and the verdict.
+async fn ways(text: &str, options: &str) -> Vec<String> {
+    let paths = outcome(text.as_bytes(), options).await.unwrap_or_else(|error| panic!("{error}\n{text}"));
+    let mut ways = Vec::from_iter(paths.iter().map(|path| format!("{} {}", path.answers, path.verdict)));
+    ways.sort();
+    ways.iter().map(|way| way.trim().to_owned()).collect()
+}
+
+#[tokio::test]
+async fn a_column_with_an_unknown_unit_is_a_question() {
+    let text = table("Time,Vf,Ach\n,V vs. Ref.,V", 24, |row| {
+        format!("{},{}", near(0.6, 0.1, row), near(0.002, 0.001, row))
+    });
+    let found = ways(&text, "--min=-0.5 --max 0.5 --unit V").await;
+    assert!(found.iter().all(|way| way.contains("Vf")), "{found:?}");
+    assert!(found.iter().any(|way| way.contains("--column Vf") && way.ends_with("FALSIFIED")), "{found:?}");
+}
+
+#[tokio::test]
+async fn a_name_that_stands_twice_selects_both_columns_or_is_a_question() {
+    let text = table("Time,CH1,CH1\n,°C,°C\n,Min,Max", 24, |row| {
+        format!("{},{}", near(4.8, 0.5, row), near(7.9, 3.5, row))
+    });
+    let found = ways(&text, "--min 2 --max 8 --unit °C --column CH1").await;
+    assert!(!found.contains(&"VERIFIED".to_owned()), "{found:?}");
+    assert!(found.iter().any(|way| way.ends_with("FALSIFIED")), "{found:?}");
+}
+
+#[tokio::test]
+async fn a_line_of_channels_names_the_sensors() {
+    let header = "Ch,0001,0001,0002,0002\nUnit,°C,°C,°C,°C\nKind,Min,Max,Min,Max";
+    let text = table(header, 24, |row| {
+        [near(4.8, 0.5, row), near(7.9, 3.5, row), near(4.1, 0.5, row), near(5.1, 0.5, row)].join(",")
+    });
+    assert_eq!(ways(&text, "--min 2 --max 8 --unit °C --column 0001").await, ["FALSIFIED"]);
+    assert_eq!(ways(&text, "--min 2 --max 8 --unit °C --column 0002").await, ["VERIFIED"]);
+}
+
+#[tokio::test]
+async fn a_percentage_is_not_judged_as_a_concentration_without_a_question() {
+    for name in ["Battery (%)", "Valve (%)"] {
+        let text = table(&format!("Time,CO2,{name}"), 24, |row| {
+            format!("{},{}", near(430.0, 20.0, row), near(90.0, 5.0, row))
+        });
+        let found = ways(&text, "--max 1000 --unit ppm").await;
+        assert!(!found.contains(&"FALSIFIED".to_owned()), "{found:?}");
+        assert!(found.iter().any(|way| way.ends_with("VERIFIED")), "{found:?}");
+    }
+}
+
+#[tokio::test]
+async fn what_a_header_states_needs_no_question() {
+    for (header, usual, options, verdict) in [
+        ("TIME,CURRENT_MA,VOLTAGE_V", 1.4, "--min 1 --max 2 --unit A", "FALSIFIED"),
+        ("Time,[CH4]_ppm,Cell (°C)", 2.4, "--max 2200 --unit ppb", "FALSIFIED"),
+        ("Time,Temp °C,Bearing (degrees)", 5.0, "--min 2 --max 8 --unit °C", "VERIFIED"),
+        ("Time,Temp °C,Phase [r.U.]", 5.0, "--min 2 --max 8 --unit °C", "VERIFIED"),
+        ("Time,Temp °C,Door (events)", 5.0, "--min 2 --max 8 --unit °C", "VERIFIED"),
+        ("Time,Voltage (V),Capacity (Ah)", 3.6, "--min 2.5 --max 4.2 --unit V", "VERIFIED"),
+    ] {
+        let text = table(header, 24, |row| format!("{},{}", near(usual, 0.1, row), near(5.0, 0.1, row)));
+        assert_eq!(ways(&text, options).await, [verdict], "{header}");
+    }
+}
+
+#[tokio::test]
+async fn an_oven_may_start_cold_but_a_probe_that_never_comes_near_is_a_question() {
+    let rising = table("Time,Oven (°C)", 14, |row| (25 + 63 * row).to_string());
+    assert_eq!(ways(&rising, "--max 900 --unit °C").await, ["VERIFIED"]);
+
+    let cold = table("Time,Oven (°C)", 14, |row| near(25.0, 1.0, row));
+    assert!(ways(&cold, "--max 900 --unit °C").await.len() > 1);
+}
+
+#[tokio::test]
+async fn a_separator_of_thousands_is_read_in_a_late_row_too() {
+    let text = table("Time,CO2 (ppm)", 1200, |row| {
+        if row == 1100 { "\"1,276.28\"".to_owned() } else { near(800.0, 40.0, row) }
+    });
+    assert_eq!(ways(&text, "--max 1000 --unit ppm --max-loss 1s").await, ["FALSIFIED"]);
+}
+
+#[tokio::test]
+async fn only_a_cell_that_cannot_be_beyond_a_limit_is_an_acceptable_loss() {
+    for (cell, verdict) in [
+        ("\"12,4\"", "INCONCLUSIVE"),
+        ("12,4", "INCONCLUSIVE"),
+        ("*12.4 (door)", "INCONCLUSIVE"),
+        ("*5.4 (door)", "VERIFIED"),
+        ("E04", "VERIFIED"),
+        ("-999", "VERIFIED"),
+    ] {
+        let text =
+            table("Time,Temp (°C)", 24, |row| if row == 9 { cell.to_owned() } else { near(5.0, 0.5, row) });
+        assert_eq!(ways(&text, "--min 2 --max 8 --unit °C --max-loss 1h").await, [verdict], "{cell}");
+    }
+}
+
+#[tokio::test]
+async fn times_without_a_year_show_their_gap_once_the_user_gives_the_date() {
+    for (header, time) in [("Time", "Mar DD 08:M0:00"), ("Day,Month,Hour,Min", "DD,03,08,M0")] {
+        let mut text = format!("{header},Temp (°C)\n");
+        for row in 0..12 {
+            let time =
+                time.replace("DD", &(14 + row / 6).to_string()).replace("M0", &format!("{}0", row % 6));
+            text += &format!("{time},{}\n", near(5.0, 0.5, row));
+        }
+        assert_eq!(ways(&text, "--min 2 --max 8 --unit °C").await, ["--date 2026-03-14 INCONCLUSIVE"]);
+    }
+}
+
+#[tokio::test]
+async fn an_open_order_of_day_and_month_is_a_question_even_if_the_verdict_is_the_same() {
+    let rows = "Time,Shelf (°C)\n10:40:00,5.0\n10:50:00,5.3\n11:00:00,5.5\n";
+    let found =
+        ways(&format!("Run started: 6/4/2026 10:38:37 AM\n\n{rows}"), "--min 2 --max 8 --unit °C").await;
+    assert_eq!(found, ["--date-order dmy VERIFIED", "--date-order mdy VERIFIED"]);
+}
+
+#[tokio::test]
+async fn a_column_that_rises_evenly_is_not_judged_as_a_reading_without_a_question() {
+    let mut text = "Temps écoulé;Four\n".to_owned();
+    for row in 0..20 {
+        text += &format!("{:.1};{:.1}\n", f64::from(row) / 2.0, 25.0 + 30.0 * f64::from(row).sqrt());
+    }
+    let found = ways(&text, "--min 20 --max 230 --unit °C").await;
+    assert!(found.iter().all(|way| way.ends_with("VERIFIED")), "{found:?}");
+}

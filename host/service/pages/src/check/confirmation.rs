@@ -1,0 +1,102 @@
+//! The table by which the user confirms how a new kind of file is read.
+//!
+//! The host keeps nothing between requests. So the form says which proposal the user has seen, and has a field for the
+//! role and the unit of each column.
+
+use inquisitor_check::{Change, Input, Options, Proposal, Question, Review, ShownColumn, ShownRole, Unit};
+use inquisitor_substrate::layout::ColumnUse;
+use inquisitor_values::Digest;
+
+use crate::form::Form;
+
+/// The field by which the page says that it can show a table. A script that posts files without it gets no new question.
+const SHOWS_TABLES: &str = "shows-layouts";
+/// The checkbox that shows the tables of known files too.
+pub(super) const REVIEW: &str = "review-layouts";
+
+/// The value of each role in the form.
+const ROLES: [(&str, ColumnUse); 4] = [
+    ("judged", ColumnUse::Reading),
+    ("left-out", ColumnUse::Ignored),
+    ("time", ColumnUse::Time),
+    ("other", ColumnUse::Other),
+];
+
+/// One kind of file, with the user's changes.
+pub(super) struct Confirmation {
+    pub(super) proposal: Proposal,
+    /// Identifies the proposal as it was before any change. The names of its fields begin with this.
+    pub(super) id: String,
+    /// Whether the form came from a page that showed this proposal.
+    pub(super) was_seen: bool,
+}
+
+/// Returns the kinds of files that need the user's confirmation.
+pub(super) async fn all(
+    inputs: &[Input],
+    options: &Options,
+    form: &Form,
+) -> Result<Vec<Confirmation>, Vec<Question>> {
+    if form.filled(SHOWS_TABLES).is_none() {
+        return Ok(Vec::new());
+    }
+    let review = if form.filled(REVIEW).is_some() { Review::All } else { Review::New };
+    let mut all = Vec::new();
+    for mut proposal in inquisitor_check::proposals(inputs, options, review).await? {
+        let id = id_of(&proposal);
+        let was_seen = form.filled(&id).is_some();
+        let changes = changes(&proposal, &id, form).map_err(|text| vec![Question::new(text)])?;
+        if !changes.is_empty() {
+            proposal = proposal.changed(&changes, options).await.map_err(|question| vec![question])?;
+        }
+        all.push(Confirmation { proposal, id, was_seen });
+    }
+    Ok(all)
+}
+
+/// The id covers what the table shows, so a confirmation never counts for another table.
+fn id_of(proposal: &Proposal) -> String {
+    let mut shown = format!("{:?}", proposal.files);
+    for ShownColumn { name, role, unit, .. } in &proposal.columns {
+        shown += &format!("{:?}", (name, role_of(*role), unit));
+    }
+    format!("layout-{}", &Digest::of(shown.as_bytes()).as_str()[..16])
+}
+
+fn role_of(shown: ShownRole) -> &'static str {
+    match shown {
+        ShownRole::Judged => "judged",
+        ShownRole::Unknown | ShownRole::LeftOut => "left-out",
+        ShownRole::Time => "time",
+        ShownRole::OtherQuantity | ShownRole::Limit | ShownRole::Label => "other",
+    }
+}
+
+fn changes(proposal: &Proposal, id: &str, form: &Form) -> Result<Vec<Change>, String> {
+    let mut changes = Vec::new();
+    for (column, shown) in proposal.columns.iter().enumerate() {
+        let chosen = form.get(&format!("{id}-role-{column}"));
+        let Some((_, role)) = ROLES.into_iter().find(|(value, _)| *value == chosen) else { continue };
+        let typed = form.filled(&format!("{id}-unit-{column}")).filter(|typed| *typed != shown.unit);
+        let unit = typed
+            .map(Unit::parse)
+            .transpose()
+            .map_err(|why| format!("The unit of “{}”: {why}", shown.name))?;
+        if chosen != role_of(shown.role) || (role == ColumnUse::Reading && unit.is_some()) {
+            changes.push(Change { column, role, unit });
+        }
+    }
+    Ok(changes)
+}
+
+/// Returns the choices for a column's role: the value, the label, and whether the column has it.
+pub(super) fn choices(column: &ShownColumn) -> Vec<(&'static str, &'static str, bool)> {
+    let own = role_of(column.role);
+    let mut choices = vec![(own, column.role.in_words(), true)];
+    for role in [ShownRole::Judged, ShownRole::LeftOut, ShownRole::Time] {
+        if role_of(role) != own {
+            choices.push((role_of(role), role.in_words(), false));
+        }
+    }
+    choices
+}
