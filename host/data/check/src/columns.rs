@@ -30,6 +30,8 @@ pub(crate) struct Columns<'e> {
     pub(crate) description: &'e Description,
     source: &'e dyn Source,
     audience: Audience,
+    /// The columns that the layout ignores only for other limits than those of this check.
+    undecided: Vec<&'e ColumnInfo>,
 }
 
 /// The columns that may hold one quantity.
@@ -54,8 +56,22 @@ impl<'e> Columns<'e> {
             |names: &[String]| Vec::from_iter(names.iter().flat_map(|name| called(all, description, name)));
         let ignored = selected(&options.reading.ignore_column);
         let named = [selected(&options.reading.column), selected(&options.humidity_column)].concat();
-        let mut columns = Self { all, used: Vec::new(), description, source, audience: options.audience };
+        let mut columns = Self {
+            all,
+            used: Vec::new(),
+            description,
+            source,
+            audience: options.audience,
+            undecided: Vec::new(),
+        };
+        let asked = Asked::all(options).unwrap_or_default();
         for column in all {
+            if let Some(LayoutColumn { role: ColumnUse::Ignored, quantity: Some(quantity), .. }) =
+                columns.in_layout(column)
+                && asked.iter().any(|one| one.quantity_of_column(&column.name, unit_of(column)) != quantity)
+            {
+                columns.undecided.push(column);
+            }
             // An option overrules the layout, also for the extremes of the column that it names.
             let is_named = named.iter().any(|main| *main == column || columns.is_extreme_of(column, main));
             let is_left_out = columns.in_layout(column).is_some_and(|own| own.role == ColumnUse::Ignored);
@@ -71,8 +87,11 @@ impl<'e> Columns<'e> {
         role.map_or(&Role::Unknown, |(_, role)| role)
     }
 
-    /// Returns what the file's layout says about a column.
+    /// Returns what the file's layout says about a column, for the limits of this check.
     pub(crate) fn in_layout(&self, column: &ColumnInfo) -> Option<&'e LayoutColumn> {
+        if self.undecided.contains(&column) {
+            return None;
+        }
         self.description.layout.as_ref()?.layout.column(&column.name)
     }
 
@@ -409,7 +428,7 @@ fn has_readings(column: &ColumnInfo) -> bool {
     is_numeric(column) || (column.kind == ColumnType::Text && unit_of(column).is_some())
 }
 
-fn unit_of(column: &ColumnInfo) -> Option<&str> {
+pub(crate) fn unit_of(column: &ColumnInfo) -> Option<&str> {
     column.unit.as_deref().or_else(|| unit_in_name(&column.name).filter(|_| !is_numeric(column)))
 }
 

@@ -83,7 +83,7 @@ impl Export {
     /// file.
     pub(crate) async fn open(input: &Input, options: &Options, is_saved: bool) -> Result<Self, Question> {
         let shown = printable(&input.name).into_owned();
-        let Opened { source, given, is_workbook, note } = reader::open(input, options)
+        let Opened { source, given, is_workbook, mut notes } = reader::open(input, options)
             .await
             .map_err(|error| reader::refusal(&shown, error, options.audience))?;
         let mut columns =
@@ -94,7 +94,6 @@ impl Export {
         {
             column.unit = description.hints.units.get(&column.name).cloned();
         }
-        let mut notes = Vec::from_iter(note);
         if is_saved {
             // The saved manifest states these assumptions as explicit options, so running it will not report
             // them. Report them here instead.
@@ -221,7 +220,7 @@ impl Export {
         timeless::check(&self.columns(options), asked).map_err(|question| self.question(question))
     }
 
-    fn has_confirmed_unit(&self, column: &str) -> bool {
+    pub(crate) fn has_confirmed_unit(&self, column: &str) -> bool {
         self.description.layout.as_ref().is_some_and(|applied| applied.units.iter().any(|own| own == column))
     }
 

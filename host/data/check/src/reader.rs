@@ -30,14 +30,14 @@ pub(crate) struct Opened {
     /// The reader's parameters that come from the options of the check, and from the file's layout.
     pub(crate) given: Parameters,
     pub(crate) is_workbook: bool,
-    /// A note for the user if an option overrides something that the file states.
-    pub(crate) note: Option<String>,
+    /// Tell the user where an option overrides what the file states, or a layout decides what it leaves open.
+    pub(crate) notes: Vec<String>,
 }
 
 /// Opens a file with the given options. The text of an error does not include the file's name.
 pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, OpenError> {
     let layouts = &match options.reading.layout.as_deref() {
-        None => options.reading.layouts.clone(),
+        None => options.reading.layouts.for_file(input.names()[1]),
         Some(name) => options.reading.layouts.named(name).cloned().map(Layouts::from).unwrap_or_default(),
     };
     let format = Table::of_content(&input.name, &Parameters::new(), &content(input)?)
@@ -86,11 +86,11 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
     {
         source = with_types(input, layouts, &mut given, &[elapsed], "timestamp").await;
     }
-    let mut note = None;
+    let mut notes = Vec::new();
     if let Some(zone) = &options.reading.time_zone {
         let stated = source.as_ref().ok().and_then(|source| Some(source.description()?.zone));
         if let Some(Zone::Named { name, origin: ZoneOrigin::Header | ZoneOrigin::Preamble }) = &stated {
-            note = Some(format!(
+            notes.push(format!(
                 "the file states the zone {name}, and {} {zone} is used instead",
                 options.name("time-zone")
             ));
@@ -102,7 +102,7 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
     }
     let source = source?;
     match (source.description().and_then(|description| description.layout), &options.reading.layout) {
-        (Some(applied), _) => add_layout(input, applied, &mut given).await,
+        (Some(applied), _) => notes.extend(add_layout(input, applied, &mut given).await),
         (None, Some(name)) if name != layout::NONE => {
             let message =
                 format!("the layout {name} does not recognize this file, because its header differs");
@@ -114,11 +114,12 @@ pub(crate) async fn open(input: &Input, options: &Options) -> Result<Opened, Ope
         }
         (None, _) => {}
     }
-    Ok(Opened { source, given, is_workbook: format == Some(Format::Workbook), note })
+    Ok(Opened { source, given, is_workbook: format == Some(Format::Workbook), notes })
 }
 
-/// Adds the parameters that read a file as its layout does. The manifest of a check then needs no layout.
-async fn add_layout(input: &Input, applied: Applied, given: &mut Parameters) {
+/// Adds the parameters that read a file as its layout does. The manifest of a check then needs no layout. Returns a
+/// note if only the layout tells the order of the dates.
+async fn add_layout(input: &Input, applied: Applied, given: &mut Parameters) -> Option<String> {
     merge(given, &applied.parameters);
     // The parameter would overrule dates that show their order, which a layout must not do.
     if let Some(order) = applied.layout.parameters.get("date_order")
@@ -126,7 +127,9 @@ async fn add_layout(input: &Input, applied: Applied, given: &mut Parameters) {
         && matches!(choices.first(), Some(Setting::DateOrder { .. }))
     {
         given.insert("date_order".to_owned(), order.clone());
+        return Some(format!("the dates are read in the order {}, as the layout says", order.as_str()?));
     }
+    None
 }
 
 /// Adds the parameters, and the entries of maps such as `types`, that `target` lacks.

@@ -23,6 +23,18 @@ pub(crate) struct Survey {
 }
 
 impl Survey {
+    /// Extends the range and the period to include those of another file, whose numbers `convert` brings to this unit.
+    pub(crate) fn cover(&mut self, other: &Self, convert: impl Fn(f64) -> f64) {
+        if let Some((least, greatest)) = other.range {
+            self.add(convert(least));
+            self.add(convert(greatest));
+        }
+        if let Some((first, last)) = other.period {
+            self.add_time(first);
+            self.add_time(last);
+        }
+    }
+
     /// Reads all rows of these columns, and returns a summary of each column.
     pub(crate) fn of(source: &dyn Source, columns: &[&str]) -> Result<Vec<Self>, SourceError> {
         let mut all: Vec<Self> = columns.iter().map(|_| Self::default()).collect();

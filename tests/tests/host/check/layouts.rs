@@ -19,8 +19,9 @@ fn a_user_changes_a_column_once_and_no_later_check_asks() {
     assert_eq!(desk.run(&both).code, 2);
     assert_eq!(at_a_terminal(&desk, &both, "q\n").0, Some(2));
 
-    let (code, shown) = at_a_terminal(&desk, &both, "3\nj\nfurlongs\n°F\n\n");
+    let (code, shown) = at_a_terminal(&desk, &both, "only 1\n3\n\n3\nj\nfurlongs\n°F\n\n");
     assert_eq!(code, Some(4), "{shown}");
+    assert!(shown.contains("Column 1 has the times"), "{shown}");
     let first = &shown[shown.find("Is this how").unwrap()..shown.find("Enter accepts").unwrap()];
     insta::assert_snapshot!(format!(
         "{}{}",
@@ -53,7 +54,7 @@ requirements:
   - { quantity: temperature, unit: Cel, min: 2, max: 8 }
 ";
     let desk = desk().file("i.yaml", manifest);
-    assert!(flat(&desk.run(&format!("submit i.yaml {host}"))).contains("there is no layout"));
+    assert!(desk.run(&format!("submit i.yaml {host}")).stderr.contains("there is no layout"));
 
     let saved = desk
         .run(&format!("check fridge-1.csv {FRIDGE} --column Aux --file-unit °F --save-layout probe {host}"));

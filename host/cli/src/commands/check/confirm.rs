@@ -23,7 +23,7 @@ pub(super) async fn confirm(mut proposal: Proposal, options: &Options) -> Option
             ["q"] => return None,
             ["only", ref numbers @ ..] => only(&proposal, numbers),
             [number] => match position(&proposal, number) {
-                Some(column) => Some(vec![change_of(&proposal, column)?]),
+                Some(column) => change_of(&proposal, column).map(|change| vec![change]),
                 None => None,
             },
             _ => None,
@@ -77,6 +77,13 @@ fn position(proposal: &Proposal, number: &str) -> Option<usize> {
 fn only(proposal: &Proposal, numbers: &[&str]) -> Option<Vec<Change>> {
     let chosen: Vec<usize> =
         numbers.iter().map(|number| position(proposal, number)).collect::<Option<_>>()?;
+    if let Some(time) = chosen.iter().find(|column| proposal.columns[**column].role == ShownRole::Time) {
+        print::note(&format!(
+            "Column {} has the times. Type the numbers at the left of the table.",
+            time + 1
+        ));
+        return None;
+    }
     let mut changes = Vec::new();
     for (column, shown) in proposal.columns.iter().enumerate() {
         if chosen.contains(&column) {
@@ -88,16 +95,20 @@ fn only(proposal: &Proposal, numbers: &[&str]) -> Option<Vec<Change>> {
     if chosen.is_empty() { None } else { Some(changes) }
 }
 
-/// Asks for the role and the unit of a column. Returns `None` at the end of the input.
+/// Asks for the role and the unit of a column. Returns `None` if the user changes nothing.
 fn change_of(proposal: &Proposal, column: usize) -> Option<Change> {
     let shown = &proposal.columns[column];
     let role = loop {
-        match typed(&format!("What is \"{}\"? Type j (judged), l (left out) or t (the time): ", shown.name))?
-            .as_str()
+        match typed(&format!(
+            "What is \"{}\"? Type j (judged), l (left out), t (the time), or Enter to go back: ",
+            shown.name
+        ))?
+        .as_str()
         {
             "j" => break ColumnUse::Reading,
             "l" => return Some(Change { column, role: ColumnUse::Ignored, unit: None }),
             "t" => return Some(Change { column, role: ColumnUse::Time, unit: None }),
+            "" | "q" => return None,
             _ => {}
         }
     };

@@ -179,6 +179,11 @@ async fn open(
         let [only] = accepted.as_mut_slice() else {
             bail!("--save-layout saves one layout, and the files are of {} kinds", accepted.len());
         };
+        if layouts.all().named(name).is_some_and(|other| !other.is_of_kind(&only.layout)) {
+            bail!(
+                "the layout {name} is for another kind of file; choose another name, or remove that layout first"
+            );
+        }
         only.layout.name.clone_from(name);
     } else if dialogue.can_ask {
         accepted = dialogue.proposals(if args.review { Review::All } else { Review::New }).await?;
@@ -187,7 +192,10 @@ async fn open(
         accepted = dialogue.confirm(accepted).await?;
     }
     let files = dialogue.open(&mut accepted, purpose).await?;
-    for proposal in &accepted {
+    for proposal in &mut accepted {
+        if args.save_layout.is_some() && !args.review {
+            proposal.keep_unknown_columns_open();
+        }
         match layouts.save(&proposal.layout, host).await {
             Err(error) if args.save_layout.is_none() => {
                 print::note(&format!(

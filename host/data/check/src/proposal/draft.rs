@@ -1,22 +1,14 @@
-//! Writes down how a file would be read, as a layout.
+//! Works out what would become of each column of a file.
 
-use inquisitor_columns::Unit;
-use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::batch::ColumnInfo;
+use inquisitor_substrate::guess::Guess;
 use inquisitor_substrate::hints::StatedUnit;
-use inquisitor_substrate::layout::{self, ColumnUse, FileLayout, LayoutColumn, Layouts, Signature};
-use inquisitor_substrate::parameters::only;
+use inquisitor_substrate::layout::{ColumnUse, LayoutColumn};
 
-use super::{Change, ShownColumn};
 use crate::asked::Asked;
-use crate::columns::Selection;
+use crate::columns::{Selection, unit_of};
 use crate::export::Export;
 use crate::options::Options;
-
-/// A number with at least this many digits in a header is a serial number, which differs between loggers of one kind.
-const SERIAL_DIGITS: usize = 6;
-/// The longest name that is made up for a layout.
-const MAX_NAME: usize = 40;
 
 /// What would become of each column of a file.
 pub(super) struct Draft<'e> {
@@ -30,6 +22,7 @@ pub(super) struct Draft<'e> {
 
 pub(super) struct DraftColumn<'e> {
     pub(super) info: &'e ColumnInfo,
+    /// What a layout would say. The role `other` stands for no decision.
     pub(super) entry: LayoutColumn,
     /// Whether this check judges the column. A layout may also have readings of other quantities.
     pub(super) is_judged: bool,
@@ -40,21 +33,18 @@ pub(super) struct DraftColumn<'e> {
 impl<'e> Draft<'e> {
     pub(super) fn of(export: &'e Export, all: &[Asked<'_>], options: &Options, is_alone: bool) -> Self {
         let columns = export.columns(options);
+        let layout = export.description.layout.as_ref().map(|applied| &applied.layout);
         let mut draft = Self { export, is_alone, columns: Vec::new(), names_readings: true };
         for info in &export.columns {
-            let mut entry = LayoutColumn {
-                name: pattern(&info.name),
-                role: ColumnUse::Other,
-                quantity: None,
-                unit: None,
-                instead_of: None,
-            };
+            let mut entry = with_role(&info.name, ColumnUse::Other);
+            let earlier = layout.and_then(|layout| layout.column(&info.name));
             if export.description.time_column.as_ref() == Some(&info.name) {
                 entry.role = ColumnUse::Time;
-            } else if !columns.used.contains(&info) {
-                entry.role = ColumnUse::Ignored;
-            } else if let Some(own) = columns.in_layout(info).filter(|own| own.role == ColumnUse::Reading) {
-                entry = LayoutColumn { name: entry.name, ..own.clone() };
+            } else if let Some(own) = earlier.filter(|own| own.role != ColumnUse::Time) {
+                entry = LayoutColumn { name: info.name.clone(), ..own.clone() };
+            }
+            if !columns.used.contains(&info) {
+                leave_out(&mut entry, quantity_of_all(all, info));
             }
             draft.columns.push(DraftColumn { info, entry, is_judged: false, is_unknown: false });
         }
@@ -71,11 +61,13 @@ impl<'e> Draft<'e> {
                 candidates.any(|main| *main == info || columns.extremes(main).contains(&info))
             };
             for position in 0..draft.columns.len() {
-                let DraftColumn { info, is_judged, .. } = draft.columns[position];
+                let column = &mut draft.columns[position];
+                let info = column.info;
                 if judged.contains(&info) {
                     draft.judge(position, asked, options);
-                } else if may_hold(info) && !is_judged {
-                    draft.columns[position].leave_out(unknown.contains(&info));
+                } else if may_hold(info) && !column.is_judged && !column.is_of_other_quantity(asked) {
+                    column.is_unknown = unknown.contains(&info);
+                    leave_out(&mut column.entry, quantity_of_all(all, info));
                 }
             }
         }
@@ -89,13 +81,21 @@ impl<'e> Draft<'e> {
         let stated = export.description.hints.stated_units.get(name);
         let is_assumed = stated != Some(&StatedUnit::InEachRow) && export.unknown_unit(name, asked).is_none();
         let assumed = asked.unit.filter(|_| is_assumed).map(str::to_owned);
-        let unit =
-            export.given_unit(unit.is_some(), asked, options, self.is_alone).or(unit.clone()).or(assumed);
+        let given = export.given_unit(unit.is_some(), asked, options, self.is_alone);
+        let is_guess = |guess: &Guess| matches!(guess, Guess::Unit { column } if column == name);
+        // A unit that this file states says nothing about a later file that states none.
+        let is_users = given.is_some()
+            || unit.is_none()
+            || export.has_confirmed_unit(name)
+            || export.description.guesses.iter().any(is_guess);
+        let unit = given.or(unit.clone()).or(assumed);
         column.is_judged = true;
         column.is_unknown = false;
         column.entry.role = ColumnUse::Reading;
         column.entry.quantity = Some(asked.quantity_of_column(name, unit.as_deref()).to_owned());
-        set_unit(&mut column.entry, unit, stated);
+        if is_users {
+            set_unit(&mut column.entry, unit, stated);
+        }
     }
 
     /// Returns whether a layout has settled everything that the user would be shown.
@@ -106,97 +106,40 @@ impl<'e> Draft<'e> {
             && !applied.layout.parameters.contains_key("date_order");
         self.names_readings && !has_new_order
     }
-
-    /// Returns the layout, with a name that none of the `taken` layouts has, unless it replaces that layout. Returns
-    /// `None` if the file has nothing by which it could be recognized.
-    pub(super) fn layout(&self, taken: &Layouts) -> Option<FileLayout> {
-        let description = &self.export.description;
-        let earlier = description.layout.as_ref().map(|applied| &applied.layout);
-        let mut layout = FileLayout {
-            parameters: self.parameters(),
-            contains: earlier.map(|earlier| earlier.contains.clone()).unwrap_or_default(),
-            columns: self.columns.iter().map(|column| column.entry.clone()).collect(),
-            ..FileLayout::default()
-        };
-        match (layout.parameters.get("blocks"), description.hints.signature.as_ref()?) {
-            (Some(keys), _) if layout.contains.is_empty() => {
-                layout.contains.push(format!("*{}:*", keys[0].as_str()?));
-            }
-            (Some(_), _) => {}
-            (None, Signature::Header(line)) => {
-                layout.header = Some(pattern(line));
-                // The header shows where the table begins, however long the preamble is.
-                layout.parameters.remove("skip_rows");
-            }
-            (None, Signature::Rows(kinds)) => {
-                layout.rows = Some(kinds.clone());
-                layout.parameters.extend(only(&description.parameters, &["delimiter"]));
-            }
-        }
-        match earlier.filter(|earlier| are_of_one_kind(earlier, &layout)) {
-            Some(earlier) => {
-                layout.name.clone_from(&earlier.name);
-                layout.description.clone_from(&earlier.description);
-            }
-            None => layout.name = self.new_name(taken),
-        }
-        Some(layout)
-    }
-
-    fn parameters(&self) -> Parameters {
-        let description = &self.export.description;
-        let mut parameters = only(&self.export.given, &layout::PARAMETERS);
-        // Loggers of one kind may stand in different zones.
-        parameters.remove("time_zone");
-        parameters.extend(only(&description.parameters, &["date_order"]));
-        if let Some(applied) = &description.layout {
-            for (name, value) in &applied.layout.parameters {
-                parameters.entry(name).or_insert_with(|| value.clone());
-            }
-        }
-        if parameters.contains_key("timestamp_format") {
-            parameters.remove("date_order");
-        }
-        parameters
-    }
-
-    /// Makes a name from the logger's model, or else from the letters in the file's name.
-    fn new_name(&self, taken: &Layouts) -> String {
-        let stem = self.export.input.names()[2].replace(|letter: char| letter.is_ascii_digit(), " ");
-        let text = self.export.description.logger.model.as_ref().unwrap_or(&stem).to_ascii_lowercase();
-        let words =
-            text.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
-        let mut base = Vec::from_iter(words).join("-");
-        base.truncate(MAX_NAME);
-        if layout::check_name(&base).is_err() {
-            "logger".clone_into(&mut base);
-        }
-        let mut name = base.clone();
-        let mut number = 1;
-        while taken.named(&name).is_some() {
-            number += 1;
-            name = format!("{base}-{number}");
-        }
-        name
-    }
 }
 
 impl DraftColumn<'_> {
-    fn leave_out(&mut self, is_unknown: bool) {
-        self.is_unknown = is_unknown;
-        leave(&mut self.entry, ColumnUse::Ignored);
+    /// Returns whether the layout lists the column as a reading for other limits.
+    fn is_of_other_quantity(&self, asked: &Asked<'_>) -> bool {
+        let quantity = asked.quantity_of_column(&self.info.name, unit_of(self.info));
+        self.entry.role == ColumnUse::Reading
+            && self.entry.quantity.as_ref().is_some_and(|own| own != quantity)
     }
 }
 
-/// Gives a column a role other than that of a reading.
-fn leave(entry: &mut LayoutColumn, role: ColumnUse) {
-    entry.role = role;
-    entry.quantity = None;
-    entry.unit = None;
-    entry.instead_of = None;
+/// Returns an entry that has only a role.
+pub(super) fn with_role(name: &str, role: ColumnUse) -> LayoutColumn {
+    LayoutColumn { name: name.to_owned(), role, quantity: None, unit: None, instead_of: None }
 }
 
-fn set_unit(entry: &mut LayoutColumn, unit: Option<String>, stated: Option<&StatedUnit>) {
+/// Returns the quantity for which a check leaves a column out, or `None` if it checks several.
+pub(super) fn quantity_of_all(all: &[Asked<'_>], info: &ColumnInfo) -> Option<&'static str> {
+    match all {
+        [only] => Some(only.quantity_of_column(&info.name, unit_of(info))),
+        _ => None,
+    }
+}
+
+/// Leaves a column out for one quantity. A column that was left out for another one too is left out for all.
+pub(super) fn leave_out(entry: &mut LayoutColumn, quantity: Option<&str>) {
+    let is_for_all = entry.role == ColumnUse::Ignored && entry.quantity.as_deref() != quantity;
+    *entry = with_role(&entry.name, ColumnUse::Ignored);
+    if !is_for_all {
+        entry.quantity = quantity.map(str::to_owned);
+    }
+}
+
+pub(super) fn set_unit(entry: &mut LayoutColumn, unit: Option<String>, stated: Option<&StatedUnit>) {
     entry.instead_of = match stated {
         Some(StatedUnit::Known(text) | StatedUnit::Unknown(text))
             if unit.as_ref().is_some_and(|unit| unit != text) =>
@@ -206,50 +149,4 @@ fn set_unit(entry: &mut LayoutColumn, unit: Option<String>, stated: Option<&Stat
         _ => None,
     };
     entry.unit = unit;
-}
-
-/// Applies a user's change to the layout of a proposal.
-pub(super) fn apply(change: &Change, layout: &mut FileLayout, shown: &[ShownColumn], all: &[Asked<'_>]) {
-    let Some(column) = shown.get(change.column) else { return };
-    if change.role == ColumnUse::Time {
-        for earlier in layout.columns.iter_mut().filter(|entry| entry.role == ColumnUse::Time) {
-            earlier.role = ColumnUse::Other;
-        }
-    }
-    let entry = &mut layout.columns[change.column];
-    if change.role != ColumnUse::Reading {
-        leave(entry, change.role);
-        return;
-    }
-    entry.role = ColumnUse::Reading;
-    if let Some(unit) = &change.unit {
-        set_unit(entry, Some(unit.code.clone()), column.stated.as_ref());
-    }
-    let unit = entry.unit.as_deref().or(column.code.as_deref());
-    let asked = all.iter().find(|asked| asked.compare(unit) != Unit::Differs).unwrap_or(&all[0]);
-    entry.quantity = Some(asked.quantity_of_column(&column.name, unit).to_owned());
-}
-
-/// Returns whether two layouts recognize the same files.
-pub(super) fn are_of_one_kind(one: &FileLayout, other: &FileLayout) -> bool {
-    let delimiter =
-        |layout: &FileLayout| layout.rows.as_ref().and(layout.parameters.get("delimiter").cloned());
-    one.header == other.header
-        && one.rows == other.rows
-        && one.contains == other.contains
-        && delimiter(one) == delimiter(other)
-}
-
-/// Turns a header or a name into a pattern that also matches other loggers of the same kind.
-fn pattern(text: &str) -> String {
-    let letters: Vec<char> = text.replace("${", "?{").chars().collect();
-    let mut pattern = String::new();
-    for run in letters.chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit()) {
-        if run[0].is_ascii_digit() && run.len() >= SERIAL_DIGITS {
-            pattern.push('*');
-        } else {
-            pattern.extend(run);
-        }
-    }
-    pattern
 }

@@ -1,11 +1,12 @@
 //! Shows how a new kind of file would be read. Once the user has accepted or changed that, it is a layout.
 
 mod draft;
+mod kind;
 mod table;
 
-use inquisitor_substrate::layout::{ColumnUse, FileLayout, Layouts};
+use inquisitor_substrate::layout::{ColumnUse, FileLayout, LayoutColumn, Layouts};
 
-use self::draft::Draft;
+use self::draft::{Draft, leave_out, quantity_of_all, set_unit, with_role};
 pub use self::table::{ShownColumn, ShownRole};
 use crate::asked::Asked;
 use crate::export::Export;
@@ -26,9 +27,9 @@ pub enum Review {
 /// How one kind of file would be read.
 #[derive(Debug)]
 pub struct Proposal {
-    /// The layout that accepting the proposal saves. It has one entry for each of `columns`.
+    /// The layout that accepting the proposal saves.
     pub layout: FileLayout,
-    /// The names of the files of this kind. The ranges and the period are those of the first.
+    /// The names of the files of this kind. The ranges and the period cover all of them.
     pub files: Vec<String>,
     /// All columns of the file.
     pub columns: Vec<ShownColumn>,
@@ -36,7 +37,9 @@ pub struct Proposal {
     pub period: Option<String>,
     /// What the reader has assumed.
     pub notes: Vec<String>,
-    input: Input,
+    /// What the layout would say about each of `columns`.
+    entries: Vec<LayoutColumn>,
+    inputs: Vec<Input>,
     /// Whether no other file is checked.
     is_alone: bool,
 }
@@ -67,60 +70,115 @@ pub async fn proposals(
     if !questions.is_empty() {
         return Err(questions);
     }
-    let mut proposals: Vec<Proposal> = Vec::new();
+    let mut kinds: Vec<(FileLayout, Vec<Draft<'_>>)> = Vec::new();
     let mut taken = options.reading.layouts.clone();
     for export in &exports {
         let draft = Draft::of(export, &asked, options, exports.len() == 1);
         if review == Review::New && draft.is_confirmed() {
             continue;
         }
-        let Some(layout) = draft.layout(&taken) else { continue };
-        if let Some(same) = proposals.iter_mut().find(|other| draft::are_of_one_kind(&other.layout, &layout))
-        {
-            same.files.push(export.shown.clone());
+        let Some(layout) = kind::layout(&draft, &taken) else { continue };
+        if let Some((_, drafts)) = kinds.iter_mut().find(|(other, _)| other.is_of_kind(&layout)) {
+            drafts.push(draft);
             continue;
         }
         export.check_table(&asked[0], options).map_err(|question| vec![question])?;
         taken = taken.after([layout.clone()]);
-        proposals.push(Proposal::new(&draft, layout, options).map_err(|question| vec![question])?);
+        kinds.push((layout, vec![draft]));
     }
-    Ok(proposals)
+    let proposals = kinds.into_iter().map(|(layout, drafts)| Proposal::new(&drafts, layout, &asked, options));
+    proposals.collect::<Result<_, _>>().map_err(|question| vec![question])
 }
 
 impl Proposal {
-    fn new(draft: &Draft<'_>, layout: FileLayout, options: &Options) -> Result<Self, Question> {
-        let export = draft.export;
-        let (columns, period) = table::of(draft, options).map_err(|question| export.question(question))?;
+    /// The first draft decides the roles.
+    fn new(
+        drafts: &[Draft<'_>],
+        layout: FileLayout,
+        asked: &[Asked<'_>],
+        options: &Options,
+    ) -> Result<Self, Question> {
+        let first = &drafts[0];
+        let export = first.export;
+        let (columns, period) = table::of(drafts, asked, options)?;
         let assumptions = export.description.assumptions.iter().map(|one| options.audience.explain(one));
         Ok(Self {
             layout,
-            files: vec![export.shown.clone()],
+            files: drafts.iter().map(|draft| draft.export.shown.clone()).collect(),
             columns,
             period,
             notes: export.notes.iter().cloned().chain(assumptions).collect(),
-            input: export.input.clone(),
-            is_alone: draft.is_alone,
+            entries: first.columns.iter().map(|column| column.entry.clone()).collect(),
+            inputs: drafts.iter().map(|draft| draft.export.input.clone()).collect(),
+            is_alone: first.is_alone,
         })
     }
 
-    /// Reads the file again with these changes. The options overrule them, as they overrule any layout.
+    /// Reads the files again with these changes. The options overrule them, as they overrule any layout.
     ///
     /// # Errors
-    /// If the file cannot be read in that way.
+    /// If a file cannot be read in that way.
     pub async fn changed(&self, changes: &[Change], options: &Options) -> Result<Self, Question> {
         let asked = Asked::all(options).map_err(|error| Question::new(error.to_string()))?;
-        let mut layout = self.layout.clone();
+        let mut entries = self.entries.clone();
         for change in changes {
-            draft::apply(change, &mut layout, &self.columns, &asked);
+            self.apply(change, &mut entries, &asked);
         }
+        let layout = FileLayout { columns: kind::entries(&entries), ..self.layout.clone() };
         let mut options = options.clone();
         options.reading.layout = Some(layout.name.clone());
         options.reading.layouts = Layouts::from(layout.clone());
-        let export = Export::open(&self.input, &options, false).await?;
-        let draft = Draft::of(&export, &asked, &options, self.is_alone);
-        let layout =
-            FileLayout { name: layout.name.clone(), ..draft.layout(&Layouts::default()).unwrap_or(layout) };
-        Ok(Self { files: self.files.clone(), ..Self::new(&draft, layout, &options)? })
+        let mut exports = Vec::new();
+        for input in &self.inputs {
+            exports.push(Export::open(input, &options, false).await?);
+        }
+        let drafts =
+            Vec::from_iter(exports.iter().map(|one| Draft::of(one, &asked, &options, self.is_alone)));
+        let name = layout.name.clone();
+        let layout = FileLayout { name, ..kind::layout(&drafts[0], &Layouts::default()).unwrap_or(layout) };
+        let mut changed = Self::new(&drafts, layout, &asked, &options)?;
+        // The layout has just left these columns out, but still nothing says what they hold.
+        for (position, (now, before)) in changed.columns.iter_mut().zip(&self.columns).enumerate() {
+            let is_kept = changes.iter().all(|change| change.column != position);
+            if is_kept && before.role == ShownRole::Unknown && now.role == ShownRole::LeftOut {
+                now.clone_from(before);
+            }
+        }
+        Ok(changed)
+    }
+
+    fn apply(&self, change: &Change, entries: &mut [LayoutColumn], all: &[Asked<'_>]) {
+        let Some(column) = self.columns.get(change.column) else { return };
+        if change.role == ColumnUse::Time {
+            for earlier in entries.iter_mut().filter(|entry| entry.role == ColumnUse::Time) {
+                earlier.role = ColumnUse::Other;
+            }
+        }
+        let entry = &mut entries[change.column];
+        match change.role {
+            ColumnUse::Ignored => leave_out(entry, quantity_of_all(all, &column.info)),
+            ColumnUse::Time | ColumnUse::Other => *entry = with_role(&entry.name, change.role),
+            ColumnUse::Reading => {
+                entry.role = ColumnUse::Reading;
+                if let Some(unit) = &change.unit {
+                    set_unit(entry, Some(unit.code.clone()), column.stated.as_ref());
+                }
+                let unit = entry.unit.as_deref().or(column.info.unit.as_deref());
+                let fits = |asked: &&Asked<'_>| asked.compare(unit) != inquisitor_columns::Unit::Differs;
+                let asked = all.iter().find(fits).unwrap_or(&all[0]);
+                entry.quantity = Some(asked.quantity_of_column(&column.info.name, unit).to_owned());
+            }
+        }
+    }
+
+    /// Makes the layout say nothing about the unknown columns. Only a person who has seen them may leave them out.
+    pub fn keep_unknown_columns_open(&mut self) {
+        for (entry, column) in self.entries.iter_mut().zip(&self.columns) {
+            if column.role == ShownRole::Unknown {
+                *entry = with_role(&entry.name, ColumnUse::Other);
+            }
+        }
+        self.layout.columns = kind::entries(&self.entries);
     }
 }
 

@@ -3,7 +3,7 @@
 use inquisitor_model::format;
 use inquisitor_model::reading::is_overload;
 use inquisitor_report::{Times, printable};
-use inquisitor_substrate::batch::ColumnType;
+use inquisitor_substrate::batch::{ColumnInfo, ColumnType};
 use inquisitor_substrate::description::Description;
 use inquisitor_substrate::hints::StatedUnit;
 use inquisitor_substrate::layout::ColumnUse;
@@ -11,12 +11,14 @@ use inquisitor_substrate::roles::Role;
 use inquisitor_values::Timestamp;
 
 use super::draft::{Draft, DraftColumn};
+use crate::asked::{Asked, converted};
 use crate::columns::{caption, is_numeric};
 use crate::options::Options;
 use crate::question::Question;
+use crate::survey::Survey;
 
 /// One line of the table. Its texts are safe to print in a terminal.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct ShownColumn {
     /// The column's name, with the other line of a header of two lines.
     pub name: String,
@@ -28,8 +30,7 @@ pub struct ShownColumn {
     pub unit_remark: Option<String>,
     /// The least and the greatest number. Empty if the column has none.
     pub range: String,
-    /// The UCUM code of `unit`.
-    pub(super) code: Option<String>,
+    pub(super) info: ColumnInfo,
     pub(super) stated: Option<StatedUnit>,
 }
 
@@ -67,43 +68,67 @@ impl ShownRole {
     }
 }
 
-/// Reads the file to its end. Returns its table, and its first and last time.
+/// Reads files of one kind to their ends. Returns their table, and their first and last time.
 pub(super) fn of(
-    draft: &Draft<'_>,
+    drafts: &[Draft<'_>],
+    asked: &[Asked<'_>],
     options: &Options,
 ) -> Result<(Vec<ShownColumn>, Option<String>), Question> {
-    let export = draft.export;
-    let description = &export.description;
-    let columns = export.columns(options);
-    let is_time = |column: &DraftColumn<'_>| column.entry.role == ColumnUse::Time;
-    // Rows with several units have no common range.
-    let has_range = |column: &DraftColumn<'_>| {
-        let has_own_units =
-            description.hints.stated_units.get(&column.info.name) == Some(&StatedUnit::InEachRow);
-        is_numeric(column.info) && !(has_own_units && column.info.unit.is_none())
-    };
-    let surveyed =
-        Vec::from_iter(draft.columns.iter().filter(|one| has_range(one) || is_time(one)).map(|one| one.info));
-    let surveys = columns.survey(&surveyed)?;
+    let first = &drafts[0];
+    let description = &first.export.description;
+    let mut totals = Vec::from_iter(first.columns.iter().map(|_| Survey::default()));
+    for draft in drafts {
+        for (position, survey) in surveys(draft, options)? {
+            let Some(total) = totals.get_mut(position) else { continue };
+            let own_unit = draft.columns[position].info.unit.as_deref();
+            let shown_unit = first.columns[position].info.unit.as_deref();
+            total.cover(&survey, |value| converted(value, own_unit, shown_unit));
+        }
+    }
+    let columns = first.export.columns(options);
     let mut table = Vec::new();
-    for column in &draft.columns {
+    for (column, total) in first.columns.iter().zip(&totals) {
         let name = &column.info.name;
-        let survey = surveyed.iter().position(|info| info.name == *name).map(|at| &surveys[at]);
         let code = column.entry.unit.clone().or(column.info.unit.clone());
         let stated =
             description.hints.stated_units.get(name).filter(|_| column.info.kind != ColumnType::Timestamp);
+        let mut shown_range = total.range.map(range).unwrap_or_default();
+        if column.is_unknown && total.range.is_some_and(|own| is_beyond(own, &asked[0])) {
+            shown_range += ", beyond the limits";
+        }
         table.push(ShownColumn {
             name: printable(caption(description, name)).into_owned(),
             role: role(column, columns.role(column.info)),
             unit: code.as_deref().map(format::unit).unwrap_or_default(),
             unit_remark: unit_remark(code.as_deref(), stated),
-            range: survey.and_then(|survey| survey.range).map(range).unwrap_or_default(),
-            code,
+            range: shown_range,
+            info: column.info.clone(),
             stated: stated.cloned(),
         });
     }
-    let period = surveys.iter().find_map(|survey| survey.period);
+    let period = totals.iter().find_map(|total| total.period);
     Ok((table, period.map(|period| period_in_words(description, period))))
+}
+
+/// Returns the position and the survey of the time column, and of each column that has a range.
+fn surveys(draft: &Draft<'_>, options: &Options) -> Result<Vec<(usize, Survey)>, Question> {
+    let export = draft.export;
+    let mut positions = Vec::new();
+    for (position, DraftColumn { info, entry, .. }) in draft.columns.iter().enumerate() {
+        // Rows with several units have no common range.
+        let has_own_units =
+            export.description.hints.stated_units.get(&info.name) == Some(&StatedUnit::InEachRow);
+        if entry.role == ColumnUse::Time || (is_numeric(info) && !(has_own_units && info.unit.is_none())) {
+            positions.push(position);
+        }
+    }
+    let surveyed = Vec::from_iter(positions.iter().map(|position| draft.columns[*position].info));
+    let surveys = export.columns(options).survey(&surveyed).map_err(|question| export.question(question))?;
+    Ok(positions.into_iter().zip(surveys).collect())
+}
+
+fn is_beyond((least, greatest): (f64, f64), asked: &Asked<'_>) -> bool {
+    asked.min.is_some_and(|min| least < min) || asked.max.is_some_and(|max| greatest > max)
 }
 
 fn role(column: &DraftColumn<'_>, detected: &Role) -> ShownRole {

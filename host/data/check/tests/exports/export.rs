@@ -103,7 +103,8 @@ impl Writer<'_> {
                 self.dice.one_of(&["Operating range: -30 to 70 °C", "Range: -22 to 158 °F"]).to_owned(),
             );
         }
-        let is_wrapped = subject == Subject::FrostGuard && self.dice.one_in(2);
+        let is_wrapped =
+            subject == Subject::FrostGuard && self.dice.one_in(2) && self.truth.damaged_row.is_none();
         let separator = match (self.dice.one_in(2), self.has_decimal_comma) {
             (false, _) => self.dice.one_of(&["", "", "'"]),
             (true, false) => ",",

@@ -76,7 +76,7 @@ async fn each_column_is_shown_with_its_role_unit_and_range() {
         [
             ("Time", ShownRole::Time, "", ""),
             ("Temp (°C)", ShownRole::Judged, "°C", "5.1 to 5.7"),
-            ("Aux", ShownRole::Unknown, "", "21.1 to 21.7"),
+            ("Aux", ShownRole::Unknown, "", "21.1 to 21.7, beyond the limits"),
             ("Battery (V)", ShownRole::OtherQuantity, "V", "3.1 to 3.7"),
         ]
     );
@@ -155,4 +155,88 @@ async fn a_column_that_a_pattern_does_not_list_is_a_question() {
     let folder = Folder::with(&[export("Time,Temp (°C),Bottom", "2026-03-14", &["5.", "12."])]);
     let found = paths(&folder, options).await.unwrap();
     assert!(found.len() == 2 && found.iter().all(|path| path.answers.contains("Bottom")), "{found:?}");
+}
+
+async fn is_shown(text: &str, options: &Options) -> bool {
+    !proposals(&Folder::with(&[text]).inputs, options, Review::New).await.unwrap().is_empty()
+}
+
+#[tokio::test]
+async fn a_channel_that_was_unused_at_the_confirmation_is_asked_about_once_it_has_numbers() {
+    let used = export("Time,Temp (°C),Aux", "2026-03-14", &["5.", "14."]);
+    for unused in ["", "NC"] {
+        let before =
+            ["14.1", "14.7", "14.3"].iter().fold(used.clone(), |text, cell| text.replace(cell, unused));
+        let (_folder, first) = proposal(&before, &options(FRIDGE)).await;
+        let options = remembered(options(FRIDGE), &first);
+        assert_eq!(verdict(&before, &options).await, "VERIFIED");
+        assert!(is_shown(&used, &options).await);
+        assert_eq!(paths(&Folder::with(&[&used]), options).await.unwrap().len(), 2);
+    }
+}
+
+#[tokio::test]
+async fn the_ranges_cover_all_files_of_a_kind() {
+    let header = "Time,Temp (°C),Bottom";
+    let files = [export(header, "2026-03-14", &["5.", "4."]), export(header, "2026-03-15", &["5.", "14."])];
+    let shown =
+        proposals(&Folder::with(&files).inputs, &options(FRIDGE), Review::New).await.unwrap().remove(0);
+    assert_eq!(shown.columns[2].range, "4.1 to 14.7, beyond the limits");
+    assert_eq!(shown.period.unwrap(), "14 Mar 2026 08:00 to 15 Mar 2026 08:20");
+}
+
+#[tokio::test]
+async fn a_column_that_is_left_out_for_one_quantity_is_unknown_for_another() {
+    let text = export("Time,Temp (°C),RH (%),Aux", "2026-03-14", &["5.", "45.", "80."]);
+    let (_folder, first) = proposal(&text, &options(FRIDGE)).await;
+    let humid = remembered(options("--max 60 --unit %RH"), &first);
+    let (folder, second) = proposal(&text, &humid).await;
+    assert_eq!(second.columns[3].role, ShownRole::Unknown);
+    assert_eq!(paths(&folder, humid.clone()).await.unwrap().len(), 2);
+
+    for limits in [options(FRIDGE), humid] {
+        assert_eq!(verdict(&text, &remembered(limits, &second)).await, "VERIFIED");
+    }
+}
+
+#[tokio::test]
+async fn a_layout_that_nobody_has_seen_leaves_unknown_columns_open() {
+    let text = export("Time,Temp (°C),Bottom", "2026-03-14", &["5.", "4."]);
+    let (_folder, mut unseen) = proposal(&text, &options(FRIDGE)).await;
+    unseen.keep_unknown_columns_open();
+    assert!(is_shown(&text, &remembered(options(FRIDGE), &unseen)).await);
+}
+
+#[tokio::test]
+async fn a_layout_without_a_header_is_only_for_files_of_a_like_name() {
+    let text = export("", "2026-03-14", &["5.", "14."]);
+    let mut folder = Folder::with(&[&text]);
+    folder.inputs[0].name = "log-0314.csv".to_owned();
+    let options = confirmed(&folder, options(FRIDGE), &[(1, "°C")]).await.unwrap();
+    for (name, is_new) in [("march/log-0315.csv", false), ("other.csv", true)] {
+        folder.inputs[0].name = name.to_owned();
+        let shown = proposals(&folder.inputs, &options, Review::New).await.unwrap();
+        assert_eq!(!shown.is_empty(), is_new, "{name}");
+    }
+}
+
+#[tokio::test]
+async fn a_unit_that_one_file_states_is_not_remembered_for_a_file_that_states_none() {
+    let stated = export("Temp unit: C\nTime,Temp", "2026-03-14", &["5."]);
+    let (_folder, first) = proposal(&stated, &options(FRIDGE)).await;
+    let options = remembered(options("--min 36 --max 46 --unit °F"), &first);
+    assert_eq!(verdict(&export("Time,Temp", "2026-03-14", &["41."]), &options).await, "VERIFIED");
+}
+
+#[tokio::test]
+async fn columns_that_differ_only_in_a_serial_number_can_have_different_roles() {
+    let text = export("Time,T 20456781 (°C),T 20456782 (°C)", "2026-03-14", &["5.", "21."]);
+    let options = confirmed(&Folder::with(&[&text]), options(FRIDGE), &[(1, "°C")]).await.unwrap();
+    assert_eq!(verdict(&text, &options).await, "VERIFIED");
+}
+
+#[test]
+fn a_misspelled_quantity_is_refused() {
+    let layout = "{ name: a, header: T, columns: [{ name: T, role: reading, quantity: temprature }] }";
+    assert!(FileLayout::parse(layout).unwrap_err().contains("is not known"));
 }

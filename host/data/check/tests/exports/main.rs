@@ -118,7 +118,10 @@ async fn try_seed(seed: u64) -> Result<bool, String> {
     let Some(right) = found.iter().find(|path| path.verdict == truth.verdict) else {
         return Err(story(format!("the check gives {found:?}")));
     };
-    let confirmed = layouts::confirmed(&folder, options(&truth.options), &written.probes).await;
+    let mut known = options(&truth.options);
+    let mut words = right.answers.split(' ').skip_while(|word| *word != "--date-order");
+    known.reading.date_order = words.nth(1).map(str::to_owned);
+    let confirmed = layouts::confirmed(&folder, known, &written.probes).await;
     let found = paths(&folder, confirmed.map_err(story)?).await.map_err(story)?;
     let asks_about_columns = |path: &Path| path.answers.contains("-column") || path.answers.contains("-unit");
     if found.iter().any(asks_about_columns) || found.iter().all(|path| path.verdict != truth.verdict) {

@@ -106,6 +106,7 @@ async fn only_a_cell_that_cannot_be_beyond_a_limit_is_an_acceptable_loss() {
         ("\"12,4\"", "INCONCLUSIVE"),
         ("12,4", "INCONCLUSIVE"),
         ("*12.4 (door)", "INCONCLUSIVE"),
+        ("HI 12.4", "INCONCLUSIVE"),
         ("*5.4 (door)", "VERIFIED"),
         ("E04", "VERIFIED"),
         ("-999", "VERIFIED"),
@@ -126,6 +127,23 @@ async fn times_without_a_year_show_their_gap_once_the_user_gives_the_date() {
             text += &format!("{time},{}\n", near(5.0, 0.5, row));
         }
         assert_eq!(ways(&text, "--min 2 --max 8 --unit °C").await, ["--date 2026-03-14 INCONCLUSIVE"]);
+    }
+}
+
+#[tokio::test]
+async fn times_without_a_year_go_on_across_the_end_of_a_month() {
+    for (first_day, days, expected) in [
+        ("2025-12-31", ["12/31", "01/01"], &["VERIFIED"][..]),
+        ("2026-03-31", ["31/03", "01/04"], &["VERIFIED"]),
+        ("2026-01-01", ["01/01", "01/02"], &["VERIFIED", "INCONCLUSIVE"]),
+    ] {
+        let mut text = "Time,Temp (°C)\n".to_owned();
+        for hour in 21..30 {
+            text += &format!("{} {:02}:00,{}\n", days[hour / 24], hour % 24, near(5.0, 0.5, hour));
+        }
+        let found = ways(&text, &format!("--min 2 --max 8 --unit °C --date {first_day}")).await;
+        let verdicts = Vec::from_iter(found.iter().rev().filter_map(|way| way.rsplit(' ').next()));
+        assert_eq!(verdicts, expected, "{days:?}");
     }
 }
 

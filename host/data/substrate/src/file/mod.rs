@@ -22,6 +22,7 @@ mod detect;
 mod dialect;
 mod fields;
 mod json;
+mod layout_rules;
 mod limits;
 mod lines;
 pub mod list;

@@ -53,7 +53,7 @@ impl<'a> Search<'a> {
             return;
         }
         let values = match self.dialect.numbers.value(text) {
-            Value::Other => leading_numbers(text),
+            Value::Other => first_number(text),
             value => vec![value],
         };
         for value in values {
@@ -71,18 +71,26 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Returns each meaning of the number with which a text begins, as in `12,4`, `1 276` or `*12.4 (door)`. A text that
-/// begins with a letter, such as `E04`, is a code.
-fn leading_numbers(text: &[u8]) -> Vec<Value> {
+/// Returns each meaning of the first number in a text, as in `12,4`, `1 276`, `HI 12.4` or `*12.4 (door)`. Whole digits
+/// that are joined to a word, as in `E04`, are a code.
+fn first_number(text: &[u8]) -> Vec<Value> {
     let text = String::from_utf8_lossy(text).replace('−', "-");
-    let text = text.trim_start_matches(|letter: char| !letter.is_alphanumeric() && letter != '-');
-    let end =
-        text.find(|letter: char| !letter.is_ascii_digit() && !"-., ".contains(letter)).unwrap_or(text.len());
-    let number = text[..end].trim_end_matches(['-', '.', ',', ' ']);
+    let Some(first_digit) = text.find(char::is_numeric) else { return Vec::new() };
+    let before = text[..first_digit].trim_end_matches(['-', '.', ',']);
+    let rest = &text[before.len()..];
+    let is_of_number =
+        |letter: char| letter.is_numeric() || letter.is_whitespace() || "-.,'’".contains(letter);
+    let end = rest.find(|letter: char| !is_of_number(letter)).unwrap_or(rest.len());
+    let number = rest[..end].trim_end_matches(|letter: char| !letter.is_numeric());
+    let is_joined = before.contains(char::is_alphabetic) && !before.ends_with(' ');
+    if is_joined && !number.contains(['.', ',']) {
+        return Vec::new();
+    }
+    // A space or a second mark may be a slip of the hand.
+    let number = number.replace(' ', "").replace("..", ".").replace(",,", ",");
     let mut values = Vec::new();
-    for (mark, separator) in [(b'.', ","), (b',', ".")] {
-        let grouped = number.replace(' ', separator);
-        values.extend(Value::with_thousands(grouped.as_bytes(), mark));
+    for mark in [b'.', b','] {
+        values.extend(Value::with_thousands(number.as_bytes(), mark));
         values.push(Value::of(number.as_bytes(), mark));
     }
     values.retain(|value| matches!(value, Value::Number(..)));
@@ -98,14 +106,22 @@ mod tests {
         for (text, expected) in [
             ("12,4", &[12.4][..]),
             ("1,276", &[1276.0, 1.276]),
-            ("1 276", &[1276.0, 1276.0]),
+            ("1 276", &[1276.0]),
+            ("*1'400", &[1400.0]),
             ("*-12.4 (door)", &[-12.4]),
+            ("HI 12.4", &[12.4]),
+            ("H12.4", &[12.4]),
+            ("12..4", &[12.4]),
+            ("1 2.4", &[12.4]),
+            ("E-04", &[]),
             ("E04", &[]),
             ("#DIV/0!", &[]),
             ("-", &[]),
         ] {
             let expected = Vec::from_iter(expected.iter().map(|number| Value::Number(*number, None)));
-            assert_eq!(leading_numbers(text.as_bytes()), expected, "{text}");
+            let mut found = first_number(text.as_bytes());
+            found.dedup();
+            assert_eq!(found, expected, "{text}");
         }
     }
 }

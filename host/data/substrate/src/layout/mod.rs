@@ -9,9 +9,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use wildmatch::WildMatch;
 
 pub use self::set::Layouts;
-use crate::file::{self, MAX_COLUMNS, Origin};
-use crate::parameters::{one_of, shown};
-use crate::units::ucum_of;
+use crate::parameters::shown;
 
 /// The parameters that a layout may set. The others describe one file, such as its `date`, or are needed before the
 /// header can be read, such as its `encoding`.
@@ -21,11 +19,14 @@ pub const PARAMETERS: [&str; 14] = [
     "timestamp_format", "date_order", "time_zone", "null_values", "blocks",
 ];
 
+/// The quantities of columns. Limits in any other unit are for a `value`.
+#[rustfmt::skip]
+pub const QUANTITIES: [&str; 9] =
+    ["temperature", "humidity", "pressure", "mass", "voltage", "concentration", "battery", "signal_strength", "value"];
+
 /// The name that stands for no layout in the options of a check.
 pub const NONE: &str = "none";
 const MAX_NAME: usize = 64;
-/// The maximum number of patterns in `contains`. Each is compared with the first lines of every file.
-const MAX_PATTERNS: usize = 8;
 
 /// How one kind of file is read.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -42,6 +43,9 @@ pub struct FileLayout {
     /// For files without a header, what each column holds, such as `time, number, text`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rows: Option<String>,
+    /// A pattern for the names of the files that `check` recognizes. Rows alone say little about a file's logger.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub file_name: Option<String>,
     /// Patterns for further lines that such a file has near its start.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub contains: Vec<String>,
@@ -69,7 +73,7 @@ pub struct LayoutColumn {
     pub name: String,
     /// What the column is used for.
     pub role: ColumnUse,
-    /// The quantity of a reading. The column is judged only against limits of this quantity.
+    /// The quantity of the limits against which a reading is judged, or for which an ignored column is left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quantity: Option<String>,
     /// The unit of the numbers, unless the file states another.
@@ -115,65 +119,20 @@ pub enum Signature {
 }
 
 impl FileLayout {
-    /// Parses and checks the YAML of a layout.
-    ///
-    /// # Errors
-    /// Returns the first mistake.
-    pub fn parse(text: &str) -> Result<Self, String> {
-        let layout: Self = serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
-        layout.check()?;
-        Ok(layout)
-    }
-
     /// Returns the YAML of the layout, with one line for each column.
     pub fn to_yaml(&self) -> String {
         // All keys of a layout are texts, so writing it cannot fail.
         serde_saphyr::to_string(self).unwrap_or_default()
     }
 
-    /// Checks what the types do not.
-    ///
-    /// # Errors
-    /// Returns the first mistake.
-    pub fn check(&self) -> Result<(), String> {
-        check_name(&self.name)?;
-        match (&self.header, &self.rows) {
-            (Some(_), Some(_)) => return Err("a layout has either `header` or `rows`".to_owned()),
-            (None, None) if self.contains.is_empty() => {
-                return Err(
-                    "a layout needs `header`, `rows` or `contains`, by which it is recognized".to_owned()
-                );
-            }
-            _ => {}
-        }
-        if self.contains.len() > MAX_PATTERNS || self.columns.len() > MAX_COLUMNS {
-            return Err(format!(
-                "a layout has at most {MAX_PATTERNS} patterns in `contains`, and {MAX_COLUMNS} columns"
-            ));
-        }
-        if let Some(other) = self.parameters.keys().find(|name| !PARAMETERS.contains(&name.as_str())) {
-            return Err(format!(
-                "a layout cannot set the parameter {}; it can set {}",
-                shown(other),
-                one_of(&PARAMETERS)
-            ));
-        }
-        file::check("file", &self.parameters, Origin::Finished)
-            .map_err(|problems| inquisitor_manifest::ParameterProblem::list(&problems))?;
-        for LayoutColumn { name, unit, .. } in &self.columns {
-            if let Some(unit) = unit.as_deref().filter(|unit| ucum_of(unit).is_none()) {
-                return Err(format!(
-                    "the unit {} of {} is not understood; write °C, °F, %RH, or a UCUM code such as kPa",
-                    shown(unit),
-                    shown(name)
-                ));
-            }
-        }
-        // A layout becomes a part of a plan, where this would refer to a secret.
-        if serde_json::json!(self).to_string().contains("${") {
-            return Err("a layout cannot contain `${`; in a pattern, write `?{`".to_owned());
-        }
-        Ok(())
+    /// Returns whether both layouts recognize the same files.
+    pub fn is_of_kind(&self, other: &Self) -> bool {
+        let has_same_rows = self.rows == other.rows
+            && (self.rows.is_none() || self.parameters.get("delimiter") == other.parameters.get("delimiter"));
+        has_same_rows
+            && self.header == other.header
+            && self.file_name == other.file_name
+            && self.contains == other.contains
     }
 
     /// Returns what the layout says about the column with this name.

@@ -2,6 +2,8 @@
 
 use std::sync::{Arc, LazyLock};
 
+use wildmatch::WildMatch;
+
 use super::FileLayout;
 
 /// The layouts that come with the program. A test checks each of them.
@@ -30,6 +32,15 @@ impl Layouts {
             }
         }
         Self(all.into())
+    }
+
+    /// Returns the layouts whose `file_name` admits a file of this name.
+    #[must_use]
+    pub fn for_file(&self, name: &str) -> Self {
+        let admits = |layout: &&FileLayout| {
+            layout.file_name.as_ref().is_none_or(|pattern| WildMatch::new(pattern).matches(name))
+        };
+        Self(self.iter().filter(admits).cloned().collect())
     }
 
     /// Returns the layout with this name.

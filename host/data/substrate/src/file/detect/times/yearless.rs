@@ -1,14 +1,14 @@
 //! Finds times that have a day and a month, but no year.
 
 use inquisitor_model::explanation::Explanation;
-use inquisitor_values::Parameter;
+use inquisitor_values::{Parameter, Setting};
 use jiff::fmt::strtime;
 
 use super::{Holds, Search, Times};
 use crate::file::detect::names;
 use crate::file::detect::refusal::Refusal;
 use crate::file::origin::Origin;
-use crate::file::time::written::DAY;
+use crate::file::time::written::{DAY, DateOrder};
 use crate::file::time::{Format, with_year};
 use crate::parameters::shown;
 
@@ -92,7 +92,7 @@ impl Search<'_> {
 
     /// Returns the pattern by which the first row has the given date. That also tells the day from the month.
     fn dated_pattern<'p>(&self, column: usize, patterns: &[&'p str]) -> Result<&'p str, Refusal> {
-        let is_time = |text: &&[u8]| strtime::parse(patterns[0], text).is_ok();
+        let is_time = |text: &&[u8]| patterns.iter().any(|pattern| strtime::parse(pattern, text).is_ok());
         let first = self.cells(column).find(is_time).unwrap_or_default();
         let fact = format!(
             "column {} begins with {}, which has no year",
@@ -108,12 +108,31 @@ impl Search<'_> {
             with_year(pattern, first, day.saturating_mul(DAY))
                 .is_some_and(|shown| shown.div_euclid(DAY) == day)
         };
-        patterns.iter().copied().find(has_date).ok_or_else(|| {
+        let dated = Vec::from_iter(patterns.iter().copied().filter(has_date));
+        if dated.is_empty() {
             let message = Explanation::from(format!("{fact}, and ")).then(Parameter::Date);
-            Refusal::Question {
-                choices: Vec::new(),
-                message: message.then(" names another day; give the date of that row"),
-            }
-        })
+            let message = message.then(" names another day; give the date of that row");
+            return Err(Refusal::Question { choices: Vec::new(), message });
+        }
+        self.ordered_pattern(column, &dated, day)
+    }
+
+    /// Chooses among the patterns that agree on a first date such as `01/01`.
+    fn ordered_pattern<'p>(&self, column: usize, patterns: &[&'p str], day: i64) -> Result<&'p str, Refusal> {
+        let read = |pattern: &str| {
+            Vec::from_iter(self.cells(column).map(|text| with_year(pattern, text, day.saturating_mul(DAY))))
+        };
+        if patterns.iter().all(|pattern| read(pattern) == read(patterns[0])) {
+            return Ok(patterns[0]);
+        }
+        if let Some(order) = self.options.order {
+            let has_order = |pattern: &&str| pattern.starts_with("%d") == (order == DateOrder::Dmy);
+            return Ok(patterns.iter().copied().find(has_order).unwrap_or(patterns[0]));
+        }
+        let choices = [DateOrder::Dmy, DateOrder::Mdy]
+            .map(|order| Setting::DateOrder { order: order.name().to_owned() });
+        let message =
+            format!("nothing tells the order of day and month in column {}", shown(self.name(column)));
+        Err(Refusal::Question { choices: choices.into(), message: message.into() })
     }
 }
