@@ -71,6 +71,8 @@ def check(page: Page) -> None:
     """Checks the chosen files against 2 to 8 °C, and waits for the page of the inquiry."""
     for field, value in {"min": "2", "max": "8", "unit": "°C", "accuracy": "0.5"}.items():
         page.locator(f"#{field}").fill(value)
+    # The button accepts the table of a new kind of file only once the page has shown it.
+    page.locator("#progress:empty").wait_for(state="attached")
     page.locator("button[value=check]").click()
     page.wait_for_url("**/inquiries/*")
 

@@ -43,6 +43,7 @@ def test_a_new_kind_of_file_is_confirmed_once_with_a_changed_column(page):
     table = page.locator("#result .layout")
     expect(table.get_by_role("row", name="Aux")).to_contain_text("50 to 50.8")
     table.get_by_label("Role of Aux").select_option("judged")
+    page.locator("#progress:empty").wait_for(state="attached")
     table.get_by_label("Scale of Aux").fill("°F")
     table.get_by_label("Scale of Aux").press("Tab")
     expect(page.locator("#result dl")).to_contain_text("°F")

@@ -1,7 +1,8 @@
 //! The table by which the user confirms how a new kind of file is read.
 //!
 //! The host keeps nothing between requests. So the form says which proposal the user has seen, and has a field for the
-//! role and the unit of each column.
+//! role and the unit of each column. It also says what the host had proposed for each, so that the user's changes outlast
+//! new limits, which change the proposal.
 
 use inquisitor_check::{Change, Input, Options, Proposal, Question, Review, ShownColumn, ShownRole, Unit};
 use inquisitor_substrate::layout::ColumnUse;
@@ -25,8 +26,10 @@ const ROLES: [(&str, ColumnUse); 4] = [
 /// One kind of file, with the user's changes.
 pub(super) struct Confirmation {
     pub(super) proposal: Proposal,
-    /// Identifies the proposal as it was before any change. The names of its fields begin with this.
+    /// Identifies the files and their columns. The names of the fields begin with this.
     pub(super) id: String,
+    /// The role and the unit of each column before any change, with a space between them.
+    pub(super) proposed: Vec<String>,
     /// Whether the form came from a page that showed this proposal.
     pub(super) was_seen: bool,
 }
@@ -44,23 +47,27 @@ pub(super) async fn all(
     let mut all = Vec::new();
     for mut proposal in inquisitor_check::proposals(inputs, options, review).await? {
         let id = id_of(&proposal);
-        let was_seen = form.filled(&id).is_some();
+        let proposed = Vec::from_iter(proposal.columns.iter().map(role_and_unit));
+        // A confirmation never counts for another table.
+        let was_seen = (0..proposed.len())
+            .all(|column| form.get(&format!("{id}-proposed-{column}")) == proposed[column]);
         let changes = changes(&proposal, &id, form).map_err(|text| vec![Question::new(text)])?;
         if !changes.is_empty() {
             proposal = proposal.changed(&changes, options).await.map_err(|question| vec![question])?;
         }
-        all.push(Confirmation { proposal, id, was_seen });
+        all.push(Confirmation { proposal, id, proposed, was_seen });
     }
     Ok(all)
 }
 
-/// The id covers what the table shows, so a confirmation never counts for another table.
 fn id_of(proposal: &Proposal) -> String {
-    let mut shown = format!("{:?}", proposal.files);
-    for ShownColumn { name, role, unit, .. } in &proposal.columns {
-        shown += &format!("{:?}", (name, role_of(*role), unit));
-    }
-    format!("layout-{}", &Digest::of(shown.as_bytes()).as_str()[..16])
+    let names = Vec::from_iter(proposal.columns.iter().map(|column| &column.name));
+    let digest = Digest::of(format!("{:?}", (&proposal.files, names)));
+    format!("layout-{}", &digest.as_str()[..16])
+}
+
+fn role_and_unit(column: &ShownColumn) -> String {
+    format!("{} {}", role_of(column.role), column.unit).trim_end().to_owned()
 }
 
 fn role_of(shown: ShownRole) -> &'static str {
@@ -77,12 +84,14 @@ fn changes(proposal: &Proposal, id: &str, form: &Form) -> Result<Vec<Change>, St
     for (column, shown) in proposal.columns.iter().enumerate() {
         let chosen = form.get(&format!("{id}-role-{column}"));
         let Some((_, role)) = ROLES.into_iter().find(|(value, _)| *value == chosen) else { continue };
-        let typed = form.filled(&format!("{id}-unit-{column}")).filter(|typed| *typed != shown.unit);
+        let proposed = form.get(&format!("{id}-proposed-{column}"));
+        let (proposed_role, proposed_unit) = proposed.split_once(' ').unwrap_or((proposed, ""));
+        let typed = form.filled(&format!("{id}-unit-{column}")).filter(|typed| *typed != proposed_unit);
         let unit = typed
             .map(Unit::parse)
             .transpose()
             .map_err(|why| format!("The unit of “{}”: {why}", shown.name))?;
-        if chosen != role_of(shown.role) || (role == ColumnUse::Reading && unit.is_some()) {
+        if chosen != proposed_role || (role == ColumnUse::Reading && unit.is_some()) {
             changes.push(Change { column, role, unit });
         }
     }
