@@ -66,6 +66,10 @@ struct Request {
     saves_layouts: bool,
 }
 
+fn lacks_unit(form: &Form) -> bool {
+    form.filled("unit").or(form.filled("limits")).is_none()
+}
+
 fn saves_layouts(app: &App, principal: &Principal) -> bool {
     principal.may(Action::LayoutManage) && layouts::are_supported(app)
 }
@@ -140,7 +144,13 @@ impl Request {
         for confirmation in &outcome.confirmations {
             self.options.accept(&confirmation.proposal);
         }
-        let files = inquisitor_check::open(inputs, &self.options, self.purpose).await?;
+        let opened = inquisitor_check::open(inputs, &self.options, self.purpose).await;
+        // People drop their files first. The unit that they enter next answers most questions about columns.
+        let is_early = self.only_reads && !outcome.confirmations.is_empty() && lacks_unit(&self.form);
+        if is_early && opened.is_err() {
+            return Ok(());
+        }
+        let files = opened?;
         if !self.only_reads && outcome.confirmations.iter().all(|confirmation| confirmation.was_seen) {
             let read = files.exports.iter().map(|export| export.input.name.clone()).collect();
             outcome.manifest = Some((reading::manifest(&files, self.purpose).map_err(mistake)?, read));
