@@ -32,7 +32,11 @@ TIMEOUT = 600
 class Response:
     status: int
     headers: http.client.HTTPMessage
-    text: str
+    body: bytes
+
+    @property
+    def text(self):
+        return self.body.decode()
 
 
 class SimulatedHost:
@@ -53,7 +57,22 @@ class SimulatedHost:
         self.peers = []
         # Functions that are called whenever the clocks have moved on.
         self.on_step = []
+        # The hosts whose clocks move together, including this one.
+        self.hosts = [self]
+        self.options = []
+        self.environment = {}
         self._write_time()
+
+    def beside(self, folder):
+        """Returns another host in the same time, which the same servers answer."""
+        other = SimulatedHost(folder, self.start, self.step)
+        other.now = self.now
+        other.servers = self.servers
+        other.on_step = self.on_step
+        other.hosts = self.hosts
+        self.hosts.append(other)
+        other._write_time()
+        return other
 
     def boot(self):
         address_file = self.folder / "address"
@@ -71,8 +90,8 @@ class SimulatedHost:
             "FAKETIME_NO_CACHE": "1",
             "FAKETIME_DISABLE_SHM": "1",
             "NO_FAKE_STAT": "1",
-        }
-        command = [BINARY, "serve", "--http-listen", self.address, "--address-file", address_file]
+        } | self.environment
+        command = [BINARY, "serve", "--http-listen", self.address, "--address-file", address_file, *self.options]
         with (self.folder / "log").open("a") as log:
             output = log
             if self.stuck:
@@ -112,7 +131,7 @@ class SimulatedHost:
             connection.request(method, path, body, headers or {})
             self._wait_for(lambda: select.select([connection.sock], [], [], 0)[0])
             response = connection.getresponse()
-            return Response(response.status, response.headers, response.read().decode())
+            return Response(response.status, response.headers, response.read())
         finally:
             connection.close()
 
@@ -133,14 +152,17 @@ class SimulatedHost:
             self._settle()
 
     def _advance(self, seconds):
-        self.now += seconds
-        self._write_time()
+        for host in self.hosts:
+            host.now += seconds
+            host._write_time()
         for function in self.on_step:
             function()
-        if self.waker:
-            # The host looks at its timers whenever a request wakes it.
-            self.waker.request("GET", "/health")
-            self.waker.getresponse().read()
+        wakers = [host.waker for host in self.hosts if host.waker]
+        # A host looks at its timers whenever a request wakes it.
+        for waker in wakers:
+            waker.request("GET", "/health")
+        for waker in wakers:
+            waker.getresponse().read()
 
     def _write_time(self):
         written = self.folder / "next-time"
@@ -152,10 +174,12 @@ class SimulatedHost:
         deadline = time.monotonic() + TIMEOUT
         # A thread may wake another one during a look, so one look is not enough.
         idle_looks = 0
-        while self.process and idle_looks < 2:
-            assert self.process.poll() is None, f"the host has ended:\n{(self.folder / 'log').read_text()}"
+        running = [host for host in self.hosts if host.process]
+        while running and idle_looks < 2:
+            for host in running:
+                assert host.process.poll() is None, f"the host has ended:\n{(host.folder / 'log').read_text()}"
             assert time.monotonic() < deadline, "the host never rests"
-            is_idle = all(_sleeps(process) for process in [self.process, *self.peers])
+            is_idle = all(_sleeps(process) for process in [*(host.process for host in running), *self.peers])
             called, _, _ = select.select(self.servers, [], [], 0 if is_idle else 0.002)
             for server in called:
                 server.handle_request()

@@ -43,6 +43,8 @@ pub(crate) struct Settings {
     pub(crate) timestamp_url: Option<Secret>,
     pub(crate) manifest_dir: Option<PathBuf>,
     pub(crate) substrate_dir: Option<PathBuf>,
+    pub(crate) join: Option<Secret>,
+    pub(crate) max_backlog_size: Option<Size>,
     pub(crate) raft_node_id: Option<String>,
     pub(crate) raft_peers: Option<String>,
     pub(crate) raft_listen: Option<SocketAddr>,

@@ -147,6 +147,7 @@ fn submit(inquiry: InquiryId, manifest: Digest) -> Command {
         manifest_digest: manifest.to_string(),
         tenant: None,
         author: None,
+        site: None,
         kind: None,
         tags: Vec::new(),
         instruments: BTreeMap::new(),

@@ -287,6 +287,11 @@ impl Parsed {
         self.root().map(At::json).unwrap_or_default()
     }
 
+    /// Returns the manifest's body as JSON, without the wrapper of its form.
+    pub fn body_json(&self) -> serde_json::Value {
+        self.body().map(At::json).unwrap_or_default()
+    }
+
     fn root(&self) -> Option<At<'_>> {
         Document { source: &self.source, tree: &self.tree }.root()
     }

@@ -1,7 +1,9 @@
 //! The plan, which is a compiled manifest with its instruments resolved. A plan is self-contained: a host can
 //! run it without the manifest and without looking up names.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::LazyLock;
 
 use inquisitor_values::{Digest, InstrumentId, TenantName, TimeSpan, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
@@ -32,6 +34,9 @@ pub struct Plan {
     pub author: Option<String>,
     /// The type of inquiry, if named.
     pub kind: Option<String>,
+    /// The site that reads the instruments. Each step of such a plan only takes the readings that the site has forwarded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
     /// Tags for search.
     pub tags: Vec<String>,
     /// The values of the inputs, in the manifest's order. They are already written into the parameters.
@@ -128,8 +133,12 @@ impl Plan {
         })
     }
 
-    /// The source that the instrument with this id reads.
+    /// The source from which this host gets the rows of the instrument with this id. A site's readings arrive as pushed
+    /// rows, whatever the instrument reads there.
     pub fn source_of_id(&self, id: &str) -> Option<&Substrate> {
+        if self.site.is_some() {
+            return self.pushed_source();
+        }
         self.instruments.get(id).and_then(|one| one.source.as_ref()).or(self.substrate.as_ref())
     }
 
@@ -139,10 +148,11 @@ impl Plan {
     }
 
     /// Returns the capabilities of a step's instrument, which are the plan's plus the instrument's own. A
-    /// step without an instrument has none.
+    /// step without an instrument has none, and neither has one whose instrument runs at a site.
     pub fn capabilities_of_step(&self, step: &PlannedStep) -> Capabilities {
         let instrument = step.action.instrument().and_then(|id| self.instruments.get(id));
-        instrument.map(|own| self.capabilities.and(&own.capabilities)).unwrap_or_default()
+        let called_here = instrument.filter(|_| self.site.is_none());
+        called_here.map(|own| self.capabilities.and(&own.capabilities)).unwrap_or_default()
     }
 
     /// Returns all data sources: first the substrate, then each instrument's own source.
@@ -158,6 +168,11 @@ impl Plan {
     /// Returns the source whose rows are pushed to the inquiry. If several instruments have a push source,
     /// those sources are all equal.
     pub fn pushed_source(&self) -> Option<&Substrate> {
+        static FORWARDED: LazyLock<Substrate> =
+            LazyLock::new(|| Substrate::Push { parameters: Parameters::new() });
+        if self.site.is_some() {
+            return Some(&FORWARDED);
+        }
         self.sources().find(|source| matches!(source, Substrate::Push { .. }))
     }
 
@@ -165,15 +180,39 @@ impl Plan {
     /// needs only the rows that its `where` selects, and needs no round while it has no rows.
     pub fn only_reads_pushed_rows(&self, step: &PlannedStep) -> bool {
         let instrument = step.action.instrument().and_then(|id| self.instruments.get(id));
-        instrument
-            .is_some_and(|one| one.only_reads_pushed_rows || released_plugins::only_reads_rows(&one.plugin))
+        let only_reads_rows = |one: &PlannedInstrument| {
+            one.only_reads_pushed_rows || released_plugins::only_reads_rows(&one.plugin)
+        };
+        (self.site.is_some() || instrument.is_some_and(only_reads_rows))
             && self.probe_interval(step).is_some()
             && matches!(self.source_of_step(step), Some(Substrate::Push { .. }))
     }
 
+    /// Returns the plan without what only its site uses: the addresses, folders, sources and secrets of its instruments.
+    pub fn at_this_host(&self) -> Cow<'_, Self> {
+        if self.site.is_none() {
+            return Cow::Borrowed(self);
+        }
+        let mut own = self.clone();
+        own.substrate = None;
+        // The grants of receivers and of destinations, such as the certificates to trust, stay.
+        own.capabilities = Capabilities { trust: own.capabilities.trust, ..Capabilities::default() };
+        for instrument in own.instruments.values_mut() {
+            instrument.source = None;
+            instrument.parameters.clear();
+            instrument.capabilities = Capabilities::default();
+        }
+        for step in &mut own.steps {
+            if let Action::Observe { parameters, .. } = &mut step.action {
+                parameters.clear();
+            }
+        }
+        Cow::Owned(own)
+    }
+
     /// Returns the device at which a step takes turns because its plugin asks for that.
     pub fn named_device(&self, step: &PlannedStep) -> Option<NamedDevice> {
-        let instrument = self.instruments.get(step.action.instrument()?)?;
+        let instrument = self.instruments.get(step.action.instrument()?).filter(|_| self.site.is_none())?;
         if instrument.named_device.is_some() {
             return instrument.named_device.clone();
         }

@@ -21,6 +21,7 @@ pub(crate) mod raft;
 pub(crate) mod remote;
 pub(crate) mod results;
 pub(crate) mod serve;
+pub(crate) mod site;
 pub(crate) mod storage;
 pub(crate) mod submit;
 pub(crate) mod tenant;
@@ -223,6 +224,7 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Alarm(AlarmCommand),
     Receiver(ReceiverArgs),
+    Site(site::SiteArgs),
     /// Plan times without alarms, such as for cleaning or calibration.
     #[command(subcommand)]
     Pause(PauseCommand),

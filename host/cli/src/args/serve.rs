@@ -59,6 +59,22 @@ pub(crate) struct Serve {
     #[command(flatten)]
     pub(crate) sources: PluginSources,
 
+    /// Become a site of another host, with the text that `inquisitor site add` has printed there. The data directory
+    /// remembers that, so later starts need no option.
+    #[arg(
+        long,
+        value_name = "TEXT",
+        env = "JOIN",
+        hide_env_values = true,
+        conflicts_with = "demo",
+        help_heading = "Site"
+    )]
+    pub(crate) join: Option<Secret>,
+
+    /// The most that readings may take while they wait for the link to the centre. [default: 256MiB]
+    #[arg(long, value_name = "SIZE", env = "MAX_BACKLOG_SIZE", help_heading = "Site")]
+    pub(crate) max_backlog_size: Option<Size>,
+
     /// Name of this host in the cluster, in logs and in leases. [default: POD_NAME, else the machine's name]
     #[arg(long, value_name = "NAME", env = "RAFT_NODE_ID")]
     pub(crate) raft_node_id: Option<String>,

@@ -29,6 +29,7 @@ mod results;
 mod run;
 mod schema;
 mod serve;
+mod site;
 mod status;
 mod storage;
 mod submit;
@@ -67,6 +68,7 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
         Command::Inquiry(args) => block_on(inquiry::run(global, settings, remote, args))?,
         Command::Alarm(command) => block_on(alarm::run(global, settings, remote, command))?,
         Command::Receiver(args) => block_on(receiver::run(global, settings, remote, args))?,
+        Command::Site(args) => block_on(site::run(global, settings, remote, args))?,
         Command::Pause(command) => block_on(pause::run(global, settings, remote, command))?,
         Command::Report(args) => block_on(report::run(global, settings, remote, args))?,
         Command::Import(args) => block_on(import::run(global, settings, remote, args))?,

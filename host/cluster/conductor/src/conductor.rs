@@ -33,6 +33,7 @@ use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_journal::execution::{Executors, Worker};
 use inquisitor_journal::saved::{FailedCleanup, Saved};
+use inquisitor_journal::sites::{Site, SiteStatus};
 use inquisitor_ledger::Signer;
 use inquisitor_peer::WorkerHandler;
 use openraft::ServerState;
@@ -433,6 +434,16 @@ impl Journal for Conductor {
 
     fn failed_cleanups(&self, tenant: &TenantName) -> Result<Vec<Saved<FailedCleanup>>, JournalError> {
         Ok(self.all_saved(Some(tenant))?)
+    }
+
+    fn settled_until(
+        &self,
+        tenant: &TenantName,
+        site: &str,
+        now: Timestamp,
+    ) -> Result<Timestamp, JournalError> {
+        let status = self.saved::<SiteStatus>(tenant, site)?;
+        Ok(self.saved::<Site>(tenant, site)?.map_or(now, |site| site.settled_until(status.as_ref(), now)))
     }
 
     async fn behind(&self, inquiry: &InquiryId) -> Result<Vec<usize>, JournalError> {

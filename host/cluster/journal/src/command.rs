@@ -248,6 +248,19 @@ pub enum Command {
         /// When the command was proposed.
         at: Timestamp,
     },
+    /// Like `Push`, for rows from a site. Nothing changes if the watch has taken this delivery or a later one.
+    Forward {
+        /// The inquiry.
+        inquiry: InquiryId,
+        /// The number of the site's delivery.
+        delivery: u64,
+        /// The rows as JSON Lines.
+        rows: String,
+        /// The step that gets each row.
+        routes: Vec<Route>,
+        /// When the command was proposed.
+        at: Timestamp,
+    },
     /// Change the alarms, pauses or periods of an inquiry's lineage, which is the chain of inquiries that
     /// took over from one another.
     #[serde(rename = "thread")]
@@ -338,7 +351,13 @@ impl Command {
             // that request is recorded first.
             Self::Decide { .. } => DataFormat::UNNAMED,
             Self::Authorized { change, .. } => change.format().max(DataFormat::PREVIOUS),
-            Self::Save { kind: SavedKind::Layout, .. } => DataFormat::NEWEST,
+            // The other values of sites follow from a site or its code.
+            Self::Save {
+                kind: SavedKind::Layout | SavedKind::Site | SavedKind::SiteCode | SavedKind::PeerAlarms,
+                ..
+            }
+            | Self::Forward { .. } => DataFormat::NEWEST,
+            Self::Submit { plan, .. } if plan.site.is_some() => DataFormat::NEWEST,
             Self::Submit { plan, .. } if plan.sources().any(|source| source.layout().is_some()) => {
                 DataFormat::NEWEST
             }

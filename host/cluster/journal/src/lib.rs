@@ -15,12 +15,13 @@ mod procedure;
 mod reports;
 pub mod saved;
 pub mod sign_off;
+pub mod sites;
 mod traits;
 
 pub use inquisitor_attempts::{
     Abort, Attached, AttemptStore, Attempted, Inquiry, Interim, JournalError, KeptState, Listening,
-    MAX_ATTACHED_BYTES, Outline, Route, Status, StepRecord, StepResult, StepState, Token, events, execution,
-    recording, rounds,
+    MAX_ATTACHED_BYTES, Outline, Route, SiteRound, Status, StepRecord, StepResult, StepState, Token, events,
+    execution, recording, rounds,
 };
 
 pub use self::command::{Applied, Command, FinishedRound, Refusal};

@@ -51,6 +51,18 @@ pub enum SavedKind {
     Bar,
     /// How one kind of file is read. This exists since data format 12.
     Layout,
+    /// See [`Site`](crate::sites::Site). This and the following kinds exist since data format 12.
+    Site,
+    /// See [`SiteCode`](crate::sites::SiteCode).
+    SiteCode,
+    /// See [`SiteStatus`](crate::sites::SiteStatus).
+    SiteStatus,
+    /// See [`LastDelivery`](crate::sites::LastDelivery).
+    LastDelivery,
+    /// See [`PeerAlarms`](crate::sites::PeerAlarms).
+    PeerAlarms,
+    /// See [`Seals`](crate::sites::Seals).
+    Seals,
 }
 
 impl SavedKind {
@@ -58,6 +70,8 @@ impl SavedKind {
     pub fn limit(self) -> usize {
         match self {
             Self::Session => MAX_SAVED * MAX_SESSIONS,
+            // These belong to watches and their readings, which the tenant's quota limits.
+            Self::LastDelivery | Self::Seals => usize::MAX,
             _ => MAX_SAVED,
         }
     }
@@ -85,6 +99,12 @@ impl SavedKind {
             Self::WithdrawnVersion => "withdrawn versions",
             Self::Bar => "barred people",
             Self::Layout => "layouts",
+            Self::Site => "sites",
+            Self::SiteCode => "codes of sites",
+            Self::SiteStatus => "states of sites",
+            Self::LastDelivery => "last deliveries",
+            Self::PeerAlarms => "alarms of peers",
+            Self::Seals => "seals",
         }
     }
 }
@@ -123,7 +143,7 @@ pub struct ReceiverChange {
 }
 
 /// A secret that was typed into a form. It never changes, because a new password is saved under a new name.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct SavedSecret {
     /// The secret itself.
     pub text: String,
@@ -133,10 +153,13 @@ pub struct SavedSecret {
     /// secret may reach no other server. Earlier releases saved no list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub servers: Option<Vec<String>>,
+    /// The site for whose sensor it was typed. No other site gets it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
 }
 
 /// The party that may receive a saved secret.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SecretHolder {
     /// The server at this `host:port`.

@@ -61,6 +61,20 @@ pub trait Journal: AttemptStore + LineageStore {
         Ok(Vec::new())
     }
 
+    /// Returns the time up to which the readings of a site have arrived, or are no longer waited for.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    fn settled_until(
+        &self,
+        tenant: &TenantName,
+        site: &str,
+        now: Timestamp,
+    ) -> Result<Timestamp, JournalError> {
+        let _ = (tenant, site);
+        Ok(now)
+    }
+
     /// Returns the positions of the steps that failed to read pushed rows and have not caught up since.
     async fn behind(&self, inquiry: &InquiryId) -> Result<Vec<usize>, JournalError> {
         let _ = inquiry;

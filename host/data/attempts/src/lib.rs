@@ -17,7 +17,8 @@ mod store;
 
 pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
 pub use self::record::{
-    Attached, Attempted, KeptState, Listening, MAX_ATTACHED_BYTES, Shortage, StepRecord, StepResult,
+    Attached, Attempted, KeptState, Listening, MAX_ATTACHED_BYTES, Shortage, SiteRound, StepRecord,
+    StepResult,
 };
 pub use self::route::Route;
 pub use self::store::{AttemptStore, JournalError};

@@ -65,6 +65,9 @@ pub struct StepRecord {
     /// older members may ignore it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shortage: Option<Shortage>,
+    /// What the site has said of its last round, if the step takes forwarded readings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at_site: Option<Box<SiteRound>>,
     /// The earlier readings that were written into the step's parameters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sent_readings: Vec<InputValue>,
@@ -75,6 +78,15 @@ pub struct StepRecord {
 }
 
 impl_json!(StepRecord);
+
+/// The last round that a site has forwarded for a step.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct SiteRound {
+    /// Why it has failed.
+    pub failure: Option<Failure>,
+    /// Whether the site ran it before it knew of the watch's last edit.
+    pub is_before_edit: bool,
+}
 
 /// Whether a host keeps a device's input for the next round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -144,6 +156,7 @@ impl StepRecord {
             data_written: None,
             listening: None,
             shortage: None,
+            at_site: None,
             sent_readings: Vec::new(),
             files: Vec::new(),
             losses: Vec::new(),

@@ -6,8 +6,10 @@
 
 pub mod archive;
 mod compression;
+pub mod forwarded;
 pub mod packed;
 mod readings;
+pub mod seal;
 
 pub use self::compression::decompress;
 pub use self::readings::{

@@ -141,8 +141,9 @@ pub(crate) fn is_calibrated_alike(before: &Plan, after: &Plan, id: &str) -> bool
 /// Whether an instrument reads the same values, in the same units, in two plans.
 pub fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
     let [before, after] = [before, after].map(|plan| {
-        let units = plan.source_of_id(id).and_then(|source| source.parameters().get("units"));
-        plan.instruments.get(id).map(|one| (&one.plugin, &one.parameters, units))
+        let one = plan.instruments.get(id)?;
+        let units = plan.source_of(one).and_then(|source| source.parameters().get("units"));
+        Some((&one.plugin, &one.parameters, units, &plan.site))
     });
     before.is_some() && before == after
 }
@@ -150,8 +151,9 @@ pub fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
 /// Whether two instruments read the same value of the same pushed or published messages.
 pub fn reads_same_probe(one: (&Plan, &str), other: (&Plan, &str)) -> bool {
     let [one, other] = [one, other].map(|(plan, id)| {
-        let parameters = &plan.instruments.get(id)?.parameters;
-        let source = plan.source_of_id(id).filter(|source| source.is_read_once())?;
+        let instrument = plan.instruments.get(id)?;
+        let parameters = &instrument.parameters;
+        let source = plan.source_of(instrument).filter(|source| source.is_read_once())?;
         let topics = source.parameters().get("topics");
         Some((source.authority(), topics, parameters.get("where"), parameters.get("value")?))
     });
@@ -161,7 +163,7 @@ pub fn reads_same_probe(one: (&Plan, &str), other: (&Plan, &str)) -> bool {
 /// Returns the instrument with which `id` has swapped probes in an edit, if both read messages.
 pub fn swapped_with<'p>(before: &'p Plan, after: &Plan, id: &str) -> Option<&'p InstrumentId> {
     let gets_probe_of = |new: &str, old: &str| reads_same_probe((after, new), (before, old));
-    let reads_messages = after.source_of_id(id)?.is_read_once();
+    let reads_messages = after.source_of(after.instruments.get(id)?)?.is_read_once();
     if !reads_messages || !before.instruments.contains_key(id) || gets_probe_of(id, id) {
         return None;
     }
@@ -283,8 +285,10 @@ impl Combined {
     }
 
     fn add_instrument(&mut self, plan: &Plan, id: &str, name: &str, until: Timestamp) {
-        let mut instrument =
-            PlannedInstrument { source: plan.source_of_id(id).cloned(), ..plan.instruments[id].clone() };
+        let mut instrument = PlannedInstrument {
+            source: plan.source_of(&plan.instruments[id]).cloned(),
+            ..plan.instruments[id].clone()
+        };
         // Add an `until` parameter only to make the parameters differ. Otherwise this instrument would count
         // as a duplicate of the instrument that replaced it.
         instrument.parameters.insert("until".to_owned(), inquisitor_model::format::time(until).into());

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use futures::future::BoxFuture;
 use inquisitor_attempts::events::Event;
 use inquisitor_attempts::execution::Propagation;
-use inquisitor_attempts::{AttemptStore, Inquiry, KeptState, StepRecord, StepResult};
+use inquisitor_attempts::{AttemptStore, Inquiry, KeptState, SiteRound, StepRecord, StepResult};
 use inquisitor_folder::confine::{FolderGrant, Refusal};
 use inquisitor_manifest::line_and_rest;
 use inquisitor_manifest::plan::{Action, Plan};
@@ -33,12 +33,12 @@ use crate::config::ExecutorConfig;
 use crate::crash_guard::CrashGuard;
 use crate::disk::Disk;
 use crate::limits::{self, HostLimits, attempt_timeout, timed_out};
-use crate::losses;
 use crate::named_secrets::NamedSecrets;
 use crate::record::{StatePlace, record};
 use crate::recording::Captured;
 use crate::request::{Call, RequestBuilder};
 use crate::sandbox::{KeptSessions, Running, Sandbox};
+use crate::{forwarded, losses};
 
 /// The memory for instruments is divided by this number to size two extra budgets: one for the histories
 /// of continuous inquiries, and one for buffered broker messages.
@@ -75,6 +75,7 @@ struct Progress {
     data_written: Option<Timestamp>,
     files: Vec<FileRead>,
     losses: Vec<Loss>,
+    at_site: Option<SiteRound>,
     recording: Option<Captured>,
     state_place: StatePlace,
 }
@@ -336,6 +337,12 @@ impl LocalExecutor {
                 None => {
                     Report::failed(Failure::Host { message: format!("the plan has no instrument `{id}`") })
                 }
+                Some(_) if attempt.inquiry.plan.site.is_some() => {
+                    let (mut report, last) = forwarded::report(store, attempt).await?;
+                    progress.at_site = last;
+                    progress.losses = std::mem::take(&mut report.losses);
+                    report
+                }
                 Some(instrument) => {
                     let call = Call { host: self.host(), attempt, id, instrument, parameters, started };
                     let report = self.call(&call, state, &mut progress).await.unwrap_or_else(Report::failed);
@@ -365,6 +372,7 @@ impl LocalExecutor {
                 losses: losses::bounded(progress.losses),
                 listening: progress.running.listening,
                 shortage: progress.running.shortage,
+                at_site: progress.at_site.map(Box::new),
                 ..record
             })
         })

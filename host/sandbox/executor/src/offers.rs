@@ -3,7 +3,7 @@
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_model::reserved::{Offered, Reserved};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// The step parameter that asks a plugin for its list.
 pub const LIST: &str = "list";
@@ -12,6 +12,7 @@ pub const LIST: &str = "list";
 pub const PROFILE: &str = "profile";
 
 /// What a user asks of a list.
+#[derive(Clone, Serialize, Deserialize)]
 pub struct ListRequest {
     /// The text that narrows the list, unless it is empty.
     pub narrowed: String,

@@ -100,6 +100,7 @@ pub(crate) async fn record(
         data_written: None,
         listening: None,
         shortage: None,
+        at_site: None,
         sent_readings: Vec::new(),
         files: Vec::new(),
         losses: Vec::new(),

@@ -26,6 +26,7 @@ pub mod roles;
 pub mod rollouts;
 pub mod rows;
 pub mod signatures;
+pub mod sites;
 pub mod status;
 pub mod storage;
 pub mod tenants;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use inquisitor_access::provider::ProviderConfig;
 use inquisitor_peer::Credentials;
 use inquisitor_policy::Retention;
+use inquisitor_site::Membership;
 
 use crate::origin::Origin;
 
@@ -35,6 +36,8 @@ pub struct ServerConfig {
     pub holds_data_format: bool,
     /// Whether the data directory lies on a container's own file system.
     pub is_data_ephemeral: bool,
+    /// The settings of the link to its centre, if this host is a site.
+    pub site: Option<SiteConfig>,
     /// The directory of declared manifests.
     pub manifest_dir: Option<PathBuf>,
     /// The folder for reports that manifests write to files, with a subfolder for each tenant.
@@ -78,6 +81,15 @@ pub struct ServerConfig {
     pub retention: Retention,
 }
 
+/// The settings of a host that is a site.
+#[derive(Debug, Clone)]
+pub struct SiteConfig {
+    /// The site's centre, name and key.
+    pub membership: Membership,
+    /// The most bytes that readings may take while they wait for the link.
+    pub max_backlog_bytes: u64,
+}
+
 /// The PEM files of a certificate chain and its private key. The host reloads them when they change.
 #[derive(Debug, Clone)]
 pub struct TlsFiles {
@@ -100,6 +112,7 @@ impl ServerConfig {
             is_ready_without_peers: false,
             holds_data_format: false,
             is_data_ephemeral: false,
+            site: None,
             manifest_dir: None,
             artifact_dir: None,
             substrate_dir: None,

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inquisitor_executor::offers::ListRequest;
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_journal::sign_off::SignedReport;
 use inquisitor_substrate::layout::FileLayout;
@@ -40,6 +41,39 @@ pub struct SensorDraft {
     /// Whether the device has more values than its samples show.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_list_cut: bool,
+    /// The site that tries the device, if this host does not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<SiteTrial>,
+}
+
+impl SensorDraft {
+    /// Returns the name of the sensor's site.
+    pub fn site_name(&self) -> Option<&str> {
+        self.site.as_ref().map(|site| site.name.as_str())
+    }
+}
+
+/// A request that a site tries a device.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct SiteTrial {
+    /// The name of the site.
+    pub name: String,
+    /// How the site gets the samples.
+    pub sampling: Sampling,
+    /// `None` until the site has answered. An error says why it could not read the device.
+    pub outcome: Option<Result<(), String>>,
+}
+
+/// How the host gets the samples of a device that it polls.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Sampling {
+    /// The instrument lists the device's values. Its parameter for those has one empty entry.
+    List(ListRequest),
+    /// The host fetches the document at the instrument's `url`.
+    Fetch,
+    /// The instrument observes once.
+    Observe,
 }
 
 /// One row of a sensor's message.

@@ -26,7 +26,7 @@ use crate::quota::Quotas;
 use crate::ready::Readiness;
 use crate::state::caches::Caches;
 use crate::state::declared::Declared;
-use crate::state::{App, Backups, Budgets, Execution, Previews};
+use crate::state::{App, Backups, Budgets, Execution, Previews, Uplink};
 use crate::workers::{MemberParts, Workers};
 
 /// The parts from which an [`App`] is built.
@@ -129,6 +129,7 @@ pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartErr
         caches: Caches::default(),
         previews: Previews::default(),
         declared: Declared::default(),
+        uplink: Uplink::default(),
         backups: Backups::new(&data_dir),
         config,
         conductor,

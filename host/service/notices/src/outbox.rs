@@ -8,17 +8,20 @@ use inquisitor_conductor::{SummaryStage, Unsettled};
 use inquisitor_engine::outcomes;
 use inquisitor_journal::lineage::{LineageChange, Notice};
 use inquisitor_journal::saved::{Saved, VerdictNotice};
+use inquisitor_journal::sites::PeerAlarms;
 use inquisitor_journal::{
     AttemptStore as _, Command, Inquiry, Journal as _, JournalError, LineageStore as _,
 };
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
 use inquisitor_model::alarm::{AlarmCause, RenewalCause, Transition};
+use inquisitor_policy::Origin;
 use inquisitor_report::failed_cleanups;
 use inquisitor_values::{InquiryId, InstrumentId, TenantName, TimeSpan, Timestamp};
 use serde_json::json;
 
 use crate::ages::Ages;
+use crate::alarms::peer;
 use crate::alarms::{Chatter, Item, Memberships, Situation, coverage, deliveries, ending_edit};
 use crate::batch::{Batch, Batches, Content, discard_verdict};
 use crate::outages::{Outage, Outages, Tracker, WatchState};
@@ -189,7 +192,13 @@ impl Outbox {
     ) -> Result<Vec<LineageChange>, JournalError> {
         let conductor = &self.sender.conductor;
         let now = self.sender.now();
+        let peer_name = inquiry.plan.site.as_deref().unwrap_or(PeerAlarms::OF_CENTRE);
+        let peer = conductor.saved::<PeerAlarms>(&inquiry.bounds.tenant, peer_name)?;
+        // A site gets its centre's watches as declared manifests.
+        let is_of_centre = inquiry.plan.site.is_none() && matches!(inquiry.origin, Origin::Declared { .. });
+        let is_left_to_centre = is_of_centre && peer.as_ref().is_some_and(|centre| !centre.is_unreachable);
         let situation = Situation {
+            patience: if is_left_to_centre { peer::LEFT_TO_CENTRE } else { TimeSpan::ZERO },
             remind: inquiry.plan.monitoring.as_ref().map_or(DEFAULT_REMIND, |monitoring| monitoring.remind),
             is_running: conductor.outline(&inquiry.id).await?.is_some_and(|outline| outline.running),
             pauses: &conductor.pauses(&inquiry.id, now).await?,
@@ -204,7 +213,11 @@ impl Outbox {
                 .iter()
                 .map(|to| to.queue_name(if is_grouped(to) { "" } else { &alarms[0].stored.lineage })),
         );
-        let mut changes = follow_outages(tracker, inquiry, alarms, &recipients, &situation).await;
+        let mut changes = Vec::new();
+        if let Some(peer) = &peer {
+            changes.extend(alarms.iter_mut().filter_map(|one| peer::adopt(one, peer, &recipients)));
+        }
+        changes.extend(follow_outages(tracker, inquiry, alarms, &recipients, &situation).await);
         let alarms = &*alarms;
         let outages = &tracker.outages;
         let chattering =
@@ -212,6 +225,9 @@ impl Outbox {
         let mut memberships = Memberships::new(alarms);
         for one in alarms {
             let alarm = &one.stored.alarm;
+            if situation.is_too_new(one) {
+                continue;
+            }
             if situation.is_settled(one, &recipients) {
                 changes.push(settled(one));
                 continue;

@@ -36,6 +36,7 @@ mod search;
 mod sensors;
 mod setup;
 mod sign_in;
+mod sites;
 mod verify;
 
 use std::sync::Arc;
@@ -92,6 +93,7 @@ pub fn routes(app: &Arc<App>) -> Router<Arc<App>> {
         .route("/sensors/{id}/manifest", on(FORM, sensors::manifest::page))
         .route("/receivers", on(FORM, receivers::list))
         .route("/receivers/edit", on(FORM, receivers::edit::page))
+        .route("/sites", on(FORM, sites::page))
         .route("/reviews", get(reviews::list).post(reviews::sign::begin))
         .route("/reviews/{signing}", on(FORM, reviews::sign::page))
         .route("/reviews/{signing}/{position}", get(reviews::sign::report))

@@ -28,9 +28,10 @@ pub(super) const DAILY: [Entry; 8] = [
 ];
 
 /// The pages under the entry "Administration".
-pub(super) const ADMINISTRATION: [Entry; 5] = [
+pub(super) const ADMINISTRATION: [Entry; 6] = [
     entry("/people", "People", Action::KeyRead),
     entry("/receivers", "Receivers", Action::ReceiverRead),
+    entry("/sites", "Sites", Action::SiteRead),
     entry("/inquiries", "Inquiries", Action::LedgerRead),
     entry("/verify", "Verify", Action::LedgerRead),
     entry("/host", "Host", Action::HostRead),

@@ -7,6 +7,7 @@ mod execution;
 mod monitoring;
 mod procedure;
 mod requirements;
+mod site;
 mod sweeps;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -52,6 +53,7 @@ impl<'m> Rules<'m> {
         }
         self.pushed(body, path);
         self.execution(body, path);
+        self.site(body, path);
         self.reports(body, path);
         self.destinations(body, path);
         self.capabilities(body, Manifest::CAPABILITIES, path);

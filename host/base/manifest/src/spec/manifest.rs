@@ -48,6 +48,10 @@ pub struct Manifest {
     /// The type of inquiry, such as `COMPLIANCE`. A tenant's policy can restrict the types.
     #[field(value = TextRule::Name)]
     pub kind: Option<String>,
+    /// The site that reads the instruments. By default, the host reads them itself.
+    #[field(value = TextRule::Name)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<String>,
     /// Author, time, description, tags.
     #[field(default)]
     pub metadata: Metadata,

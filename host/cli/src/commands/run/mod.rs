@@ -66,13 +66,18 @@ pub(super) async fn execute(
     if !validated.diagnostics.is_empty() {
         print::note(&validate::rendered(&validated, print::color_stderr(global)));
     }
-    let Some(plan) = validated.plan else {
+    let Some(mut plan) = validated.plan else {
         if global.output != Output::Text {
             print::document(global.output, &validate::Report::new(&job.name, &validated.diagnostics))?;
         }
         return Ok(ExitCode::from(exit::ERROR));
     };
 
+    if let Some(site) = plan.site.take() {
+        print::note(&format!(
+            "note: the instruments are read from this machine, and not through the site {site}"
+        ));
+    }
     if args.cleanup && !plan.has_cleanup() {
         bail!(
             "the manifest has no `cleanup` step with `instrument` and `parameters`, so --cleanup has nothing to send"

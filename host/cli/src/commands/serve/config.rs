@@ -123,6 +123,8 @@ pub(super) fn effective(
         external_url: either(&args.external_url, &settings.external_url),
         manifest_dir: either(&args.manifest_dir, &settings.manifest_dir),
         substrate_dir: either(&args.substrate_dir, &settings.substrate_dir),
+        join: either(&args.join, &settings.join),
+        max_backlog_size: either(&args.max_backlog_size, &settings.max_backlog_size),
         raft_node_id: either(&args.raft_node_id, &settings.raft_node_id)
             .or_else(|| pod_name.clone())
             .or_else(|| Some(surroundings.machine.clone())),

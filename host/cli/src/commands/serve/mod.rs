@@ -5,6 +5,7 @@ mod config;
 mod demo;
 mod folders;
 mod mounts;
+mod site;
 mod volumes;
 mod worker;
 
@@ -60,6 +61,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
     for guard in SYSTEM.missing_guards() {
         tracing::warn!("on {SYSTEM}, {guard}");
     }
+    let site = site::SiteSettings::of(&mut effective)?;
     let worker_credentials = cluster::worker_credentials(&mut effective)?;
     let pulled_plugins = args
         .sources
@@ -124,6 +126,9 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
                 && !has_served
             {
                 demo.allow_receiver(&parts.conductor).await?;
+            }
+            if let Some(site) = &site {
+                server.site = Some(site.config().await?);
             }
             anyhow::Ok(parts)
         };

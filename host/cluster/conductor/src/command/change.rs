@@ -167,6 +167,9 @@ pub(crate) enum Change {
         /// This field exists since data format 10.
         #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
         routes: Option<Vec<Route>>,
+        /// The number of a site's delivery, which always has routes. This field exists since data format 12.
+        #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
+        delivery: Option<u64>,
     },
     RemoveInquiry {
         inquiry: InquiryId,
@@ -375,9 +378,22 @@ impl Change {
                 Self::ReplacePlugin { replaced, pulled: plugin.pulled.take(), plugin: *plugin, at }
             }
             Command::RemovePlugin { digest, tenant, at } => Self::RemovePlugin { digest, tenant, at },
-            Command::Push { inquiry, rows, routes, at } => {
-                Self::Push { inquiry, count: rows.lines().count() as u64, rows: rows.into(), at, routes }
-            }
+            Command::Push { inquiry, rows, routes, at } => Self::Push {
+                inquiry,
+                count: rows.lines().count() as u64,
+                rows: rows.into(),
+                at,
+                routes,
+                delivery: None,
+            },
+            Command::Forward { inquiry, delivery, rows, routes, at } => Self::Push {
+                inquiry,
+                count: rows.lines().count() as u64,
+                rows: rows.into(),
+                at,
+                routes: Some(routes),
+                delivery: Some(delivery),
+            },
             Command::RemoveInquiry { inquiry, rule, at } => Self::RemoveInquiry { inquiry, rule, at },
             Command::RemoveReadings { inquiry, rule, at } => Self::RemoveReadings { inquiry, rule, at },
             Command::Save { tenant, kind, name, json, at, told } => {
@@ -496,6 +512,7 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
         | Command::RemovePlugin { .. }
         | Command::RemoveInquiry { .. }
         | Command::RemoveReadings { .. }
+        | Command::Forward { .. }
         | Command::Push { .. } => Vec::new(),
     }
 }

@@ -240,6 +240,11 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
             gating::replace_plugin(rows, replaced, plugin, pulled.clone())
         }
         Change::RemovePlugin { digest, tenant, .. } => gating::remove_plugin(rows, digest, tenant.as_ref()),
+        Change::Push { inquiry, rows: lines, routes, delivery: Some(delivery), at, .. } => {
+            pushed::once(rows, inquiry, (*delivery, *at), |rows| {
+                pushed::push(rows, inquiry, lines, routes.as_deref(), progress.format)
+            })
+        }
         Change::Push { inquiry, rows: lines, routes, .. } => {
             pushed::push(rows, inquiry, lines, routes.as_deref(), progress.format)
         }

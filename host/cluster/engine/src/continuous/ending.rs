@@ -45,7 +45,7 @@ pub(super) async fn end(
         listeners.contains(&at) || (!passed.contains(&at) && has_waiting_messages(plan, &plan.steps[at]))
     })
     .await?;
-    let is_read_once = plan.sources().any(Substrate::is_read_once);
+    let is_read_once = plan.site.is_some() || plan.sources().any(Substrate::is_read_once);
     let read = tokio::select! {
         read = read_last_rows(run, progress, passed) => Some(read),
         () = drain_deadline(run), if is_read_once => None,

@@ -16,6 +16,10 @@ pub(super) async fn preflight(
     inquiry: &Inquiry,
     cancel: &CancellationToken,
 ) -> Result<(), String> {
+    // A site checks its instruments itself.
+    if inquiry.plan.site.is_some() {
+        return Ok(());
+    }
     for check in &inquiry.plan.preflight {
         match check {
             PreflightCheck::InstrumentAvailability => instruments_open(executor, inquiry, cancel).await?,

@@ -27,6 +27,12 @@ const RETRY: Duration = Duration::from_secs(60);
 /// The delay before checking again whether a predecessor has archived its last rounds.
 const PREDECESSOR: Duration = Duration::from_secs(1);
 
+/// The delay before checking again whether a site has forwarded a period's readings.
+const SITE: Duration = Duration::from_secs(5);
+/// How often, and how far apart, the keeper looks whether forwarded rows have been read.
+const LOOKS_FOR_ROWS: u32 = 50;
+const BETWEEN_LOOKS: Duration = Duration::from_millis(70);
+
 /// Closes and delivers the periods of one inquiry while it is driven. Does nothing for an inquiry without
 /// periods.
 pub(crate) struct Keeper<'a> {
@@ -78,7 +84,8 @@ impl Keeper<'_> {
         }
         let mut span = period.span(store, id).await?;
         let settling = span.revisions.newest.plan.settling();
-        let settled = now - settling;
+        let arrived = self.arrived_until(now).await?;
+        let settled = arrived - settling;
         let mut remark = None;
         if lineage.open_readings > most && (span.from + settling..span.until).contains(&settled) {
             span = span.ending_at(settled);
@@ -87,6 +94,9 @@ impl Keeper<'_> {
         let due = (span.until + settling).max(now + earliest.duration_since(Instant::now()).into());
         if now < due {
             return Ok(Duration::from(due.abs_diff(now)).min(MAX_SLEEP));
+        }
+        if settled < span.until {
+            return Ok(SITE);
         }
         if span.revisions.iter().any(|one| one.id != *id && one.status == Status::Running) {
             return Ok(PREDECESSOR);
@@ -98,6 +108,23 @@ impl Keeper<'_> {
         self.concluder.close_rounds(id).await?;
         close(self.concluder, id, span, now + settling, remark).await?;
         Ok(Duration::ZERO)
+    }
+
+    /// Returns the time up to which the readings of the watch's site are in its rounds, or `now` if it has no site.
+    async fn arrived_until(&self, now: Timestamp) -> Result<Timestamp, EngineError> {
+        let Some(site) = &self.inquiry.plan.site else { return Ok(now) };
+        let journal = self.concluder.journal.as_ref();
+        let arrived = journal.settled_until(&self.inquiry.bounds.tenant, site, now)?;
+        // Each step that has unread rows now must read them. A busy watch may always have some step with rows.
+        let mut unread = journal.steps_with_rows(&self.inquiry.id).await?;
+        for _ in 0..LOOKS_FOR_ROWS {
+            if unread.is_empty() {
+                return Ok(arrived);
+            }
+            tokio::time::sleep(BETWEEN_LOOKS).await;
+            unread = &unread & &journal.steps_with_rows(&self.inquiry.id).await?;
+        }
+        Ok(Timestamp::MIN)
     }
 
     /// Returns whether closing the span should wait for an upload. This is the case if an instrument has no

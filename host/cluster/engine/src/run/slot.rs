@@ -26,7 +26,7 @@ impl Run<'_> {
     pub(super) async fn slot(&self, position: usize, lost: u32) -> Slot {
         let tenant = &self.inquiry.bounds.tenant;
         let step = &self.inquiry.plan.steps[position];
-        if step.action.instrument().is_none() {
+        if step.action.instrument().is_none() || self.inquiry.plan.site.is_some() {
             return self.pool.here(tenant);
         }
         // A cleanup does not wait for room on the disk. Nor do the steps before it, because a device may be on.

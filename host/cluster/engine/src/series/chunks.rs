@@ -195,7 +195,7 @@ fn by_place(mut observed: Observed, places: Vec<EarlierPlace>, provenance: Prove
 
 /// Returns whether a source of the plan can deliver a row a second time.
 pub(crate) fn may_repeat(plan: &Plan) -> bool {
-    plan.sources().any(|source| source.is_read_again() || source.is_read_once())
+    plan.site.is_some() || plan.sources().any(|source| source.is_read_again() || source.is_read_once())
 }
 
 /// Returns the entries of `new` that the series of this inquiry's watch does not have yet. `inspect` sees each

@@ -11,10 +11,11 @@ use std::io::{BufWriter, Seek as _, Write};
 
 use futures::future::BoxFuture;
 use inquisitor_codec::decompress;
-use inquisitor_conductor::Conductor;
+use inquisitor_conductor::{Conductor, Summary};
 use inquisitor_engine::redraw::{Edit, PeriodBasis};
 use inquisitor_journal::lineage::Period;
 use inquisitor_journal::recording::{MAX_KEPT_FILE_BYTES, Recording};
+use inquisitor_journal::sites::Seals;
 use inquisitor_journal::{AttemptStore as _, BASIS, InlineReports, LineageStore as _, StepRecord};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
@@ -22,7 +23,7 @@ use inquisitor_report::appendix;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_sources::without_tenant;
 use inquisitor_values::json::Json as _;
-use inquisitor_values::{Digest, InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 
 pub use self::error::ExportError;
 use self::error::Result;
@@ -118,6 +119,7 @@ async fn tar(
     let attempts = export.steps(&plan, period.map(|_| closed)).await?;
     export.sent_files(&plan).await?;
     if let Some(period) = period {
+        export.seals(period).await?;
         for id in inquiries {
             ledger.add_commitments(&mut export.members, &id, period.from, closing.entry.index).await?;
         }
@@ -183,6 +185,23 @@ impl Export<'_> {
             }
         }
         Ok(edits)
+    }
+
+    /// Adds the seals of the sites that have read the watch in a period, if there are any.
+    async fn seals(&mut self, period: &Period) -> Result<()> {
+        let Summary { tenant, manifest_id, .. } =
+            self.conductor.summary(self.id).await?.ok_or(ExportError::Removed)?;
+        let mut all = Vec::new();
+        let mut day = period.from.round_down(TimeSpan::DAY);
+        while day < period.until {
+            let saved = self.conductor.saved::<Seals>(&tenant, &Seals::name(&manifest_id, day))?;
+            all.extend(saved.unwrap_or_default().0);
+            day += TimeSpan::DAY;
+        }
+        if all.is_empty() {
+            return Ok(());
+        }
+        self.members.add(layout::SEALS, serde_json::json!(all).to_string().into_bytes()).await
     }
 
     /// Adds the manifest, the plan and the plugins.

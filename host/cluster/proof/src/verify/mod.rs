@@ -20,6 +20,7 @@ mod question;
 mod replay;
 mod reports;
 mod rounds;
+mod seals;
 mod sign_offs;
 mod signatures;
 mod steps;

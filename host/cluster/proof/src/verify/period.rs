@@ -16,7 +16,7 @@ use super::audit::{Audit, Result, compute, parse, unreadable};
 use super::inputs::{self, Files};
 use super::ledger::Entries;
 use super::steps::Steps;
-use super::{commitments, describe};
+use super::{commitments, describe, seals};
 use crate::layout::{self, FINDING};
 
 /// Recomputes the finding. The inner error gives the reason why that is not possible.
@@ -62,6 +62,7 @@ pub(super) async fn draw(
         .failures()
         .map(|(step, rounds, _)| format!("{step}: {} brought no readings", counted(rounds, "round")));
     audit.found.changes = Some(strays.chain(failed).chain(describe::edits(&replaced, &plan)).collect());
+    seals::check(audit, &plan, own.filtered(|time| (basis.from..basis.until).contains(&time))).await?;
     steps.finals.retain(|round, _| steps.replayed.contains(round));
     let (judged, replayed, finding) = compute(FINDING, move || {
         let within = |archive: &Archive| archive.filtered(|time| (basis.from..basis.until).contains(&time));

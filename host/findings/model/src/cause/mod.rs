@@ -51,6 +51,10 @@ pub enum Cause {
     WatchStopped,
     /// The host had stored the readings, but their file is damaged or missing.
     Damaged,
+    /// A site's store was full before the site could forward the readings.
+    SiteStoreFull,
+    /// A site's clock was not set when it took the readings, and nothing tells their times.
+    SiteClockUnknown,
     /// A host stopped during a listening window, while it was collecting messages.
     StoppedWhileListening,
     /// The messages of a listening window arrived, but the instrument failed while processing them.
@@ -191,6 +195,8 @@ impl Cause {
             Self::DriverChanged
             | Self::WatchStopped
             | Self::Damaged
+            | Self::SiteStoreFull
+            | Self::SiteClockUnknown
             | Self::StoppedWhileListening
             | Self::InstrumentFailed
             | Self::NoRoom

@@ -95,6 +95,8 @@ pub fn sentence(cause: &Cause) -> String {
         Cause::StoppedWhileListening => "a host stopped while it listened".to_owned(),
         Cause::WatchStopped => "the watch was not running".to_owned(),
         Cause::Damaged => "the stored readings are damaged or missing".to_owned(),
+        Cause::SiteStoreFull => "the site's store was full".to_owned(),
+        Cause::SiteClockUnknown => "the site's clock was not set".to_owned(),
         Cause::InstrumentFailed => "the instrument failed on them".to_owned(),
         Cause::SettingFailed { step } => format!("the step {step} failed to set a device"),
         Cause::InputOverflow { device } => format!("{device} sent more than the host keeps"),

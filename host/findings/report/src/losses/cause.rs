@@ -74,6 +74,10 @@ fn words(cause: &Cause, audience: Audience) -> Words {
         Cause::DriverChanged => Words::fact("the host stopped, or the cluster's leader changed"),
         Cause::StoppedWhileListening => Words::fact("a host stopped while it listened"),
         Cause::WatchStopped => Words::fact("the watch was not running"),
+        Cause::SiteStoreFull => Words::fact("the site's store was full before its link returned"),
+        Cause::SiteClockUnknown => {
+            Words::fact("the site's clock was not set, so the times of its readings are unknown")
+        }
         Cause::Damaged => Words::fact("the stored readings are damaged or missing"),
         Cause::InstrumentFailed => Words::fact("the instrument failed on them"),
         Cause::SettingFailed { step } => Words::advised(

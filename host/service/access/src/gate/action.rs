@@ -49,6 +49,10 @@ pub enum Action {
     ReceiverManage,
     /// Saving and removing the layouts of files.
     LayoutManage,
+    /// Listing sites.
+    SiteRead,
+    /// Adding, revoking and removing sites, and giving up their missing readings.
+    SiteManage,
     /// Reading entries, checkpoints and proofs.
     LedgerRead,
     /// Listing the declared manifests.
@@ -96,6 +100,8 @@ impl Action {
             ReceiverTest => "receiver.test",
             ReceiverManage => "receiver.manage",
             LayoutManage => "layout.manage",
+            SiteRead => "site.read",
+            SiteManage => "site.manage",
             LedgerRead => "ledger.read",
             ManifestRead => "manifest.read",
             TenantRead => "tenant.read",
@@ -114,14 +120,14 @@ impl Action {
         match self {
             PluginRead => &[Admin, Operator, Submitter, Author, Auditor],
             PluginUpload | PluginRemove => &[Admin, Operator, Author],
-            InquiryRead => &[Admin, Operator, Submitter, Responder, Auditor],
+            InquiryRead | SiteRead => &[Admin, Operator, Submitter, Responder, Auditor],
             InquiryValidate => &[Admin, Operator, Submitter, Author],
             AlarmAcknowledge | AlarmPause | CleanupAcknowledge | CheckRecord => {
                 &[Admin, Operator, Submitter, Responder]
             }
             InquirySubmit | InquiryCancel | InquiryAnswer | InquiryPush | ReceiverTest | ReportSign
             | LayoutManage => &[Admin, Operator, Submitter],
-            InquiryRemove | InquiryImport | ReceiverManage => &[Admin, Operator],
+            InquiryRemove | InquiryImport | ReceiverManage | SiteManage => &[Admin, Operator],
             LedgerRead | ReceiverRead => &[Admin, Operator, Submitter, Auditor],
             ManifestRead => &[Admin, Operator, Auditor],
             TenantRead | KeyRead => &[Admin, Auditor],
@@ -152,6 +158,7 @@ impl Action {
                 | ReceiverTest
                 | ReceiverManage
                 | LayoutManage
+                | SiteManage
                 | TenantManage
                 | KeyManage
                 | HostManage

@@ -11,6 +11,7 @@ use inquisitor_executor::catalogue::{Installed, Source};
 use inquisitor_folder::confine::AllowedBy;
 use inquisitor_journal::Command;
 use inquisitor_journal::saved::{SavedSecret, SecretHolder};
+use inquisitor_journal::sites::Site;
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{ReceiverKind, Route};
 use inquisitor_policy::{Bounds, Origin, Tenant};
@@ -96,6 +97,7 @@ async fn examine(
     bytes: usize,
 ) -> Result<(Tenant, Obstacles)> {
     let mut found = find_tenant(&app.conductor.registry(), tenant)?.clone();
+    let plan = &*plan.at_this_host();
     let mut saved = Vec::new();
     app.quotas.measure_if_full(&found).await;
     let mut strays = Vec::new();
@@ -122,6 +124,14 @@ async fn examine(
             );
             all.push(Obstacle { rule: "alarms.notify".to_owned(), message, allowed_by: AllowedBy::Nobody });
         }
+    }
+    if let Some(name) = &plan.site
+        && app.conductor.saved::<Site>(tenant, name)?.is_none()
+    {
+        let message = format!(
+            "the tenant has no site `{name}`; add it on the page Sites, or with `inquisitor site add`"
+        );
+        all.push(Obstacle { rule: "site".to_owned(), message, allowed_by: AllowedBy::Nobody });
     }
     Ok((found, Obstacles::of(tenant, all)))
 }

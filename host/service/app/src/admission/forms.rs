@@ -34,7 +34,7 @@ pub fn submit<'a>(
 ) -> BoxFuture<'a, Result<InquiryId>> {
     Box::pin(async move {
         if grants && let Some(plan) = &validation.validated.plan {
-            let addresses = Address::all(plan);
+            let addresses = Address::all(&plan.at_this_host());
             admit_addresses(app, principal, Action::InquirySubmit, &validation.tenant, &addresses, true)
                 .await?;
         }

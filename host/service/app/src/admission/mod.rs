@@ -18,6 +18,7 @@ pub mod procedures;
 pub mod receivers;
 pub mod sampling;
 pub mod sign_offs;
+pub mod sites;
 pub mod storage;
 mod submit;
 mod succession;

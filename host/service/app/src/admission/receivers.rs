@@ -94,6 +94,10 @@ fn told(mut save: Command, before: Option<&NamedReceiver>, after: Option<&NamedR
 }
 
 async fn check_unused(app: &App, tenant: &TenantName, name: &str) -> Result<()> {
+    // The watches of a site tell whichever receivers it has.
+    if app.config.site.is_some() {
+        return Ok(());
+    }
     let Some(watches) = receivers::users(app, tenant).await?.remove(name) else { return Ok(()) };
     Err(AppError::conflict(format!(
         "`{name}` is told of the alarms of `{}`; choose another receiver there first",

@@ -26,8 +26,9 @@ use inquisitor_values::{TenantName, Timestamp};
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
-use super::{Draft, Replaces, admit_addresses, forms, until_ended};
-use crate::saved::{Sample, SensorDraft};
+use super::{Draft, Replaces, admit_addresses, forms, sites, until_ended};
+pub use crate::saved::Sampling;
+use crate::saved::{Sample, SensorDraft, SiteTrial};
 use crate::{App, samples};
 
 /// How long the host waits for the messages of a new sensor. Some sensors send only once an hour.
@@ -55,7 +56,7 @@ impl NewSecrets {
             )));
         }
         let name = format!("{SECRET_PREFIX}{:016X}", rand::random::<u64>());
-        self.0.push((name.clone(), SavedSecret { text: text.to_owned(), holder, servers: None }));
+        self.0.push((name.clone(), SavedSecret { text: text.to_owned(), holder, servers: None, site: None }));
         Ok(format!("${{{name}}}"))
     }
 }
@@ -72,38 +73,36 @@ pub struct Contact<'a> {
     pub grants: bool,
 }
 
-/// How the host gets the samples of a device that it polls.
-pub enum Sampling {
-    /// The instrument lists the device's values. Its parameter for those has one empty entry.
-    List(ListRequest),
-    /// The host fetches the document at the instrument's `url`.
-    Fetch,
-    /// The instrument observes once.
-    Observe,
-}
-
 fn unreachable(why: impl std::fmt::Display) -> AppError {
     AppError::conflict(format!("the sensor could not be read: {why}"))
 }
 
 impl Contact<'_> {
     /// Saves a sensor draft, and then either fetches its samples or starts listening for them. Returns the
-    /// name of the draft.
+    /// name of the draft. With a `site`, that site gets the samples.
     pub fn begin<'a>(
         &'a self,
         mut draft: SensorDraft,
         secrets: NewSecrets,
         sampling: Sampling,
+        site: Option<String>,
     ) -> BoxFuture<'a, Result<String>> {
         Box::pin(async move {
             let name = uuid::Uuid::new_v4().simple().to_string();
             for (name, secret) in secrets.0 {
-                let secret = SavedSecret { servers: Some(servers(&draft.instrument)), ..secret };
+                let secret =
+                    SavedSecret { servers: Some(servers(&draft.instrument)), site: site.clone(), ..secret };
                 self.commit(&draft, Command::save(self.tenant, &name, &secret)).await?;
             }
             draft.channel.clone_from(&name);
             if draft.instrument.get("source").is_some() {
                 draft.listens_until = Timestamp::now() + LISTENS.into();
+            }
+            if let Some(site) = site {
+                sites::devices::require_contact(self.app, self.tenant, &site)?;
+                draft.site = Some(SiteTrial { name: site, sampling, outcome: None });
+                self.commit(&draft, Command::save(self.tenant, &name, &draft)).await?;
+                return sites::devices::outcome(self.app, self.tenant, &name).await.map(|()| name);
             }
             let mut found = Vec::new();
             match (draft.instrument["source"]["type"].as_str(), sampling) {

@@ -19,8 +19,8 @@ use inquisitor_values::{InquiryId, Timestamp, WatchId};
 use super::authorize::{admit, review};
 use super::succession::{Replaces, succession};
 use super::validate::Validation;
-use crate::queries::inquiries;
 use crate::queries::plan::from_plan;
+use crate::queries::{inquiries, sites, watches};
 use crate::state::App;
 
 /// The result of a submission.
@@ -121,8 +121,14 @@ async fn repeat(app: &App, id: InquiryId, files: &[BroughtFile], inputs: &[Input
 /// Requests the cancellation of an inquiry.
 pub async fn cancel(app: &App, permit: Permit, id: &InquiryId) -> Result<()> {
     let summary = app.conductor.summary(id).await?;
-    if summary.is_some_and(|one| one.continuous && !matches!(one.origin, Origin::Declared { .. })) {
-        app.gate.require_reason(&permit)?;
+    if let Some(watch) = summary.filter(|one| one.continuous) {
+        if !matches!(watch.origin, Origin::Declared { .. }) {
+            app.gate.require_reason(&permit)?;
+        }
+        if watches::is_watching(&watch) {
+            let site = from_plan(app, id, |plan| plan.site).await?.flatten();
+            sites::require_caught_up(app, &watch.tenant, site.as_deref())?;
+        }
     }
     app.gate.commit(permit, Command::Cancel { inquiry: id.to_owned(), at: Timestamp::now() }).await?;
     Ok(())

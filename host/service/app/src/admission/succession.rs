@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_conductor::SummaryStage;
+use inquisitor_decision::revisions::reads_alike;
 use inquisitor_engine::plugin_state::lost_states;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::{Succession, Takeover};
@@ -13,6 +14,7 @@ use inquisitor_values::{InquiryId, WatchId};
 
 use crate::queries::inquiries::missing;
 use crate::queries::plan::from_plan;
+use crate::queries::sites;
 use crate::state::App;
 
 /// How long a submission waits for the end of its watch's cancelled inquiry.
@@ -59,6 +61,9 @@ pub(super) async fn succession(
     };
     let mut takeover = changes_since(app, predecessor, plan).await?;
     if let Some(before) = app.conductor.definition(&takeover.predecessor).await? {
+        if before.plan.instruments.keys().any(|id| !reads_alike(&before.plan, plan, id)) {
+            sites::require_caught_up(app, &watch.tenant, before.plan.site.as_deref())?;
+        }
         for (id, why) in lost_states(app.conductor.as_ref(), &before, plan).await? {
             takeover.changes.push(format!("instruments.{id}.state: dropped, because {why}"));
         }

@@ -53,6 +53,26 @@ async fn remove_expired(app: &App) -> Result<()> {
                 .await?;
         }
     }
+    remove_old_seals(app).await
+}
+
+/// Removes the seals of readings that retention has removed.
+async fn remove_old_seals(app: &App) -> Result<()> {
+    /// Retention counts from the end of a reading's period.
+    const LONGEST_PERIOD: TimeSpan = TimeSpan::from_days(32);
+    let mut lifetimes = HashMap::new();
+    for tenant in app.conductor.registry().tenants() {
+        let readings = tenant.policy.retention.and(app.config.retention).readings;
+        lifetimes.extend(readings.map(|kept| (tenant.name.clone(), kept + LONGEST_PERIOD)));
+    }
+    if lifetimes.is_empty() {
+        return Ok(());
+    }
+    for Saved { tenant, name, at, .. } in app.conductor.saved_names(SavedKind::Seals).await? {
+        if lifetimes.get(&tenant).is_some_and(|lifetime| Timestamp::now().since(at) > *lifetime) {
+            app.conductor.propose(Command::discard(SavedKind::Seals, &tenant, &name)).await?;
+        }
+    }
     Ok(())
 }
 

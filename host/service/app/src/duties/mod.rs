@@ -11,5 +11,6 @@ mod plugins;
 mod readiness;
 mod retention;
 mod runner;
+mod site;
 
 pub use self::runner::{CLOSING, Duties, member_notices};

@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::plugins::{follow_uploads, lacks_plugins, load_missing, load_plugins, sync_plugins};
-use super::{addresses, declared, expiry, format, leadership, readiness, retention};
+use super::{addresses, declared, expiry, format, leadership, readiness, retention, site};
 use crate::admission::plugins::rollout::trial;
 use crate::quota;
 use crate::start::StartError;
@@ -75,6 +75,8 @@ impl Duties {
             // its quota.
             app.quotas.measure().await;
             app.execution.leased.open();
+            // A site notes its clock before its first round.
+            self.spawn(site::follow(app.clone(), site::ClockReading::now()));
             self.spawn(leadership::follow(app.clone()));
             app.readiness.serving();
             // Start this after `serving`, because manifests cannot be validated before then.

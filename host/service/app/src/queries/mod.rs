@@ -39,6 +39,7 @@ pub mod scope;
 pub mod search;
 pub mod sensors;
 pub mod sign_offs;
+pub mod sites;
 pub mod status;
 pub mod storage;
 pub mod tenants;

@@ -42,6 +42,8 @@ pub struct Budgets {
     /// MiB for large records while clients read them.
     pub(crate) reading: Shares,
     large_responses: Shares,
+    /// Slots for the large deliveries of sites, so that backlogs leave time for all other work.
+    pub(crate) backlogs: Shares,
 }
 
 impl Budgets {
@@ -57,6 +59,7 @@ impl Budgets {
             anonymous_responses: Shares::new(kibibytes / ANONYMOUS),
             reading: Shares::new((memory / READING).max(1)),
             large_responses: Shares::new(LARGE_RESPONSES),
+            backlogs: Shares::with_least(2, 1),
         }
     }
 

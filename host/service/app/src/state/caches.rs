@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use inquisitor_access::error::Result;
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp};
 use lru::LruCache;
 use parking_lot::Mutex;
 
@@ -32,6 +32,8 @@ pub struct Caches {
     pub(crate) recent: Recent,
     /// The names of steps, for use in event streams.
     pub step_names: StepNames,
+    /// The site that the plan of each running inquiry names.
+    pub(crate) sites: Mutex<HashMap<TenantName, HashMap<InquiryId, Option<String>>>>,
     /// The latest pushes that contained no reading.
     pub empty_pushes: EmptyPushes,
     /// The last text of `/metrics`, and when it was written.

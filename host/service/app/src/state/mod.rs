@@ -8,6 +8,7 @@ mod budgets;
 pub mod caches;
 pub(crate) mod declared;
 mod previews;
+mod uplink;
 
 use std::sync::Arc;
 
@@ -33,6 +34,8 @@ pub(crate) use budgets::Budgets;
 use caches::Caches;
 use declared::Declared;
 pub(crate) use previews::Previews;
+pub use uplink::LinkState;
+pub(crate) use uplink::Uplink;
 
 /// The parts of a running host. Requests and duties share it behind an [`Arc`].
 pub struct App {
@@ -58,6 +61,7 @@ pub struct App {
     /// Responses that are reused.
     pub caches: Caches,
     pub(crate) declared: Declared,
+    pub(crate) uplink: Uplink,
     /// Lets one backup run at a time.
     pub backups: Backups,
     /// The tasks that listen to brokers for the first messages of sensors that users are adding.

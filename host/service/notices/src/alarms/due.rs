@@ -29,6 +29,8 @@ pub(crate) struct Situation<'a> {
     pub(crate) instruments: &'a [&'a str],
     pub(crate) now: Timestamp,
     pub(crate) ages: &'a Ages,
+    /// How much later than usual each notice is sent.
+    pub(crate) patience: TimeSpan,
 }
 
 impl Situation<'_> {
@@ -64,6 +66,14 @@ impl Situation<'_> {
         Vec::new()
     }
 
+    /// Returns whether the alarm has changed so recently that its notices are not due yet.
+    pub(crate) fn is_too_new(&self, one: &Unsettled) -> bool {
+        let alarm = &one.stored.alarm;
+        let changed =
+            alarm.closing.map_or(Timestamp::MIN, |closing| closing.until).max(alarm.waiting_since());
+        !self.patience.is_zero() && self.ages.of(changed, self.now) < self.patience
+    }
+
     /// Returns whether the alarm is open, and the time that its acknowledgement covers is over.
     pub(crate) fn has_expired(&self, one: &Unsettled) -> bool {
         let alarm = &one.stored.alarm;
@@ -77,7 +87,7 @@ impl Situation<'_> {
             .pauses
             .iter()
             .any(|pause| pause.lasts_at(self.now) && pause.covers(subject, self.instruments));
-        self.ages.of(since, self.now) >= wait && !is_paused
+        self.ages.of(since, self.now) >= wait + self.patience && !is_paused
     }
 
     /// Returns whether the recipient must now get its first notice of the alarm's present round.
@@ -203,6 +213,7 @@ mod tests {
             instruments: &[],
             now,
             ages,
+            patience: TimeSpan::ZERO,
         };
         (situation.due(one, &to), situation.is_settled(one, &[to]))
     }

@@ -13,6 +13,7 @@ mod edit;
 mod group;
 mod item;
 mod membership;
+pub(crate) mod peer;
 mod silence;
 
 pub(super) use self::chatter::Chatter;

@@ -24,6 +24,8 @@ pub enum OutageCause {
     File(String),
     /// The polled device at this `host:port` or serial port.
     Device(String),
+    /// The site with this name. This variant exists since data format 12.
+    Site(String),
     /// The instrument with this id in this lineage, whose address is unknown. It may have several channels.
     Instrument(InquiryId, String),
 }
@@ -31,6 +33,9 @@ pub enum OutageCause {
 impl OutageCause {
     /// A consensus or a derived quantity has a cause only if all instruments have the same.
     pub(super) fn of_subject(plan: &Plan, lineage: &InquiryId, subject: &str) -> Option<Self> {
+        if let Some(site) = &plan.site {
+            return Some(Self::Site(site.clone()));
+        }
         let id = plan.instrument_of(subject);
         if let Some(instrument) = plan.instruments.get(id) {
             return Some(Self::of_instrument(plan, lineage, id, instrument));
@@ -87,6 +92,7 @@ impl fmt::Display for OutageCause {
             Self::Server(address) => write!(formatter, "the server {address}"),
             Self::File(path) => write!(formatter, "the file {path}"),
             Self::Device(address) => write!(formatter, "the device {address}"),
+            Self::Site(name) => write!(formatter, "the site {name}"),
             Self::Instrument(_, id) => write!(formatter, "the instrument {id}"),
         }
     }

@@ -9,6 +9,7 @@ use inquisitor_conductor::{Conductor, Unsettled};
 use inquisitor_engine::Revisions;
 use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_journal::saved::SavedKind;
+use inquisitor_journal::sites::SiteStatus;
 use inquisitor_journal::{Applied, Command, Inquiry, Journal as _, JournalError};
 use inquisitor_model::alarm::{Alarm, AlarmCause, Pause};
 use inquisitor_model::subject::Instruments as _;
@@ -242,7 +243,7 @@ impl Tracker {
         let found = detect::silent_with(first, &peers, watch.now);
         let outage = match downtime.or_else(|| self.lasting_outage(stored, &cause)) {
             Some(known) => known.clone(),
-            None if found.sensors.len() > 1 => {
+            None if found.sensors.len() > 1 || self.is_out_of_contact(stored, &cause, watch.now) => {
                 Outage { tenant: stored.tenant.clone(), cause, noticed: watch.now }
             }
             None => return None,
@@ -258,6 +259,13 @@ impl Tracker {
             resumed: None,
             sensors: found.sensors,
         })
+    }
+
+    /// Returns whether the cause is a site that has missed its reports. Its other watches will then fall silent too.
+    fn is_out_of_contact(&self, stored: &StoredAlarm, cause: &OutageCause, now: Timestamp) -> bool {
+        let OutageCause::Site(name) = cause else { return false };
+        let status = self.conductor.saved::<SiteStatus>(&stored.tenant, name).ok().flatten();
+        status.is_none_or(|status| !status.is_in_contact(now))
     }
 
     /// Returns an outage with this cause that still lasts, and that may have begun together with the silence.

@@ -14,7 +14,7 @@ use inquisitor_app::queries::board::{
 };
 use inquisitor_app::queries::outages::{self, OutageView};
 use inquisitor_app::queries::search::Search;
-use inquisitor_app::queries::{alarms, manifests, procedures, receivers, storage, watches};
+use inquisitor_app::queries::{alarms, manifests, procedures, receivers, sites, storage, watches};
 use inquisitor_app::{App, samples};
 use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_model::alarm::AlarmCause;
@@ -152,6 +152,7 @@ async fn matters(
             action: None,
         }
     }));
+    add_refused_watches(app, principal, board, &mut matters)?;
     add_mixed_sensors(app, board, &mut matters).await?;
     matters.extend(damage(app, principal, frame).await?);
     add_alarms(frame, closed, &outages, &mut matters);
@@ -168,6 +169,30 @@ async fn matters(
         });
     }
     Ok(matters)
+}
+
+fn add_refused_watches(
+    app: &App,
+    principal: &Principal,
+    board: &Board,
+    matters: &mut Vec<Matter>,
+) -> Result<()> {
+    for status in sites::with_problems(app, principal)? {
+        for problem in &status.value.problems {
+            let mut of_tenant = board.watches.iter().filter(|watch| watch.tenant == status.tenant);
+            let Some(watch) = of_tenant.find(|watch| watch.manifest_id == problem.watch) else { continue };
+            matters.push(Matter {
+                badge: Badge::new("bad", "Refused by its site"),
+                title: status.name.clone(),
+                watch: Some(watch.name.clone()),
+                link: link("/sites", &[("tenant", &status.tenant)]),
+                text: cut(&problem.message, MAX_TEXT),
+                since: None,
+                action: None,
+            });
+        }
+    }
+    Ok(())
 }
 
 async fn add_mixed_sensors(app: &App, board: &Board, matters: &mut Vec<Matter>) -> Result<()> {

@@ -11,7 +11,7 @@ use inquisitor_api_types::keys::NewKey;
 use inquisitor_api_types::plugins::Plugin;
 use inquisitor_app::App;
 use inquisitor_app::admission::sampling::{Contact, NewSecrets};
-use inquisitor_app::queries::{plugins, tenants, watches};
+use inquisitor_app::queries::{plugins, sites, tenants, watches};
 use inquisitor_app::samples::{self, ProbeIds, SampledDraft};
 use inquisitor_app::saved::{Sample, SensorDraft};
 use inquisitor_journal::saved::Saved;
@@ -62,6 +62,10 @@ struct Pick {
 }
 
 impl Pick {
+    fn is_pushed(&self) -> bool {
+        self.draft.value.instrument["source"]["type"] == "push"
+    }
+
     /// Returns the values of a device's own list, by name. Each has its sample, its name, and its text.
     fn offers(&self) -> Vec<(&Saved<Sample>, &str, &str)> {
         let mut offers = Vec::new();
@@ -135,17 +139,19 @@ async fn manifest_id(app: &App, principal: &Principal, tenant: &TenantName, name
 }
 
 /// Returns the running watch with this id and its manifest. If no such watch is running, returns `None` and a
-/// new manifest with this id and name.
+/// new manifest with this id and name, at this site.
 pub(super) async fn watch(
     app: &App,
     principal: &Principal,
     frame: &Frame,
     tenant: &TenantName,
     (id, name): &(String, String),
+    site: Option<&str>,
 ) -> Result<(Option<Watch>, Document)> {
     let watch = Watch::running(app, principal, &WatchId::new(tenant, id)).await?;
-    let document =
-        watch.as_ref().map_or_else(|| Ok(Document::new(id, name, frame.zone_name())), Watch::document)?;
+    let document = watch
+        .as_ref()
+        .map_or_else(|| Ok(Document::new(id, name, frame.zone_name()).at(site)), Watch::document)?;
     Ok((watch, document))
 }
 
@@ -158,10 +164,15 @@ pub(crate) async fn connect(
     let tenant = app.gate.tenant_of(&principal, form.filled("tenant"))?;
     let replaces = form.filled("replaces").map(str::to_owned);
     let title = title(replaces.as_deref());
-    let name = keys::checked_name(form.filled("watch").unwrap_or("Sensors"))?;
+    let name = keys::checked_name(form.filled("watch").or(form.filled("site")).unwrap_or("Sensors"))?;
     let address = link(
         "/sensors/new",
-        &[("tenant", &tenant), ("watch", form.get("watch")), ("replaces", form.get("replaces"))],
+        &[
+            ("tenant", &tenant),
+            ("watch", form.get("watch")),
+            ("replaces", form.get("replaces")),
+            ("site", form.get("site")),
+        ],
     );
     let (way, intro) = match (Way::named(form.get("via")), form.filled("plugin")) {
         (Some((way, intro)), _) => (way, intro.to_owned()),
@@ -188,16 +199,35 @@ pub(crate) async fn connect(
     if form.is_sent {
         app.gate.require_watch(&principal, Action::InquirySubmit, &named.0).await?;
     }
-    let document = watch(&app, &principal, &frame, &tenant, &named).await.map(|(_, document)| document);
+    let document = watch(&app, &principal, &frame, &tenant, &named, form.filled("site"))
+        .await
+        .map(|(_, document)| document);
+    let site = document.as_ref().ok().and_then(Document::site).map(str::to_owned);
+    if !form.is_sent {
+        form.set("site", site.as_deref().unwrap_or_default());
+    }
     let [mut usual, rare] = way.groups(&mut form, document.as_ref().ok());
-    usual.fields.extend(Field::grant(&frame, &mut form).filter(|_| !matches!(way, Way::Webhook)));
+    if site.is_none() && !matches!(way, Way::Webhook) {
+        usual.fields.extend(Field::grant(&frame, &mut form));
+    }
     let group = Field::new(
         "watch",
         "Name of the watch",
         "Its sensors share their receivers and a daily report. A new name begins a new watch",
     );
-    let groups = vec![usual, rare, Group::open("Watch", replaces.is_none().then(|| group.required(true)))];
+    let mut of_watch = Vec::new();
+    if replaces.is_none() {
+        of_watch.push(group.required(true));
+        of_watch.extend(site_field(&sites::names(&app, &tenant)?));
+    }
+    let groups = vec![usual, rare, Group::open("Watch", of_watch)];
     let begin = async {
+        if replaces.is_none() && site.as_deref() != form.filled("site") {
+            return Err(HttpError::conflict(format!(
+                "the sensors of this watch are read by {}; choose that `site`, or begin a watch with another name",
+                site.as_deref().unwrap_or("this host")
+            )));
+        }
         let mut secrets = NewSecrets::default();
         let instrument = way.instrument(&form, &document?, &mut secrets)?;
         let draft = SensorDraft {
@@ -208,9 +238,10 @@ pub(crate) async fn connect(
             listens_until: Timestamp::EPOCH,
             channel: String::new(),
             is_list_cut: false,
+            site: None,
         };
         let contact = Contact { app: &app, principal: &principal, tenant: &tenant, grants: form.grants() };
-        Ok(format!("/sensors/new/{}", contact.begin(draft, secrets, way.sampling(&form)?).await?))
+        Ok(format!("/sensors/new/{}", contact.begin(draft, secrets, way.sampling(&form)?, site).await?))
     };
     FormPage {
         title,
@@ -222,6 +253,19 @@ pub(crate) async fn connect(
     }
     .answer(&frame, &form, begin)
     .await
+}
+
+/// Returns `None` if the tenant has no sites.
+fn site_field(names: &[String]) -> Option<Field> {
+    if names.is_empty() {
+        return None;
+    }
+    let choices =
+        [("", "This host")].into_iter().chain(names.iter().map(|name| (name.as_str(), name.as_str())));
+    Some(
+        Field::new("site", "Read by", "A site reads the sensors of its building. A watch has one site")
+            .choice(choices),
+    )
 }
 
 pub(super) fn expired() -> HttpError {
@@ -252,7 +296,8 @@ pub(crate) async fn pick(
         };
         key = Some(keys::create(&app.gate, &principal, new).await?.secret);
     }
-    let (_, document) = watch(&app, &principal, &frame, &draft.tenant, &draft.value.watch).await?;
+    let (_, document) =
+        watch(&app, &principal, &frame, &draft.tenant, &draft.value.watch, draft.value.site_name()).await?;
     let readers = Readers::beside(&draft.value.instrument, &document);
     render(&Pick { readers, frame, title: title(draft.value.replaces.as_deref()), draft, samples, key })
 }
@@ -267,7 +312,8 @@ pub(crate) async fn finish(
         draft(&app, &principal, &name).await?;
     let picked = Picked::named(&samples, &form).ok_or_else(expired)?;
     let is_contact = picked.contact(&form).is_some();
-    let (watch, mut document) = watch(&app, &principal, &frame, &tenant, &draft.watch).await?;
+    let (watch, mut document) =
+        watch(&app, &principal, &frame, &tenant, &draft.watch, draft.site_name()).await?;
     let told = Told::of(&app, &principal, &tenant).await?;
     if let Some(watch) = &watch {
         rebase(&app, &principal, (watch, &told), draft.replaces.as_deref(), &mut form).await?;

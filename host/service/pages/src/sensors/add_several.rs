@@ -81,7 +81,8 @@ pub(crate) async fn page(
         .filter(|_| draft.instrument["type"] == "table")
         .ok_or_else(add::expired)?;
     let is_contact = example.contact(&form).is_some();
-    let (watch, mut document) = add::watch(&app, &principal, &frame, &tenant, &draft.watch).await?;
+    let (watch, mut document) =
+        add::watch(&app, &principal, &frame, &tenant, &draft.watch, draft.site_name()).await?;
     let told = Told::of(&app, &principal, &tenant).await?;
     if let Some(watch) = &watch {
         rebase(&app, &principal, (watch, &told), None, &mut form).await?;

@@ -40,6 +40,7 @@ pub(crate) async fn add(
         listens_until: Timestamp::EPOCH,
         channel: String::new(),
         is_list_cut: false,
+        site: None,
     };
     let contact = Contact { app: &app, principal: &principal, tenant: &watch.inquiry.tenant, grants: false };
     let draft = contact.begin_with(draft, found).await?;

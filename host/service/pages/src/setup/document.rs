@@ -12,9 +12,10 @@ use serde_json::{Value, json};
 
 const LISTS: [&str; 2] = ["instruments", "requirements"];
 /// The keys that are written first when the manifest is serialized, in this order.
-const ORDER: [&str; 14] = [
+const ORDER: [&str; 15] = [
     "id",
     "name",
+    "site",
     "type",
     "url",
     "receiver",
@@ -81,6 +82,18 @@ impl Document {
 
     fn list(&self, name: &str) -> &[Value] {
         self.0[name].as_array().map_or(&[], Vec::as_slice)
+    }
+
+    /// Gives a new watch its site.
+    pub(crate) fn at(mut self, site: Option<&str>) -> Self {
+        if let Some(site) = site {
+            self.0["site"] = site.into();
+        }
+        self
+    }
+
+    pub(crate) fn site(&self) -> Option<&str> {
+        self.0["site"].as_str()
     }
 
     pub(crate) fn time_zone(&self) -> &str {

@@ -22,6 +22,7 @@ mod keys;
 mod large;
 mod layouts;
 mod ledger;
+mod link;
 mod manifests;
 mod measurements;
 pub(crate) mod ops;
@@ -38,6 +39,7 @@ mod roles;
 mod rows;
 mod signatures;
 mod signed;
+mod sites;
 mod storage;
 mod tenants;
 
@@ -94,6 +96,7 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
         .merge(pauses::routes())
         .merge(layouts::routes())
         .merge(receivers::routes())
+        .merge(sites::routes())
         .merge(imports::routes())
         .merge(failures::routes())
         .merge(periods::routes())
@@ -129,11 +132,13 @@ pub(crate) fn service(app: &Arc<App>, pages: Router<Arc<App>>) -> Router {
         .layer(from_fn_with_state(app.clone(), listen::bounded))
         .layer(from_fn_with_state(app.clone(), consistency::enforce));
     let (router, _) = guarded().route_layer(guards).merge(open()).split_for_parts();
+    let router = router.merge(link::routes().route_layer(from_fn_with_state(app.clone(), listen::bounded)));
     // Do not compress components and backups, because that saves little.
     let is_text = DefaultPredicate::new()
         .and(SizeAbove::new(listen::COMPRESSED_FROM))
         .and(NotForContentType::const_new("application/wasm"))
         .and(NotForContentType::const_new("application/x-tar"))
+        .and(NotForContentType::const_new("application/zstd"))
         .and(|_, _, headers: &HeaderMap, _: &http::Extensions| !headers.contains_key(listen::UNBUFFERED));
     let around_all = ServiceBuilder::new()
         .option_layer(cors::cross_origin(&app.config.origins))
@@ -289,7 +294,7 @@ fn operation_id(method: &str, path: &str) -> String {
     tags(
         (name = "plugins", description = "Components that measure."),
         (name = "inquiries", description = "Questions, and what became of them."),
-        (name = "monitoring", description = "Alarms, their receivers, pauses and periods of continuous inquiries."),
+        (name = "monitoring", description = "Alarms, their receivers, pauses, periods and sites of continuous inquiries."),
         (name = "ledger", description = "The record of everything that was decided, with proofs."),
         (name = "manifests", description = "The directory of declared manifests."),
         (name = "tenants", description = "Those who share the host, and what each may do."),

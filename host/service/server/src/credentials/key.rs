@@ -68,6 +68,11 @@ pub(crate) fn sent_credentials(request: &Request, cookies: Cookies) -> SentCrede
     }
 }
 
+/// Returns the key of a request that may have no other kind of credentials.
+pub(crate) fn bearer(headers: &HeaderMap) -> Option<String> {
+    key_in(headers, false).ok().flatten()
+}
+
 /// Extracts the key from the headers. The same key may appear twice, but two different keys are an error. An
 /// empty key is ignored, because Telegraf sends the header even if it has no token.
 fn key_in(headers: &HeaderMap, takes_basic: bool) -> Result<Option<String>, AuthError> {

@@ -6,5 +6,5 @@ mod key;
 mod site;
 
 pub use self::cookie::{Cookies, cookie};
-pub(crate) use self::key::{PUSH_ROUTES, basic_challenge, has_key, is_push, route, sent_credentials};
+pub(crate) use self::key::{PUSH_ROUTES, basic_challenge, bearer, has_key, is_push, route, sent_credentials};
 pub use self::site::is_from_other_site;

@@ -25,9 +25,11 @@ static REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 const MAX_REQUEST_ID: usize = 128;
 /// The maximum number of characters of an error's detail text that are logged.
 const MAX_WHY: usize = 300;
-/// The routes for plugin uploads. Only on these routes may a body take unlimited time, provided that data
-/// keep arriving.
-const UPLOADS: [(&Method, &str); 2] = [(&Method::POST, "/v1/plugins"), (&Method::PUT, "/plugins")];
+/// The route for the readings of a site, whose link may be very slow.
+pub(crate) const DELIVERIES: &str = "/v1/link/{tenant}/{site}/deliveries";
+/// The routes for uploads. Only on these routes may a body take unlimited time, provided that data keep arriving.
+const UPLOADS: [(&Method, &str); 3] =
+    [(&Method::POST, "/v1/plugins"), (&Method::PUT, "/plugins"), (&Method::POST, DELIVERIES)];
 
 /// The id of a request. It is the id that the client sent if that is valid, and a generated id otherwise.
 #[derive(Debug, Clone)]

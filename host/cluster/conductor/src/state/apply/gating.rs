@@ -311,7 +311,7 @@ pub(super) fn save(
         (None, false) => return already_done(),
         (None, true) => rows.delete(Table::Saved, &key)?,
         (Some(_), false) if tenant_use(rows, tenant)?.is_none() => return no_such_tenant(tenant),
-        (Some(_), false) if is_full()? => {
+        (Some(_), false) if kind.limit() < usize::MAX && is_full()? => {
             return refused(Refusal::TooMany { what: kind.name().into(), limit: kind.limit() });
         }
         (Some(row), _) => rows.put_row(Table::Saved, &key, &row)?,

@@ -10,15 +10,16 @@
 //! has caught up. If a round reads only a single push and the instrument rejects it, the step skips that
 //! push. Otherwise the step would never get past that push, and would miss every violation in later rows.
 
-use inquisitor_journal::{Refusal, Route};
-use inquisitor_values::InquiryId;
+use inquisitor_journal::saved::SavedKind;
+use inquisitor_journal::{Applied, Refusal, Route};
+use inquisitor_values::{InquiryId, Timestamp};
 
-use super::effect::{Effect, done, no_such_inquiry, refused};
+use super::effect::{Effect, already_done, done, no_such_inquiry, refused};
 use super::inquiries::inquiry_row;
 use crate::error::Result;
 use crate::legacy::TRACKS_UNREAD_ROWS;
 use crate::state::cursors::{Cursor, Cursors};
-use crate::state::keys::{inquiry_prefix, numbered_key};
+use crate::state::keys::{inquiry_prefix, numbered_key, text_key};
 use crate::state::pushes;
 use crate::state::record::{Backlog, InquiryStage};
 use crate::state::rows::{ReadRows as _, RowWriter};
@@ -66,6 +67,26 @@ pub(super) fn push(
     }
     cursors.write(rows)?;
     done()
+}
+
+/// Calls `push`, unless the inquiry's watch has taken this delivery of its site or a later one.
+pub(super) fn once(
+    rows: &mut RowWriter,
+    inquiry: &InquiryId,
+    (delivery, at): (u64, Timestamp),
+    push: impl FnOnce(&mut RowWriter) -> Result<Effect>,
+) -> Result<Effect> {
+    let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
+    let key = text_key(&[SavedKind::LastDelivery.name(), &row.tenant, &row.manifest_id]);
+    let last: Option<(Timestamp, String)> = rows.row(Table::Saved, &key)?;
+    if last.and_then(|(_, json)| json.parse::<u64>().ok()).is_some_and(|last| last >= delivery) {
+        return already_done();
+    }
+    let effect = push(rows)?;
+    if effect.applied == Applied::Done {
+        rows.put_row(Table::Saved, &key, &(at, delivery.to_string()))?;
+    }
+    Ok(effect)
 }
 
 /// Determines which pushed rows a round will read, at the moment when the round is leased. These are all rows

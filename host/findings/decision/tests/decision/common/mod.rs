@@ -45,6 +45,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
         manifest_digest: "0".repeat(64),
         tenant: None,
         author: None,
+        site: None,
         kind: None,
         tags: Vec::new(),
         instruments: instruments.iter().map(|id| ((*id).into(), planned.clone())).collect(),

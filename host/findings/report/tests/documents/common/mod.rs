@@ -142,6 +142,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         manifest_digest: "cd".repeat(32),
         tenant: None,
         author: None,
+        site: None,
         kind: None,
         tags: Vec::new(),
         instruments: instruments.iter().map(|id| ((*id).into(), planned.clone())).collect(),

@@ -45,6 +45,7 @@ fn plan() -> Plan {
         manifest_digest: "cd".repeat(32),
         tenant: None,
         author: None,
+        site: None,
         kind: Some("measurement".into()),
         tags: Vec::new(),
         instruments: BTreeMap::from([("probe".into(), instrument)]),

@@ -3,7 +3,7 @@
 //! If the same bytes are uploaded twice at once, they are compiled once. As soon as a component has arrived completely, it is
 //! installed even if the client disconnects.
 
-use std::io;
+use std::io::{self, Write as _};
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
@@ -21,7 +21,7 @@ use tempfile::NamedTempFile;
 
 use crate::admission::authorize::admit_bytes;
 use crate::queries::plugins::scope;
-use crate::state::App;
+use crate::state::{App, off_thread};
 
 /// A component that has been received completely. Dropping this value deletes the component's file.
 pub struct Received {
@@ -33,6 +33,19 @@ pub struct Received {
     pub size: u64,
     /// The component's origin in a registry; `None` for an upload.
     pub pulled: Option<Pulled>,
+}
+
+impl Received {
+    /// Writes a component that was downloaded to a temporary file.
+    pub(crate) async fn of(app: &App, bytes: Vec<u8>, pulled: Option<Pulled>) -> Result<Self> {
+        let folder = app.plugins.uploads.incoming.clone();
+        let written = off_thread(move || {
+            let mut file = NamedTempFile::new_in(folder)?;
+            file.write_all(&bytes)?;
+            io::Result::Ok(Self { file, digest: Digest::of(&bytes), size: bytes.len() as u64, pulled })
+        });
+        written.await?.map_err(|error| AppError::internal(&error))
+    }
 }
 
 /// A component that has been received and authorized, and is ready to be installed.

@@ -1,6 +1,5 @@
 //! Pulls a plugin from a registry, under the host's address rules.
 
-use std::io::Write as _;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -15,12 +14,11 @@ use inquisitor_net::http::{Destination, Exchange, ProxyUse, Transport};
 use inquisitor_net::networks::named;
 use inquisitor_policy::{Bounds, Pulled, Role, default_tenant_name};
 use inquisitor_registry::{Client, Login, Reference};
-use inquisitor_values::{Digest, TenantName};
-use tempfile::NamedTempFile;
+use inquisitor_values::TenantName;
 
 use super::install::Received;
 use crate::admission::authorize::admit_addresses;
-use crate::state::{App, off_thread};
+use crate::state::App;
 
 /// The timeout of a whole pull.
 const PATIENCE: Duration = Duration::from_secs(600);
@@ -45,18 +43,7 @@ impl<'a> Pull<'a> {
             let (bytes, pulled) = pulled.map_err(|_| {
                 AppError::conflict("the registry did not deliver the plugin within ten minutes")
             })??;
-            let folder = app.plugins.uploads.incoming.clone();
-            let written = off_thread(move || {
-                let mut file = NamedTempFile::new_in(folder)?;
-                file.write_all(&bytes)?;
-                std::io::Result::Ok(Received {
-                    file,
-                    digest: Digest::of(&bytes),
-                    size: bytes.len() as u64,
-                    pulled: Some(pulled),
-                })
-            });
-            written.await?.map_err(|error| AppError::internal(&error))
+            Received::of(app, bytes, Some(pulled)).await
         })
     }
 

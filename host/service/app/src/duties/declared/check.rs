@@ -86,7 +86,9 @@ pub(super) async fn validate(
     file: &str,
     text: Bytes,
 ) -> Result<Validation> {
-    let draft = Draft { declared: Some(file.to_owned()), inputs: Inputs::Unknown, ..Draft::new(text) };
+    let certificates = app.uplink.certificates.read().get(file).cloned().unwrap_or_default();
+    let draft =
+        Draft { declared: Some(file.to_owned()), inputs: Inputs::Unknown, certificates, ..Draft::new(text) };
     admission::validate(app, principal, draft).await
 }
 

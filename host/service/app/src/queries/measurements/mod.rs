@@ -5,6 +5,7 @@
 //! defines the series. This module chooses the inquiries, and caches responses so that scrapes are cheap.
 
 mod series;
+mod sites;
 
 use std::collections::BTreeMap;
 
@@ -71,8 +72,14 @@ async fn write(app: &App, principal: &Principal, tenant: &TenantName) -> Result<
                 .map_err(|error| AppError::internal(&error))?;
     }
     let stored = app.quotas.of(tenant);
-    let text = off_thread(move || exposition.text(stored, policy.quota)).await?;
-    text.map(Bytes::from).map_err(|error| AppError::internal(&error))
+    let mut text = off_thread(move || exposition.text(stored, policy.quota))
+        .await?
+        .map_err(|error| AppError::internal(&error))?;
+    if principal.may(Action::SiteRead) {
+        let all = super::sites::summaries(app, tenant).await?;
+        text += &sites::text(tenant, &all).map_err(|error| AppError::internal(&error))?;
+    }
+    Ok(text.into())
 }
 
 /// Chooses the inquiry to show for each manifest. `recent` is sorted newest first.

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::{Event, edits};
 use crate::queries::names;
+use crate::queries::sites;
 use crate::state::App;
 
 const ACCESS: &str = "access-decided";
@@ -205,6 +206,12 @@ fn of_access(app: &App, entry: &Entry, mut event: Event) -> Option<Event> {
         "key.manage" => "Made or withdrew an invitation".to_owned(),
         "receiver.manage" => format!("Saved or removed the receiver {resource}"),
         "layout.manage" => format!("Saved or removed the layout {resource}"),
+        "site.manage" => match resource.split_once('/') {
+            Some((site, sites::CODE)) => format!("Made a code with which a computer becomes the site {site}"),
+            Some((site, sites::KEY)) => format!("Revoked the key of the site {site}"),
+            Some((site, sites::BACKLOG)) => format!("Stopped waiting for the readings of the site {site}"),
+            _ => format!("Removed the site {resource}"),
+        },
         "receiver.test" => "Sent a test message".to_owned(),
         "cleanup.acknowledge" => "Stated that a device is safe".to_owned(),
         "inquiry.answer" => "Answered a question".to_owned(),

@@ -118,7 +118,7 @@ pub(super) async fn keep(
 ) -> Result<Pushed> {
     let Some(target) = pushes::target(app, inquiry).await? else {
         return Err(HttpError::conflict(
-            "the inquiry takes no rows: its substrate is not of the type `push`",
+            "the inquiry takes no rows: its substrate is not of the type `push`, or its site takes them",
         ));
     };
     let at = Timestamp::now();

@@ -10,7 +10,9 @@ use inquisitor_access::error::{AppError, Result};
 use inquisitor_engine::Submission;
 use inquisitor_journal::lineage::{Succession, SuccessionKind, Takeover};
 use inquisitor_journal::saved::{Saved, SavedKind};
-use inquisitor_journal::{AttemptStore as _, Command, Inquiry, LineageStore as _, Status, StepRecord};
+use inquisitor_journal::{
+    AttemptStore as _, Command, Inquiry, LineageStore as _, SiteRound, Status, StepRecord, StepResult,
+};
 use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 
 use super::evidence::{Evidence, Rounds};
@@ -127,7 +129,18 @@ impl Move {
 }
 
 async fn latest_records(app: &App, step: &StepOf) -> Result<Vec<StepRecord>> {
-    Ok(step.latest(app, SEARCHED).await?.into_iter().rev().map(|attempt| attempt.record).collect())
+    let attempts = step.latest(app, SEARCHED).await?.into_iter().rev();
+    Ok(attempts.filter_map(|attempt| as_at_site(attempt.record)).collect())
+}
+
+/// Gives a round of forwarded readings the result that it had at its site. Returns `None` if the site had not moved yet.
+fn as_at_site(mut record: StepRecord) -> Option<StepRecord> {
+    match record.at_site.take().map(|round| *round) {
+        Some(SiteRound { is_before_edit: true, .. }) => return None,
+        Some(SiteRound { failure: Some(failure), .. }) => record.result = StepResult::Failed(failure),
+        _ => {}
+    }
+    Some(record)
 }
 
 /// Ends the trials that are decided. Only the leader does this.

@@ -1,0 +1,125 @@
+//! Adds, revokes and removes sites.
+
+use inquisitor_access::error::{AppError, Result, shortened};
+use inquisitor_access::gate::{Action, Permit, Principal};
+use inquisitor_api_types::sites::{NewSite, SiteInvitation};
+use inquisitor_api_types::time::Rfc3339;
+use inquisitor_journal::Command;
+use inquisitor_journal::saved::SavedKind;
+use inquisitor_journal::sites::{Site, SiteCode};
+use inquisitor_site::Invitation;
+use inquisitor_values::{Digest, TenantName, TimeSpan, Timestamp};
+use url::Url;
+
+use crate::queries::consistency::catch_up;
+use crate::queries::sites::{self, BACKLOG, CODE, KEY};
+use crate::state::App;
+
+const MAX_NAME: usize = 63;
+const CODE_LASTS: TimeSpan = TimeSpan::DAY;
+const DEFAULT_WAIT: TimeSpan = TimeSpan::from_days(7);
+const WAITS: std::ops::RangeInclusive<TimeSpan> = TimeSpan::from_mins(5)..=TimeSpan::from_days(365);
+
+/// Adds a site unless it exists, and returns a code for it. A computer that has joined before keeps its key until the
+/// code is used.
+pub async fn invite(
+    app: &App,
+    principal: &Principal,
+    tenant: &TenantName,
+    new: NewSite,
+) -> Result<SiteInvitation> {
+    let NewSite { name, wait, address } = new;
+    let permit = permit(app, principal, tenant, &format!("{}/{CODE}", shortened(&name))).await?;
+    let is_plain = |one: char| one.is_ascii_alphanumeric() || "-_".contains(one);
+    if name.is_empty() || name.len() > MAX_NAME || !name.chars().all(is_plain) {
+        return Err(AppError::invalid(format!(
+            "`name` must have 1 to {MAX_NAME} English letters, digits, `-` or `_`, such as `north-depot`"
+        )));
+    }
+    let wait = wait.as_deref().map(checked_wait).transpose()?;
+    let centre = centre(app, address)?;
+    let now = Timestamp::now();
+    let before = app.conductor.saved::<Site>(tenant, &name)?;
+    let mut site = before.clone().unwrap_or(Site { key: None, wait: DEFAULT_WAIT, waits_from: now });
+    site.wait = wait.unwrap_or(site.wait);
+    if before.as_ref() != Some(&site) {
+        app.gate.propose(Command::save(tenant, &name, &site)).await?;
+    }
+    let code = hex::encode(rand::random::<[u8; 16]>());
+    let saved = SiteCode { digest: Digest::of(&code), expires: now + CODE_LASTS };
+    app.gate.commit(permit, Command::save(tenant, &name, &saved)).await?;
+    let invitation = Invitation { centre, tenant: tenant.clone(), name, code };
+    let warning = if invitation.is_for_other_machines() {
+        None
+    } else {
+        Some(format!(
+            "a site on another machine needs this host's HTTPS address in place of {}; set EXTERNAL_URL",
+            invitation.centre
+        ))
+    };
+    Ok(SiteInvitation {
+        join: invitation.to_string(),
+        command: format!("inquisitor serve --join \"{invitation}\""),
+        expires: Rfc3339(saved.expires),
+        warning,
+    })
+}
+
+fn checked_wait(text: &str) -> Result<TimeSpan> {
+    inquisitor_manifest::duration(text).filter(|wait| WAITS.contains(wait)).ok_or_else(|| {
+        AppError::invalid(format!(
+            "`wait` is `{}`; write a time from `5min` to `365d`, such as `7d`",
+            shortened(text)
+        ))
+    })
+}
+
+/// Returns the address for the line that somebody runs in a shell, so it has no character that a shell acts on.
+fn centre(app: &App, asked: Option<String>) -> Result<Url> {
+    let address = asked.filter(|_| app.config.external_url.is_none()).unwrap_or_else(|| app.config.link(""));
+    let is_plain = |one: char| one.is_ascii_alphanumeric() || "-._~:/[]".contains(one);
+    match Url::parse(&address) {
+        Ok(url) if url.scheme().starts_with("http") && url.as_str().chars().all(is_plain) => Ok(url),
+        _ => {
+            Err(AppError::invalid("`address` must be a plain URL, such as `https://inquisitor.example.com`"))
+        }
+    }
+}
+
+/// Makes the site's key and its unused code worthless. Its watches stay.
+pub async fn revoke(app: &App, principal: &Principal, tenant: &TenantName, name: &str) -> Result<()> {
+    let permit = permit(app, principal, tenant, &format!("{}/{KEY}", shortened(name))).await?;
+    let site = sites::find(app, tenant, name)?;
+    app.gate.propose(Command::discard(SavedKind::SiteCode, tenant, name)).await?;
+    app.gate.commit(permit, Command::save(tenant, name, &Site { key: None, ..site })).await.map(drop)
+}
+
+/// Lets the periods that have ended close without the readings that are still at the site.
+pub async fn give_up(app: &App, principal: &Principal, tenant: &TenantName, name: &str) -> Result<()> {
+    let permit = permit(app, principal, tenant, &format!("{}/{BACKLOG}", shortened(name))).await?;
+    let site = Site { waits_from: Timestamp::now(), ..sites::find(app, tenant, name)? };
+    app.gate.require_reason(&permit)?;
+    app.gate.commit(permit, Command::save(tenant, name, &site)).await.map(drop)
+}
+
+/// Removes a site, unless a running watch names it.
+pub async fn remove(app: &App, principal: &Principal, tenant: &TenantName, name: &str) -> Result<()> {
+    let permit = permit(app, principal, tenant, &shortened(name)).await?;
+    sites::find(app, tenant, name)?;
+    if let Some(watch) = sites::watches_of(app, tenant, name).await?.first() {
+        return Err(AppError::conflict(format!(
+            "the site `{name}` reads the watch `{}`; end that watch first, or give it another `site`",
+            watch.manifest_id
+        )));
+    }
+    for kind in [SavedKind::SiteCode, SavedKind::SiteStatus, SavedKind::PeerAlarms] {
+        app.gate.propose(Command::discard(kind, tenant, name)).await?;
+    }
+    app.gate.commit(permit, Command::discard(SavedKind::Site, tenant, name)).await.map(drop)
+}
+
+/// Also catches up with the cluster, because a change that starts from an old copy could bring back a revoked key.
+async fn permit(app: &App, principal: &Principal, tenant: &TenantName, resource: &str) -> Result<Permit> {
+    let permit = app.gate.permit(principal, Action::SiteManage, resource, Some(tenant)).await?;
+    catch_up(app).await.map(|()| permit)
+}

@@ -1,0 +1,13 @@
+//! The centre's side of its sites. People change sites through `manage`. A site itself calls the other modules, with a
+//! [`Link`] as the proof of its key.
+
+mod deliveries;
+pub(super) mod devices;
+mod link;
+mod manage;
+mod reports;
+
+pub use self::deliveries::deliver;
+pub use self::link::{Link, join};
+pub use self::manage::{give_up, invite, remove, revoke};
+pub use self::reports::{plugin, report};

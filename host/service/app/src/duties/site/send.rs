@@ -1,0 +1,199 @@
+//! Sends a site's reports and deliveries, and acts on the centre's instructions.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use inquisitor_access::error::{AppError, Result};
+use inquisitor_journal::Command;
+use inquisitor_journal::saved::SavedSecret;
+use inquisitor_journal::sites::PeerAlarms;
+use inquisitor_policy::default_tenant_name;
+use inquisitor_site::protocol::{Instructions, Report, fingerprint};
+use inquisitor_site::{Backlog, Connection, Outbox, Sealer, StoreError};
+use inquisitor_values::{Digest, Timestamp};
+use tokio::sync::watch;
+
+use super::devices::Devices;
+use super::outbox::SharedOutbox;
+use super::watches::{self, Watches};
+use crate::queries::sites::alarms;
+use crate::state::App;
+
+const REPORT_EVERY: Duration = Duration::from_secs(5);
+
+pub(super) async fn follow(
+    app: &Arc<App>,
+    connection: &Connection,
+    outbox: &SharedOutbox,
+    watches: &Watches,
+) -> Result<Infallible, StoreError> {
+    let (answered, last_delivery) = watch::channel(0);
+    let mut reporter = Reporter { app, watches, devices: Devices::default(), told: None, known: None };
+    let reports = async {
+        loop {
+            if let Some(last) = reporter.report(connection, outbox).await? {
+                answered.send_replace(last);
+            }
+            let _ = tokio::time::timeout(REPORT_EVERY, reporter.devices.answered()).await;
+        }
+    };
+    tokio::select! {
+        failed = reports => failed,
+        failed = deliver(app, connection, outbox, last_delivery) => failed,
+    }
+}
+
+/// Delivers all that the outbox has after each answered report. After an outage, the centre therefore knows whom the site
+/// has told before it gets the readings.
+async fn deliver(
+    app: &Arc<App>,
+    connection: &Connection,
+    outbox: &SharedOutbox,
+    mut last_delivery: watch::Receiver<u64>,
+) -> Result<Infallible, StoreError> {
+    loop {
+        // The sender lives as long as this future.
+        let _ = last_delivery.changed().await;
+        loop {
+            let last = *last_delivery.borrow_and_update();
+            let shared = app.clone();
+            let site = connection.site().to_owned();
+            let next = move |outbox: &mut Outbox| {
+                outbox.next_delivery(last, Sealer { site: &site, signer: shared.conductor.signer() })
+            };
+            let Some(delivery) = outbox.with(next).await? else { break };
+            if let Err(error) = connection.deliver(delivery).await {
+                note_failure(app, error.to_string());
+                break;
+            }
+            // New rounds wait for the next report, unless they can go with the backlog.
+            if !outbox.with(Outbox::accepted).await? {
+                break;
+            }
+        }
+    }
+}
+
+/// Shows a failure on the site's page. It is logged once, because an outage may last for weeks.
+pub(super) fn note_failure(app: &App, failure: String) {
+    let mut state = app.uplink.state.write();
+    if state.failure.as_ref() != Some(&failure) {
+        tracing::warn!(failure, "this site cannot forward its readings now");
+        state.failure = Some(failure);
+    }
+}
+
+/// Lets the site send its notices at once.
+async fn mark_unreachable(app: &App) -> Result<()> {
+    let tenant = default_tenant_name();
+    if let Some(centre) = app.conductor.saved::<PeerAlarms>(tenant, PeerAlarms::OF_CENTRE)?
+        && !centre.is_unreachable
+    {
+        let marked = PeerAlarms { is_unreachable: true, ..centre };
+        app.gate.propose(Command::save(tenant, PeerAlarms::OF_CENTRE, &marked)).await?;
+    }
+    Ok(())
+}
+
+struct Reporter<'a> {
+    app: &'a Arc<App>,
+    watches: &'a Watches,
+    devices: Devices,
+    /// The fingerprint of the site's alarms that the centre has.
+    told: Option<Digest>,
+    /// The fingerprint of the centre's alarms that the site has.
+    known: Option<Digest>,
+}
+
+impl Reporter<'_> {
+    /// Returns the number of the centre's last delivery, if it has answered.
+    async fn report(
+        &mut self,
+        connection: &Connection,
+        outbox: &SharedOutbox,
+    ) -> Result<Option<u64>, StoreError> {
+        let (backlog, correction) = outbox.with(|outbox| Ok((outbox.backlog(), outbox.correction()))).await?;
+        let exchange = async {
+            let report = self.compose(backlog, correction).await.map_err(|error| error.to_string())?;
+            let sent = Instant::now();
+            let instructions = connection.report(&report).await.map_err(|error| error.to_string())?;
+            Ok((report, instructions, sent))
+        };
+        let (report, instructions, sent) = match exchange.await {
+            Ok(exchanged) => exchanged,
+            Err(failure) => {
+                note_failure(self.app, failure);
+                // The next answer brings the centre's alarms again, and so removes the mark.
+                self.known = None;
+                if let Err(error) = mark_unreachable(self.app).await {
+                    tracing::warn!(
+                        problem = error.detail(),
+                        "the site cannot note that its centre does not answer"
+                    );
+                }
+                return Ok(None);
+            }
+        };
+        let Instructions { time, last_delivery, .. } = instructions;
+        let measure = move |outbox: &mut Outbox| {
+            outbox.measure(time, sent.elapsed().into());
+            Ok(outbox.correction().unwrap_or(0))
+        };
+        let measured = outbox.with(measure).await?;
+        self.told = report.alarms.as_ref().map(fingerprint).or(self.told.take());
+        self.devices.note_sent();
+        if let Err(error) = self.obey(instructions, measured).await {
+            note_failure(self.app, error.to_string());
+        } else {
+            let mut state = self.app.uplink.state.write();
+            state.contact = Some(Timestamp::now());
+            state.failure = None;
+        }
+        // Without an offset, the report had no alarms, and the centre would tell their receivers again.
+        Ok(correction.map(|_| last_delivery))
+    }
+
+    async fn compose(&mut self, backlog: Backlog, correction: Option<i64>) -> Result<Report> {
+        let app = self.app;
+        let mut alarms = None;
+        if let Some(correction) = correction {
+            let own = alarms::recent(app, &app.conductor.declared().await?).await?.shifted(correction);
+            alarms = if self.told == Some(fingerprint(&own)) { None } else { Some(own) };
+        }
+        Ok(Report {
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            complete_until: backlog.complete_until,
+            backlog_readings: backlog.readings,
+            backlog_bytes: backlog.bytes,
+            revisions: self.watches.revisions(),
+            problems: self.watches.problems(app),
+            receivers: watches::receivers(app)?,
+            alarms,
+            known_alarms: self.known.clone(),
+            answers: self.devices.answers(app).await?,
+            time: Timestamp::now(),
+        })
+    }
+
+    async fn obey(&mut self, instructions: Instructions, correction: i64) -> Result<()> {
+        let app = self.app;
+        let tenant = default_tenant_name();
+        for (name, secret) in &instructions.secrets {
+            if app.conductor.saved::<SavedSecret>(tenant, name)?.is_none() {
+                app.gate.propose(Command::save(tenant, name, secret)).await?;
+            }
+        }
+        if let Some(alarms) = instructions.alarms {
+            let known = fingerprint(&alarms);
+            let alarms = alarms::made_at(alarms.shifted(correction.saturating_neg()), PeerAlarms::OF_CENTRE);
+            app.gate.propose(Command::save(tenant, PeerAlarms::OF_CENTRE, &alarms)).await?;
+            self.known = Some(known);
+        }
+        if let Some(assignments) = instructions.watches {
+            self.watches.assign(app, assignments).await.map_err(|error| AppError::internal(&error))?;
+        }
+        self.devices.ask(app, instructions.questions);
+        Ok(())
+    }
+}

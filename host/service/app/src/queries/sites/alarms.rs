@@ -1,0 +1,65 @@
+//! Lists the alarms that one end of a link tells the other about.
+
+use std::cmp::Reverse;
+
+use inquisitor_access::error::Result;
+use inquisitor_conductor::{AlarmFilter, Summary};
+use inquisitor_journal::saved::MAX_SAVED_BYTES;
+use inquisitor_journal::sites::{PeerAlarm, PeerAlarms};
+use inquisitor_model::alarm::AlarmCause;
+use inquisitor_values::{TimeSpan, Timestamp};
+
+use crate::state::App;
+
+/// The number of each watch's newest alarms that are looked at.
+const LOOKED_AT: usize = 500;
+/// An open alarm counts as lasting to the next multiple of this, so that the list seldom changes.
+const OPEN_UNTIL: TimeSpan = TimeSpan::MINUTE;
+
+/// Returns the newest alarms of these watches that somebody was told of or has acknowledged, as far as they fit a saved
+/// value. Excursions come before silences, because one outage raises a silence for each sensor.
+pub(crate) async fn recent(app: &App, watches: &[Summary]) -> Result<PeerAlarms> {
+    let soon = Timestamp::now().round_down(OPEN_UNTIL) + OPEN_UNTIL;
+    let mut stored = Vec::new();
+    for watch in watches {
+        let filter = AlarmFilter { inquiry: Some(watch.id.clone()), all: true, ..AlarmFilter::default() };
+        stored.extend(app.conductor.alarms(filter, u64::MAX, LOOKED_AT).await?.items);
+    }
+    stored.sort_by_key(|one| (one.alarm.incident.topic.cause == AlarmCause::NoData, Reverse(one.alarm.id)));
+    let mut alarms = Vec::new();
+    let mut bytes = 0;
+    for one in stored {
+        let alarm = one.alarm;
+        let receipts = app.conductor.receipts(alarm.id)?;
+        let signed = alarm.acknowledgement.clone().filter(|signature| !alarm.is_automatic(signature));
+        if receipts.is_empty() && signed.is_none() {
+            continue;
+        }
+        let (since, until) = PeerAlarm::span(&alarm, soon);
+        let acknowledgement = signed.map(|signature| (signature, alarm.cover()));
+        let peer = PeerAlarm {
+            watch: one.manifest_id,
+            topic: alarm.incident.topic,
+            since,
+            until,
+            acknowledgement,
+            receipts,
+        };
+        bytes += serde_json::json!(peer).to_string().len();
+        // The other end adds to the names of keys, and its times may have more digits.
+        if bytes > MAX_SAVED_BYTES * 3 / 4 {
+            break;
+        }
+        alarms.push(peer);
+    }
+    Ok(PeerAlarms { alarms, is_unreachable: false })
+}
+
+/// Marks the acknowledgements as made at the other end, whose keys mean nothing here. `place` is its name.
+pub(crate) fn made_at(mut peer: PeerAlarms, place: &str) -> PeerAlarms {
+    for (signature, _) in peer.alarms.iter_mut().filter_map(|alarm| alarm.acknowledgement.as_mut()) {
+        signature.key = format!("link:{place}");
+        signature.name = format!("{} at {place}", signature.name);
+    }
+    peer
+}

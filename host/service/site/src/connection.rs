@@ -1,0 +1,141 @@
+//! Sends a site's requests to its centre.
+
+use std::error::Error as _;
+use std::time::Duration;
+
+use inquisitor_values::Digest;
+use reqwest::{RequestBuilder, StatusCode};
+use url::Url;
+
+use crate::membership::{Membership, is_loopback};
+use crate::protocol::{Instructions, Join, Report, pack, unpack};
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// A link that drops packets is noticed after this time, so a report is tried again soon.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(20);
+/// The largest delivery needs this long at 30 kbit/s.
+const DELIVERY_TIMEOUT: Duration = Duration::from_secs(300);
+const PLUGIN_TIMEOUT: Duration = Duration::from_secs(1800);
+
+/// Why a request to the centre failed.
+#[derive(Debug, thiserror::Error)]
+pub enum LinkError {
+    /// The centre has understood the request, and would refuse it again.
+    #[error("the centre refuses: {0}")]
+    Refused(String),
+    /// The centre did not answer, or cannot take the request now.
+    #[error("the centre cannot be reached: {0}")]
+    Unreachable(String),
+    /// The address would expose the site's key.
+    #[error(
+        "a site reaches its centre only by HTTPS, and {0} is no such address; set --external-url at the centre"
+    )]
+    NotEncrypted(Url),
+}
+
+/// A site's client of its centre. It uses the proxy in `HTTPS_PROXY`, and the machine's certificate authorities.
+#[derive(Clone)]
+pub struct Connection {
+    http: reqwest::Client,
+    membership: Membership,
+}
+
+impl Connection {
+    /// Prepares the client, without connecting.
+    ///
+    /// # Errors
+    /// If the centre's address is not encrypted, or TLS cannot be set up.
+    pub fn new(membership: Membership) -> Result<Self, LinkError> {
+        let mut builder = reqwest::Client::builder()
+            .user_agent(concat!("inquisitor/", env!("CARGO_PKG_VERSION")))
+            .connect_timeout(CONNECT_TIMEOUT)
+            .redirect(reqwest::redirect::Policy::none());
+        if membership.centre.scheme() != "https" {
+            if !is_loopback(&membership.centre) {
+                return Err(LinkError::NotEncrypted(membership.centre));
+            }
+            builder = builder.tls_certs_only([]).no_proxy();
+        }
+        Ok(Self { http: builder.build().map_err(|error| unreachable(&error))?, membership })
+    }
+
+    /// Returns the name of the site.
+    pub fn site(&self) -> &str {
+        &self.membership.name
+    }
+
+    /// Tells the centre the digest of the site's key.
+    ///
+    /// # Errors
+    /// If the code was used or has expired, or the request fails.
+    pub async fn join(&self, code: &str) -> Result<(), LinkError> {
+        let join = Join { code: code.to_owned(), key: Digest::of(&self.membership.key) };
+        self.post("join", serde_json::json!(join).to_string().into_bytes(), REPORT_TIMEOUT).await.map(drop)
+    }
+
+    /// Sends a report.
+    ///
+    /// # Errors
+    /// If the request fails.
+    pub async fn report(&self, report: &Report) -> Result<Instructions, LinkError> {
+        let packed = pack(report).map_err(|error| LinkError::Unreachable(error.to_string()))?;
+        let answer = self.post("reports", packed, REPORT_TIMEOUT).await?;
+        unpack(&answer)
+            .map_err(|error| LinkError::Unreachable(format!("its answer is not understood: {error}")))
+    }
+
+    /// Sends a packed delivery.
+    ///
+    /// # Errors
+    /// If the request fails. The centre may still have accepted it.
+    pub async fn deliver(&self, delivery: Vec<u8>) -> Result<(), LinkError> {
+        self.post("deliveries", delivery, DELIVERY_TIMEOUT).await.map(drop)
+    }
+
+    /// Fetches the component of a plugin.
+    ///
+    /// # Errors
+    /// If the request fails, or the bytes have another digest.
+    pub async fn plugin(&self, digest: &Digest) -> Result<Vec<u8>, LinkError> {
+        let request = self.http.get(self.url(&format!("plugins/{digest}"))).timeout(PLUGIN_TIMEOUT);
+        let bytes = self.send(request).await?;
+        if Digest::of(&bytes) != *digest {
+            return Err(LinkError::Unreachable(format!("the plugin {digest} arrived damaged")));
+        }
+        Ok(bytes)
+    }
+
+    fn url(&self, path: &str) -> String {
+        let Membership { centre, tenant, name, .. } = &self.membership;
+        format!("{}/v1/link/{tenant}/{name}/{path}", centre.as_str().trim_end_matches('/'))
+    }
+
+    async fn post(&self, path: &str, body: Vec<u8>, timeout: Duration) -> Result<Vec<u8>, LinkError> {
+        let request = self.http.post(self.url(path)).header("content-type", "application/octet-stream");
+        self.send(request.body(body).timeout(timeout)).await
+    }
+
+    async fn send(&self, request: RequestBuilder) -> Result<Vec<u8>, LinkError> {
+        let response =
+            request.bearer_auth(&self.membership.key).send().await.map_err(|error| unreachable(&error))?;
+        let status = response.status();
+        let body = response.bytes().await.map_err(|error| unreachable(&error))?;
+        if status.is_success() {
+            return Ok(body.into());
+        }
+        let problem = serde_json::from_slice::<serde_json::Value>(&body).unwrap_or_default();
+        Err(match problem["detail"].as_str() {
+            Some(detail) if status.is_client_error() && status != StatusCode::TOO_MANY_REQUESTS => {
+                LinkError::Refused(detail.to_owned())
+            }
+            Some(detail) => LinkError::Unreachable(detail.to_owned()),
+            None => LinkError::Unreachable(format!("a proxy answers with {status}")),
+        })
+    }
+}
+
+/// Only the innermost cause says what is wrong, such as an unknown certificate authority.
+fn unreachable(error: &reqwest::Error) -> LinkError {
+    let innermost = std::iter::successors(error.source(), |cause| (*cause).source()).last();
+    LinkError::Unreachable(innermost.map_or_else(|| error.to_string(), ToString::to_string))
+}

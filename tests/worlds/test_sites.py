@@ -1,0 +1,220 @@
+"""A centre watches three depots through their sites. Each link is down at midnight, and each site has a fault of its own.
+
+Even seeds and odd seeds have different faults.
+"""
+
+import csv
+import json
+import random
+import re
+import subprocess
+from contextlib import ExitStack, closing
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+from depot import INTERVAL, MAX_GAP, PROBES, Depot
+from mail import MailServer
+from reader import Reader
+from seeds import seeds
+from simulation import BINARY, KEY, SimulatedHost
+
+MINUTE = 60
+MIDNIGHT = 20 * MINUTE
+START = datetime(2026, 3, 3, tzinfo=UTC) - timedelta(seconds=MIDNIGHT)
+END = 42 * MINUTE
+FAULTS = (["full store", "1970", "stepped"], ["1970 twice", "restart", "slow clock"])
+LOSSY = {"full store": "site_store_full", "1970 twice": "site_clock_unknown"}
+
+
+class World:
+    def __init__(self, seed, folder, stack):
+        self.dice = random.Random(seed)
+        self.events = []
+        library = folder / "calendar.so"
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("calendar.c")], check=True)
+        self.centre = SimulatedHost(folder, START)
+        stack.callback(self.centre.kill)
+        self.centre.boot()
+        self.mail = stack.enter_context(MailServer(self.centre))
+        self.add_receiver(self.centre)
+        self.depots = []
+        for number, fault in enumerate(self.dice.sample(FAULTS[seed % 2], 3)):
+            depot = Depot(self.centre, folder / ["north", "south", "east"][number], number, library)
+            stack.enter_context(closing(depot))
+            depot.fault = fault
+            # A site with a receiver of its own tells Ada while its link is down.
+            depot.tells = fault in ("stepped", "restart", "full store")
+            self.set_up(depot)
+            self.plan(depot)
+        down = self.dice.uniform(36, 38) * MINUTE
+        self.events += [(down, self.centre.kill), (down + 20, self.centre.boot)]
+
+    def add_receiver(self, host):
+        receiver = {"name": "ada", "to": "ada@example.org", "from": "lab@example.org"}
+        Reader(host).open("/receivers/edit?type=email").send(receiver | {"url": f"127.0.0.1:{self.mail.server_address[1]}"})
+
+    def set_up(self, depot):
+        invitation = self.centre.api("/v1/sites", {"name": depot.name, "address": f"http://{depot.link.address}"})
+        depot.host.options = ["--join", invitation["join"]]
+        if depot.fault == "full store":
+            depot.host.options += ["--max-backlog-size", "1KiB"]
+        if depot.fault == "slow clock":
+            depot.set_calendar(-self.dice.randint(30, 4000))
+        depot.host.boot()
+        depot.allow({"http": [depot.address]})
+        if depot.tells:
+            self.add_receiver(depot.host)
+        for is_twin in False, True:
+            self.centre.api("/v1/inquiries", depot.manifest(is_twin))
+        depot.pushed = 0
+        self.depots.append(depot)
+
+    def plan(self, depot):
+        def at(low, high, action):
+            self.events.append((self.dice.uniform(low, high) * MINUTE, action))
+            return self.events[-1][0]
+
+        def restart(calendar):
+            depot.lose_power()
+            self.centre.run_until(self.centre.now + 30)
+            depot.set_calendar(calendar)
+            depot.host.boot()
+
+        in_1970 = -int(START.timestamp())
+        at(2, 3, lambda: depot.link.set("deaf"))
+        at(3.5, 4, lambda: depot.link.set("up"))
+        depot.cut = at(5, 8, lambda: depot.link.set(self.dice.choice(["refusing", "silent"])))
+        depot.warmed = at(11, 12, lambda: depot.warm.add("fridge"))
+        if depot.tells:
+            at(14, 14.5, lambda: self.acknowledge(depot))
+        at(15, 16, depot.warm.clear)
+        if depot.fault == "stepped":
+            at(9, 10, lambda: depot.set_calendar(self.dice.choice([-1, 1]) * self.dice.randint(10, 7200)))
+        if depot.fault == "restart":
+            at(17, 19, lambda: restart(0))
+        if depot.fault.startswith("1970"):
+            at(9, 10, lambda: restart(in_1970))
+            at(23, 34, lambda: depot.set_calendar(0))
+        if depot.fault == "1970 twice":
+            at(17, 18, lambda: restart(in_1970))
+        depot.back = at(28, 29, lambda: depot.link.set("deaf"))
+        at(29.5, 30, lambda: depot.link.set("up"))
+        depot.warmed_again = at(32, 33, lambda: depot.warm.add("vaccines"))
+
+    def acknowledge(self, depot):
+        (alarm,) = [one for one in depot.host.api("/v1/alarms")["items"] if one["cause"] == "above"]
+        depot.host.api(f"/v1/alarms/{alarm['id']}/acknowledge", {"reason": "The door was open"})
+
+    def play(self):
+        self.events += [(moment, self.push_to_twins) for moment in range(MINUTE, END, MINUTE)]
+        self.events += [(27 * MINUTE, self.check_during_outage), (END, self.push_to_twins)]
+        for moment, action in sorted(self.events, key=lambda event: event[0]):
+            self.centre.run_until(moment)
+            action()
+
+    def push_to_twins(self):
+        for depot in self.depots if self.centre.process else []:
+            new = depot.readings[depot.pushed :]
+            depot.pushed = len(depot.readings)
+            rows = [{"probe": one.probe, "t": one.value, "time": calendar_time(one.time).isoformat()} for one in new]
+            if rows:
+                self.centre.api(f"/v1/manifests/twin-{depot.name}/rows", rows)
+
+    def check_during_outage(self):
+        sites = {site["name"]: site["state"] for site in self.centre.api("/v1/sites")["items"]}
+        for depot in self.depots:
+            assert sites[depot.name] == "unreachable"
+            assert self.centre.api(f"/v1/inquiries/{depot.name}/periods")["items"] == [], "a period waits for its site"
+            assert len(self.centre.api(f"/v1/inquiries/twin-{depot.name}/periods")["items"]) == 1
+            assert "cannot forward its readings" in Reader(depot.host).open("/sites").markup
+
+    def mails(self, depot, words):
+        """One message may tell of several alarms, with a paragraph for each."""
+        return [one for one in self.mail.mails if re.search(words.format(depot.name), f"{one.subject}\n{one.text}")]
+
+    def story(self):
+        faults = [f"{one.name}: {one.fault}, cut from {one.cut:.0f} to {one.back:.0f}" for one in self.depots]
+        return "\n".join(faults + [f"{one.time:.0f} {one.subject}" for one in self.mail.mails])
+
+
+def calendar_time(seconds):
+    return START + timedelta(seconds=seconds)
+
+
+def seconds(text):
+    return (datetime.fromisoformat(text) - START).total_seconds()
+
+
+def check_readings(world, depot):
+    """Each reading is stored once, for its probe and at its time, or lies in a loss that the record states."""
+    exported = world.centre.api(f"/v1/inquiries/{depot.name}/readings?format=csv")
+    taken = {one.value: one for one in depot.readings}
+    for row in csv.DictReader(exported.splitlines()):
+        if row["value"]:
+            reading = taken.pop(float(row["value"]))
+            assert row["instrument"] == reading.probe
+            assert abs(seconds(row["time"]) - reading.time) <= 3, (row, reading)
+    missing = [one for one in taken.values() if one.time < END - INTERVAL]
+    assert bool(missing) == (depot.fault in LOSSY), missing
+    losses = world.centre.api(f"/v1/inquiries/{depot.name}/periods/2026-03-02")["finding"].get("losses", [])
+    for reading in (one for one in missing if one.time < MIDNIGHT):
+        spans = [[(one[end] / 1e9 - START.timestamp()) for end in ("from", "until")] for one in losses]
+        assert any(start - 3 <= reading.time <= end + 3 for start, end in spans), (reading, losses)
+    assert (LOSSY.get(depot.fault, "site_") in json.dumps(losses)) == bool(missing), losses
+
+
+def figures(world, watch):
+    period = world.centre.api(f"/v1/inquiries/{watch}/periods/2026-03-02")
+    subjects = period["finding"]["requirements"][0]["subjects"]
+    of_subject = [
+        (one["subject"], one["decision"], one["least"]["value"], one["greatest"]["value"], len(one["excursions"]))
+        for one in subjects
+    ]
+    return period["verdict"], period["readings"], of_subject
+
+
+def check_period(world, depot):
+    if depot.fault in LOSSY:
+        assert figures(world, depot.name)[0] != "VERIFIED"
+    else:
+        assert figures(world, depot.name) == figures(world, f"twin-{depot.name}")
+    bundle = depot.host.folder / "bundle.tar"
+    path = f"/v1/inquiries/{depot.name}/periods/2026-03-02/bundle"
+    bundle.write_bytes(world.centre.request("GET", path, None, {"Authorization": f"Bearer {KEY}"}).body)
+    verified = json.loads(subprocess.run([BINARY, "verify", bundle, "-o", "json"], capture_output=True).stdout)
+    signed = f"The site {depot.name} has signed {figures(world, depot.name)[1]} readings"
+    assert any(line.startswith(signed) for line in verified["proved"]), verified
+
+
+def check_messages(world, depot):
+    """Ada hears of the outage and of each excursion, once."""
+    (outage,) = world.mails(depot, "no reading of any sensor behind the site {}")
+    assert depot.cut < outage.time <= depot.cut + MAX_GAP + 2 * MINUTE
+    assert not world.mails(depot, r"{}, \w+: no reading")
+    (open_now,) = world.mails(depot, "{}, vaccines: ")
+    assert depot.warmed_again < open_now.time <= depot.warmed_again + INTERVAL + 90
+    told = world.mails(depot, "{}, fridge: ")
+    alarms = world.centre.api(f"/v1/alarms?all=true&inquiry={depot.name}")["items"]
+    excursions = [one for one in alarms if (one["subject"], one["cause"]) == (PROBES[0], "above")]
+    if depot.tells:
+        opened, closed = told
+        assert depot.warmed < opened.time <= depot.warmed + INTERVAL + MINUTE and closed.time < depot.back
+        assert all(one["acknowledgement"]["reason"] == "The door was open" for one in excursions)
+    elif depot.fault not in LOSSY:
+        (ended,) = told
+        assert ended.time > depot.back
+    assert len(excursions) == 1 or depot.fault in LOSSY
+
+
+@pytest.mark.parametrize("seed", seeds("0"))
+def test_no_reading_and_no_alarm_of_a_site_is_lost_in_silence(seed, tmp_path):
+    with ExitStack() as stack:
+        world = World(seed, tmp_path, stack)
+        stack.callback(lambda: print(world.story()))
+        world.play()
+        for depot in world.depots:
+            assert depot.link.lost_answers > 1
+            check_readings(world, depot)
+            check_period(world, depot)
+            check_messages(world, depot)
