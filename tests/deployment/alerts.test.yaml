@@ -535,3 +535,28 @@ tests:
       - {eval_time: 30h, alertname: InquisitorInstrumentDiffers, exp_alerts: []}
       - {eval_time: 30h, alertname: InquisitorRequirementInDanger, exp_alerts: []}
       - {eval_time: 30h, alertname: InquisitorRequirementNotMet, exp_alerts: []}
+
+  - name: a site that loses its link gives one alert
+    interval: 1m
+    input_series:
+      - {series: 'inquisitor_site_connected{job="inquisitor-measurements", namespace="n", tenant="t", site="north"}', values: '1x9 0x19 1x10'}
+      - {series: 'inquisitor_site_watch_info{job="inquisitor-measurements", namespace="n", tenant="t", site="north", inquiry="room"}', values: '1x40'}
+      - {series: 'inquisitor_inquiry_running{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room"}', values: '1x40'}
+      - {series: 'inquisitor_instrument_last_reading_timestamp_seconds{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", instrument="a"}', values: '0+60x9 540x30'}
+      - {series: 'inquisitor_instrument_probe_interval_seconds{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", instrument="a"}', values: '1x40'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: InquisitorSiteUnreachable, exp_alerts: []}
+      - {eval_time: 20m, alertname: InquisitorSiteUnreachable, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor-measurements, namespace: n, tenant: t, site: north}}]}
+      - {eval_time: 20m, alertname: InquisitorNoReading, exp_alerts: []}
+      - {eval_time: 38m, alertname: InquisitorNoReading, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor-measurements, namespace: n, tenant: t, inquiry: room, instrument: a}}]}
+
+  - name: a site with a slow clock that lacks a grant
+    interval: 1m
+    input_series:
+      - {series: 'inquisitor_site_problems{job="inquisitor-measurements", namespace="n", tenant="t", site="north"}', values: '1x20'}
+      - {series: 'inquisitor_site_clock_offset_seconds{job="inquisitor-measurements", namespace="n", tenant="t", site="north"}', values: '-90x20'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: InquisitorSiteRefusesWatch, exp_alerts: []}
+      - {eval_time: 5m, alertname: InquisitorSiteClockWrong, exp_alerts: []}
+      - {eval_time: 16m, alertname: InquisitorSiteRefusesWatch, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor-measurements, namespace: n, tenant: t, site: north}}]}
+      - {eval_time: 16m, alertname: InquisitorSiteClockWrong, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor-measurements, namespace: n, tenant: t, site: north}}]}

@@ -3,7 +3,9 @@
 import http.server
 import json
 import struct
+import subprocess
 from dataclasses import dataclass
+from pathlib import Path
 
 from link import Link
 from simulation import KEY
@@ -21,6 +23,12 @@ class Reading:
     value: float
 
 
+def calendar_library(folder):
+    library = folder / "calendar.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("calendar.c")], check=True)
+    return library
+
+
 class _Thermometer(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         body = json.dumps({"t": self.server.depot.measure(self.path[1:])}).encode()
@@ -36,7 +44,7 @@ class _Thermometer(http.server.BaseHTTPRequestHandler):
 class Depot:
     """No two readings of a world have the same value, so each stored value tells when and where it was taken."""
 
-    def __init__(self, centre, folder, number, calendar_library):
+    def __init__(self, centre, folder, number, library):
         self.name = folder.name
         self.number = number
         self.readings = []
@@ -48,7 +56,7 @@ class Depot:
         self.calendar.touch()
         self.set_calendar(0)
         self.host.environment = {
-            "LD_PRELOAD": f"{calendar_library} /usr/$LIB/faketime/libfaketimeMT.so.1",
+            "LD_PRELOAD": f"{library} /usr/$LIB/faketime/libfaketimeMT.so.1",
             "CALENDAR_FILE": str(self.calendar),
             "MAX_MEMORY": "256MiB",
         }

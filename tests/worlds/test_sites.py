@@ -7,15 +7,15 @@ import csv
 import json
 import random
 import re
+import shlex
 import subprocess
 from contextlib import ExitStack, closing
 from datetime import UTC, datetime, timedelta
-from pathlib import Path
 
 import pytest
-from depot import INTERVAL, MAX_GAP, PROBES, Depot
+from depot import INTERVAL, MAX_GAP, PROBES, Depot, calendar_library
 from mail import MailServer
-from reader import Reader
+from reader import Reader, text_of
 from seeds import seeds
 from simulation import BINARY, KEY, SimulatedHost
 
@@ -31,8 +31,7 @@ class World:
     def __init__(self, seed, folder, stack):
         self.dice = random.Random(seed)
         self.events = []
-        library = folder / "calendar.so"
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("calendar.c")], check=True)
+        library = calendar_library(folder)
         self.centre = SimulatedHost(folder, START)
         stack.callback(self.centre.kill)
         self.centre.boot()
@@ -218,3 +217,47 @@ def test_no_reading_and_no_alarm_of_a_site_is_lost_in_silence(seed, tmp_path):
             check_readings(world, depot)
             check_period(world, depot)
             check_messages(world, depot)
+
+
+def test_a_manager_sets_up_a_site_in_the_browser_and_gives_up_on_it(tmp_path):
+    with ExitStack() as stack:
+        centre = SimulatedHost(tmp_path, START + timedelta(minutes=18), step=0.5)
+        stack.callback(centre.kill)
+        centre.boot()
+        depot = stack.enter_context(closing(Depot(centre, tmp_path / "north", 0, calendar_library(tmp_path))))
+        reader = Reader(centre).open("/sites", {"name": "north"})
+        line = shlex.split(text_of(re.search(r'<code id="command".*?</code>', reader.markup)[0]))
+        depot.host.options = [option.replace(centre.address, depot.link.address) for option in line[2:]]
+        depot.host.boot()
+        centre.run_until(centre.now + 10)
+
+        sensor = {"url": f"http://{depot.address}/fridge", "interval": "1 s"}
+        form = reader.open("/sites").follow("Add a sensor there").follow("JSON").path
+        with pytest.raises(AssertionError, match=f"inquisitor tenant set default --allow-http {depot.address}"):
+            reader.send(sensor)
+        depot.allow({"http": [depot.address]})
+        reader.open(form).send(sensor).follow(r"/t 3").send({"name": "Fridge", "unit": "°C", "max": 8, "silence": "3 s"})
+        centre.run_until(centre.now + 30)
+        for _ in range(5):
+            centre.run_until(centre.now + 1)
+            assert reader.open("/").tiles() == {"Fridge": "OK"}, "readings that are on their way are no silence"
+        assert centre.api("/v1/alarms?all=true")["items"] == []
+        assert centre.api("/v1/tenants/default")["policy"]["capabilities"].get("http", []) == []
+
+        pause = {"until": calendar_time(40 * MINUTE).isoformat(), "reason": "Cleaning"}
+        pause = centre.api("/v1/inquiries/north/pauses", pause)
+        centre.run_until(centre.now + 6)
+        assert [one["until"] for one in depot.host.api("/v1/inquiries/north/pauses")["items"]] == [pause["until"]]
+        centre.request("DELETE", f"/v1/inquiries/north/pauses/{pause['id']}", None, {"Authorization": f"Bearer {KEY}"})
+        centre.run_until(centre.now + 6)
+        assert depot.host.api("/v1/inquiries/north/pauses")["items"] == []
+
+        depot.link.set("refusing")
+        centre.run_until(3 * MINUTE)
+        assert reader.open("/").tiles() == {"Fridge": "No data"}
+        stop = centre.request("POST", "/v1/inquiries/north/cancel", None, {"Authorization": f"Bearer {KEY}"})
+        assert "this change would lose them" in stop.text
+        assert centre.api("/v1/inquiries/north/periods")["items"] == []
+        reader.open("/sites", {"name": "north", "action": "give-up"})
+        centre.run_until(centre.now + 10)
+        assert [one["verdict"] for one in centre.api("/v1/inquiries/north/periods")["items"]] == ["INCONCLUSIVE"]

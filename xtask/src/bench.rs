@@ -47,6 +47,8 @@ enum Part {
     Workers,
     /// The cost of a polled reading beside Prometheus, each driver's poll, pushed readings, and the time to an alarm. Needs `prometheus` and `snmpd`.
     Watch,
+    /// A site's backlog beside vmagent, a centre with 200 sites, and a site with 256 MiB. Needs `vmagent`.
+    Sites,
     /// Rows of files, of PostgreSQL and in line protocol through the binary into a finding, against the bare reader of each.
     Sources,
     /// Time and peak memory of the binary for a CSV file of one million and of ten million rows, beside pandas, Polars and DuckDB.
@@ -60,7 +62,7 @@ enum Part {
 }
 
 impl Part {
-    const ALL: [Self; 15] = [
+    const ALL: [Self; 16] = [
         Self::Runtime,
         Self::Manifest,
         Self::Findings,
@@ -71,6 +73,7 @@ impl Part {
         Self::Server,
         Self::Workers,
         Self::Watch,
+        Self::Sites,
         Self::Sources,
         Self::Files,
         Self::Pages,
@@ -91,6 +94,7 @@ impl Part {
             Self::Server => &["server"],
             Self::Workers => &["workers"],
             Self::Watch => &["watch"],
+            Self::Sites => &["sites"],
             Self::Sources => &["sources"],
             Self::Files => &["files"],
             Self::Pages => &["pages"],
@@ -106,6 +110,7 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
         Part::Server,
         Part::Workers,
         Part::Watch,
+        Part::Sites,
         Part::Sources,
         Part::Files,
         Part::Pages,
@@ -127,6 +132,9 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
         peers::require(Need::Prometheus)?;
         peers::require(Need::Snmpd)?;
         peers::python(repository)?;
+    }
+    if parts.contains(&Part::Sites) {
+        peers::debian(&peers::VMAGENT)?;
     }
     if parts.contains(&Part::Files) {
         peers::pandas(repository)?;

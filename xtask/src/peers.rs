@@ -21,6 +21,9 @@ const PYTHON_PROGRAMS: &str = if cfg!(windows) { "Scripts" } else { "bin" };
 /// The key-value store that our cluster is compared with.
 pub(crate) const ETCD: Program = Program { name: "etcd", package: "etcd-server" };
 
+/// The forwarder that a site is compared with.
+pub(crate) const VMAGENT: Program = Program { name: "vmagent", package: "victoria-metrics" };
+
 /// Generates HTTP load.
 pub(crate) const WRK: Program = Program { name: "wrk", package: "wrk" };
 

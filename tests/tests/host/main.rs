@@ -55,6 +55,7 @@ mod run;
 mod saved_on_windows;
 mod serial;
 mod series;
+mod sites;
 mod small_host;
 mod sources;
 mod state;

@@ -50,6 +50,23 @@ fn watch_a_device() {
 }
 
 #[test]
+fn watch_a_remote_building() {
+    let (device, centre) = (free_port(), free_port());
+    let ports = [
+        (":15020", format!(":{device}")),
+        (":8000", format!(":{centre}")),
+        (":8001", format!(":{}", free_port())),
+    ];
+    let mut page = Walkthrough::start("tutorials/remote-site.md", &ports);
+    use_port(&mut page, centre);
+    page.follow_until("python3 tank.py");
+    page.run(&format!("sed -i 's/(1502[12],/(0,/g; s/(15020,/({device},/' tank.py"));
+    page.follow_until("inquisitor site add");
+    page.wait_until("inquisitor status");
+    page.finish();
+}
+
+#[test]
 fn run_a_host() {
     needs(&[Need::Curl, Need::OpenSsl]);
     let host = free_port();

@@ -14,7 +14,7 @@ use inquisitor_tests::{inquisitor_by, repository};
 use tempfile::TempDir;
 
 /// The output of these commands depends on how far the host has come, so they are repeated until it matches the page.
-const POLLED: [&str; 2] = ["inquisitor inquiry findings", "inquisitor inquiry list"];
+const POLLED: [&str; 3] = ["inquisitor site list", "inquisitor inquiry findings", "inquisitor inquiry list"];
 
 /// Separates a command's output from its exit code.
 const SEPARATOR: u8 = 0x1e;

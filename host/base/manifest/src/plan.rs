@@ -281,6 +281,11 @@ impl Plan {
         frozen.fold(self.longest_interval() * u64::from(SETTLING_ROUNDS), TimeSpan::max)
     }
 
+    /// Returns how long a reading may be on its way from the site while the link is up. Until then, it is not missed.
+    pub fn transit(&self) -> TimeSpan {
+        if self.site.is_some() { TimeSpan::from_secs(15) } else { TimeSpan::ZERO }
+    }
+
     /// Returns whether any requirement applies to the quantity.
     pub fn is_required(&self, quantity: &str) -> bool {
         self.requirements.iter().any(|asked| asked.quantity == quantity)

@@ -69,6 +69,12 @@ impl Timestamp {
         if self.0 > earlier.0 { self.abs_diff(earlier) } else { TimeSpan::ZERO }
     }
 
+    /// Adds a signed number of nanoseconds, and saturates.
+    #[must_use]
+    pub const fn shifted(self, nanoseconds: i64) -> Self {
+        Self::from_nanos(self.as_nanos().saturating_add(nanoseconds))
+    }
+
     /// Returns the absolute difference between the two times.
     pub const fn abs_diff(self, other: Self) -> TimeSpan {
         TimeSpan::from_nanos(self.0.abs_diff(other.0))

@@ -41,6 +41,8 @@ mod watch;
 
 use std::process::ExitCode;
 
+use inquisitor_os::service;
+
 use self::async_runtime::block_on;
 use crate::args::{Cli, Command};
 use crate::settings::Settings;
@@ -63,7 +65,7 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
         Command::Ledger(ledger) => ledger::run(global, settings, remote, ledger),
         Command::Export(args) => block_on(export::run(settings, remote, args))?,
         Command::Verify(args) => block_on(verify::run(global, settings, args))?,
-        Command::Serve(serve) => block_on(serve::run(global, settings, serve))?,
+        Command::Serve(serve) => service::run(|| block_on(serve::run(global, settings, serve))?),
         Command::Submit(submit) => block_on(submit::run(global, settings, remote, submit))?,
         Command::Inquiry(args) => block_on(inquiry::run(global, settings, remote, args))?,
         Command::Alarm(command) => block_on(alarm::run(global, settings, remote, command))?,

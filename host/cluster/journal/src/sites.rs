@@ -105,7 +105,7 @@ impl PeerAlarms {
             let signed = alarm.acknowledgement.iter_mut().map(|(signature, _)| &mut signature.at);
             let told = alarm.receipts.iter_mut().map(|receipt| &mut receipt.at);
             for time in [&mut alarm.since, &mut alarm.until].into_iter().chain(signed).chain(told) {
-                *time = Timestamp::from_nanos(time.as_nanos().saturating_add(nanoseconds));
+                *time = time.shifted(nanoseconds);
             }
         }
         self

@@ -70,7 +70,7 @@ mod tests {
             assert_eq!(Vec::from_iter(windows.values().map(BTreeSet::len)), [2, 1]);
             assert_eq!(
                 statement("north", "tank", Timestamp::EPOCH, &windows[&Timestamp::EPOCH]),
-                "inquisitor site readings 1\nnorth\ntank\n0\nDIGEST\n"
+                "inquisitor site readings 1\nnorth\ntank\n0\nc66ea545f7410643836388eabd198ee91c55fbfe9724fea3a161e6580e7c62e3\n"
             );
         }
     }

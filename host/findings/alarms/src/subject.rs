@@ -180,7 +180,7 @@ impl Subject {
             expected_since: Timestamp::MIN,
             now: context.timeline.now,
             follows_clock: context.is_watched() && context.purpose == Purpose::Update,
-            max_age: freshness::max_age(values.max_gap, interval),
+            max_age: freshness::max_age(values.max_gap, interval) + context.plan.transit(),
         };
         if self.latest.is_some() {
             self.watched_since = None;

@@ -27,7 +27,7 @@ pub(crate) fn silent(plan: &Plan, table: &Table<'_>, clock: Clock, carryover: &C
         }
         let heard = heard.max(carryover.heard(id));
         let since = heard.unwrap_or(clock.since);
-        if since < clock.now && since.abs_diff(clock.now) > interval * INTERVALS_SEEN {
+        if since < clock.now && since.abs_diff(clock.now) > interval * INTERVALS_SEEN + plan.transit() {
             silent.push(Silence { instrument: id.to_string(), since: heard });
         }
     }

@@ -42,11 +42,9 @@ struct Stretch {
 pub(crate) struct Clock {
     /// The number of the first stretch that is kept.
     first: u32,
+    /// The outbox has all rounds of the runs before the stretch with this number.
+    gathered: u32,
     stretches: Vec<Stretch>,
-}
-
-pub(crate) fn shifted(time: Timestamp, nanoseconds: i64) -> Timestamp {
-    Timestamp::from_nanos(time.as_nanos().saturating_add(nanoseconds))
 }
 
 fn difference(later: Timestamp, earlier: Timestamp) -> i64 {
@@ -88,13 +86,24 @@ impl Clock {
         self.first + u32::try_from(index).unwrap_or(0)
     }
 
+    /// Notes that no round of an earlier run is left to place.
+    pub(crate) fn note_gathered(&mut self) {
+        self.gathered = self.present().stretch;
+    }
+
     /// Finds the stretch of a time that was recorded a short while ago.
     pub(crate) fn place(&mut self, time: Timestamp) -> Moment {
         let has_time = |one: &Stretch| one.from <= time + TOLERANCE && time <= one.until + TOLERANCE;
-        // The host may have recorded rounds after it has last saved this clock, and before it stopped.
         let last_start = self.stretches.iter().rposition(|one| one.step.is_none()).unwrap_or(0);
         let since_start = self.stretches[last_start..].iter().rposition(has_time);
-        let index = since_start.map_or(last_start.saturating_sub(1), |index| last_start + index);
+        // The host may have recorded rounds after it has last saved this clock, and before it stopped.
+        let ungathered = self.gathered.saturating_sub(self.first) as usize..last_start;
+        let begun = ungathered.filter(|index| self.stretches[*index].from <= time + TOLERANCE);
+        let before_start = begun.max_by_key(|index| self.stretches[*index].from);
+        let index = since_start
+            .map(|index| last_start + index)
+            .or(before_start)
+            .unwrap_or(last_start.saturating_sub(1));
         if let Some(stretch) = self.stretches.get_mut(index).filter(|_| index < last_start) {
             stretch.until = stretch.until.max(time);
         }
@@ -150,7 +159,7 @@ impl Clock {
     }
 
     fn at_centre(&self, moment: Moment) -> Option<Timestamp> {
-        Some(shifted(moment.time, self.correction(moment)?))
+        Some(moment.time.shifted(self.correction(moment)?))
     }
 
     /// Returns the offset that follows from the measurements of one run of the host.
@@ -310,5 +319,11 @@ mod tests {
         clock.advance(at(NOON + 9000), TimeSpan::from_secs(50));
         let stretches = [NOON + 130, 20, NOON + 8990].map(|time| clock.place(at(time)).stretch);
         assert_eq!(stretches, [0, 1, 2]);
+        clock.start(at(0));
+        assert_eq!(
+            clock.place(at(NOON + 140)).stretch,
+            0,
+            "the host has stopped again before it took this round"
+        );
     }
 }

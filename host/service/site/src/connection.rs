@@ -1,10 +1,13 @@
 //! Sends a site's requests to its centre.
 
-use std::error::Error as _;
+use std::error::Error;
+use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_values::Digest;
 use reqwest::{RequestBuilder, StatusCode};
+use rustls::CertificateError;
 use url::Url;
 
 use crate::membership::{Membership, is_loopback};
@@ -33,7 +36,7 @@ pub enum LinkError {
     NotEncrypted(Url),
 }
 
-/// A site's client of its centre. It uses the proxy in `HTTPS_PROXY`, and the machine's certificate authorities.
+/// A site's client of its centre. It uses the proxy in `HTTPS_PROXY`, and the same certificate authorities as the rest of the host.
 #[derive(Clone)]
 pub struct Connection {
     http: reqwest::Client,
@@ -49,12 +52,13 @@ impl Connection {
         let mut builder = reqwest::Client::builder()
             .user_agent(concat!("inquisitor/", env!("CARGO_PKG_VERSION")))
             .connect_timeout(CONNECT_TIMEOUT)
+            .tls_backend_preconfigured(Arc::unwrap_or_clone(inquisitor_net::authorities::default_trust()))
             .redirect(reqwest::redirect::Policy::none());
         if membership.centre.scheme() != "https" {
             if !is_loopback(&membership.centre) {
                 return Err(LinkError::NotEncrypted(membership.centre));
             }
-            builder = builder.tls_certs_only([]).no_proxy();
+            builder = builder.no_proxy();
         }
         Ok(Self { http: builder.build().map_err(|error| unreachable(&error))?, membership })
     }
@@ -134,8 +138,20 @@ impl Connection {
     }
 }
 
-/// Only the innermost cause says what is wrong, such as an unknown certificate authority.
+/// Only the innermost cause says what is wrong.
 fn unreachable(error: &reqwest::Error) -> LinkError {
-    let innermost = std::iter::successors(error.source(), |cause| (*cause).source()).last();
-    LinkError::Unreachable(innermost.map_or_else(|| error.to_string(), ToString::to_string))
+    let mut cause: &(dyn Error + 'static) = error;
+    // The source of an I/O error skips the error that it wraps.
+    while let Some(inner) =
+        cause.downcast_ref::<io::Error>().and_then(|io| Some(io.get_ref()? as _)).or(cause.source())
+    {
+        cause = inner;
+    }
+    LinkError::Unreachable(match cause.downcast_ref() {
+        Some(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)) => {
+            "nobody whom this host trusts has signed its certificate; name the certificate authority's file in SSL_CERT_FILE"
+                .to_owned()
+        }
+        _ => cause.to_string(),
+    })
 }

@@ -1,5 +1,6 @@
 //! The messages between a site and its centre. Both ends ignore fields that they do not know, so that they may run
-//! different releases. A new field must therefore have a default.
+//! different releases. A new field must therefore have a default, and a new variant of an enum may be sent only one
+//! release after the first that reads it.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -9,6 +10,7 @@ use inquisitor_codec::forwarded::Forwarded;
 use inquisitor_journal::saved::SavedSecret;
 use inquisitor_journal::sites::{PeerAlarms, SiteProblem};
 use inquisitor_manifest::spec::Calibration;
+use inquisitor_model::alarm::Pause;
 use inquisitor_model::loss::Loss;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::de::DeserializeOwned;
@@ -62,10 +64,14 @@ pub struct Instructions {
     pub time: Timestamp,
     /// The site's next delivery must have a higher number than this.
     pub last_delivery: u64,
+    /// Whether the site may begin to send its backlog. Otherwise, it sends only its newest readings.
+    pub takes_backlog: bool,
     /// All watches of the site, unless it has exactly these revisions already.
     pub watches: Option<Vec<Assignment>>,
     /// The centre's recent alarms of those watches, unless the site has them.
     pub alarms: Option<PeerAlarms>,
+    /// The pauses of those watches that have not ended, by the id of their manifest.
+    pub pauses: BTreeMap<String, Vec<Pause>>,
     /// The devices that people are adding in the centre's forms.
     pub questions: Vec<DeviceQuestion>,
     /// The passwords that were typed into the forms for these watches and devices, by name.
@@ -121,6 +127,8 @@ pub struct AssignedPlugin {
 pub struct Delivery {
     /// Each delivery has a higher number than the one before.
     pub number: u64,
+    /// Whether it is a large part of a backlog, which waits for its turn at the centre.
+    pub is_backlog: bool,
     /// The rounds of each step.
     pub steps: Vec<DeliveredStep>,
     /// The times for which the site has lost the readings of all its watches.

@@ -5,8 +5,6 @@ use inquisitor_model::reading::{Observation, RECORD_FROM, RECORD_UNTIL, Series, 
 use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::clock::shifted;
-
 /// One round of one step.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Round {
@@ -57,7 +55,7 @@ impl Round {
     pub(crate) fn date(&mut self, correction: i64) {
         let Self { started, reach, .. } = *self;
         let corrected =
-            |time: Timestamp| if time.abs_diff(started) <= reach { shifted(time, correction) } else { time };
+            |time: Timestamp| if time.abs_diff(started) <= reach { time.shifted(correction) } else { time };
         let mut attributes = Vec::new();
         for reading in &mut self.readings.readings {
             reading.time = Some(corrected(reading.time.unwrap_or(started)));
@@ -74,8 +72,8 @@ impl Round {
             }
         }
         for loss in &mut self.losses {
-            loss.from = shifted(loss.from, correction);
-            loss.until = shifted(loss.until, correction);
+            loss.from = loss.from.shifted(correction);
+            loss.until = loss.until.shifted(correction);
         }
     }
 }

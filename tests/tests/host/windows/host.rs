@@ -1,11 +1,12 @@
 //! A single host and its client.
 
 use std::fs;
+use std::process::Stdio;
 
 use inquisitor_tests::{Need, Server, needs, plugin, repository};
 use serde_json::{Value, json};
 
-use super::wine::{Folder, is_private, windows};
+use super::wine::{Folder, is_private, windows, with_wine};
 
 const WATCH: &str = "{ id: room, instruments: [{ type: thermal-probe, probeInterval: 1s }] }";
 
@@ -133,4 +134,39 @@ fn a_second_host_and_a_cluster_are_refused() {
     assert!(second.stderr.contains("held by another process"), "{}", second.stderr);
     let member = folder.run("serve --data-dir data --raft-peers 127.0.0.1:1", 1);
     assert!(member.stderr.contains("clusters and workers run only on Linux"), "{}", member.stderr);
+}
+
+#[test]
+#[ignore = "slow: runs under Wine"]
+fn a_site_runs_as_a_service_of_windows() {
+    needs(&[Need::WindowsBinary]);
+    let centre = Server::start();
+    let invitation = client(&centre, &["site", "add", "north"]);
+    let submitted = json!({ "id": "room", "site": "north", "instruments": [{ "type": "thermal-probe", "probeInterval": "1s" }] });
+    client(&centre, &["submit", centre.file("room.json", &submitted.to_string()).to_str().unwrap()]);
+
+    let folder = Folder::new();
+    folder.run("--version", 0);
+    let program = format!("Z:{}", Need::WindowsBinary.program().display()).replace('/', "\\");
+    let (data, address) = (folder.on_drive("data"), folder.on_drive("address"));
+    let join = invitation["join"].as_str().unwrap();
+    let line = format!(
+        r#""{program}" serve --http-listen 127.0.0.1:0 --data-dir "{data}" --address-file "{address}" --join {join}"#
+    );
+    let name = format!("inquisitor-{}", std::process::id());
+    let manage = |arguments: &[&str]| {
+        let status =
+            with_wine("wine").args(arguments).stdout(Stdio::null()).stderr(Stdio::null()).status().unwrap();
+        assert!(status.success(), "{arguments:?}");
+    };
+    manage(&["sc", "create", &name, "binPath=", &line]);
+    manage(&["net", "start", &name]);
+    until_measured(&centre);
+    assert!(folder.path().join("address").exists());
+
+    manage(&["sc", "stop", &name]);
+    centre.until("an orderly stop, which removes the file", || {
+        (!folder.path().join("address").exists()).then_some(())
+    });
+    manage(&["sc", "delete", &name]);
 }

@@ -485,6 +485,10 @@ groups:
               max by (job, namespace, tenant, inquiry, instrument) (inquisitor_instrument_max_gap_seconds{job="inquisitor-measurements"})
               or 3 * max by (job, namespace, tenant, inquiry, instrument) (inquisitor_instrument_probe_interval_seconds{job="inquisitor-measurements"})
             )
+            unless on (job, namespace, tenant, inquiry) (
+              inquisitor_site_watch_info{job="inquisitor-measurements"}
+                and on (job, namespace, tenant, site) inquisitor_site_connected{job="inquisitor-measurements"} == 0
+            )
         labels:
           severity: critical
         annotations:
@@ -536,3 +540,30 @@ groups:
           summary: "{{ $labels.inquiry }} does not meet {{ $labels.requirement }}"
           description: It was decided against within the last day.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorrequirementnotmet
+      - alert: InquisitorSiteUnreachable
+        expr: max by (job, namespace, tenant, site) (inquisitor_site_connected{job="inquisitor-measurements"}) == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The site {{ $labels.site }} does not report"
+          description: Its link, its power or its computer has failed. The centre does not see its readings.
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorsiteunreachable
+      - alert: InquisitorSiteRefusesWatch
+        expr: max by (job, namespace, tenant, site) (inquisitor_site_problems{job="inquisitor-measurements"}) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The site {{ $labels.site }} does not run a watch as it is written"
+          description: The page Sites shows what the site lacks.
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorsiterefuseswatch
+      - alert: InquisitorSiteClockWrong
+        expr: max by (job, namespace, tenant, site) (abs(inquisitor_site_clock_offset_seconds{job="inquisitor-measurements"})) > 60
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of the site {{ $labels.site }} is wrong by {{ $value | humanizeDuration }}"
+          description: The centre corrects its readings, but the site's own messages have wrong times.
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorsiteclockwrong

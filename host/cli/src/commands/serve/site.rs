@@ -34,10 +34,15 @@ impl SiteSettings {
             ensure!(effective.max_backlog_size.is_none(), "--max-backlog-size is for a site; add --join");
             return Ok(None);
         }
-        ensure!(
-            effective.raft_peers.is_none() && effective.manifest_dir.is_none(),
-            "a site is a single host, and gets its manifests from its centre; leave out --raft-peers and --manifest-dir"
-        );
+        ensure!(effective.raft_peers.is_none(), "a site is a single host; leave out --raft-peers");
+        // The Debian package names an empty folder.
+        if let Some(folder) = &effective.manifest_dir {
+            ensure!(
+                std::fs::read_dir(folder).is_ok_and(|mut files| files.next().is_none()),
+                "a site gets its manifests from its centre, and would not run those in {}; leave out --manifest-dir",
+                folder.display()
+            );
+        }
         effective.manifest_dir = Some(Membership::watches(&data_dir));
         effective.keep_readings.get_or_insert(Period(DEFAULT_KEPT));
         let max_backlog_bytes = effective.max_backlog_size.map_or(DEFAULT_MAX_BACKLOG, |size| size.0);

@@ -175,6 +175,7 @@ impl<'r, 't, 'a> SetJudge<'r, 't, 'a> {
             is_joined: false,
             holds: false,
             last_stands: false,
+            transit: TimeSpan::ZERO,
             watched: None,
         }
     }

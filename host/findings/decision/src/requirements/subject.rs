@@ -346,6 +346,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             holds: false,
             last_stands: records.iter().all(|record| self.probe_interval(record.id).is_some())
                 && (clock.is_some() || self.asked.until.is_some()),
+            transit: if clock.is_some() { plan.transit() } else { TimeSpan::ZERO },
             is_joined: plan.calendar().is_some(),
             watched: None,
             kept: earlier.clone(),

@@ -59,6 +59,8 @@ pub(super) struct Tallies<'l> {
     pub(super) holds: bool,
     /// Whether the last sample stands until the end of the period, as in a watch. A file ends with its last sample.
     pub(super) last_stands: bool,
+    /// How long the readings for the end of the period may still be on their way.
+    pub(super) transit: TimeSpan,
     /// All samples, if the judge of a watch asks for them.
     pub(super) watched: Option<Values>,
 }
@@ -170,8 +172,9 @@ impl Tallies<'_> {
     pub(super) fn end(&mut self) {
         let has_begun = self.all.last.is_some() || self.all.samples > 0 || !self.all.dissenters.is_empty();
         let last = self.all.last.filter(|last| last.time == self.all.until);
-        let is_seen =
-            self.all.reach(self.period.until, if has_begun { self.max_gap } else { TimeSpan::ZERO });
+        let is_seen = self
+            .all
+            .reach(self.period.until, if has_begun { self.max_gap + self.transit } else { TimeSpan::ZERO });
         if is_seen
             && self.last_stands
             && let Some(last) = last

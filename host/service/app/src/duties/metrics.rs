@@ -131,6 +131,7 @@ async fn sample(app: &App) {
     gauges.continuous.set(gauge(counts.continuous as u64));
     gauges.read_executor(&app.execution.executor);
     gauges.leased.set(gauge(app.execution.leased.running() as u64));
+    gauges.backlog.set(gauge(app.uplink.state.read().backlog_readings));
     gauges.event_streams.set(gauge(app.hub.open_streams() as u64));
     gauges.longest_stall.set(gauge(app.execution.dispatcher.longest_stall().as_secs()));
     gauges.last_backup.set(gauge(app.backups.last_finished().unwrap_or(0)));

@@ -50,6 +50,7 @@ pub struct Gauges {
     pub(crate) store_repairs: IntCounter,
     pub(crate) last_store_check: IntGauge,
     pub(crate) alarm_receivers_failing: IntGauge,
+    pub(crate) backlog: IntGauge,
 }
 
 impl Gauges {
@@ -180,6 +181,8 @@ impl Gauges {
                 "inquisitor_alarm_receivers_failing",
                 "Receivers that did not accept the last notice of an alarm; 0 on members that do not lead.",
             )?,
+            backlog: add
+                .gauge("inquisitor_backlog_readings", "Readings that this host has yet to forward; 0 unless it is a site.")?,
             store_lost: add.gauges(
                 "inquisitor_store_lost",
                 "Stored items that are damaged and were not repaired, by kind: blob or page.",

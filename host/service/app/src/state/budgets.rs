@@ -42,7 +42,7 @@ pub struct Budgets {
     /// MiB for large records while clients read them.
     pub(crate) reading: Shares,
     large_responses: Shares,
-    /// Slots for the large deliveries of sites, so that backlogs leave time for all other work.
+    /// Slots for the backlogs of sites, so that those leave time for all other work.
     pub(crate) backlogs: Shares,
 }
 

@@ -15,8 +15,10 @@ pub struct LinkState {
     pub centre: String,
     /// When the centre has last answered, since this host started.
     pub contact: Option<Timestamp>,
-    /// Why the last request has failed.
+    /// Why the last report has failed, or the outbox cannot be used.
     pub failure: Option<String>,
+    /// Why the last delivery has failed.
+    pub delivery_failure: Option<String>,
     /// The number of readings that wait for the link.
     pub backlog_readings: u64,
 }

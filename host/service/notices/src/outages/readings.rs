@@ -84,5 +84,5 @@ pub(super) fn median_interval(times: &[Timestamp]) -> Option<TimeSpan> {
 pub(super) fn max_age(plan: &Plan, asked: &Requirement, subject: &str, times: &[Timestamp]) -> TimeSpan {
     let max_gap =
         asked.max_gap.unwrap_or_else(|| median_interval(times).unwrap_or_default() * INTERVALS_SEEN);
-    freshness::max_age(max_gap, freshness::probe_interval(plan, subject))
+    freshness::max_age(max_gap, freshness::probe_interval(plan, subject)) + plan.transit()
 }

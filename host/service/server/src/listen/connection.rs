@@ -61,8 +61,8 @@ pub(super) async fn serve<I>(
     let builder = builder();
     let connection = builder.serve_connection(TokioIo::new(io), service);
     let mut connection = std::pin::pin!(connection);
-    let mut looks = tokio::time::interval(bounds.header_timeout);
-    looks.tick().await;
+    let first_look = tokio::time::Instant::now() + bounds.header_timeout;
+    let mut looks = tokio::time::interval_at(first_look, bounds.header_timeout);
     let mut closing = *stop.borrow();
     if closing {
         connection.as_mut().graceful_shutdown();

@@ -18,6 +18,7 @@ mod metrics;
 mod plugins;
 mod requests;
 mod rows;
+mod sites;
 mod sockets;
 mod support;
 mod tls;

@@ -24,9 +24,7 @@ use crate::queries::plan::from_plan;
 use crate::queries::sites;
 use crate::state::{App, off_thread};
 
-/// A larger body is part of a backlog.
-const LARGE: usize = 16 << 10;
-/// How long a large delivery waits for its turn, and then for the watches to read it.
+/// How long a part of a backlog waits for its turn, and then for the watches to read it.
 const PATIENCE: Duration = Duration::from_secs(12);
 const BETWEEN_LOOKS: Duration = Duration::from_millis(20);
 /// Each step gets the site's losses, so their number is limited.
@@ -34,8 +32,10 @@ const MAX_LOST: usize = 3;
 
 /// Commits a packed delivery. A watch that has taken it before ignores it, so the site may repeat it after any error.
 pub async fn deliver(app: &App, link: &Link, packed: Bytes) -> Result<()> {
+    let Delivery { number, is_backlog, steps, lost, seals, key } =
+        off_thread(move || checked(&packed)).await??;
     let mut turn = None;
-    if packed.len() > LARGE {
+    if is_backlog {
         let waiting = tokio::time::timeout(PATIENCE, app.budgets.backlogs.wait(Some(&link.tenant), 1));
         turn = Some(
             waiting
@@ -43,7 +43,6 @@ pub async fn deliver(app: &App, link: &Link, packed: Bytes) -> Result<()> {
                 .map_err(|_| AppError::limit_reached("other sites are sending their backlogs", 5))?,
         );
     }
-    let Delivery { number, steps, lost, seals, key } = off_thread(move || checked(&packed)).await??;
     let lost = bounded(app, link, lost)?;
     let mut by_watch: HashMap<String, Vec<DeliveredStep>> = HashMap::new();
     for step in steps {
@@ -104,8 +103,11 @@ async fn rows(
     let mut plans: HashMap<InquiryId, Option<Plan>> = HashMap::new();
     for revision in delivered.iter().map(|step| &step.revision).chain([&watch.id]) {
         if !plans.contains_key(revision) {
-            let plan = from_plan(app, revision, |plan| plan).await?;
-            plans.insert(revision.clone(), plan.filter(|plan| plan.manifest_id == watch.manifest_id));
+            let summary = app.conductor.summary(revision).await?;
+            let is_of_watch =
+                summary.is_some_and(|one| one.tenant == watch.tenant && one.manifest_id == watch.manifest_id);
+            let plan = if is_of_watch { from_plan(app, revision, |plan| plan).await? } else { None };
+            plans.insert(revision.clone(), plan);
         }
     }
     let Some(plan) = &plans[&watch.id] else { return Ok(BTreeMap::new()) };

@@ -1,6 +1,6 @@
 //! Takes what a site says about itself, and tells it what to run.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use inquisitor_access::error::{AppError, Result};
@@ -36,9 +36,14 @@ pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instru
 
     let running = sites::watches_of(app, tenant, name).await?;
     let mut last_delivery = 0;
+    let mut pauses = BTreeMap::new();
     for watch in &running {
         let last = app.conductor.saved::<LastDelivery>(tenant, &watch.manifest_id)?;
         last_delivery = last_delivery.max(last.map_or(0, |last| last.0));
+        let planned = app.conductor.pauses(&watch.id, Timestamp::now()).await?;
+        if !planned.is_empty() {
+            pauses.insert(watch.manifest_id.clone(), planned);
+        }
     }
     let revisions = BTreeSet::from_iter(running.iter().map(|watch| &watch.id));
     let mut watches = None;
@@ -54,14 +59,24 @@ pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instru
     let questions = devices::questions(app, link)?;
     // A draft names a secret in the same way as a manifest does.
     used.extend(questions.iter().map(|question| question.draft.to_string()));
-    let mut secrets = Default::default();
+    let mut secrets = BTreeMap::new();
     if !used.is_empty() {
         secrets =
             assignments::secrets(app, tenant, name, |secret| used.iter().any(|text| text.contains(secret)))?;
     }
     let alarms = alarms::recent(app, &running).await?;
     let alarms = if report.known_alarms == Some(fingerprint(&alarms)) { None } else { Some(alarms) };
-    Ok(Instructions { time: Timestamp::now(), last_delivery, watches, alarms, questions, secrets })
+    let takes_backlog = app.budgets.backlogs.taken() == 0;
+    Ok(Instructions {
+        time: Timestamp::now(),
+        last_delivery,
+        takes_backlog,
+        watches,
+        alarms,
+        pauses,
+        questions,
+        secrets,
+    })
 }
 
 async fn save_status(app: &App, Link { tenant, name, .. }: &Link, report: &Report) -> Result<()> {

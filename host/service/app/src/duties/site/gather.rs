@@ -41,7 +41,8 @@ struct Source {
 
 pub(super) async fn follow(app: &App, outbox: &SharedOutbox) -> Result<Infallible, StoreError> {
     let mut sources = HashMap::new();
-    let mut saved = Instant::now();
+    // The first rounds are saved at once, because they are from before the start.
+    let mut saved: Option<Instant> = None;
     loop {
         match gather(app, outbox, &mut sources).await {
             Ok(()) => {}
@@ -51,9 +52,9 @@ pub(super) async fn follow(app: &App, outbox: &SharedOutbox) -> Result<Infallibl
             }
         }
         let kept_for = sources.values().map(Source::keeps_rounds_for).min().unwrap_or(TimeSpan::MAX);
-        if TimeSpan::from(saved.elapsed()) >= SAVED_EVERY.min(kept_for / 4) {
+        if saved.is_none_or(|saved| TimeSpan::from(saved.elapsed()) >= SAVED_EVERY.min(kept_for / 4)) {
             outbox.with(Outbox::save).await?;
-            saved = Instant::now();
+            saved = Some(Instant::now());
         }
         tokio::time::sleep(EVERY.min(kept_for / 4).into()).await;
     }

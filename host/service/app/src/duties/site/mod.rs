@@ -7,6 +7,7 @@
 mod devices;
 mod gather;
 mod outbox;
+mod pauses;
 mod send;
 mod watches;
 

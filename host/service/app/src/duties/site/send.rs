@@ -10,17 +10,27 @@ use inquisitor_journal::saved::SavedSecret;
 use inquisitor_journal::sites::PeerAlarms;
 use inquisitor_policy::default_tenant_name;
 use inquisitor_site::protocol::{Instructions, Report, fingerprint};
-use inquisitor_site::{Backlog, Connection, Outbox, Sealer, StoreError};
+use inquisitor_site::{Backlog, Connection, LinkError, Outbox, Sealer, StoreError};
 use inquisitor_values::{Digest, Timestamp};
 use tokio::sync::watch;
 
 use super::devices::Devices;
 use super::outbox::SharedOutbox;
+use super::pauses;
 use super::watches::{self, Watches};
 use crate::queries::sites::alarms;
 use crate::state::App;
 
 const REPORT_EVERY: Duration = Duration::from_secs(5);
+/// The pause after the centre has refused a delivery, as it does while a quota is full. The link may be metered.
+const AFTER_REFUSAL: Duration = Duration::from_secs(60);
+
+/// What the centre's last answer says about deliveries.
+#[derive(Clone, Copy, Default)]
+struct Invited {
+    last_delivery: u64,
+    takes_backlog: bool,
+}
 
 pub(super) async fn follow(
     app: &Arc<App>,
@@ -28,19 +38,19 @@ pub(super) async fn follow(
     outbox: &SharedOutbox,
     watches: &Watches,
 ) -> Result<Infallible, StoreError> {
-    let (answered, last_delivery) = watch::channel(0);
+    let (answered, invited) = watch::channel(Invited::default());
     let mut reporter = Reporter { app, watches, devices: Devices::default(), told: None, known: None };
     let reports = async {
         loop {
-            if let Some(last) = reporter.report(connection, outbox).await? {
-                answered.send_replace(last);
+            if let Some(invited) = reporter.report(connection, outbox).await? {
+                answered.send_replace(invited);
             }
             let _ = tokio::time::timeout(REPORT_EVERY, reporter.devices.answered()).await;
         }
     };
     tokio::select! {
         failed = reports => failed,
-        failed = deliver(app, connection, outbox, last_delivery) => failed,
+        failed = deliver(app, connection, outbox, invited) => failed,
     }
 }
 
@@ -50,38 +60,47 @@ async fn deliver(
     app: &Arc<App>,
     connection: &Connection,
     outbox: &SharedOutbox,
-    mut last_delivery: watch::Receiver<u64>,
+    mut invited: watch::Receiver<Invited>,
 ) -> Result<Infallible, StoreError> {
     loop {
         // The sender lives as long as this future.
-        let _ = last_delivery.changed().await;
+        let _ = invited.changed().await;
+        let Invited { last_delivery, takes_backlog } = *invited.borrow_and_update();
         loop {
-            let last = *last_delivery.borrow_and_update();
             let shared = app.clone();
             let site = connection.site().to_owned();
             let next = move |outbox: &mut Outbox| {
-                outbox.next_delivery(last, Sealer { site: &site, signer: shared.conductor.signer() })
+                let sealer = Sealer { site: &site, signer: shared.conductor.signer() };
+                outbox.next_delivery(last_delivery, takes_backlog, sealer)
             };
             let Some(delivery) = outbox.with(next).await? else { break };
-            if let Err(error) = connection.deliver(delivery).await {
-                note_failure(app, error.to_string());
-                break;
+            let sent = connection.deliver(delivery).await;
+            note(
+                &mut app.uplink.state.write().delivery_failure,
+                sent.as_ref().err().map(ToString::to_string),
+            );
+            if matches!(sent, Err(LinkError::Refused(_))) {
+                tokio::time::sleep(AFTER_REFUSAL).await;
             }
             // New rounds wait for the next report, unless they can go with the backlog.
-            if !outbox.with(Outbox::accepted).await? {
+            if sent.is_err() || !outbox.with(Outbox::accepted).await? || !takes_backlog {
                 break;
             }
         }
     }
 }
 
-/// Shows a failure on the site's page. It is logged once, because an outage may last for weeks.
+/// Shows a failure on the site's page.
 pub(super) fn note_failure(app: &App, failure: String) {
-    let mut state = app.uplink.state.write();
-    if state.failure.as_ref() != Some(&failure) {
+    note(&mut app.uplink.state.write().failure, Some(failure));
+}
+
+/// Logs a failure only if it is new, because an outage may last for weeks.
+fn note(known: &mut Option<String>, failure: Option<String>) {
+    if failure.is_some() && failure != *known {
         tracing::warn!(failure, "this site cannot forward its readings now");
-        state.failure = Some(failure);
     }
+    *known = failure;
 }
 
 /// Lets the site send its notices at once.
@@ -107,12 +126,12 @@ struct Reporter<'a> {
 }
 
 impl Reporter<'_> {
-    /// Returns the number of the centre's last delivery, if it has answered.
+    /// Returns `None` if the site must not deliver now.
     async fn report(
         &mut self,
         connection: &Connection,
         outbox: &SharedOutbox,
-    ) -> Result<Option<u64>, StoreError> {
+    ) -> Result<Option<Invited>, StoreError> {
         let (backlog, correction) = outbox.with(|outbox| Ok((outbox.backlog(), outbox.correction()))).await?;
         let exchange = async {
             let report = self.compose(backlog, correction).await.map_err(|error| error.to_string())?;
@@ -135,7 +154,7 @@ impl Reporter<'_> {
                 return Ok(None);
             }
         };
-        let Instructions { time, last_delivery, .. } = instructions;
+        let Instructions { time, last_delivery, takes_backlog, .. } = instructions;
         let measure = move |outbox: &mut Outbox| {
             outbox.measure(time, sent.elapsed().into());
             Ok(outbox.correction().unwrap_or(0))
@@ -151,7 +170,7 @@ impl Reporter<'_> {
             state.failure = None;
         }
         // Without an offset, the report had no alarms, and the centre would tell their receivers again.
-        Ok(correction.map(|_| last_delivery))
+        Ok(correction.map(|_| Invited { last_delivery, takes_backlog }))
     }
 
     async fn compose(&mut self, backlog: Backlog, correction: Option<i64>) -> Result<Report> {
@@ -194,6 +213,6 @@ impl Reporter<'_> {
             self.watches.assign(app, assignments).await.map_err(|error| AppError::internal(&error))?;
         }
         self.devices.ask(app, instructions.questions);
-        Ok(())
+        pauses::copy(app, instructions.pauses, correction).await
     }
 }

@@ -26,9 +26,14 @@ pub(super) fn text(tenant: &TenantName, sites: &[SiteSummary]) -> prometheus::Re
     )?;
     let problems =
         gauge("inquisitor_site_problems", "Watches that a site does not run as they are written.")?;
+    let watches =
+        family("inquisitor_site_watch_info", "Always 1; the site that reads a watch.", &["site", "inquiry"])?;
     for site in sites.iter().filter(|site| site.state != SiteState::NotJoined) {
         let name = site.name.as_str();
         connected.with_label_values(&[name]).set(u8::from(site.state == SiteState::Connected).into());
+        for watch in &site.watches {
+            watches.with_label_values(&[name, watch]).set(1.0);
+        }
         let Some(report) = &site.report else { continue };
         info.with_label_values(&[name, &report.version]).set(1.0);
         contact.with_label_values(&[name]).set(report.contact.0.as_secs() as f64);

@@ -14,7 +14,7 @@ use inquisitor_model::cause::Cause;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::clock::{Clock, Moment, shifted};
+use crate::clock::{Clock, Moment};
 use crate::delivery;
 use crate::protocol::{Delivery, MAX_BODY, pack, unpack};
 use crate::round::Round;
@@ -150,7 +150,7 @@ impl Outbox {
     pub fn measure(&mut self, centre: Timestamp, round_trip: TimeSpan) {
         let received = self.state.clock.present().time;
         // Change the offset no more than the answer proves, so that a slow link moves no reading.
-        let expected = shifted(centre, self.correction().unwrap_or(0).saturating_neg());
+        let expected = centre.shifted(self.correction().unwrap_or(0).saturating_neg());
         self.state.clock.measure(expected.clamp(received - round_trip, received), centre);
     }
 
@@ -193,6 +193,7 @@ impl Outbox {
     pub fn note_gathered(&mut self, running: &[InquiryId], ago: TimeSpan) {
         let present = self.state.clock.present();
         self.gathered_until = Some(Moment { time: present.time - ago, ..present });
+        self.state.clock.note_gathered();
         self.state.cursors.retain(|inquiry, _| running.contains(inquiry));
     }
 
@@ -235,13 +236,15 @@ impl Outbox {
     }
 
     /// Returns the packed delivery that the centre must get next, if there is anything to forward. A new one gets a number
-    /// above `last_at_centre`. The centre's clock must have been measured since the start.
+    /// above `last_at_centre`. Without `with_backlog`, it has only the newest rounds. The centre's clock must have been
+    /// measured since the start.
     ///
     /// # Errors
     /// If the file cannot be read or written.
     pub fn next_delivery(
         &mut self,
         last_at_centre: u64,
+        with_backlog: bool,
         sealer: Sealer<'_>,
     ) -> Result<Option<Vec<u8>>, StoreError> {
         if self.state.pending.is_some() {
@@ -250,7 +253,8 @@ impl Outbox {
         if self.unsaved_label.is_some() {
             self.save()?;
         }
-        let (taken, mut delivery) = self.newest_that_fit()?;
+        let (taken, mut delivery) =
+            self.newest_that_fit(if with_backlog { DELIVERY_ITEMS } else { PARCEL_ITEMS })?;
         let hashes = sealing::hashes(&delivery)?;
         self.state.unsealed.extend(hashes.keys().cloned());
         let labels = taken.iter().filter_map(|number| self.parcels.remove(number));
@@ -269,7 +273,8 @@ impl Outbox {
         }
 
         let number = self.state.last_delivery.max(last_at_centre) + 1;
-        let packed = pack(&Delivery { number, ..delivery })?;
+        let is_backlog = with_backlog && content.is_some_and(|content| content.items > PARCEL_ITEMS);
+        let packed = pack(&Delivery { number, is_backlog, ..delivery })?;
         let present = self.state.clock.present();
         let content = content.unwrap_or(Label { from: present, until: present, ..Label::default() });
         self.state.pending = Some(Label { bytes: packed.len() as u64, ..content });
@@ -287,8 +292,7 @@ impl Outbox {
     }
 
     /// Returns the numbers of the newest parcels that fit one delivery, and that delivery.
-    fn newest_that_fit(&mut self) -> Result<(Vec<u64>, Delivery), StoreError> {
-        let mut most = DELIVERY_ITEMS;
+    fn newest_that_fit(&mut self, mut most: u64) -> Result<(Vec<u64>, Delivery), StoreError> {
         loop {
             let taken = self.newest_parcels(most);
             let delivery = self.delivery_of(&taken)?;
@@ -380,3 +384,6 @@ impl Outbox {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,4 +1,7 @@
-//! Reports the host's state to systemd, if that has started the host.
+//! Reports the host's state to systemd or to the service manager of Windows, if one of them has started the host.
+
+#[cfg(windows)]
+pub(crate) mod windows;
 
 use std::time::Duration;
 
@@ -11,6 +14,16 @@ pub enum State {
     Alive,
     /// The host has begun to stop.
     Stopping,
+}
+
+/// Runs a host. Windows ends a service that does not run inside this function.
+pub fn run<T, E>(host: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
+    #[cfg(windows)]
+    windows::connect();
+    let result = host();
+    #[cfg(windows)]
+    windows::note_end(result.is_ok());
+    result
 }
 
 /// Tells the service manager, if there is one.

@@ -1,0 +1,103 @@
+//! A real site that has a backlog in its outbox when its link returns.
+
+use std::sync::atomic::Ordering;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use inquisitor_site::protocol::Assignment;
+use inquisitor_site::{Membership, Outbox};
+use inquisitor_tests::server::Server;
+use inquisitor_tests::usage::{peak_mib, processor_time};
+use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+
+use crate::link::Link;
+use crate::setup::{self, Centre, Thermometer, round, sample};
+
+pub(crate) const SENSORS: usize = 100;
+const BETWEEN_LOOKS: Duration = Duration::from_millis(100);
+
+pub(crate) fn run(minutes: u64, bits_per_second: Option<f64>) {
+    let centre = Centre::start();
+    let thermometer = Thermometer::start();
+    let link = Link::to(centre.0.url().trim_start_matches("http://").to_owned(), bits_per_second);
+    link.set_up(true);
+    let site = setup::site(&centre.invite("north", &link.url), &thermometer, &[]);
+    centre.submit("north", "north", SENSORS, "1min", &thermometer.address);
+    centre.submit("door", "north", 1, "1s", &thermometer.address);
+    centre.0.until("the first readings", || (centre.readings("north") > 0).then_some(()));
+    let folder = site.stop("TERM");
+    link.set_up(false);
+    let stored = fill(&Membership::folder(&folder.path().join("data")), &centre.steps("north"), minutes);
+
+    let site = Server::release_on(folder, &[]);
+    let before = processor_time(centre.0.process());
+    link.set_up(true);
+    while link.used().1 < 0.1 && link.used().0 < 10.0 {
+        sleep(BETWEEN_LOOKS);
+    }
+    thermometer.is_warm.store(true, Ordering::Relaxed);
+    let warmed = Instant::now();
+    let mut alarm = None;
+    let mut used = None;
+    while alarm.is_none() || used.is_none() {
+        sleep(BETWEEN_LOOKS);
+        if centre.get("/v1/alarms?inquiry=door")["items"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|one| one["cause"] == "above")
+        {
+            alarm.get_or_insert_with(|| warmed.elapsed());
+        }
+        if backlog(&site) < 2 * SENSORS as u64 {
+            used.get_or_insert_with(|| link.used());
+        }
+    }
+    let (seconds, megabytes) = used.unwrap();
+    println!(
+        "  Inquisitor: {seconds:.1} s, {megabytes:.1} MB; a new alarm after {:.1} s",
+        alarm.unwrap().as_secs_f64()
+    );
+    println!(
+        "    {stored:.1} bytes for a reading in the outbox; the centre used {:.1} s and at most {:.0} MiB, the site {:.1} s",
+        processor_time(centre.0.process()) - before,
+        peak_mib(centre.0.process()),
+        processor_time(site.process()),
+    );
+    centre.0.until("all readings", || (centre.readings("north") >= minutes * SENSORS as u64).then_some(()));
+    let alarms = centre.get("/v1/alarms?inquiry=north&all=true");
+    let excursions = alarms["items"].as_array().unwrap().iter().filter(|one| one["cause"] == "above");
+    println!("    alarms for the backlog's one excursion: {}", excursions.count());
+}
+
+fn backlog(site: &Server) -> u64 {
+    site.metric("inquisitor_backlog_readings") as u64
+}
+
+/// Adds the readings of the last `minutes` to the outbox. Returns the bytes that each takes there.
+fn fill(folder: &std::path::Path, steps: &[String], minutes: u64) -> f64 {
+    let assignments: Vec<Assignment> =
+        serde_json::from_slice(&std::fs::read(folder.join("assignments.json")).unwrap()).unwrap();
+    let watch = assignments.iter().find(|one| one.watch == "north").unwrap();
+    let mut now = (Timestamp::now() - TimeSpan::from_mins(minutes + 5)).round_down(TimeSpan::MILLISECOND);
+    let path = folder.join("outbox.redb");
+    let mut outbox = Outbox::open(&path, u64::MAX, now).unwrap();
+    outbox.measure(now, TimeSpan::ZERO);
+    let inquiry = InquiryId::new("earlier");
+    for minute in 0..minutes {
+        now += TimeSpan::MINUTE;
+        outbox.advance(now, TimeSpan::MINUTE).unwrap();
+        for (sensor, step) in steps.iter().enumerate() {
+            let (value, late) = sample(minute, sensor);
+            let value =
+                if sensor == 7 && (minutes / 3..minutes / 3 + 10).contains(&minute) { 12.0 } else { value };
+            let recorded = round(watch, step, now + TimeSpan::from_millis(late), value);
+            outbox.add((&inquiry, sensor, minute as u32), Some(recorded)).unwrap();
+        }
+        if minute % 5 == 4 {
+            outbox.save().unwrap();
+        }
+    }
+    let backlog = outbox.backlog();
+    backlog.bytes as f64 / backlog.readings as f64
+}
