@@ -181,7 +181,7 @@ def check_period(world, depot):
     bundle = depot.host.folder / "bundle.tar"
     path = f"/v1/inquiries/{depot.name}/periods/2026-03-02/bundle"
     bundle.write_bytes(world.centre.request("GET", path, None, {"Authorization": f"Bearer {KEY}"}).body)
-    verified = json.loads(subprocess.run([BINARY, "verify", bundle, "-o", "json"], capture_output=True).stdout)
+    verified = json.loads(subprocess.run([BINARY, "verify", bundle, "-o", "json"], check=False, capture_output=True).stdout)
     signed = f"The site {depot.name} has signed {figures(world, depot.name)[1]} readings"
     assert any(line.startswith(signed) for line in verified["proved"]), verified
 
@@ -248,9 +248,10 @@ def test_a_manager_sets_up_a_site_in_the_browser_and_gives_up_on_it(tmp_path):
         pause = centre.api("/v1/inquiries/north/pauses", pause)
         centre.run_until(centre.now + 6)
         assert [one["until"] for one in depot.host.api("/v1/inquiries/north/pauses")["items"]] == [pause["until"]]
-        centre.request("DELETE", f"/v1/inquiries/north/pauses/{pause['id']}", None, {"Authorization": f"Bearer {KEY}"})
+        centre.request("POST", f"/v1/inquiries/north/pauses/{pause['id']}/end", None, {"Authorization": f"Bearer {KEY}"})
         centre.run_until(centre.now + 6)
-        assert depot.host.api("/v1/inquiries/north/pauses")["items"] == []
+        (ended,) = depot.host.api("/v1/inquiries/north/pauses")["items"]
+        assert datetime.fromisoformat(ended["until"]) <= START + timedelta(minutes=18, seconds=centre.now)
 
         depot.link.set("refusing")
         centre.run_until(3 * MINUTE)

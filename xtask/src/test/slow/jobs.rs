@@ -89,7 +89,7 @@ pub(super) fn all() -> Vec<Job> {
         jobs.extend(simulation.jobs());
     }
     for seeds in ["2,14,16,100..108", "108..120"] {
-        jobs.push(job(&format!("laboratories {seeds}"), 12, Work::Laboratories(seeds)));
+        jobs.push(job(&format!("laboratories {seeds}"), 18, Work::Laboratories(seeds)));
     }
     jobs.extend([
         job("slow tests of the pages", 15, Work::Pages),

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use reqwest::Method;
 
+use crate::sites::Site;
 use crate::support::{Setup, TestResponse};
 
 async fn scrape(host: &crate::support::Host) -> String {
@@ -117,6 +118,10 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
         TestResponse::of(host.with_key(&submitter, Method::POST, "/v1/inquiries").body(ROOM.to_owned()))
             .await;
     assert_eq!(submitted.status, 201, "{submitted:?}");
+    let site = Site::new(&host, "acme", "north").await;
+    let at_site = "{ id: depot, site: north, instruments: [{ type: thermal-probe, probeInterval: 1min }] }";
+    TestResponse::of(host.with_key(&submitter, Method::POST, "/v1/inquiries").body(at_site)).await;
+    site.report(inquisitor_values::Timestamp::now()).await.unwrap();
 
     let measured = async |key: &str, query: &str| {
         TestResponse::of(host.with_key(key, Method::GET, &format!("/v1/metrics{query}"))).await
@@ -171,7 +176,7 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     }
     near(of("inquisitor_instrument_max_gap_seconds", "instrument=\"north\","), 3600.0, 0.0);
     near(of("inquisitor_inquiry_running", ""), 1.0, 0.0);
-    near("inquisitor_tenant_stored_inquiries{tenant=\"acme\"}".to_owned(), 1.0, 0.0);
+    near("inquisitor_tenant_stored_inquiries{tenant=\"acme\"}".to_owned(), 2.0, 0.0);
     near("inquisitor_tenant_quota_inquiries{tenant=\"acme\"}".to_owned(), 10.0, 0.0);
     assert!(text.contains("name=\"The \\\"cold\\\" room\""), "{text}");
     assert_eq!(documented(true), served(&text));
@@ -207,7 +212,8 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
         }
     };
     let text = tokio::time::timeout(crate::support::PATIENCE, ended).await.expect("the answer is made anew");
-    assert!(text.contains("inquisitor_estimate{") && !text.contains("probe_interval"), "{text}");
+    assert!(text.contains("inquisitor_estimate{"), "{text}");
+    assert!(!text.contains("probe_interval_seconds{inquiry=\"cold-room\""), "{text}");
     host.stop().await;
 }
 

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::support::{Host, PATIENCE, Setup, TestResponse};
 
-struct Site {
+pub(super) struct Site {
     membership: Membership,
     connection: Connection,
 }
@@ -32,11 +32,11 @@ impl Site {
         connection.join(&invitation.code).await.map(|()| Self { membership, connection })
     }
 
-    async fn new(host: &Host, tenant: &str, name: &str) -> Self {
+    pub(super) async fn new(host: &Host, tenant: &str, name: &str) -> Self {
         Self::joining(&invite(host, tenant, name).await).await.unwrap()
     }
 
-    async fn report(&self, complete_until: Timestamp) -> Result<Instructions, LinkError> {
+    pub(super) async fn report(&self, complete_until: Timestamp) -> Result<Instructions, LinkError> {
         let report = json!({
             "version": "0.0.1", "time": Timestamp::now(), "complete_until": complete_until, "backlog_readings": 7,
             "backlog_bytes": 70, "problems": [], "receivers": [], "answers": [], "of_a_later_release": true,

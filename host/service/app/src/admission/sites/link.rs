@@ -25,13 +25,9 @@ impl Link {
     /// Checks the key. The error does not reveal whether the site exists.
     pub async fn open(app: &App, tenant: TenantName, name: String, key: &str) -> Result<Self> {
         let digest = Digest::of(key);
-        let site = || {
-            match app.conductor.saved::<Site>(&tenant, &name)? {
+        let site = || match app.conductor.saved::<Site>(&tenant, &name)? {
             Some(site) if site.key.as_ref() == Some(&digest) => Ok(site),
-            _ => Err(AppError::Unauthenticated(
-                "this site's key was revoked or replaced; get a new line with `inquisitor site add` at the centre".to_owned(),
-            )),
-        }
+            _ => Err(needs_new_line("this site's key was revoked or replaced")),
         };
         // The first look keeps strangers from causing work in the cluster.
         site()?;
@@ -48,11 +44,7 @@ impl Link {
 
 /// Takes a code, and gives the site the key that the computer has made.
 pub async fn join(app: &App, tenant: &TenantName, name: &str, join: Join) -> Result<()> {
-    let refused = || {
-        AppError::Unauthenticated(
-            "the code was used, replaced or has expired; get a new line with `inquisitor site add` at the centre".to_owned(),
-        )
-    };
+    let refused = || needs_new_line("the code was used, replaced or has expired");
     // The computer repeats its request if the answer was lost.
     if app.conductor.saved::<Site>(tenant, name)?.ok_or_else(refused)?.key.as_ref() == Some(&join.key) {
         return Ok(());
@@ -72,4 +64,8 @@ pub async fn join(app: &App, tenant: &TenantName, name: &str, join: Join) -> Res
     app.gate.propose(Command::save(tenant, name, &Site { key: Some(join.key), ..site })).await?;
     tracing::info!(tenant = tenant.as_str(), site = name, "a computer has joined as a site");
     Ok(())
+}
+
+fn needs_new_line(why: &str) -> AppError {
+    AppError::Unauthenticated(format!("{why}; get a new line with `inquisitor site add` at the centre"))
 }

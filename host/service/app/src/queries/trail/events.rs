@@ -8,8 +8,7 @@ use inquisitor_values::{InquiryId, TenantName, Timestamp, WatchId};
 use serde_json::Value;
 
 use super::{Event, edits};
-use crate::queries::names;
-use crate::queries::sites;
+use crate::queries::{names, sites};
 use crate::state::App;
 
 const ACCESS: &str = "access-decided";
