@@ -36,7 +36,7 @@ class World:
         stack.callback(self.centre.kill)
         self.centre.boot()
         self.mail = stack.enter_context(MailServer(self.centre))
-        self.add_receiver(self.centre)
+        add_receiver(self.centre, self.mail)
         self.depots = []
         for number, fault in enumerate(self.dice.sample(FAULTS[seed % 2], 3)):
             depot = Depot(self.centre, folder / ["north", "south", "east"][number], number, library)
@@ -49,10 +49,6 @@ class World:
         down = self.dice.uniform(36, 38) * MINUTE
         self.events += [(down, self.centre.kill), (down + 20, self.centre.boot)]
 
-    def add_receiver(self, host):
-        receiver = {"name": "ada", "to": "ada@example.org", "from": "lab@example.org"}
-        Reader(host).open("/receivers/edit?type=email").send(receiver | {"url": f"127.0.0.1:{self.mail.server_address[1]}"})
-
     def set_up(self, depot):
         invitation = self.centre.api("/v1/sites", {"name": depot.name, "address": f"http://{depot.link.address}"})
         depot.host.options = ["--join", invitation["join"]]
@@ -63,7 +59,7 @@ class World:
         depot.host.boot()
         depot.allow({"http": [depot.address]})
         if depot.tells:
-            self.add_receiver(depot.host)
+            add_receiver(depot.host, self.mail)
         for is_twin in False, True:
             self.centre.api("/v1/inquiries", depot.manifest(is_twin))
         depot.pushed = 0
@@ -126,7 +122,8 @@ class World:
             assert sites[depot.name] == "unreachable"
             assert self.centre.api(f"/v1/inquiries/{depot.name}/periods")["items"] == [], "a period waits for its site"
             assert len(self.centre.api(f"/v1/inquiries/twin-{depot.name}/periods")["items"]) == 1
-            assert "cannot forward its readings" in Reader(depot.host).open("/sites").markup
+            assert f"The site {depot.name}" in Reader(self.centre).open("/").markup
+            assert "keeps its readings, because" in Reader(depot.host).open("/").markup
 
     def mails(self, depot, words):
         """One message may tell of several alarms, with a paragraph for each."""
@@ -135,6 +132,11 @@ class World:
     def story(self):
         faults = [f"{one.name}: {one.fault}, cut from {one.cut:.0f} to {one.back:.0f}" for one in self.depots]
         return "\n".join(faults + [f"{one.time:.0f} {one.subject}" for one in self.mail.mails])
+
+
+def add_receiver(host, mail):
+    receiver = {"name": "ada", "to": "ada@example.org", "from": "lab@example.org"}
+    Reader(host).open("/receivers/edit?type=email").send(receiver | {"url": f"127.0.0.1:{mail.server_address[1]}"})
 
 
 def calendar_time(seconds):
@@ -190,6 +192,8 @@ def check_messages(world, depot):
     """Ada hears of the outage and of each excursion, once."""
     (outage,) = world.mails(depot, "no reading of any sensor behind the site {}")
     assert depot.cut < outage.time <= depot.cut + MAX_GAP + 2 * MINUTE
+    told_there = "it tells ada itself" if depot.tells else "It tells nobody itself"
+    assert re.search(f"The site {depot.name} has not reported since .*{told_there}", outage.text)
     assert not world.mails(depot, r"{}, \w+: no reading")
     (open_now,) = world.mails(depot, "{}, vaccines: ")
     assert depot.warmed_again < open_now.time <= depot.warmed_again + INTERVAL + 90
@@ -199,7 +203,9 @@ def check_messages(world, depot):
     if depot.tells:
         opened, closed = told
         assert depot.warmed < opened.time <= depot.warmed + INTERVAL + MINUTE and closed.time < depot.back
-        assert all(one["acknowledgement"]["reason"] == "The door was open" for one in excursions)
+        for one in excursions:
+            assert one["acknowledgement"]["reason"] == "The door was open"
+            assert f"by the site {depot.name}" in json.dumps(world.centre.api(f"/v1/alarms/{one['id']}")["told"])
     elif depot.fault not in LOSSY:
         (ended,) = told
         assert ended.time > depot.back
@@ -244,14 +250,15 @@ def test_a_manager_sets_up_a_site_in_the_browser_and_gives_up_on_it(tmp_path):
         assert centre.api("/v1/alarms?all=true")["items"] == []
         assert centre.api("/v1/tenants/default")["policy"]["capabilities"].get("http", []) == []
 
-        pause = {"until": calendar_time(40 * MINUTE).isoformat(), "reason": "Cleaning"}
-        pause = centre.api("/v1/inquiries/north/pauses", pause)
-        centre.run_until(centre.now + 6)
-        assert [one["until"] for one in depot.host.api("/v1/inquiries/north/pauses")["items"]] == [pause["until"]]
-        centre.request("POST", f"/v1/inquiries/north/pauses/{pause['id']}/end", None, {"Authorization": f"Bearer {KEY}"})
-        centre.run_until(centre.now + 6)
-        (ended,) = depot.host.api("/v1/inquiries/north/pauses")["items"]
-        assert datetime.fromisoformat(ended["until"]) <= START + timedelta(minutes=18, seconds=centre.now)
+        for planner, other in (centre, depot.host), (depot.host, centre):
+            pause = {"until": calendar_time(40 * MINUTE).isoformat(), "reason": "Cleaning"}
+            pause = planner.api("/v1/inquiries/north/pauses", pause)
+            centre.run_until(centre.now + 6)
+            copy = other.api("/v1/inquiries/north/pauses")["items"][-1]
+            assert copy["until"] == pause["until"]
+            other.request("POST", f"/v1/inquiries/north/pauses/{copy['id']}/end", None, {"Authorization": f"Bearer {KEY}"})
+            centre.run_until(centre.now + 6)
+            assert planner.api("/v1/inquiries/north/pauses")["items"][-1]["until"] < pause["until"]
 
         depot.link.set("refusing")
         centre.run_until(3 * MINUTE)
@@ -262,3 +269,13 @@ def test_a_manager_sets_up_a_site_in_the_browser_and_gives_up_on_it(tmp_path):
         reader.open("/sites", {"name": "north", "action": "give-up"})
         centre.run_until(centre.now + 10)
         assert [one["verdict"] for one in centre.api("/v1/inquiries/north/periods")["items"]] == ["INCONCLUSIVE"]
+
+        # The centre does not tell this receiver, so the site has nothing to wait for.
+        depot.link.set("up")
+        mail = stack.enter_context(MailServer(centre))
+        add_receiver(depot.host, mail)
+        centre.run_until(centre.now + 10)
+        depot.warm.add("fridge")
+        centre.run_until(centre.now + 30)
+        assert centre.api("/v1/sites")["items"][0]["state"] == "connected"
+        assert ["above 8" in one.subject for one in mail.mails] == [True]

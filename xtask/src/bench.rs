@@ -47,7 +47,7 @@ enum Part {
     Workers,
     /// The cost of a polled reading beside Prometheus, each driver's poll, pushed readings, and the time to an alarm. Needs `prometheus` and `snmpd`.
     Watch,
-    /// A site's backlog beside vmagent, a centre with 200 sites, and a site with 256 MiB. Needs `vmagent`.
+    /// A site's backlog beside vmagent, a centre with 200 sites, and a site with 256 MiB. Needs `vmagent` and `faketime`.
     Sites,
     /// Rows of files, of PostgreSQL and in line protocol through the binary into a finding, against the bare reader of each.
     Sources,
@@ -135,6 +135,7 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
     }
     if parts.contains(&Part::Sites) {
         peers::debian(&peers::VMAGENT)?;
+        peers::debian(&peers::FAKETIME)?;
     }
     if parts.contains(&Part::Files) {
         peers::pandas(repository)?;

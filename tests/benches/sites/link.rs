@@ -2,15 +2,16 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread::{sleep, spawn};
 use std::time::{Duration, Instant};
 
 pub(crate) struct Link {
     pub(crate) url: String,
+    /// The `host:port` at the far end, unless the link is down.
+    far_end: Mutex<Option<String>>,
     bits_per_second: Option<f64>,
-    is_up: AtomicBool,
     bytes: AtomicU64,
     /// When the first byte has passed since the link came up.
     first_use: Mutex<Option<Instant>>,
@@ -20,19 +21,20 @@ pub(crate) struct Link {
 
 impl Link {
     /// Starts a link that is down.
-    pub(crate) fn to(address: String, bits_per_second: Option<f64>) -> Arc<Self> {
+    pub(crate) fn new(bits_per_second: Option<f64>) -> Arc<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let link = Arc::new(Self {
             url: format!("http://{}", listener.local_addr().unwrap()),
             bits_per_second,
-            is_up: AtomicBool::new(false),
+            far_end: Mutex::default(),
             bytes: AtomicU64::new(0),
             first_use: Mutex::default(),
             line: Mutex::default(),
         });
         let shared = link.clone();
         spawn(move || {
-            for near in listener.incoming().flatten().filter(|_| shared.is_up.load(Ordering::Relaxed)) {
+            for near in listener.incoming().flatten() {
+                let Some(address) = shared.far_end.lock().unwrap().clone() else { continue };
                 let far = TcpStream::connect(&address).unwrap();
                 for (from, to) in [(near.try_clone().unwrap(), far.try_clone().unwrap()), (far, near)] {
                     let link = shared.clone();
@@ -60,11 +62,11 @@ impl Link {
         let _ = to.shutdown(Shutdown::Both);
     }
 
-    /// Also begins a new measurement.
-    pub(crate) fn set_up(&self, is_up: bool) {
+    /// Also begins a new measurement. Without an address, the link is down.
+    pub(crate) fn lead_to(&self, address: Option<&str>) {
         self.bytes.store(0, Ordering::Relaxed);
         *self.first_use.lock().unwrap() = None;
-        self.is_up.store(is_up, Ordering::Relaxed);
+        *self.far_end.lock().unwrap() = address.map(|url| url.trim_start_matches("http://").to_owned());
     }
 
     /// Returns the seconds since the first byte, and the megabytes in both directions. The time before that byte only

@@ -3,7 +3,7 @@
 //! - `many`: a centre with 2 GiB and 200 sites;
 //! - `small`: a site with 256 MiB and 50 sensors.
 //!
-//! Arguments choose among these. `cargo xtask bench sites` provides the binary, and looks for VictoriaMetrics.
+//! Arguments choose among these. `cargo xtask bench sites` provides the binary, and looks for VictoriaMetrics and faketime.
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
 mod backlog;
@@ -26,11 +26,10 @@ fn main() {
     let is_smoke = has("--test");
     let seconds = if is_smoke { 10 } else { 180 };
     if wants("backlog") {
-        let minutes = if is_smoke { 60 } else { 7 * 24 * 60 };
         for bits_per_second in [None, Some(10e6)] {
-            println!("{minutes} minutes of {} sensors; bits a second: {bits_per_second:?}", backlog::SENSORS);
-            vmagent::run(minutes, bits_per_second);
-            backlog::run(minutes, bits_per_second);
+            println!("a week of {} sensors; bits a second: {bits_per_second:?}", backlog::SENSORS);
+            vmagent::run(bits_per_second);
+            backlog::run(bits_per_second);
         }
     }
     if wants("many") {
@@ -44,7 +43,8 @@ fn main() {
 fn small(seconds: u64) {
     let centre = Centre::start();
     let thermometer = Thermometer::start();
-    let site = setup::site(&centre.invite("north", centre.0.url()), &thermometer, &["--max-memory=256MiB"]);
+    let join = centre.invite("north", centre.0.url());
+    let site = setup::site(inquisitor_tests::released, &join, &thermometer, &["--max-memory=256MiB"]);
     centre.submit("north", "north", 50, "10s", &thermometer.address);
     sleep(Duration::from_secs(seconds));
     println!(

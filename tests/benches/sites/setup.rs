@@ -2,6 +2,7 @@
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
+use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -16,7 +17,7 @@ pub(crate) struct Centre(pub(crate) Server);
 
 impl Centre {
     pub(crate) fn start() -> Self {
-        Self(Server::release(&inquisitor_tests::target(), &[]))
+        Self(host(inquisitor_tests::released, &[]))
     }
 
     pub(crate) fn ask(&self, method: &str, path: &str, body: &Value) -> Value {
@@ -34,7 +35,7 @@ impl Centre {
 
     /// Returns the value for `--join`.
     pub(crate) fn invite(&self, site: &str, address: &str) -> String {
-        self.ask("POST", "/v1/sites", &json!({ "name": site, "address": address }))["join"]
+        self.ask("POST", "/v1/sites", &json!({ "name": site, "address": address, "wait": "30d" }))["join"]
             .as_str()
             .unwrap()
             .to_owned()
@@ -71,9 +72,19 @@ impl Centre {
     }
 }
 
+pub(crate) fn host(program: fn() -> Command, options: &[&str]) -> Server {
+    let target = inquisitor_tests::target();
+    Server::of_program(program, tempfile::tempdir_in(&target).unwrap(), &target.join("plugins"), options)
+}
+
 /// Starts a site that may read the thermometer.
-pub(crate) fn site(join: &str, thermometer: &Thermometer, options: &[&str]) -> Server {
-    let site = Server::release(&inquisitor_tests::target(), &[&["--join", join], options].concat());
+pub(crate) fn site(
+    program: fn() -> Command,
+    join: &str,
+    thermometer: &Thermometer,
+    options: &[&str],
+) -> Server {
+    let site = host(program, &[&["--join", join], options].concat());
     assert_eq!(site.run(["tenant", "set", "default", "--allow-http", &thermometer.address]).code, 0);
     site
 }

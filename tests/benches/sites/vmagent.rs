@@ -10,15 +10,15 @@ use inquisitor_tests::peers::{free_port, start, wait_for};
 use inquisitor_tests::server::{PATIENCE, get};
 use inquisitor_values::Timestamp;
 
-use crate::backlog::SENSORS;
+use crate::backlog::{MINUTES, SENSORS};
 use crate::link::Link;
 use crate::setup::sample;
 
-pub(crate) fn run(minutes: u64, bits_per_second: Option<f64>) {
+pub(crate) fn run(bits_per_second: Option<f64>) {
     let folder = tempfile::tempdir_in(inquisitor_tests::target()).unwrap();
     let ports = [free_port(), free_port()];
     let [store, agent] = ports.map(|port| format!("127.0.0.1:{port}"));
-    let link = Link::to(store.clone(), bits_per_second);
+    let link = Link::new(bits_per_second);
     let _store = start(
         Command::new("victoria-metrics")
             .arg(format!("-httpListenAddr={store}"))
@@ -32,8 +32,8 @@ pub(crate) fn run(minutes: u64, bits_per_second: Option<f64>) {
     );
     ports.into_iter().for_each(wait_for);
 
-    let first = Timestamp::now().as_millis() as u64 - minutes * 60_000;
-    for hour in 0..minutes / 60 {
+    let first = Timestamp::now().as_millis() as u64 - MINUTES * 60_000;
+    for hour in 0..MINUTES / 60 {
         let mut body = String::new();
         for minute in hour * 60..(hour + 1) * 60 {
             for sensor in 0..SENSORS {
@@ -53,8 +53,8 @@ pub(crate) fn run(minutes: u64, bits_per_second: Option<f64>) {
     // vmagent flushes its last block after a second.
     sleep(Duration::from_secs(2));
 
-    link.set_up(true);
-    let all = format!("vm_rows_inserted_total{{type=\"promremotewrite\"}} {}\n", minutes * SENSORS as u64);
+    link.lead_to(Some(&store));
+    let all = format!("vm_rows_inserted_total{{type=\"promremotewrite\"}} {}\n", MINUTES * SENSORS as u64);
     // The metrics are cached for a second, so the last byte tells the end.
     let mut used = link.used();
     while !get(&store, "/metrics").unwrap().contains(&all) {

@@ -1,11 +1,13 @@
 //! What a centre keeps about its sites. A site is a host that dials this one, and forwards the readings of the watches
 //! that name it.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use inquisitor_model::alarm::{Alarm, AlarmCause, Signature, Topic};
 use inquisitor_values::{Digest, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::lineage::Receipt;
+use crate::lineage::{Receipt, StoredAlarm};
 use crate::saved::{Savable, SavedKind};
 
 /// How far apart the starts of one silence may be at the two ends of a link.
@@ -62,11 +64,11 @@ pub struct SiteStatus {
 
 impl SiteStatus {
     /// How often the centre saves a status that says nothing new.
-    pub const SAVED_EVERY: TimeSpan = TimeSpan::from_secs(15);
+    pub const SAVED_EVERY: TimeSpan = TimeSpan::from_secs(10);
 
     /// Returns whether the site has reported lately.
     pub fn is_in_contact(&self, now: Timestamp) -> bool {
-        now.since(self.contact) < Self::SAVED_EVERY * 2
+        now.since(self.contact) < Self::SAVED_EVERY * 3
     }
 }
 
@@ -91,12 +93,20 @@ pub struct PeerAlarms {
     /// Whether the other end has stopped answering. Only a site notes this.
     #[serde(default)]
     pub is_unreachable: bool,
+    /// The names of the receivers that the other end tells, by watch. Only a site notes these.
+    #[serde(default)]
+    pub receivers: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl PeerAlarms {
     /// The name under which a site saves the alarms of its centre. A centre uses the name of the site, which cannot
     /// have spaces.
     pub const OF_CENTRE: &str = "the centre";
+
+    /// Returns the alarms that are about the same incident as one at this end.
+    pub fn same_as<'a>(&'a self, own: &'a StoredAlarm) -> impl Iterator<Item = &'a PeerAlarm> {
+        self.alarms.iter().filter(|other| other.watch == own.manifest_id && other.is_same_as(&own.alarm))
+    }
 
     /// Adds `nanoseconds` to each time, to convert it to the other end's clock.
     #[must_use]
@@ -139,7 +149,7 @@ impl PeerAlarm {
     }
 
     /// Returns whether an alarm of the same watch at this end is about the same incident.
-    pub fn is_same_as(&self, own: &Alarm) -> bool {
+    fn is_same_as(&self, own: &Alarm) -> bool {
         let (since, until) = Self::span(own, Timestamp::MAX);
         // The centre also finds each sensor silent while the link is down.
         let has_same_start =

@@ -9,8 +9,10 @@ use crate::time::Rfc3339;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SiteState {
-    /// No computer has a key. None has joined yet, or its key was revoked.
+    /// No computer has joined yet.
     NotJoined,
+    /// The site's key was revoked.
+    Revoked,
     /// The site has reported within the last 30 seconds.
     Connected,
     /// The site has stopped reporting.
@@ -22,6 +24,7 @@ impl SiteState {
     pub fn in_words(self) -> &'static str {
         match self {
             Self::NotJoined => "not joined",
+            Self::Revoked => "revoked",
             Self::Connected => "connected",
             Self::Unreachable => "unreachable",
         }

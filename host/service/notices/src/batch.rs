@@ -107,7 +107,7 @@ impl Batch {
 
     /// Sends one message, and also records which sensors of an outage it has named.
     async fn tell_person(&self, sender: &Sender, channel: &Channel, items: &[Item]) -> SendResult {
-        let items = with_causes(&sender.conductor, items).await;
+        let items = with_causes(&sender.conductor, items, channel.now).await;
         let message = Message::of(&items, &channel.pages, channel.now);
         services::tell(channel, &message).await?;
         let at = sender.now();

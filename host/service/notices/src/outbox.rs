@@ -15,7 +15,6 @@ use inquisitor_journal::{
 use inquisitor_ledger::rfc3339;
 use inquisitor_manifest::spec::{DEFAULT_REMIND, Receiver, ReceiverKind};
 use inquisitor_model::alarm::{AlarmCause, RenewalCause, Transition};
-use inquisitor_policy::Origin;
 use inquisitor_report::failed_cleanups;
 use inquisitor_values::{InquiryId, InstrumentId, TenantName, TimeSpan, Timestamp};
 use serde_json::json;
@@ -194,11 +193,7 @@ impl Outbox {
         let now = self.sender.now();
         let peer_name = inquiry.plan.site.as_deref().unwrap_or(PeerAlarms::OF_CENTRE);
         let peer = conductor.saved::<PeerAlarms>(&inquiry.bounds.tenant, peer_name)?;
-        // A site gets its centre's watches as declared manifests.
-        let is_of_centre = inquiry.plan.site.is_none() && matches!(inquiry.origin, Origin::Declared { .. });
-        let is_left_to_centre = is_of_centre && peer.as_ref().is_some_and(|centre| !centre.is_unreachable);
         let situation = Situation {
-            patience: if is_left_to_centre { peer::LEFT_TO_CENTRE } else { TimeSpan::ZERO },
             remind: inquiry.plan.monitoring.as_ref().map_or(DEFAULT_REMIND, |monitoring| monitoring.remind),
             is_running: conductor.outline(&inquiry.id).await?.is_some_and(|outline| outline.running),
             pauses: &conductor.pauses(&inquiry.id, now).await?,
@@ -207,7 +202,7 @@ impl Outbox {
             ages: &self.ages,
         };
         let routes = Recipient::with_keys_of_routes(Recipient::of_alarms(conductor, inquiry)?);
-        let recipients = Recipient::at(routes, now);
+        let mut recipients = Recipient::at(routes, now);
         let queues = Vec::from_iter(
             recipients
                 .iter()
@@ -215,6 +210,7 @@ impl Outbox {
         );
         let mut changes = Vec::new();
         if let Some(peer) = &peer {
+            peer::leave_to_centre(&mut recipients, peer, &inquiry.plan.manifest_id);
             changes.extend(alarms.iter_mut().filter_map(|one| peer::adopt(one, peer, &recipients)));
         }
         changes.extend(follow_outages(tracker, inquiry, alarms, &recipients, &situation).await);
@@ -225,9 +221,6 @@ impl Outbox {
         let mut memberships = Memberships::new(alarms);
         for one in alarms {
             let alarm = &one.stored.alarm;
-            if situation.is_too_new(one) {
-                continue;
-            }
             if situation.is_settled(one, &recipients) {
                 changes.push(settled(one));
                 continue;
@@ -413,5 +406,6 @@ fn item(situation: Situation<'_>, inquiry: &Arc<Inquiry>, one: &Unsettled, to: &
         edit: None,
         age: None,
         failure: None,
+        site: None,
     })
 }

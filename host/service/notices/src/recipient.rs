@@ -21,6 +21,8 @@ pub(super) const UNREACHED_AFTER: TimeSpan = TimeSpan::from_secs(75);
 #[derive(Clone)]
 pub struct Recipient {
     pub(super) tenant: TenantName,
+    /// The name under which the tenant has saved the receiver.
+    pub(crate) name: Option<String>,
     /// A description for people. It contains no secrets.
     pub(crate) label: String,
     /// The key under which the replicated state records the deliveries to this recipient.
@@ -29,6 +31,8 @@ pub struct Recipient {
     /// How long an alarm must remain unacknowledged before it escalates to this recipient. See
     /// [`inquisitor_manifest::spec::Route::after`].
     pub(super) after: Option<TimeSpan>,
+    /// How much later than usual each notice is sent, because a site's centre tells the same recipient.
+    pub(crate) patience: TimeSpan,
     /// Whether the recipient is told of new alarms at present. See [`Self::at`].
     pub(super) is_on_duty: bool,
     pub(super) source: Source,
@@ -124,10 +128,12 @@ impl Recipient {
             };
             Self {
                 tenant: tenant.clone(),
+                name: name.map(str::to_owned),
                 label,
                 key,
                 receiver,
                 after: None,
+                patience: TimeSpan::ZERO,
                 is_on_duty: true,
                 source: source.clone(),
             }

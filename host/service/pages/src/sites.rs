@@ -32,6 +32,7 @@ struct Sites {
 fn badge(state: SiteState) -> Badge {
     match state {
         SiteState::NotJoined => Badge::new("plain", "Not joined"),
+        SiteState::Revoked => Badge::new("warn", "Revoked"),
         SiteState::Connected => Badge::new("good", "Connected"),
         SiteState::Unreachable => Badge::new("bad", "Unreachable"),
     }

@@ -21,6 +21,9 @@ pub const MAX_BODY: usize = 1 << 20;
 /// The largest message after it is unpacked.
 const MAX_UNPACKED: usize = 16 << 20;
 
+/// The recent pauses of each watch, by the id of its manifest. Their times are those of the centre's clock.
+pub type Pauses = BTreeMap<String, Vec<Pause>>;
+
 /// A computer's request to become a site. It alone is sent as plain JSON, because its sender has no key yet.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Join {
@@ -53,6 +56,8 @@ pub struct Report {
     pub alarms: Option<PeerAlarms>,
     /// The [`fingerprint`] of the centre's alarms that the site has got.
     pub known_alarms: Option<Digest>,
+    /// The site's pauses. `None` until the site knows the centre's time.
+    pub pauses: Option<Pauses>,
     /// What the site has newly found out about the devices that it was asked to try.
     pub answers: Vec<DeviceAnswer>,
 }
@@ -70,8 +75,8 @@ pub struct Instructions {
     pub watches: Option<Vec<Assignment>>,
     /// The centre's recent alarms of those watches, unless the site has them.
     pub alarms: Option<PeerAlarms>,
-    /// The pauses of those watches that have not ended, by the id of their manifest.
-    pub pauses: BTreeMap<String, Vec<Pause>>,
+    /// The pauses of those watches.
+    pub pauses: Pauses,
     /// The devices that people are adding in the centre's forms.
     pub questions: Vec<DeviceQuestion>,
     /// The passwords that were typed into the forms for these watches and devices, by name.

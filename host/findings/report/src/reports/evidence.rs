@@ -82,6 +82,7 @@ impl Report<'_, '_> {
         facts.extend(BTreeSet::from_iter(
             plan.instruments.values().map(|one| fact("Plugin", plugin_in_words(one))),
         ));
+        facts.extend(plan.site.iter().map(|site| fact("Read by the site", site)));
         facts.push(fact("Manifest", format!("{}, SHA-256 {}", plan.manifest_id, plan.manifest_digest)));
         facts.push(fact("Inquiry", self.input.inquiry.as_str()));
         facts.extend(plan.tenant.iter().map(|tenant| fact("Tenant", tenant.as_str())));

@@ -17,6 +17,7 @@ use inquisitor_policy::Origin;
 use inquisitor_values::{InquiryId, Timestamp, WatchId};
 
 use super::authorize::{admit, review};
+use super::sites::until_caught_up;
 use super::succession::{Replaces, succession};
 use super::validate::Validation;
 use crate::queries::plan::from_plan;
@@ -126,8 +127,8 @@ pub async fn cancel(app: &App, permit: Permit, id: &InquiryId) -> Result<()> {
             app.gate.require_reason(&permit)?;
         }
         if watches::is_watching(&watch) {
-            let site = from_plan(app, id, |plan| plan.site).await?.flatten();
-            sites::require_caught_up(app, &watch.tenant, site.as_deref())?;
+            let site = sites::site_of(app, &watch.tenant, id).await?;
+            until_caught_up(app, &watch.tenant, site.as_deref()).await?;
         }
     }
     app.gate.commit(permit, Command::Cancel { inquiry: id.to_owned(), at: Timestamp::now() }).await?;

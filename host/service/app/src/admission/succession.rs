@@ -12,9 +12,9 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_values::{InquiryId, WatchId};
 
+use super::sites::until_caught_up;
 use crate::queries::inquiries::missing;
 use crate::queries::plan::from_plan;
-use crate::queries::sites;
 use crate::state::App;
 
 /// How long a submission waits for the end of its watch's cancelled inquiry.
@@ -62,7 +62,7 @@ pub(super) async fn succession(
     let mut takeover = changes_since(app, predecessor, plan).await?;
     if let Some(before) = app.conductor.definition(&takeover.predecessor).await? {
         if before.plan.instruments.keys().any(|id| !reads_alike(&before.plan, plan, id)) {
-            sites::require_caught_up(app, &watch.tenant, before.plan.site.as_deref())?;
+            until_caught_up(app, &watch.tenant, before.plan.site.as_deref()).await?;
         }
         for (id, why) in lost_states(app.conductor.as_ref(), &before, plan).await? {
             takeover.changes.push(format!("instruments.{id}.state: dropped, because {why}"));

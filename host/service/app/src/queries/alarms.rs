@@ -11,7 +11,7 @@ use inquisitor_notices::{Failure, Outages, ending_edit};
 use inquisitor_values::{TenantName, Timestamp};
 
 use super::scope::Scope;
-use super::{inquiries, names, page};
+use super::{inquiries, names, page, sites};
 use crate::state::App;
 
 /// The maximum number of pages that [`unsettled`] reads.
@@ -30,12 +30,14 @@ pub async fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAl
             failures.iter().map(|one| &one.value).filter(|one| one.alarms.contains(&stored.alarm.id));
         let subject = &stored.alarm.incident.topic.subject;
         let name = names::of_subject(app, &stored.lineage, &stored.alarm.inquiry, subject).await?;
+        let mut receipts = app.conductor.receipts(stored.alarm.id)?;
+        receipts.extend(sites::alarms::told_by_peer(app, &stored).await?);
         all.push(Alarm {
             watch_name: names::of_lineage(app, &stored.lineage).await?,
             notes: app.conductor.notes_on(&stored)?.into_iter().map(Into::into).collect(),
             subject_name: if name == *subject { None } else { Some(name) },
             ended_by_edit: edit.map(|edit| EndingEdit { by: edit.by, at: Rfc3339(edit.at) }),
-            told: app.conductor.receipts(stored.alarm.id)?.into_iter().map(told).collect(),
+            told: receipts.into_iter().map(told).collect(),
             undelivered: failing.map(Into::into).collect(),
             outage: outages.downtime_of(&stored).map(|outage| Rfc3339(outage.noticed)),
             ..stored.into()

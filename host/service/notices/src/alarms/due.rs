@@ -29,13 +29,14 @@ pub(crate) struct Situation<'a> {
     pub(crate) instruments: &'a [&'a str],
     pub(crate) now: Timestamp,
     pub(crate) ages: &'a Ages,
-    /// How much later than usual each notice is sent.
-    pub(crate) patience: TimeSpan,
 }
 
 impl Situation<'_> {
     /// Returns the notices that still have to be sent to a recipient, in order. A renewal is sent as a reminder.
     pub(crate) fn due(&self, one: &Unsettled, to: &Recipient) -> Vec<Notice> {
+        if self.is_too_new(one, to) {
+            return Vec::new();
+        }
         let alarm = &one.stored.alarm;
         let is_closed = alarm.closing.is_some();
         let is_pager = to.receiver.kind == ReceiverKind::Pagerduty;
@@ -54,7 +55,7 @@ impl Situation<'_> {
         if is_current
             && to.is_on_duty
             && self.reminds(one, to)
-            && self.is_time(one, delivery.last, self.remind)
+            && self.is_time(one, delivery.last, self.remind + to.patience)
         {
             return vec![Notice::Reminder];
         }
@@ -66,12 +67,12 @@ impl Situation<'_> {
         Vec::new()
     }
 
-    /// Returns whether the alarm has changed so recently that its notices are not due yet.
-    pub(crate) fn is_too_new(&self, one: &Unsettled) -> bool {
+    /// Returns whether the alarm has changed so recently that the recipient's notices are not due yet.
+    fn is_too_new(&self, one: &Unsettled, to: &Recipient) -> bool {
         let alarm = &one.stored.alarm;
         let changed =
             alarm.closing.map_or(Timestamp::MIN, |closing| closing.until).max(alarm.waiting_since());
-        !self.patience.is_zero() && self.ages.of(changed, self.now) < self.patience
+        !to.patience.is_zero() && self.ages.of(changed, self.now) < to.patience
     }
 
     /// Returns whether the alarm is open, and the time that its acknowledgement covers is over.
@@ -87,7 +88,7 @@ impl Situation<'_> {
             .pauses
             .iter()
             .any(|pause| pause.lasts_at(self.now) && pause.covers(subject, self.instruments));
-        self.ages.of(since, self.now) >= wait + self.patience && !is_paused
+        self.ages.of(since, self.now) >= wait && !is_paused
     }
 
     /// Returns whether the recipient must now get its first notice of the alarm's present round.
@@ -96,7 +97,8 @@ impl Situation<'_> {
             return false;
         }
         if let Some(after) = to.after {
-            return self.needs_somebody(one) && self.is_time(one, one.stored.alarm.waiting_since(), after);
+            return self.needs_somebody(one)
+                && self.is_time(one, one.stored.alarm.waiting_since(), after + to.patience);
         }
         // A shift that begins is not told of alarms that the shift before has dealt with.
         let may_be_dealt_with =
@@ -138,7 +140,7 @@ impl Situation<'_> {
     pub(crate) fn is_settled(&self, one: &Unsettled, recipients: &[Recipient]) -> bool {
         let Some(closing) = one.stored.alarm.closing else { return false };
         let is_old = self.now.since(closing.until.max(one.stored.alarm.opened)) > GIVE_UP;
-        let waits = |to| self.waits(one, to) || !self.due(one, to).is_empty();
+        let waits = |to| self.is_too_new(one, to) || self.waits(one, to) || !self.due(one, to).is_empty();
         recipients.iter().all(|to| !self.reminds(one, to) && (is_old || !waits(to)))
     }
 }
@@ -213,7 +215,6 @@ mod tests {
             instruments: &[],
             now,
             ages,
-            patience: TimeSpan::ZERO,
         };
         (situation.due(one, &to), situation.is_settled(one, &[to]))
     }

@@ -172,6 +172,7 @@ impl<'a> Group<'a> {
         if let Some(age) = self.items.iter().find_map(|item| item.age) {
             lines.push(format!("Readings arrive {} old, so check the clock.", elapsed(age)));
         }
+        lines.extend(self.items.iter().find_map(|item| item.site.clone()));
         let errors = BTreeSet::from_iter(self.items.iter().filter_map(|item| item.failure.as_ref()));
         lines.extend(errors.iter().take(MAX_ERRORS).map(|error| format!("Last error: {}", printable(error))));
         let is_acknowledged = self.items.iter().all(|item| item.alarm().acknowledgement.is_some());

@@ -45,6 +45,8 @@ pub(crate) struct Item {
     pub(crate) age: Option<TimeSpan>,
     /// The instrument's last error during a silence.
     pub(crate) failure: Option<String>,
+    /// What is known about the watch's site during a silence.
+    pub(crate) site: Option<String>,
 }
 
 impl Item {
@@ -275,6 +277,7 @@ impl Item {
             Some(self.headline(now)),
             self.reason_to_repeat(),
             self.chatter_remark(),
+            self.site.clone(),
             self.failure.as_ref().map(|failure| format!("Last error: {}", printable(failure))),
             self.limits().map(|limits| format!("Limits: {limits}")),
             self.peak().map(|peak| format!("Peak: {peak}")),

@@ -4,6 +4,7 @@
 use std::collections::HashMap;
 
 use inquisitor_conductor::Conductor;
+use inquisitor_journal::sites::{Site, SiteStatus};
 use inquisitor_journal::{Attached, Inquiry, StepRecord, StepResult};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
@@ -14,9 +15,9 @@ use inquisitor_model::format::{plain, with_unit};
 use inquisitor_model::reading::Value;
 use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
-use inquisitor_report::{Audience, cause_in_words};
+use inquisitor_report::{Audience, cause_in_words, printable};
 use inquisitor_values::text::cut;
-use inquisitor_values::{InquiryId, SubjectName, TimeSpan};
+use inquisitor_values::{InquiryId, SubjectName, TimeSpan, Timestamp};
 use serde::Deserialize;
 
 use super::item::Item;
@@ -35,8 +36,8 @@ struct StoredFinding {
     remarks_details: Vec<Remark>,
 }
 
-/// Returns the items with [`Item::age`] and [`Item::failure`] filled in.
-pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item]) -> Vec<Item> {
+/// Returns the items with [`Item::age`], [`Item::failure`] and [`Item::site`] filled in.
+pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item], now: Timestamp) -> Vec<Item> {
     let mut items = items.to_vec();
     let mut by_inquiry = HashMap::new();
     let mut by_instrument = HashMap::new();
@@ -45,6 +46,7 @@ pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item]) -> Vec<It
         if topic.cause != AlarmCause::NoData || !item.is_open() {
             continue;
         }
+        item.site = state_of_site(conductor, item, now);
         let id = &item.inquiry.id;
         if !by_inquiry.contains_key(id) {
             // The notice is sent even if the finding cannot be read.
@@ -60,6 +62,36 @@ pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item]) -> Vec<It
         item.failure = excluded.or_else(|| last_failure(&by_instrument[&key], item));
     }
     items
+}
+
+/// Says whether the site is the cause. Returns `None` if the watch has no site, or the link may have failed just now.
+fn state_of_site(conductor: &Conductor, item: &Item, now: Timestamp) -> Option<String> {
+    let Inquiry { plan, bounds, .. } = item.inquiry.as_ref();
+    let name = plan.site.as_deref()?;
+    let site = conductor.saved::<Site>(&bounds.tenant, name).ok()??;
+    let status = conductor.saved::<SiteStatus>(&bounds.tenant, name).ok()?;
+    let Some(status) = status.filter(|_| site.key.is_some()) else {
+        return Some(format!("No computer has a key for the site {name}. The page Sites gives a new line."));
+    };
+    let text = if !status.is_in_contact(now) {
+        let told = match &status.receivers[..] {
+            [] => "It tells nobody itself, so check its sensors by hand.".to_owned(),
+            names => format!("If it still runs, it tells {} itself.", names.join(", ")),
+        };
+        let since = item.clock(status.contact, now);
+        format!(
+            "The site {name} has not reported since {since}: its link, power or computer has failed. {told}"
+        )
+    } else if status.problems.iter().any(|problem| problem.watch == plan.manifest_id) {
+        format!(
+            "The site {name} is connected, but does not run this watch as it is written. The page Sites says why."
+        )
+    } else if status.contact > item.alarm().opened {
+        format!("The site {name} is connected, so its link is not the cause.")
+    } else {
+        return None;
+    };
+    Some(printable(&text).into_owned())
 }
 
 impl StoredFinding {

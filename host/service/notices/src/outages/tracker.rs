@@ -261,11 +261,11 @@ impl Tracker {
         })
     }
 
-    /// Returns whether the cause is a site that has missed its reports. Its other watches will then fall silent too.
+    /// Returns whether the cause is a site that has not reported since the alarm opened. Its other watches will then fall silent too.
     fn is_out_of_contact(&self, stored: &StoredAlarm, cause: &OutageCause, now: Timestamp) -> bool {
         let OutageCause::Site(name) = cause else { return false };
         let status = self.conductor.saved::<SiteStatus>(&stored.tenant, name).ok().flatten();
-        status.is_none_or(|status| !status.is_in_contact(now))
+        status.is_none_or(|status| !status.is_in_contact(now) && status.contact <= stored.alarm.opened)
     }
 
     /// Returns an outage with this cause that still lasts, and that may have begun together with the silence.

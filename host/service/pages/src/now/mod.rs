@@ -1,5 +1,6 @@
 //! The page "Now". It lists the problems that need attention, followed by each watch with a tile for each value.
 
+mod sites;
 mod sparkline;
 
 use std::ops::RangeFrom;
@@ -14,7 +15,7 @@ use inquisitor_app::queries::board::{
 };
 use inquisitor_app::queries::outages::{self, OutageView};
 use inquisitor_app::queries::search::Search;
-use inquisitor_app::queries::{alarms, manifests, procedures, receivers, sites, storage, watches};
+use inquisitor_app::queries::{alarms, manifests, procedures, receivers, storage, watches};
 use inquisitor_app::{App, samples};
 use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_model::alarm::AlarmCause;
@@ -106,6 +107,7 @@ async fn matters(
     let outages = outages::among(app, principal, &unsettled).await?;
     let (open, closed) = unsettled.split_at(unsettled.partition_point(|alarm| alarm.until.is_none()));
     let mut matters = Vec::from_iter(full_disk(app, frame));
+    matters.extend(sites::matters(app, principal, frame, board)?);
     matters.extend(receivers::failing(app, principal)?.into_iter().map(|one| Matter {
         badge: Badge::new("bad", "Not told"),
         title: one.receiver,
@@ -152,7 +154,6 @@ async fn matters(
             action: None,
         }
     }));
-    add_refused_watches(app, principal, board, &mut matters)?;
     add_mixed_sensors(app, board, &mut matters).await?;
     matters.extend(damage(app, principal, frame).await?);
     add_alarms(frame, closed, &outages, &mut matters);
@@ -169,30 +170,6 @@ async fn matters(
         });
     }
     Ok(matters)
-}
-
-fn add_refused_watches(
-    app: &App,
-    principal: &Principal,
-    board: &Board,
-    matters: &mut Vec<Matter>,
-) -> Result<()> {
-    for status in sites::with_problems(app, principal)? {
-        for problem in &status.value.problems {
-            let mut of_tenant = board.watches.iter().filter(|watch| watch.tenant == status.tenant);
-            let Some(watch) = of_tenant.find(|watch| watch.manifest_id == problem.watch) else { continue };
-            matters.push(Matter {
-                badge: Badge::new("bad", "Refused by its site"),
-                title: status.name.clone(),
-                watch: Some(watch.name.clone()),
-                link: link("/sites", &[("tenant", &status.tenant)]),
-                text: cut(&problem.message, MAX_TEXT),
-                since: None,
-                action: None,
-            });
-        }
-    }
-    Ok(())
 }
 
 async fn add_mixed_sensors(app: &App, board: &Board, matters: &mut Vec<Matter>) -> Result<()> {

@@ -18,7 +18,7 @@ use serde::Deserialize;
 
 use super::extract::{self, Path};
 use crate::credentials::bearer;
-use crate::listen::DELIVERIES;
+use crate::listen::{DELIVERIES, REPORTS};
 use crate::problem::{HttpError, Result};
 
 /// The largest request to join. Anybody may send one.
@@ -27,7 +27,7 @@ const MAX_JOIN: u64 = 1 << 10;
 pub(super) fn routes() -> Router<Arc<App>> {
     Router::new()
         .route("/v1/link/{tenant}/{site}/join", post(join))
-        .route("/v1/link/{tenant}/{site}/reports", post(report))
+        .route(REPORTS, post(report))
         .route(DELIVERIES, post(deliver))
         .route("/v1/link/{tenant}/{site}/plugins/{digest}", get(plugin))
 }

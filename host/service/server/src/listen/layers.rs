@@ -25,6 +25,8 @@ static REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 const MAX_REQUEST_ID: usize = 128;
 /// The maximum number of characters of an error's detail text that are logged.
 const MAX_WHY: usize = 300;
+/// The route for the reports of a site.
+pub(crate) const REPORTS: &str = "/v1/link/{tenant}/{site}/reports";
 /// The route for the readings of a site, whose link may be very slow.
 pub(crate) const DELIVERIES: &str = "/v1/link/{tenant}/{site}/deliveries";
 /// The routes for uploads. Only on these routes may a body take unlimited time, provided that data keep arriving.
@@ -77,7 +79,8 @@ pub(crate) async fn outermost(mut request: Request, next: Next) -> Response {
     let why: Option<String> =
         response.extensions().get::<HttpError>().map(|error| shorten(error.detail(), MAX_WHY));
     let mut response = problem::with_request(response, &id.0);
-    span.in_scope(|| log(&method, &response, why.as_deref(), began));
+    let is_frequent = method.is_safe() || [REPORTS, DELIVERIES].contains(&route);
+    span.in_scope(|| log(is_frequent, &response, why.as_deref(), began));
     if let Ok(value) = HeaderValue::from_str(&id.0) {
         response.headers_mut().insert(REQUEST_ID.clone(), value);
     }
@@ -99,8 +102,9 @@ fn which_host(request: &Request) -> Result<()> {
     }
 }
 
-/// Writes a line of the access log. Successful reads are frequent, so they are logged only at debug level.
-fn log(method: &Method, response: &Response, why: Option<&str>, began: Instant) {
+/// Writes a line of the access log. Reads and the requests of sites are frequent, so their successes are logged only at
+/// debug level.
+fn log(is_frequent: bool, response: &Response, why: Option<&str>, began: Instant) {
     let status = response.status();
     let who = response.extensions().get::<Principal>();
     let key = who.map(|who| who.key.as_str());
@@ -113,7 +117,7 @@ fn log(method: &Method, response: &Response, why: Option<&str>, began: Instant) 
         // Log at debug level only, because unauthenticated clients could otherwise fill the disk with
         // refusals. The metrics count these requests.
         tracing::debug!(status, took_ms, why, "answered a request that was not let in");
-    } else if status >= 400 || !method.is_safe() {
+    } else if status >= 400 || !is_frequent {
         tracing::info!(status, key, tenant, took_ms, why, "answered");
     } else {
         tracing::debug!(status, key, tenant, took_ms, "answered");

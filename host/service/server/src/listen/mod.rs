@@ -33,7 +33,7 @@ pub(crate) use answers::{COMPRESSED_FROM, accepts_gzip, gzip_or_plain, weighed};
 pub(crate) use body::reserve;
 pub(crate) use counting::count;
 pub(crate) use late::{UNBUFFERED, answer_late};
-pub(crate) use layers::{DELIVERIES, outermost, panics};
+pub(crate) use layers::{DELIVERIES, REPORTS, outermost, panics};
 pub use layers::{RequestId, bounded};
 pub(crate) use linger::linger;
 pub(crate) use sender::learn_sender;

@@ -162,7 +162,20 @@ async fn a_reading_from_before_an_edit_never_counts_for_another_probe() {
     let site = Site::new(&host, "default", "north").await;
     submit(&host, "default", "north", "level", "").await;
     let before = site.watches().await.remove(0);
-    submit(&host, "default", "north", "other", "?replace=true").await;
+    // The edit waits until the site has forwarded all that it has read so far.
+    let keeps_reporting = async {
+        loop {
+            site.report(Timestamp::now()).await.unwrap();
+            tokio::time::sleep(Duration::from_millis(500)).await;
+        }
+    };
+    let asked = Timestamp::now();
+    tokio::select! {
+        edited = submit(&host, "default", "north", "other", "?replace=true") => assert_eq!(edited.status, 201),
+        () = keeps_reporting => {}
+    }
+    let settled = host.get("/v1/sites").await.body["items"][0]["settled_until"].take();
+    assert!(settled.as_str().unwrap().parse::<jiff::Timestamp>().unwrap() >= asked.to_jiff());
     let after = site.watches().await.remove(0);
     site.deliver(1, &before, 66.0).await;
     site.deliver(2, &after, 2.0).await;

@@ -27,6 +27,8 @@ use crate::state::{App, off_thread};
 /// How long a part of a backlog waits for its turn, and then for the watches to read it.
 const PATIENCE: Duration = Duration::from_secs(12);
 const BETWEEN_LOOKS: Duration = Duration::from_millis(20);
+/// A watch reads its rows once a second, so it may get this many parts of a backlog before it must have read them.
+const PARTS_AT_ONCE: u64 = 4;
 /// Each step gets the site's losses, so their number is limited.
 const MAX_LOST: usize = 3;
 
@@ -58,7 +60,7 @@ pub async fn deliver(app: &App, link: &Link, packed: Bytes) -> Result<()> {
             forward(app, link, watch, number, rows(app, watch, steps, &lost).await?).await?;
         }
     }
-    if turn.is_some() {
+    if turn.is_some() && number % PARTS_AT_ONCE == 0 {
         let _ = tokio::time::timeout(PATIENCE, until_read(app, &watches)).await;
     }
     Ok(())

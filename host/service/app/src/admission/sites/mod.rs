@@ -1,12 +1,15 @@
 //! The centre's side of its sites. People change sites through `manage`. A site itself calls the other modules, with a
 //! [`Link`] as the proof of its key.
 
+mod catching_up;
 mod deliveries;
 pub(super) mod devices;
 mod link;
 mod manage;
+pub(crate) mod pauses;
 mod reports;
 
+pub(super) use self::catching_up::until_caught_up;
 pub use self::deliveries::deliver;
 pub use self::link::{Link, join};
 pub use self::manage::{give_up, invite, remove, revoke};

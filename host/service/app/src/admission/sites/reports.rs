@@ -10,8 +10,8 @@ use inquisitor_site::protocol::{Instructions, Report, fingerprint};
 use inquisitor_values::text::cut;
 use inquisitor_values::{Digest, Timestamp};
 
-use super::devices;
 use super::link::Link;
+use super::{devices, pauses};
 use crate::queries::sites::{self, alarms, assignments};
 use crate::state::{App, off_thread};
 
@@ -23,7 +23,7 @@ const MAX_NAME: usize = 100;
 /// Saves a site's report, and returns its instructions.
 pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instructions> {
     let Link { tenant, name, .. } = link;
-    save_status(app, link, &report).await?;
+    let complete_until = save_status(app, link, &report).await?;
     if let Some(alarms) = report.alarms.take() {
         let alarms = alarms::made_at(alarms, name);
         if app.conductor.saved::<PeerAlarms>(tenant, name)?.unwrap_or_default() != alarms {
@@ -35,15 +35,14 @@ pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instru
     }
 
     let running = sites::watches_of(app, tenant, name).await?;
+    if let Some(of_site) = report.pauses.take() {
+        pauses::follow(app, &running, of_site, 0, name).await?;
+    }
+    let pauses = pauses::recent(app, &running, complete_until, 0).await?;
     let mut last_delivery = 0;
-    let mut pauses = BTreeMap::new();
     for watch in &running {
         let last = app.conductor.saved::<LastDelivery>(tenant, &watch.manifest_id)?;
         last_delivery = last_delivery.max(last.map_or(0, |last| last.0));
-        let planned = app.conductor.pauses(&watch.id, Timestamp::now()).await?;
-        if !planned.is_empty() {
-            pauses.insert(watch.manifest_id.clone(), planned);
-        }
     }
     let revisions = BTreeSet::from_iter(running.iter().map(|watch| &watch.id));
     let mut watches = None;
@@ -79,10 +78,12 @@ pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instru
     })
 }
 
-async fn save_status(app: &App, Link { tenant, name, .. }: &Link, report: &Report) -> Result<()> {
+/// Returns the time up to which the site's readings had arrived before this report.
+async fn save_status(app: &App, Link { tenant, name, site }: &Link, report: &Report) -> Result<Timestamp> {
     let now = Timestamp::now();
     let before = app.conductor.saved::<SiteStatus>(tenant, name)?;
     let complete_before = before.as_ref().map_or(Timestamp::MIN, |before| before.complete_until);
+    let settled_before = site.settled_until(before.as_ref(), now);
     let shortened = |problem: &SiteProblem| SiteProblem {
         watch: shown(&problem.watch, MAX_NAME),
         message: shown(&problem.message, MAX_PROBLEM),
@@ -111,7 +112,7 @@ async fn save_status(app: &App, Link { tenant, name, .. }: &Link, report: &Repor
     if !says_nothing_new {
         app.gate.propose(Command::save(tenant, name, &status)).await?;
     }
-    Ok(())
+    Ok(settled_before)
 }
 
 /// Cuts a site's text, and removes what a terminal would act on.

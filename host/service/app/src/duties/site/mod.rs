@@ -7,7 +7,6 @@
 mod devices;
 mod gather;
 mod outbox;
-mod pauses;
 mod send;
 mod watches;
 

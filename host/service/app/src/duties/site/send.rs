@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use inquisitor_access::error::{AppError, Result};
+use inquisitor_conductor::Summary;
 use inquisitor_journal::Command;
 use inquisitor_journal::saved::SavedSecret;
 use inquisitor_journal::sites::PeerAlarms;
@@ -16,9 +17,10 @@ use tokio::sync::watch;
 
 use super::devices::Devices;
 use super::outbox::SharedOutbox;
-use super::pauses;
 use super::watches::{self, Watches};
+use crate::admission::sites::pauses;
 use crate::queries::sites::alarms;
+use crate::queries::watches::is_watching;
 use crate::state::App;
 
 const REPORT_EVERY: Duration = Duration::from_secs(5);
@@ -176,7 +178,12 @@ impl Reporter<'_> {
     async fn compose(&mut self, backlog: Backlog, correction: Option<i64>) -> Result<Report> {
         let app = self.app;
         let mut alarms = None;
+        let mut pauses = None;
         if let Some(correction) = correction {
+            // A site that has not read its journal yet knows of no time up to which it is complete.
+            let complete_until = backlog.complete_until.unwrap_or_else(Timestamp::now);
+            let own_time = complete_until.shifted(correction.saturating_neg());
+            pauses = Some(pauses::recent(app, &running_watches(app).await?, own_time, correction).await?);
             let own = alarms::recent(app, &app.conductor.declared().await?).await?.shifted(correction);
             alarms = if self.told == Some(fingerprint(&own)) { None } else { Some(own) };
         }
@@ -189,6 +196,7 @@ impl Reporter<'_> {
             problems: self.watches.problems(app),
             receivers: watches::receivers(app)?,
             alarms,
+            pauses,
             known_alarms: self.known.clone(),
             answers: self.devices.answers(app).await?,
             time: Timestamp::now(),
@@ -203,16 +211,29 @@ impl Reporter<'_> {
                 app.gate.propose(Command::save(tenant, name, secret)).await?;
             }
         }
-        if let Some(alarms) = instructions.alarms {
-            let known = fingerprint(&alarms);
-            let alarms = alarms::made_at(alarms.shifted(correction.saturating_neg()), PeerAlarms::OF_CENTRE);
-            app.gate.propose(Command::save(tenant, PeerAlarms::OF_CENTRE, &alarms)).await?;
-            self.known = Some(known);
-        }
         if let Some(assignments) = instructions.watches {
             self.watches.assign(app, assignments).await.map_err(|error| AppError::internal(&error))?;
         }
+        let before = app.conductor.saved::<PeerAlarms>(tenant, PeerAlarms::OF_CENTRE)?;
+        let known = instructions.alarms.as_ref().map(fingerprint);
+        let mut of_centre = match instructions.alarms {
+            Some(alarms) => {
+                alarms::made_at(alarms.shifted(correction.saturating_neg()), PeerAlarms::OF_CENTRE)
+            }
+            None => before.clone().unwrap_or_default(),
+        };
+        of_centre.receivers = self.watches.told_by_centre();
+        if before.as_ref() != Some(&of_centre) {
+            app.gate.propose(Command::save(tenant, PeerAlarms::OF_CENTRE, &of_centre)).await?;
+        }
+        self.known = known.or(self.known.take());
         self.devices.ask(app, instructions.questions);
-        pauses::copy(app, instructions.pauses, correction).await
+        let watches = running_watches(app).await?;
+        pauses::follow(app, &watches, instructions.pauses, correction.saturating_neg(), PeerAlarms::OF_CENTRE)
+            .await
     }
+}
+
+async fn running_watches(app: &App) -> Result<Vec<Summary>> {
+    Ok(app.conductor.declared().await?.into_iter().filter(is_watching).collect())
 }

@@ -1,6 +1,6 @@
 //! Turns the watches that a site has got from its centre into declared manifests, and installs their plugins.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -82,6 +82,17 @@ impl Watches {
 
     pub(super) fn revisions(&self) -> Option<Vec<InquiryId>> {
         Some(self.assigned.lock().as_ref()?.iter().map(|one| one.revision.clone()).collect())
+    }
+
+    /// Returns the names of the receivers that the centre tells, by watch.
+    pub(super) fn told_by_centre(&self) -> BTreeMap<String, BTreeSet<String>> {
+        let mut all = BTreeMap::new();
+        for Assignment { watch, manifest, .. } in self.assigned.lock().iter().flat_map(|all| all.iter()) {
+            let routes = manifest["alarms"]["notify"].as_array().into_iter().flatten();
+            let names = routes.filter_map(|route| route["receiver"].as_str()).map(str::to_owned);
+            all.insert(watch.clone(), names.collect());
+        }
+        all
     }
 
     /// Returns why watches do not run as the centre has written them.

@@ -28,7 +28,9 @@ pub(super) fn text(tenant: &TenantName, sites: &[SiteSummary]) -> prometheus::Re
         gauge("inquisitor_site_problems", "Watches that a site does not run as they are written.")?;
     let watches =
         family("inquisitor_site_watch_info", "Always 1; the site that reads a watch.", &["site", "inquiry"])?;
-    for site in sites.iter().filter(|site| site.state != SiteState::NotJoined) {
+    for site in
+        sites.iter().filter(|site| matches!(site.state, SiteState::Connected | SiteState::Unreachable))
+    {
         let name = site.name.as_str();
         connected.with_label_values(&[name]).set(u8::from(site.state == SiteState::Connected).into());
         for watch in &site.watches {

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use inquisitor_access::error::Result;
 use inquisitor_conductor::{AlarmFilter, Summary};
+use inquisitor_journal::lineage::{Receipt, StoredAlarm};
 use inquisitor_journal::saved::MAX_SAVED_BYTES;
 use inquisitor_journal::sites::{PeerAlarm, PeerAlarms};
 use inquisitor_model::alarm::AlarmCause;
@@ -52,7 +53,7 @@ pub(crate) async fn recent(app: &App, watches: &[Summary]) -> Result<PeerAlarms>
         }
         alarms.push(peer);
     }
-    Ok(PeerAlarms { alarms, is_unreachable: false })
+    Ok(PeerAlarms { alarms, ..PeerAlarms::default() })
 }
 
 /// Marks the acknowledgements as made at the other end, whose keys mean nothing here. `place` is its name.
@@ -62,4 +63,18 @@ pub(crate) fn made_at(mut peer: PeerAlarms, place: &str) -> PeerAlarms {
         signature.name = format!("{} at {place}", signature.name);
     }
     peer
+}
+
+/// Returns the notices of a recent alarm that the other end of a link has sent.
+pub(crate) async fn told_by_peer(app: &App, own: &StoredAlarm) -> Result<Vec<Receipt>> {
+    let (name, sender) = match app.config.site {
+        Some(_) => (PeerAlarms::OF_CENTRE.to_owned(), PeerAlarms::OF_CENTRE.to_owned()),
+        None => match super::site_of(app, &own.tenant, &own.alarm.inquiry).await? {
+            Some(site) => (site.clone(), format!("the site {site}")),
+            None => return Ok(Vec::new()),
+        },
+    };
+    let peer = app.conductor.saved::<PeerAlarms>(&own.tenant, &name)?.unwrap_or_default();
+    let receipts = peer.same_as(own).flat_map(|other| other.receipts.clone());
+    Ok(receipts.map(|one| Receipt { receiver: format!("{}, by {sender}", one.receiver), ..one }).collect())
 }

@@ -12,9 +12,8 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_conductor::Summary;
 use inquisitor_journal::saved::Saved;
 use inquisitor_journal::sites::{Site, SiteProblem, SiteStatus};
-use inquisitor_model::format;
 use inquisitor_site::Membership;
-use inquisitor_values::{TenantName, TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp};
 
 use super::plan::from_plan;
 use super::{inquiries, watches};
@@ -24,9 +23,6 @@ use crate::state::{App, LinkState};
 pub(crate) const CODE: &str = "code";
 pub(crate) const KEY: &str = "key";
 pub(crate) const BACKLOG: &str = "backlog";
-
-/// A site that is in contact and has no backlog is less than this behind.
-const CAUGHT_UP: TimeSpan = TimeSpan::MINUTE;
 
 /// Lists the sites of a tenant.
 pub async fn list(app: &App, principal: &Principal, tenant: &TenantName) -> Result<Sites> {
@@ -59,7 +55,8 @@ pub(super) async fn summaries(app: &App, tenant: &TenantName) -> Result<Vec<Site
 
 pub(crate) fn state(site: &Site, status: Option<&SiteStatus>, now: Timestamp) -> SiteState {
     match status {
-        _ if site.key.is_none() => SiteState::NotJoined,
+        None if site.key.is_none() => SiteState::NotJoined,
+        Some(_) if site.key.is_none() => SiteState::Revoked,
         Some(status) if status.is_in_contact(now) => SiteState::Connected,
         _ => SiteState::Unreachable,
     }
@@ -83,11 +80,9 @@ pub fn names(app: &App, tenant: &TenantName) -> Result<Vec<String>> {
     Ok(app.conductor.all_saved::<Site>(Some(tenant))?.into_iter().map(|site| site.name).collect())
 }
 
-/// Returns the last reports of the sites that do not run all their watches, in the tenants that the principal sees.
-pub fn with_problems(app: &App, principal: &Principal) -> Result<Vec<Saved<SiteStatus>>> {
-    let mut all = app.conductor.all_saved::<SiteStatus>(principal.sees())?;
-    all.retain(|status| !status.value.problems.is_empty());
-    Ok(all)
+/// Returns the last reports of the sites in the tenants that the principal sees.
+pub fn statuses(app: &App, principal: &Principal) -> Result<Vec<Saved<SiteStatus>>> {
+    Ok(app.conductor.all_saved::<SiteStatus>(principal.sees())?)
 }
 
 /// Returns the state of this host's link to its centre, or `None` if it is no site.
@@ -133,20 +128,13 @@ async fn watches_by_site(app: &App, tenant: &TenantName) -> Result<BTreeMap<Stri
     Ok(all)
 }
 
-/// Refuses a change after which the readings that are still at this site would have no instrument.
-pub(crate) fn require_caught_up(app: &App, tenant: &TenantName, site: Option<&str>) -> Result<()> {
-    let Some(name) = site else { return Ok(()) };
-    let Some(status) = app.conductor.saved::<SiteStatus>(tenant, name)? else { return Ok(()) };
-    let now = Timestamp::now();
-    let site = find(app, tenant, name)?;
-    let settled = site.settled_until(Some(&status), now);
-    let is_given_up = site.waits_from > status.contact || now.since(status.contact) > site.wait;
-    if is_given_up || site.key.is_none() || now.since(settled) < CAUGHT_UP {
-        return Ok(());
+/// Returns the site that the plan of an inquiry names.
+pub(crate) async fn site_of(app: &App, tenant: &TenantName, inquiry: &InquiryId) -> Result<Option<String>> {
+    let known = app.caches.sites.lock().get(tenant).and_then(|sites| sites.get(inquiry).cloned());
+    match known {
+        Some(site) => Ok(site),
+        // Most tenants have no sites, and a plan may be large.
+        None if names(app, tenant)?.is_empty() => Ok(None),
+        None => Ok(from_plan(app, inquiry, |plan| plan.site).await?.flatten()),
     }
-    Err(AppError::conflict(format!(
-        "the site `{name}` has not forwarded its readings since {}, and this change would lose them; wait for the site, or \
-         give them up on the page Sites or with `inquisitor site give-up {name}`",
-        format::time(settled)
-    )))
 }
