@@ -79,13 +79,16 @@ pub(crate) fn run(bits_per_second: Option<f64>) {
     centre.0.until("all readings", || (centre.readings("north") >= MINUTES * SENSORS as u64).then_some(()));
     let alarms = centre.get("/v1/alarms?inquiry=north&all=true");
     let excursions = alarms["items"].as_array().unwrap().iter().filter(|one| one["cause"] == "above");
-    let periods = centre.0.until("the daily reports", || {
-        let periods = centre.get("/v1/inquiries/north/periods")["items"].as_array().unwrap().clone();
-        (periods.len() >= 7).then_some(periods)
-    });
-    let verdicts = Vec::from_iter(periods.iter().map(|period| period["verdict"].as_str().unwrap()));
-    println!("    the days' verdicts after {:.0} s: {}", link.used().0, verdicts.join(" "));
     println!("    alarms for the backlog's one excursion: {}", excursions.count());
+    // A host that has just started closes no period for two intervals, so only one run waits for them.
+    if bits_per_second.is_none() {
+        let periods = centre.0.until("the daily reports", || {
+            let periods = centre.get("/v1/inquiries/north/periods")["items"].as_array().unwrap().clone();
+            (periods.len() >= 7).then_some(periods)
+        });
+        let verdicts = Vec::from_iter(periods.iter().map(|period| period["verdict"].as_str().unwrap()));
+        println!("    the days: {}", verdicts.join(" "));
+    }
 }
 
 fn backlog(site: &Server) -> u64 {

@@ -34,6 +34,15 @@ struct Invited {
     takes_backlog: bool,
 }
 
+/// How a report has ended.
+enum Reported {
+    Failed,
+    /// The site did not know the centre's time yet. It must report again before it delivers, because the centre would tell
+    /// the receivers of its alarms again.
+    WithoutAlarms,
+    Whole(Invited),
+}
+
 pub(super) async fn follow(
     app: &Arc<App>,
     connection: &Connection,
@@ -44,8 +53,10 @@ pub(super) async fn follow(
     let mut reporter = Reporter { app, watches, devices: Devices::default(), told: None, known: None };
     let reports = async {
         loop {
-            if let Some(invited) = reporter.report(connection, outbox).await? {
-                answered.send_replace(invited);
+            match reporter.report(connection, outbox).await? {
+                Reported::Failed => {}
+                Reported::WithoutAlarms => continue,
+                Reported::Whole(invited) => drop(answered.send_replace(invited)),
             }
             let _ = tokio::time::timeout(REPORT_EVERY, reporter.devices.answered()).await;
         }
@@ -128,12 +139,11 @@ struct Reporter<'a> {
 }
 
 impl Reporter<'_> {
-    /// Returns `None` if the site must not deliver now.
     async fn report(
         &mut self,
         connection: &Connection,
         outbox: &SharedOutbox,
-    ) -> Result<Option<Invited>, StoreError> {
+    ) -> Result<Reported, StoreError> {
         let (backlog, correction) = outbox.with(|outbox| Ok((outbox.backlog(), outbox.correction()))).await?;
         let exchange = async {
             let report = self.compose(backlog, correction).await.map_err(|error| error.to_string())?;
@@ -153,7 +163,7 @@ impl Reporter<'_> {
                         "the site cannot note that its centre does not answer"
                     );
                 }
-                return Ok(None);
+                return Ok(Reported::Failed);
             }
         };
         let Instructions { time, last_delivery, takes_backlog, .. } = instructions;
@@ -171,8 +181,10 @@ impl Reporter<'_> {
             state.contact = Some(Timestamp::now());
             state.failure = None;
         }
-        // Without an offset, the report had no alarms, and the centre would tell their receivers again.
-        Ok(correction.map(|_| Invited { last_delivery, takes_backlog }))
+        Ok(match correction {
+            Some(_) => Reported::Whole(Invited { last_delivery, takes_backlog }),
+            None => Reported::WithoutAlarms,
+        })
     }
 
     async fn compose(&mut self, backlog: Backlog, correction: Option<i64>) -> Result<Report> {
