@@ -138,6 +138,14 @@ def devices(folder):
 
 
 @contextmanager
+def thermometer():
+    """Gives the address of a web server that asks for the user admin and a password."""
+    port = free_port()
+    with running([sys.executable, "-B", DEVICES / "thermometer.py", str(port)], port):
+        yield f"127.0.0.1:{port}"
+
+
+@contextmanager
 def registry(folder):
     """Gives the address of an OCI registry."""
     if not shutil.which("docker-registry"):

@@ -8,7 +8,7 @@ import pytest
 import yaml
 from browsing import follow, send
 from hosts import Host, until
-from peers import devices
+from peers import devices, thermometer
 from playwright.sync_api import expect
 
 
@@ -21,7 +21,7 @@ def manifest(host, tenant):
 def test_sensors_that_the_host_asks(visitor, host, tenant, tmp_path):
     page = visitor(host, host.key)
     (tmp_path / "status.json").write_text(json.dumps({"probes": [{"humidity": 41}]}))
-    with devices(tmp_path) as (modbus, meter, web):
+    with devices(tmp_path) as (modbus, meter, web), thermometer() as locked:
         volts = '[{ ask: "MEAS:VOLT:DC?", quantity: voltage, unit: V }]'
         for way, connection, value, more, shown in [
             (
@@ -30,6 +30,13 @@ def test_sensors_that_the_host_asks(visitor, host, tenant, tmp_path):
                 "/probes/0/humidity 41",
                 {},
                 "41 %",
+            ),
+            (
+                "HTTP",
+                {"Address": f"{locked}/xml", "User": "admin", "Password": "open ${sesame"},
+                "/root/sns/@val 5.5",
+                {"Name": "XML", "Unit": "°C"},
+                "5.5 °C",
             ),
             ("Modbus", {"Address": modbus, "Register": "2", "Scale": "0.1"}, "value -1.5", {"Unit": "°C"}, "-1.5 °C"),
             ("scpi", {"address": meter, "queries": volts}, "voltage 4.998 V", {}, "4.998 V"),
@@ -47,6 +54,14 @@ def test_sensors_that_the_host_asks(visitor, host, tenant, tmp_path):
 
 
 @pytest.mark.slow
+def test_a_sensor_that_its_line_could_not_serve_is_refused(visitor, host, tenant):
+    page = visitor(host, host.key)
+    page.goto(f"/sensors/new?tenant={tenant.name}")
+    follow(page, "Modbus")
+    send(page, "Continue", {"Address": "127.0.0.1:502", "Register": "2", "Framing": "rtu", "Read every": "20 ms"})
+    expect(page.get_by_role("main").get_by_role("alert").first).to_contain_text("cannot keep their intervals")
+
+
 def test_the_life_of_two_fridges_behind_one_gateway(visitor, host, tenant):
     page = visitor(host, host.create_key("admin", tenant.name)["secret"])
     page.goto("/sensors/new?via=webhook")

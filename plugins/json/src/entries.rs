@@ -17,7 +17,7 @@ pub(crate) fn find(document: &Json, pointer: &str, value: &DeviceValue) -> Resul
 
 /// Returns a field of the entry at these positions. Devices leave out empty fields, so a missing one counts as empty.
 pub(crate) fn held(document: &Json, pointer: &str, positions: &[String]) -> Held {
-    document.pointer(&filled(pointer, positions)).cloned().unwrap_or_default()
+    inquisitor_payload::find(document, &filled(pointer, positions)).cloned().unwrap_or_default()
 }
 
 /// Replaces each `*` of a pointer with its position.

@@ -1,4 +1,4 @@
-//! `json`: reads values from a JSON document that a device or a service returns over HTTP.
+//! `json`: reads values from a JSON or XML document that a device or a service returns over HTTP.
 //!
 //! Requests are conditional, so that a server need not send an unchanged document twice. The last document is stored
 //! between the rounds of a continuous inquiry.
@@ -7,6 +7,7 @@
 
 mod contact;
 mod entries;
+mod list;
 #[cfg(test)]
 mod tests;
 
@@ -14,8 +15,8 @@ use std::time::Duration;
 
 use inquisitor_payload::{LastMeasured, Place, http_time, raw, unit_code};
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Capability, Channel, Context, DeviceUnit, DeviceValue, Error, Instrument,
-    NoParameters, Observation, Poll, Reading, Value, http, log,
+    ANY_QUANTITY, About, Capability, Channel, Context, DeviceUnit, DeviceValue, Error, Instrument, ListStep,
+    Observation, Poll, Reading, Value, http, log,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -30,7 +31,8 @@ struct Parameters {
     #[schemars(regex(pattern = "^https?://[^/]"))]
     url: String,
     /// What to take from it, as `values: [{ value: /tank/level, quantity: level, unit: m }]`.
-    #[schemars(length(min = 1, max = 1000))]
+    #[serde(default)]
+    #[schemars(length(max = 1000))]
     values: Vec<Field>,
     /// Seconds until the whole answer has to be there.
     #[serde(default = "ten")]
@@ -38,7 +40,7 @@ struct Parameters {
     timeout: f64,
 }
 
-/// A value in the document. Places are JSON Pointers.
+/// A value in the document. Places are JSON Pointers, also in XML, where `/probe/@id` is an attribute.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Field {
@@ -80,7 +82,7 @@ struct Document {
 
 impl Instrument for Document {
     type Parameters = Parameters;
-    type Step = NoParameters;
+    type Step = ListStep;
 
     fn about() -> About {
         About::new("json")
@@ -96,23 +98,28 @@ impl Instrument for Document {
         Ok(Self { parameters, channels })
     }
 
-    fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
+    fn observe(&mut self, step: ListStep, context: &Context) -> Result<Observation, Error> {
         let url = &self.parameters.url;
+        if let Some(search) = step.list {
+            return list::offers(&self.parse(&mut self.ask(&Last::default(), context)?)?, &search, context);
+        }
+        if self.parameters.values.is_empty() {
+            return Err(ListStep::no_values());
+        }
         let kept = context.load_state().and_then(|state| serde_json::from_slice::<Last>(&state).ok());
         let has_state = kept.is_some();
         let mut last = kept
             .filter(|last| last.url_fingerprint.is_none_or(|kept| kept == fingerprint(url)))
             .unwrap_or_default();
         let mut response = self.ask(&last, context)?;
-        check_whole(url, &response)?;
-        response.body = inquisitor_loose_json::strict(&response.body).into_owned();
         if response.status != 304 {
+            let document = self.parse(&mut response)?;
             let header = |name| response.header(name).map(str::to_owned);
             last = Last {
                 url_fingerprint: Some(fingerprint(url)),
                 etag: header("etag"),
                 modified: header("last-modified"),
-                document: parse(url, &response)?,
+                document,
                 seen: last.seen,
             };
         }
@@ -163,13 +170,35 @@ impl Document {
     fn ask(&self, last: &Last, context: &Context) -> Result<http::Response, Error> {
         let timeout = Duration::try_from_secs_f64(self.parameters.timeout).unwrap_or(Duration::from_secs(10));
         let mut request =
-            http::get(&self.parameters.url).header("accept", "application/json").timeout(timeout);
+            http::get(&self.parameters.url).header("accept", inquisitor_xml::ACCEPT).timeout(timeout);
         if let Some(etag) = &last.etag {
             request = request.header("if-none-match", etag);
         } else if let Some(modified) = &last.modified {
             request = request.header("if-modified-since", modified);
         }
         request.send(context)
+    }
+
+    fn parse(&self, response: &mut http::Response) -> Result<Json, Error> {
+        let Parameters { url, values, .. } = &self.parameters;
+        check_whole(url, response)?;
+        // The page of a redirect is no document.
+        if response.status >= 300 || !inquisitor_xml::is_xml(&response.body) {
+            response.body = inquisitor_loose_json::strict(&response.body).into_owned();
+            return parse_json(url, response);
+        }
+        let mut document = inquisitor_xml::to_json(&response.body).map_err(|error| {
+            let message = format!("the answer of {url} {error}");
+            if error == inquisitor_xml::Error::EndsEarly {
+                Error::unavailable(message)
+            } else {
+                Error::failed(message)
+            }
+        })?;
+        for field in values {
+            inquisitor_xml::fit_lists(&mut document, &field.pointer);
+        }
+        Ok(document)
     }
 }
 
@@ -198,7 +227,7 @@ fn covers_all(range: &str) -> Option<bool> {
 }
 
 /// The document in an answer. An answer without a length can be cut off unnoticed by HTTP, and is then worth a retry.
-fn parse(url: &str, response: &http::Response) -> Result<Json, Error> {
+fn parse_json(url: &str, response: &http::Response) -> Result<Json, Error> {
     response.json().map_err(|error| {
         let ends_early = serde_json::from_slice::<Json>(&response.body).is_err_and(|error| error.is_eof());
         if ends_early && response.status == 200 {
@@ -261,7 +290,7 @@ impl Field {
             accuracy: self.value.meaning().accuracy,
         };
         if let Some(words) = contact::words(unit)
-            && let Some(sent) = document.pointer(&pointer)
+            && let Some(sent) = inquisitor_payload::find(document, &pointer)
         {
             let reading = Place { unit: None, ..place }.read(document)?;
             return contact::with_state(reading.unit(unit), sent, words);

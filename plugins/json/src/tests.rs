@@ -61,7 +61,7 @@ fn what_goes_wrong_is_named_with_the_url() {
         ),
         (
             Some(http::Response::new(200, "<html>")),
-            "failed: http://10.0.0.8:8080/status did not answer with the expected JSON",
+            "failed: the answer of http://10.0.0.8:8080/status is a web page",
         ),
     ];
     for (answer, expected) in answers {
@@ -170,4 +170,38 @@ fn an_entry_is_read_with_its_own_status_unit_and_scale() {
     assert!(read(1).unwrap_err().message().contains("has the status `open`"));
     assert_eq!(read(2).unwrap(), (40.1, "[degF]".to_owned()));
     assert_eq!(read(3).unwrap().0, inquisitor_payload::OVERLOAD);
+}
+
+#[test]
+fn a_probe_in_xml_is_found_by_its_attribute_also_when_it_is_the_last() {
+    let values = json!([{ "value": "/all/probe/*/t", "where": { "/all/probe/*/@id": "7" }, "unit_at": "/all/probe/*/t/@unit", "quantity": "temperature" }]);
+    let read = |body: String| {
+        let bench = bench(move |_| Some(http::Response::new(200, body.clone())));
+        bench
+            .parameters(json!({ "url": "http://10.0.0.8:8080/values.xml", "values": values }))
+            .observe(json!({}))
+    };
+    let own = "<probe id='7'><t unit='°C'>5.5</t></probe>";
+    for others in ["<probe id='6'><t unit='°C'>21</t></probe>", ""] {
+        let observation = read(format!("<all>{others}{own}</all>")).unwrap();
+        let reading = &observation.readings()[0];
+        assert_eq!((reading.value.as_f64(), reading.unit.as_str()), (Some(5.5), "Cel"));
+    }
+    assert!(read(format!("<all>{own}")).unwrap_err().to_string().starts_with("unavailable: "));
+}
+
+#[test]
+fn a_list_has_the_pointer_of_each_value() {
+    for (body, expected) in
+        [(TANK, ["/tank/at", "/tank/level"]), ("<t id='1'>5.5</t>", ["/t/#text", "/t/@id"])]
+    {
+        let bench = bench(move |_| Some(http::Response::new(200, body)));
+        let listed = bench
+            .parameters(json!({ "url": "http://10.0.0.8:8080/" }))
+            .observe(json!({ "list": "" }))
+            .unwrap();
+        let mut names = Vec::from_iter(listed.readings().iter().map(|offer| offer.value.clone()));
+        names.sort_by_key(|name| format!("{name:?}"));
+        assert_eq!(names, expected.map(Value::from));
+    }
 }

@@ -1,17 +1,20 @@
 //! `modbus`: reads and writes registers of a device that speaks Modbus TCP or Modbus RTU.
 //!
 //! `parameters` defines the options of the manifest, and `rows` turns them into the places of `place`. `blocks` decides
-//! which registers are read together, `snapshot` reads them, and `list` offers those of a profile. `protocol` talks to
-//! the device, with the framing of `mbap` or `rtu`. `write` sends the commands of a step.
+//! which registers are read together, `reader` splits the requests that the device refuses, and `memory` keeps those.
+//! `snapshot` reads values with their neighbours, and `list` offers those of a profile. `protocol` talks to the device,
+//! with the framing of `mbap` or `rtu`. `write` sends the commands of a step.
 
 #![deny(missing_docs, unsafe_code)]
 
 mod blocks;
 mod list;
 mod mbap;
+mod memory;
 mod parameters;
 mod place;
 mod protocol;
+mod reader;
 mod response_time;
 mod rows;
 mod rtu;
@@ -26,8 +29,8 @@ use inquisitor_sdk::{
 
 use parameters::{Parameters, Step};
 use protocol::Device;
+use reader::Reader;
 use rows::Row;
-use snapshot::Requests;
 
 struct Modbus {
     parameters: Parameters,
@@ -35,7 +38,6 @@ struct Modbus {
     rows: Vec<Vec<Row>>,
     /// The channel of each register.
     channels: Vec<Channel>,
-    requests: Requests,
     /// Kept connected between calls.
     device: Option<Device>,
 }
@@ -60,8 +62,7 @@ impl Instrument for Modbus {
             rows.push(own);
         }
         let channels = Channel::all(names);
-        let requests = Requests::new(rows.iter().flatten(), parameters.max_registers);
-        Ok(Self { parameters, rows, channels, requests, device: None })
+        Ok(Self { parameters, rows, channels, device: None })
     }
 
     fn observe(&mut self, step: Step, context: &Context) -> Result<Observation, Error> {
@@ -90,8 +91,12 @@ impl Instrument for Modbus {
         for write in &writes {
             device.write(write, context)??;
         }
-        let snapshot = self.requests.send(&mut device, context)?;
-        self.device = Some(device);
+        let rows = Vec::from_iter(self.rows.iter().flatten());
+        let mut reader = Reader::new(device, &self.parameters, context);
+        reader.recall();
+        let snapshot = snapshot::take(&rows, &mut reader)?;
+        reader.remember(snapshot::places(&rows));
+        self.device = reader.device;
 
         // The readings come in the order of their requests, and so of their times.
         let registers = &self.parameters.registers;

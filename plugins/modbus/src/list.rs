@@ -8,8 +8,9 @@ use inquisitor_sdk::{Context, Error, Listing, Observation, Profile};
 use crate::parameters::{Kind, Parameters, Register};
 use crate::place::Place;
 use crate::protocol::Device;
+use crate::reader::Reader;
 use crate::rows::{self, Row};
-use crate::snapshot::Requests;
+use crate::snapshot;
 
 pub(crate) fn offers(
     parameters: &Parameters,
@@ -18,8 +19,8 @@ pub(crate) fn offers(
     context: &Context,
 ) -> Result<Observation, Error> {
     let mut listing = Listing::new(context).search(search);
-    let mut device = Device::connect(parameters, context)?;
-    recognise(parameters, profile, &mut device, context)?;
+    let mut reader = Reader::new(Device::connect(parameters, context)?, parameters, context);
+    recognise(parameters, profile, &mut reader)?;
     for (index, offered) in profile.values.iter().enumerate() {
         if listing.is_full() {
             break;
@@ -32,7 +33,7 @@ pub(crate) fn offers(
             parameters.max_registers,
             &format!("/profile/values/{index}/entry"),
         )?;
-        let snapshot = Requests::new(rows.iter(), parameters.max_registers).send(&mut device, context)?;
+        let snapshot = snapshot::take(&Vec::from_iter(&rows), &mut reader)?;
         for (number, row) in (1..).zip(&rows) {
             let at = |address: &str| snapshot.neighbour(row, address);
             if offered.when.check(at).is_err() {
@@ -53,12 +54,7 @@ pub(crate) fn offers(
 }
 
 /// Fails unless the device is the model that the profile describes.
-fn recognise(
-    parameters: &Parameters,
-    profile: &Profile,
-    device: &mut Device,
-    context: &Context,
-) -> Result<(), Error> {
+fn recognise(parameters: &Parameters, profile: &Profile, reader: &mut Reader<'_>) -> Result<(), Error> {
     let mut rows = BTreeMap::new();
     for address in profile.when.addresses() {
         let value = Place::default()
@@ -66,7 +62,7 @@ fn recognise(
             .map_err(|problem| Error::invalid("/profile/when", problem))?;
         rows.insert(address, Row { value, neighbours: BTreeMap::new() });
     }
-    let snapshot = Requests::new(rows.values(), parameters.max_registers).send(device, context)?;
+    let snapshot = snapshot::take(&Vec::from_iter(rows.values()), reader)?;
     let fits = profile.when.check(|address| snapshot.held(rows[address].value));
     fits.map_err(|why| {
         Error::failed(format!("the profile `{}` does not fit the device: {why}", profile.name))

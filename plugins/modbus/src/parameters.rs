@@ -44,6 +44,10 @@ pub(crate) struct Parameters {
     #[schemars(range(min = 1, max = 2000))]
     #[schemars(extend("x-inquisitor-turns" = "request"))]
     pub(crate) max_registers: Option<u16>,
+    /// Whether a request may also read the registers between the wanted ones. Write `false` if reading one of those has an effect.
+    #[serde(default = "yes")]
+    #[schemars(extend("x-inquisitor-turns" = "request"))]
+    pub(crate) read_gaps: bool,
     /// The host sets this for a cleanup step, because the schema has `x-inquisitor-cleanup`.
     #[serde(default, rename = "inquisitor:cleanup")]
     #[schemars(skip)]
@@ -190,6 +194,10 @@ impl Kind {
 
 fn first() -> u8 {
     1
+}
+
+fn yes() -> bool {
+    true
 }
 
 fn five() -> f64 {

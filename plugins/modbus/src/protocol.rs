@@ -17,6 +17,25 @@ pub(crate) struct Write {
     pub(crate) data: Vec<u8>,
 }
 
+/// A device's refusal of a request to read. The device still answers other requests.
+pub(crate) struct Exception {
+    code: u8,
+    pub(crate) error: Error,
+}
+
+impl Exception {
+    /// Returns whether a request for a part of the registers may succeed. Some devices report a broken probe as a failure
+    /// of their own (4).
+    pub(crate) fn may_be_of_one_register(&self) -> bool {
+        matches!(self.code, 2..=4)
+    }
+
+    /// Returns whether a gateway has got no answer from the device.
+    pub(crate) fn is_silence(&self) -> bool {
+        self.code == 11
+    }
+}
+
 pub(crate) struct Device {
     connection: tcp::Connection,
     address: String,
@@ -100,9 +119,12 @@ impl Device {
         self.connection.is_idle()
     }
 
-    /// The content of a block's registers: two bytes for each register, or eight bits in each byte. The inner error
-    /// is a Modbus exception, after which the device still answers other requests.
-    pub(crate) fn read(&mut self, block: &Block, context: &Context) -> Result<Result<Vec<u8>, Error>, Error> {
+    /// The content of a block's registers: two bytes for each register, or eight bits in each byte.
+    pub(crate) fn read(
+        &mut self,
+        block: &Block,
+        context: &Context,
+    ) -> Result<Result<Vec<u8>, Exception>, Error> {
         let function: u8 = match block.table {
             Table::Coil => 1,
             Table::Discrete => 2,
@@ -116,7 +138,7 @@ impl Device {
         let answer = self.exchange(&request, context)?;
         if answer[0] == function | 0x80 {
             let what = format!("{} at {} of {}", count(block), block.first, self.address);
-            return Ok(Err(exception(answer[1], &what)));
+            return Ok(Err(Exception { code: answer[1], error: exception(answer[1], &what) }));
         }
         let bytes = if block.table.is_of_bits() { block.count.div_ceil(8) } else { 2 * block.count };
         if answer[0] != function || u16::from(answer[1]) != bytes || answer.len() != usize::from(bytes) + 2 {

@@ -5,7 +5,9 @@
 
 use std::time::Duration;
 
-use inquisitor_sdk::{Context, log};
+use inquisitor_sdk::Context;
+
+use crate::memory::Memory;
 
 /// The response time that is assumed before the first answer.
 const UNKNOWN: Duration = Duration::from_millis(200);
@@ -23,13 +25,13 @@ pub(crate) fn note(took: Duration, context: &Context) {
         Some(usual) => took.max(usual / 2),
         None => took,
     };
-    let milliseconds = u32::try_from(next.as_millis() + 1).unwrap_or(u32::MAX);
-    if let Err(error) = context.store_state(&milliseconds.to_le_bytes()) {
-        log::debug!("the response time is not kept: {error}");
-    }
+    let response_time = u32::try_from(next.as_millis() + 1).unwrap_or(u32::MAX);
+    Memory { response_time, ..Memory::load(context) }.store(context);
 }
 
 fn usual(context: &Context) -> Option<Duration> {
-    let milliseconds = u32::from_le_bytes(context.load_state()?.try_into().ok()?);
-    Some(Duration::from_millis(milliseconds.into()))
+    match Memory::load(context).response_time {
+        0 => None,
+        milliseconds => Some(Duration::from_millis(milliseconds.into())),
+    }
 }

@@ -3,74 +3,64 @@
 //! A probe may be unplugged, or a scale factor may change, between two requests. So a neighbour that is not in its value's
 //! request is read before and after that request, and counts only if it has stayed the same.
 
-use std::collections::{BTreeMap, BTreeSet};
+use inquisitor_sdk::{DeviceUnit, DeviceValue, Error, Held, Reading};
 
-use inquisitor_sdk::{Context, DeviceUnit, DeviceValue, Error, Held, Reading};
-
-use crate::blocks::{self, Block};
+use crate::blocks::Group;
 use crate::place::Place;
-use crate::protocol::Device;
+use crate::reader::{Answer, Reader};
 use crate::rows::Row;
 
-/// The requests that read some rows.
-pub(crate) struct Requests {
-    of_values: BTreeSet<Block>,
-    of_distant_neighbours: BTreeSet<Block>,
+/// Returns the places of these rows and their neighbours.
+pub(crate) fn places(rows: &[&Row]) -> Vec<Place> {
+    rows.iter().flat_map(|row| row.neighbours.values().chain([&row.value])).copied().collect()
 }
 
-impl Requests {
-    pub(crate) fn new<'a>(rows: impl Iterator<Item = &'a Row> + Clone, max_registers: Option<u16>) -> Self {
-        let places = rows.clone().flat_map(|row| row.neighbours.values().chain([&row.value]));
-        let blocks = blocks::of(places.copied().collect(), max_registers);
-        let block_with = |place: Place| blocks.iter().copied().find(|block| block.has(place));
-        let mut requests = Self { of_values: BTreeSet::new(), of_distant_neighbours: BTreeSet::new() };
+/// Reads the rows.
+pub(crate) fn take(rows: &[&Row], reader: &mut Reader<'_>) -> Result<Snapshot, Error> {
+    loop {
+        let groups = reader.groups(places(rows));
+        let position_of = |place: Place| groups.iter().position(|group| group.reads(place));
+        let mut has_value = vec![false; groups.len()];
+        let mut has_distant_neighbour = vec![false; groups.len()];
         for row in rows {
-            let Some(own) = block_with(row.value) else { continue };
-            requests.of_values.insert(own);
-            let distant = row.neighbours.values().copied().filter(|place| !own.has(*place));
-            requests.of_distant_neighbours.extend(distant.filter_map(block_with));
+            let Some(own) = position_of(row.value) else { continue };
+            has_value[own] = true;
+            let distant = row.neighbours.values().copied().filter(|place| !groups[own].reads(*place));
+            distant.filter_map(position_of).for_each(|position| has_distant_neighbour[position] = true);
         }
-        requests
-    }
-
-    pub(crate) fn send(&self, device: &mut Device, context: &Context) -> Result<Snapshot, Error> {
-        Ok(Snapshot {
-            before: Answers::read(&self.of_distant_neighbours, device, context)?,
-            values: Answers::read(&self.of_values, device, context)?,
-            after: Answers::read(&self.of_distant_neighbours, device, context)?,
-        })
+        let chosen = |marks: &[bool]| -> Vec<&Group> {
+            groups.iter().zip(marks).filter(|(_, is_marked)| **is_marked).map(|(group, _)| group).collect()
+        };
+        let splits_before = reader.splits;
+        let snapshot = Snapshot {
+            before: Answers(reader.read(&chosen(&has_distant_neighbour))?),
+            values: Answers(reader.read(&chosen(&has_value))?),
+            after: Answers(reader.read(&chosen(&has_distant_neighbour))?),
+        };
+        reader.note_answered(
+            snapshot.values.0.iter().chain(&snapshot.after.0).map(|one| one.group.block).collect(),
+        );
+        // A split may have taken a neighbour out of its value's request.
+        if reader.splits == splits_before || rows.iter().all(|row| row.neighbours.is_empty()) {
+            return Ok(snapshot);
+        }
     }
 }
 
-struct Answer {
-    /// The content of the block, or the device's exception.
-    data: Result<Vec<u8>, Error>,
-    time: i64,
-}
-
-struct Answers(BTreeMap<Block, Answer>);
+struct Answers(Vec<Answer>);
 
 impl Answers {
-    fn read(blocks: &BTreeSet<Block>, device: &mut Device, context: &Context) -> Result<Self, Error> {
-        let mut answers = BTreeMap::new();
-        for block in blocks {
-            let data = device.read(block, context)?;
-            answers.insert(*block, Answer { data, time: context.now() });
-        }
-        Ok(Self(answers))
-    }
-
-    fn find(&self, place: Place) -> Result<(&Block, &Answer), Error> {
-        self.0
-            .iter()
-            .find(|(block, _)| block.has(place))
-            .ok_or_else(|| Error::failed(format!("{place} was not read")))
+    fn find(&self, place: Place) -> Result<&Answer, Error> {
+        let found = self.0.iter().find(|answer| answer.group.reads(place));
+        found.ok_or_else(|| Error::failed(format!("{place} was not read")))
     }
 
     fn bits(&self, place: Place) -> Result<u64, Error> {
-        let (block, answer) = self.find(place)?;
+        let answer = self.find(place)?;
         let data = answer.data.as_ref().map_err(Error::clone)?;
-        place.bits_in(data, block.first).ok_or_else(|| Error::failed(format!("{place} holds no value")))
+        place
+            .bits_in(data, answer.group.block.first)
+            .ok_or_else(|| Error::failed(format!("{place} holds no value")))
     }
 
     fn held(&self, place: Place) -> Result<Held, String> {
@@ -94,7 +84,7 @@ impl Snapshot {
 
     pub(crate) fn neighbour(&self, row: &Row, address: &str) -> Result<Held, String> {
         let place = *row.neighbours.get(address).ok_or("was not read")?;
-        if self.values.find(row.value).is_ok_and(|(own, _)| own.has(place)) {
+        if self.values.find(row.value).is_ok_and(|own| own.group.reads(place)) {
             return self.values.held(place);
         }
         let before = self.before.held(place)?;
@@ -118,7 +108,7 @@ impl Snapshot {
         };
         let raw = row.value.raw(self.values.bits(row.value)?);
         let reading = value.reading(raw, &DeviceUnit::Unstated, |address| self.neighbour(row, address));
-        let (_, answer) = self.values.find(row.value)?;
+        let answer = self.values.find(row.value)?;
         Ok(reading.map_err(failed)?.at(answer.time))
     }
 }

@@ -1,3 +1,4 @@
+mod gaps;
 mod gateways;
 mod neighbours;
 mod writes;
@@ -31,7 +32,7 @@ fn temperature() -> Json {
 }
 
 #[test]
-fn neighbours_are_read_in_one_request() {
+fn without_gaps_only_adjacent_registers_are_read_in_one_request() {
     let requests = Rc::new(RefCell::new(Vec::new()));
     let seen = Rc::clone(&requests);
     let registers = json!([
@@ -43,7 +44,8 @@ fn neighbours_are_read_in_one_request() {
         { "at": 9, "table": "coil", "quantity": "valve", "unit": "1" },
         { "at": 8, "table": "coil", "quantity": "door", "unit": "1" },
     ]);
-    let bench = bench(registers, move |request| {
+    let parameters = json!({ "address": ADDRESS, "registers": registers, "read_gaps": false });
+    let bench = Bench::<Modbus>::new().parameters(parameters).tcp(ADDRESS, move |request| {
         seen.borrow_mut().push(request[7..].to_vec());
         match request[9] {
             0 if request[7] == 3 => {
@@ -74,7 +76,8 @@ fn neighbours_are_read_in_one_request() {
 #[test]
 fn a_request_asks_for_125_registers_at_most() {
     let registers = (0..130).map(|at| place::Place { at, ..place::Place::default() }).collect();
-    let counts: Vec<u16> = blocks::of(registers, None).iter().map(|block| block.count).collect();
+    let counts: Vec<u16> =
+        blocks::of(registers, None, |_, _| true).iter().map(|group| group.block.count).collect();
     assert_eq!(counts, [125, 5]);
 }
 
@@ -90,14 +93,14 @@ fn an_exception_has_its_name_and_leaves_the_others() {
         Answer::from(answer)
     };
     let one = bench(registers.clone(), move |request| {
-        if request[9] == 9 { refuse(request, 2) } else { answer(request, &[0, 5]).into() }
+        if request[9] + request[11] > 9 { refuse(request, 2) } else { answer(request, &[0, 5]).into() }
     });
     assert_eq!(one.observe(json!({})).unwrap().len(), 1);
     assert!(one.logs()[0].message.starts_with("no reading of flow: 1 holding register at 9"));
     let all = bench(registers, move |request| refuse(request, 6)).observe(json!({})).unwrap_err();
     assert_eq!(
         all.to_string(),
-        "unavailable: 1 holding register at 0 of 10.0.0.5:502: SERVER DEVICE BUSY (exception 6)"
+        "unavailable: 10 holding registers at 0 of 10.0.0.5:502: SERVER DEVICE BUSY (exception 6)"
     );
 }
 

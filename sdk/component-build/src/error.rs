@@ -27,12 +27,32 @@ pub enum Error {
         /// What is missing, or the message of the failed step.
         message: String,
     },
-    /// The builder for Python or TypeScript failed. The reason is on standard error.
+    /// The builder for Python, TypeScript or C failed. The reason is on standard error.
     #[error("the component could not be built; the messages are above")]
     BuilderFailed,
     /// Node.js is not installed.
     #[error("building an instrument in TypeScript takes Node.js 20 or later, and npm")]
     NoNode,
+    /// There is no compiler for C.
+    #[error(
+        "building an instrument in C takes wasi-sdk. This gets it:\n    {command}\nIf Rust is installed, `pipx install ziglang` is enough instead"
+    )]
+    NoCCompiler {
+        /// The command that installs one.
+        command: String,
+    },
+    /// The variable `WASI_SDK_PATH` names another folder than that of wasi-sdk.
+    #[error("WASI_SDK_PATH is {}, which has no bin/clang", .folder.display())]
+    NoWasiSdk {
+        /// The folder.
+        folder: PathBuf,
+    },
+    /// A file in the list of sources is neither C nor C++.
+    #[error("`sources` has {}; list files that end in .c, .cc, .cpp or .cxx, and the folders of headers under `include`", .path.display())]
+    NoSource {
+        /// The file.
+        path: PathBuf,
+    },
     /// A program could not be run.
     #[error("cannot run `{program}`: {source}")]
     Run {

@@ -7,7 +7,7 @@
 //! It is not a package manager: if there is no suitable toolchain, the error says which commands to type. It does not
 //! know the contract with instruments either: the host checks whether a component is an instrument.
 //!
-//! Where to start reading: [`build`], then the module `toolchain`; [`Python`] and [`typescript`] for the other languages.
+//! Where to start reading: [`build`], then the module `toolchain`; [`Python`], [`typescript`] and `c` for the other languages.
 
 /// Makes pairs of a path and its text, for files in a folder that is relative to the calling file.
 macro_rules! files {
@@ -16,6 +16,8 @@ macro_rules! files {
     };
 }
 
+#[cfg(feature = "c")]
+pub mod c;
 mod cargo;
 mod encode;
 mod error;

@@ -68,6 +68,10 @@ pub(crate) const WIT: &[(&str, &str)] = files!("../../../wit/1.0.0/":
     "context.wit" "instrument.wit" "state.wit" "substrate.wit" "types.wit"
 );
 
+/// The parts of WASI that the SDKs for TypeScript and C share with this one.
+pub(crate) const WASI: &[(&str, &str)] =
+    files!("../../python/inquisitor/_component/wit/": "http.wit" "input.wit" "io.wit");
+
 /// A Python environment that builds components.
 #[derive(Debug)]
 pub struct Python {

@@ -1,13 +1,20 @@
 //! The files of new projects.
 
-/// The first folder is a language, a template, or both. The ending `.template` keeps tools from reading the files as code.
+/// The first folder is a language, a template, or both. A `+` joins languages. The ending `.template` keeps tools from reading the files as code.
 const ALL: &[(&str, &str)] = files!("../../templates/":
+    "c+python-device/simulator.py.template"
+    "c-device/plugin.toml.template"
+    "c-device/probe.c.template"
+    "c-device/tests/nonsense.yaml.template"
+    "c-table/plugin.toml.template"
+    "c-table/probe.c.template"
+    "c-table/tests/mean.yaml.template"
+    "c/gitignore.template"
     "device/README.md.template"
     "device/inquiry.yaml.template"
     "device/tests/bench.yaml.template"
     "python-device/probe.py.template"
     "python-device/pyproject.toml.template"
-    "python-device/simulator.py.template"
     "python-device/tests/test_probe.py.template"
     "python-table/probe.py.template"
     "python-table/pyproject.toml.template"
@@ -32,9 +39,8 @@ const ALL: &[(&str, &str)] = files!("../../templates/":
 /// The paths and the texts of a project, with their placeholders such as `{{name}}`.
 pub fn template(language: &str, template: &str) -> Vec<(String, &'static str)> {
     let own = |(path, text): &(&str, &'static str)| {
-        let (_, path) = path
-            .split_once('/')
-            .filter(|(folder, _)| folder.split('-').all(|word| [language, template].contains(&word)))?;
+        let fits = |words: &str| words.split('+').any(|word| [language, template].contains(&word));
+        let (_, path) = path.split_once('/').filter(|(folder, _)| folder.split('-').all(fits))?;
         Some((path.trim_end_matches(".template").replace("gitignore", ".gitignore"), *text))
     };
     ALL.iter().filter_map(own).collect()

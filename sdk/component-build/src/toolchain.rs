@@ -159,7 +159,7 @@ impl Toolchain {
     }
 }
 
-fn sysroot(rustc: &Path, crate_dir: &Path) -> Option<PathBuf> {
+pub(crate) fn sysroot(rustc: &Path, crate_dir: &Path) -> Option<PathBuf> {
     let output = Command::new(rustc)
         .args(["--print", "sysroot"])
         .current_dir(crate_dir)

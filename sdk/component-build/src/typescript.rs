@@ -31,8 +31,8 @@ const OWN: &[(&str, &str)] = files!("../../typescript/":
 
 /// The SDK's files, with the contract and the parts of WASI that it shares with the SDK for Python.
 pub fn sdk() -> Vec<(String, &'static str)> {
-    let wasi: &[_] = files!("../../python/inquisitor/_component/wit/": "http.wit" "input.wit" "io.wit");
-    let parts = [("", OWN), ("inquisitor/wit/deps/", wasi), ("inquisitor/wit/deps/instrument/", python::WIT)];
+    let parts =
+        [("", OWN), ("inquisitor/wit/deps/", python::WASI), ("inquisitor/wit/deps/instrument/", python::WIT)];
     parts
         .into_iter()
         .flat_map(|(folder, files)| files.iter().map(move |(name, text)| (format!("{folder}{name}"), *text)))

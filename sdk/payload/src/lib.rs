@@ -81,8 +81,14 @@ impl Place<'_> {
     }
 }
 
+/// Returns the value at a pointer. An element of XML that has attributes stands for its text.
+pub fn find<'a>(document: &'a Json, pointer: &str) -> Option<&'a Json> {
+    let found = document.pointer(pointer)?;
+    Some(found.get("#text").unwrap_or(found))
+}
+
 fn at<'a>(document: &'a Json, pointer: &str) -> Result<&'a Json, String> {
-    document.pointer(pointer).ok_or_else(|| match pointer.strip_prefix('/') {
+    find(document, pointer).ok_or_else(|| match pointer.strip_prefix('/') {
         Some(_) => format!("there is nothing at `{pointer}`"),
         None => format!("`{pointer}` is no JSON Pointer; write `/{pointer}`"),
     })

@@ -134,7 +134,7 @@ fn ask(folder: &Path, instruments: Vec<(&str, Value)>) -> impl Fn(&str) -> Value
 }
 
 /// Like [`ask`]; `${IDENTITY}` stands for the host's certificate and private key.
-fn ask_as(
+pub(crate) fn ask_as(
     folder: &Path,
     instruments: Vec<(&str, Value)>,
     identity: &str,

@@ -132,6 +132,8 @@ codes! {
     InvalidPluginSchema = "invalid-plugin-schema", Error;
     /// A parameter that the plugin's JSON Schema refuses.
     InvalidParameter = "invalid-parameter", Error;
+    /// The polls of one line cannot fit in their intervals.
+    LineTooSlow = "line-too-slow", Warning;
     /// A script that could not be checked before the run.
     ScriptNotChecked = "script-not-checked", Warning;
     /// A script that failed while it ran.

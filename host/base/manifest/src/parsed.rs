@@ -12,7 +12,7 @@ use crate::path::Path;
 use crate::rules::Rules;
 use crate::shape::{Form, Object, Shape};
 use crate::source::{Source, Span};
-use crate::spec::{Calibration, Instrument, LAYOUT, Manifest, Phase, Protocol, Step, Substrate};
+use crate::spec::{Calibration, Instrument, LAYOUT, Manifest, Phase, Protocol, SerialPort, Step, Substrate};
 use crate::tree::{At, Document, Tree};
 use crate::{pattern, secret, yaml};
 
@@ -38,6 +38,8 @@ pub struct Parsed {
     given_inputs: BTreeMap<String, String>,
     /// Whether an input without a value is a mistake.
     needs_inputs: bool,
+    /// The serial ports of the host.
+    serial_ports: Vec<SerialPort>,
 }
 
 /// A location in a manifest's text.
@@ -126,6 +128,7 @@ pub fn parse(name: &str, text: &str) -> Parsed {
         certificates: BTreeMap::new(),
         given_inputs: BTreeMap::new(),
         needs_inputs: true,
+        serial_ports: Vec::new(),
     }
 }
 
@@ -145,6 +148,7 @@ impl Parsed {
             certificates: BTreeMap::new(),
             given_inputs: BTreeMap::new(),
             needs_inputs: true,
+            serial_ports: Vec::new(),
         }
     }
 
@@ -211,6 +215,17 @@ impl Parsed {
     /// Returns whether a source has the parameter `layout`.
     pub fn names_layout(&self) -> bool {
         self.manifest.iter().flat_map(Manifest::sources).any(|source| source.layout().is_some())
+    }
+
+    /// Sets the serial ports of the host, whose speeds tell whether polls fit in their intervals.
+    #[must_use]
+    pub fn with_serial_ports(mut self, ports: Vec<SerialPort>) -> Self {
+        self.serial_ports = ports;
+        self
+    }
+
+    pub(crate) fn serial_ports(&self) -> &[SerialPort] {
+        &self.serial_ports
     }
 
     /// Replaces the name in each source's `layout` parameter by the layout itself, so that the plan keeps its meaning

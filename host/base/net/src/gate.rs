@@ -140,12 +140,12 @@ impl Gate {
         }
     }
 
-    /// Records why TLS or a serial port failed for the guest.
+    /// Records why TLS, a login or a serial port failed for the guest.
     pub fn fail_connection(&self, why: &str) {
         self.state().connection_failure = Some(escape(why, MAX_DENIAL_BYTES));
     }
 
-    /// Returns the most recent TLS or serial port error in the current call.
+    /// Returns the most recent such failure in the current call.
     pub fn connection_failure(&self) -> Option<String> {
         self.state().connection_failure.clone()
     }

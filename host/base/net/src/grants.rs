@@ -8,6 +8,7 @@ use inquisitor_policy::Policy;
 
 use crate::conversation::Tap;
 use crate::http_link::KeepAlive;
+use crate::login::Login;
 use crate::networks::Networks;
 use crate::policy::names_address;
 use crate::redact::Redactor;
@@ -89,6 +90,7 @@ pub struct HostHeaders {
     /// The address (`host:port`) whose requests get the headers.
     pub(crate) to: String,
     pub(crate) headers: Vec<(HeaderName, HeaderValue)>,
+    pub(crate) login: Option<Arc<Login>>,
     pub(crate) redactor: Redactor,
 }
 
@@ -116,7 +118,16 @@ impl HostHeaders {
             value.set_sensitive(true);
             all.push((parsed, value));
         }
-        Ok(Self { to, headers: all, redactor })
+        Ok(Self { to, headers: all, login: None, redactor })
+    }
+
+    /// Lets the host answer the server's challenge.
+    ///
+    /// The bare password is not redacted. No request contains it, and one such as `1234` would garble readings.
+    #[must_use]
+    pub fn with_login(self, login: Login) -> Self {
+        let redactor = self.redactor.and(Redactor::new([login.token()]));
+        Self { login: Some(Arc::new(login)), redactor, ..self }
     }
 }
 

@@ -6,6 +6,7 @@ use inquisitor_policy::Bounds;
 use inquisitor_values::TenantName;
 
 use crate::grants::{HostHeaders, InvalidHeader};
+use crate::login::Login;
 use crate::redact::Redactor;
 use crate::trust::{Trust, TrustError};
 
@@ -144,7 +145,9 @@ impl<'a> Resolver<'a> {
         let before = self.used.len();
         let resolved: Result<Vec<_>, ResolveError> =
             added.headers.iter().map(|(name, value)| Ok((name.clone(), self.text(value)?))).collect();
-        Ok(HostHeaders::new(added.to.clone(), resolved?, Redactor::new(self.values_from(before)))?)
+        let headers = HostHeaders::new(added.to.clone(), resolved?, Redactor::new(self.values_from(before)))?;
+        let Some(spec::Login { user, password }) = &added.login else { return Ok(headers) };
+        Ok(headers.with_login(Login::new(self.text(user)?, self.text(password)?)))
     }
 
     /// Builds the TLS settings for one address, and resolves the secret that holds the host's client

@@ -66,6 +66,11 @@ impl Ports {
         self.0.get(name).map(|port| port.settings.device.as_str())
     }
 
+    /// Returns the settings of all ports.
+    pub fn settings(&self) -> Vec<SerialPort> {
+        self.0.values().map(|port| port.settings.clone()).collect()
+    }
+
     /// The names of all ports, in ascending order.
     pub fn names(&self) -> Vec<String> {
         self.0.keys().cloned().collect()

@@ -116,6 +116,8 @@ pub(crate) enum Language {
     /// A folder with a package.json.
     #[value(alias = "javascript")]
     Typescript,
+    /// A folder with a plugin.toml, for sources in C and C++.
+    C,
 }
 
 /// The template for a new project.
@@ -127,11 +129,11 @@ pub(crate) enum Template {
     Table,
 }
 
-/// Build a Rust, Python or TypeScript project into a component.
+/// Build a Rust, Python, TypeScript or C project into a component.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  inquisitor plugin build plugins/echo --out echo.wasm")]
 pub(crate) struct PluginBuild {
-    /// The folder with the project's Cargo.toml, pyproject.toml or package.json.
+    /// The folder with the project's Cargo.toml, pyproject.toml, package.json or plugin.toml.
     #[arg(default_value = ".", value_hint = ValueHint::DirPath)]
     pub(crate) dir: PathBuf,
     /// Where to write the component. [default: target/NAME.wasm in the instrument's folder]

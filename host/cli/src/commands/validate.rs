@@ -95,6 +95,7 @@ pub(crate) async fn checked(
         Some(inputs) => manifest.parsed().with_inputs(inputs.clone()),
         None => manifest.parsed().allow_missing_inputs(),
     };
+    parsed = parsed.with_serial_ports(settings.serial_port.clone());
     if parsed.names_layout() {
         let layouts = LayoutStore::open(None, settings)?.all();
         parsed = parsed.with_layouts(|name| layouts.parameter(name));

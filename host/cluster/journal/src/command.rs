@@ -357,7 +357,7 @@ impl Command {
                 ..
             }
             | Self::Forward { .. } => DataFormat::NEWEST,
-            Self::Submit { plan, .. } if plan.site.is_some() => DataFormat::NEWEST,
+            Self::Submit { plan, .. } if plan.site.is_some() || plan.has_login() => DataFormat::NEWEST,
             Self::Submit { plan, .. } if plan.sources().any(|source| source.layout().is_some()) => {
                 DataFormat::NEWEST
             }

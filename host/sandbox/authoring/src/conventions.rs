@@ -45,6 +45,12 @@ impl Conventions {
                 test: vec![format!("{npm} install"), format!("{npm} test")],
                 simulator: in_background("node simulator.mjs"),
             },
+            Language::C => Self {
+                templates: "c",
+                source: "probe.c",
+                test: vec!["inquisitor plugin test".to_owned()],
+                simulator: in_background(&format!("{python} simulator.py")),
+            },
         }
     }
 }

@@ -6,6 +6,7 @@
 //! - [`new_project`] writes a project from a template, and [`project`] builds one.
 //! - [`recording`] writes a call to a file, and [`replay`] compares a plugin with such files.
 
+mod c;
 pub mod callable;
 pub mod conventions;
 pub mod new_project;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use inquisitor_component_build::{PYTHON_SDK, RUST_SDK, template, typescript};
+use inquisitor_component_build::{PYTHON_SDK, RUST_SDK, c, template, typescript};
 use inquisitor_os::SYSTEM;
 use inquisitor_os::path::{is_reserved, with_slashes};
 use toml::Table;
@@ -89,6 +89,7 @@ impl NewProject<'_> {
                     write_file(&folder.join(name), text)?;
                 }
             }
+            Language::C => write_file(&folder.join(c::HEADER.0), c::HEADER.1)?,
             Language::Typescript => {
                 for (name, text) in typescript::sdk() {
                     write_file(&folder.join(name), text)?;

@@ -7,6 +7,8 @@ use inquisitor_component_build::{Python, typescript, write_if_changed};
 use inquisitor_runtime::label;
 use serde::Deserialize;
 
+use crate::c;
+
 /// The Cargo profile for building components. The project template optimizes this profile for size.
 const PROFILE: &str = "release";
 
@@ -19,6 +21,8 @@ pub enum Language {
     Python,
     /// A folder with a package.json.
     Typescript,
+    /// A folder with a plugin.toml, whose sources are C or C++.
+    C,
 }
 
 /// A component that was built.
@@ -31,7 +35,7 @@ pub struct Built {
 
 #[derive(Deserialize)]
 struct ProjectFile {
-    /// The `package` table of Cargo.toml, or the `project` table of pyproject.toml.
+    /// The `package` table of Cargo.toml or plugin.toml, or the `project` table of pyproject.toml.
     #[serde(alias = "project")]
     package: Option<Package>,
 }
@@ -49,7 +53,7 @@ pub(crate) struct Package {
 pub struct Project {
     dir: PathBuf,
     pub(crate) language: Language,
-    /// The project file: `Cargo.toml`, `pyproject.toml` or `package.json`.
+    /// The project file: `Cargo.toml`, `pyproject.toml`, `package.json` or `plugin.toml`.
     file: PathBuf,
     pub(crate) target: PathBuf,
 }
@@ -61,9 +65,10 @@ impl Project {
             ("Cargo.toml", Language::Rust),
             ("pyproject.toml", Language::Python),
             ("package.json", Language::Typescript),
+            ("plugin.toml", Language::C),
         ];
         let (file, language) = files.into_iter().find(|(file, _)| dir.join(file).is_file()).with_context(|| {
-            format!("{} has no Cargo.toml, pyproject.toml or package.json; `inquisitor plugin new` starts a project", dir.display())
+            format!("{} has no Cargo.toml, pyproject.toml, package.json or plugin.toml; `inquisitor plugin new` starts a project", dir.display())
         })?;
         let target = match std::env::var_os("CARGO_TARGET_DIR") {
             Some(folder) => std::path::absolute(folder).context("CARGO_TARGET_DIR")?,
@@ -98,6 +103,9 @@ impl Project {
             }
             Language::Python => drop(Python::prepare(&self.target)?.build(&self.dir, &unlabelled)?),
             Language::Typescript => typescript::build(&self.dir, &unlabelled)?,
+            Language::C => {
+                write_if_changed(&unlabelled, &c::build(&self.file, &work.join(&name), note)?)?;
+            }
         }
         let mut bytes =
             std::fs::read(&unlabelled).with_context(|| format!("cannot read {}", unlabelled.display()))?;

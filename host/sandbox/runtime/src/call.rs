@@ -134,7 +134,7 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::I
     // The failures of limits have no message, so the log gets the stack.
     let is_stopped = matches!(error.downcast_ref(), Some(Ended(Failure::WallLimit { .. })))
         || matches!(error.downcast_ref(), Some(Trap::OutOfFuel | Trap::StackOverflow));
-    if is_stopped && let Some(frames) = stack::top(&error) {
+    if is_stopped && let Some(frames) = stack::top(&error, guest.lines.as_deref()) {
         guest.logs.line(LogLevel::Error, &format!("stopped in {frames}"), Vec::new());
     }
     if was_out_of_time {
@@ -159,7 +159,7 @@ pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::I
         let limit = MAX_RESOURCES as u64;
         return Failure::ResultLimit { what: "host resources".to_owned(), limit, asked: limit + 1 };
     }
-    let text = trap_text(&error);
+    let text = trap_text(&error, guest.lines.as_deref());
     // wasmtime does not export these error types, so they can be recognized only by their messages.
     if text.contains("fuel allocated for hostcalls has been exhausted") {
         let limit = guest.result_limit();
@@ -209,12 +209,12 @@ pub(crate) fn returned(store: &mut Store<Guest>, mut failure: Failure) -> Failur
 }
 
 /// Formats the cause of a trap, followed by the top frames of the guest's stack.
-fn trap_text(error: &wasmtime::Error) -> String {
+fn trap_text(error: &wasmtime::Error, lines: Option<&[u8]>) -> String {
     let mut text = match error.downcast_ref::<Trap>() {
         Some(trap) => trap.to_string(),
         None => format!("{:#}", error.root_cause()),
     };
-    if let Some(frames) = stack::top(error) {
+    if let Some(frames) = stack::top(error, lines) {
         text.push_str(", in ");
         text.push_str(&frames);
     }

@@ -116,6 +116,12 @@ fn help(problem: &LoadError) -> Option<String> {
         LoadError::Describe(_) => {
             "`describe` is called with nothing granted; it must not need parameters, files or network"
         }
+        LoadError::DisabledFeatures { names } if names.iter().any(|name| name == "legacy-exceptions") => {
+            "the standard form of exceptions runs; for clang, add `-mllvm -wasm-use-legacy-eh=false`"
+        }
+        LoadError::DisabledFeatures { .. } => {
+            "build for the target wasm32-wasip2, without flags that turn these on"
+        }
         LoadError::WrongType { .. } => "build against wit/1.0.0 of inquisitor:instrument, unchanged",
         LoadError::TooLarge { .. }
         | LoadError::Malformed { .. }

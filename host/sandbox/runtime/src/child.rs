@@ -7,6 +7,7 @@ use std::fs;
 use std::process::ExitCode;
 
 use inquisitor_os::child::Limits;
+use wasmparser::{Validator, WasmFeatures};
 
 use crate::engine;
 
@@ -29,6 +30,9 @@ pub(crate) const NO_MEMORY: u8 = 66;
 /// Exit code: the child could not compile because it could not read its settings, apply its limits or access
 /// its files.
 pub(crate) const BROKEN: u8 = 67;
+
+/// Exit code: the component is valid, but uses features that are switched off. Their names are on the standard error output.
+pub(crate) const NEEDS_FEATURES: u8 = 68;
 
 /// The child's limit on open files. It covers the three standard streams, the component, the output file, and
 /// files that the system library opens.
@@ -86,7 +90,31 @@ fn compile() -> Result<(), (u8, String)> {
     let code = engine.precompile_component(&component).map_err(|error| {
         let message = format!("{error:#}");
         let memory = error.is::<wasmtime::OutOfMemory>() || message.contains("Cannot allocate memory");
-        (if memory { NO_MEMORY } else { REFUSED }, message)
+        if memory {
+            return (NO_MEMORY, message);
+        }
+        match missing_features(&component, engine.get_wasm_features()) {
+            none if none.is_empty() => (REFUSED, message),
+            names => (NEEDS_FEATURES, names.join(" ")),
+        }
     })?;
     fs::write(&output, code).map_err(|error| (BROKEN, format!("cannot write the compiled code: {error}")))
+}
+
+/// Returns the names of the features that are not `enabled`, and without which a valid component is invalid.
+fn missing_features(component: &[u8], enabled: WasmFeatures) -> Vec<String> {
+    let is_valid = |features| Validator::new_with_features(features).validate_all(component).is_ok();
+    let mut needed = WasmFeatures::all();
+    if is_valid(enabled) || !is_valid(needed) {
+        return Vec::new();
+    }
+    let mut names = Vec::new();
+    for (name, feature) in WasmFeatures::all().difference(enabled).iter_names() {
+        if is_valid(needed - feature) {
+            needed -= feature;
+        } else {
+            names.push(name.to_ascii_lowercase().replace('_', "-"));
+        }
+    }
+    names
 }

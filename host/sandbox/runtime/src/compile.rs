@@ -104,6 +104,9 @@ fn outcome(status: ExitStatus, said: &str, limits: CompileLimits) -> Result<(), 
     let memory = LoadError::CompileMemory { limit: limits.memory_bytes.min(limits.data_bytes) };
     Err(match (status.code(), exhausted(status, said)) {
         (Some(code), _) if code == i32::from(child::REFUSED) => refused(message),
+        (Some(code), _) if code == i32::from(child::NEEDS_FEATURES) => {
+            LoadError::DisabledFeatures { names: said.split(' ').map(str::to_owned).collect() }
+        }
         (Some(code), _) if code == i32::from(child::NO_MEMORY) => memory,
         (_, Some(Resource::Time)) => {
             LoadError::CompileTime { limit: format!("{} s of CPU time", limits.cpu_seconds) }

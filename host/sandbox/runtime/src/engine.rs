@@ -86,8 +86,10 @@ pub(crate) fn code_settings() -> Config {
     let mut config = Config::new();
     // Disable the features that toolchains do not emit by default, so that a malicious component can reach
     // less of the compiler. Tail calls stay enabled because QuickJS needs them. Multiple memories stay
-    // enabled because the parts of a composed component need them to call each other.
+    // enabled because the parts of a composed component need them to call each other. Exceptions stay enabled
+    // for C++ and `setjmp`.
     for feature in [
+        WasmFeatures::GC,
         WasmFeatures::THREADS,
         WasmFeatures::MEMORY64,
         WasmFeatures::RELAXED_SIMD,
@@ -155,6 +157,8 @@ fn pool(settings: &RuntimeConfig, size: PoolSize) -> PoolingAllocationConfig {
     // sessions at once, so a further session waits for a slot instead of being rejected by the pool.
     pool.total_component_instances(size.sessions);
     pool.total_stacks(size.sessions);
+    // A session that throws exceptions has a heap for them, which counts as one of its memories.
+    pool.total_gc_heaps(size.sessions);
     // Core instances reserve no memory, so allow enough of them for every session to reach its limit.
     pool.total_core_instances(size.sessions.saturating_mul(MAX_CORE_INSTANCES));
     // Memories and tables reserve address space, so the pool has only two memories and eight tables per

@@ -49,6 +49,12 @@ pub enum LoadError {
         /// A description of the defect, with its offset.
         message: String,
     },
+    /// The component is valid, but uses features of WebAssembly that the sandbox does not run.
+    #[error("the component uses features of WebAssembly that this host has switched off: {}", .names.join(", "))]
+    DisabledFeatures {
+        /// The names of the features, such as `threads`.
+        names: Vec<String>,
+    },
     /// The component imports an interface that is not part of the plugin contract, so the host does not
     /// provide it.
     #[error("the component imports what this host does not have: {}", list_unknown(.imports))]
@@ -169,6 +175,7 @@ impl LoadError {
             Self::NotWasm => "not-wasm",
             Self::CoreModule => "core-module",
             Self::Malformed { .. } => "malformed",
+            Self::DisabledFeatures { .. } => "disabled-features",
             Self::UnknownImport { .. } => "unknown-import",
             Self::MissingExport { .. } => "missing-export",
             Self::WrongType { .. } => "wrong-type",

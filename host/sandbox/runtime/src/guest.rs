@@ -55,6 +55,8 @@ pub(crate) struct Guest {
     pub(crate) secure_random: Option<Box<ChaCha20Rng>>,
     pub(crate) rows_digest: Option<Box<blake3::Hasher>>,
     pub(crate) logs: Logs,
+    /// The section with the [lines](crate::lines) of the plugin's sources.
+    pub(crate) lines: Option<Arc<[u8]>>,
     /// The input that the latest observation did not get.
     pub(crate) losses: Vec<Loss>,
     pub(crate) facts: Facts,
@@ -95,12 +97,13 @@ pub(crate) struct Meter {
 }
 
 impl Guest {
-    pub(crate) fn new(request: SessionRequest) -> Self {
+    pub(crate) fn new(request: SessionRequest, lines: Option<Arc<[u8]>>) -> Self {
         let mut table = ResourceTable::new();
         table.set_max_capacity(MAX_RESOURCES);
         let now = Instant::now();
         Self {
             table,
+            lines,
             rows_tape: request.rows_tape(),
             calendar_lag: request.calendar_lag(),
             wasi: Wasi::new(request.grants),

@@ -2,9 +2,12 @@
 //! and its initial memory size. Only the outer structure is parsed. The compiler validates the rest in a
 //! separate process.
 
+use std::sync::Arc;
+
 use wasmparser::{Encoding, Parser, Payload};
 
 use crate::error::LoadError;
+use crate::lines;
 
 /// The maximum size of a component in bytes. It leaves room for a Python interpreter with its packages.
 pub(crate) const MAX_COMPONENT_BYTES: usize = 64 << 20;
@@ -26,6 +29,8 @@ pub(crate) struct Inspection {
     pub(crate) minimum_memory: u64,
     /// The initial number of elements in all tables.
     pub(crate) minimum_table_elements: u64,
+    /// The section with the [`lines`] of the sources.
+    pub(crate) lines: Option<Arc<[u8]>>,
 }
 
 /// Inspects the bytes of a component.
@@ -87,6 +92,11 @@ pub(crate) fn inspect(bytes: &[u8]) -> Result<Inspection, LoadError> {
                     found.minimum_table_elements = found.minimum_table_elements.saturating_add(elements);
                     count(&mut items)?;
                 }
+            }
+            Payload::CustomSection(section)
+                if section.name() == lines::SECTION && section.data().len() <= lines::MAX_BYTES =>
+            {
+                found.lines = Some(section.data().into());
             }
             _ => {}
         }

@@ -52,6 +52,7 @@ mod inspect;
 mod kept;
 pub mod label;
 mod limiter;
+pub mod lines;
 mod linking;
 mod loaded;
 mod logs;

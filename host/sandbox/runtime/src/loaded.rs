@@ -15,6 +15,8 @@ pub(crate) struct Loaded {
     pub(crate) digest_hex: String,
     pub(crate) description: Description,
     pub(crate) pre: world_v1::Pre,
+    /// The section with the [lines](crate::lines) of the sources.
+    pub(crate) lines: Option<Arc<[u8]>>,
     pub(crate) engine: Engine,
     pub(crate) ticker: Ticker,
     pub(crate) slots: Arc<Semaphore>,

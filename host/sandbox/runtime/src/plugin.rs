@@ -279,7 +279,7 @@ impl Loaded {
         };
         let slot =
             slot.map_err(|_| none(Failure::Host { message: "the runtime is shutting down".to_owned() }))?;
-        let data = Guest::new(request);
+        let data = Guest::new(request, self.lines.clone());
         let mut session = Session::new(guest::store(&self.engine, data), Arc::clone(self), slot);
         match session.open(parameters).await {
             Ok(()) => Ok(session),

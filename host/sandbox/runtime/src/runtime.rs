@@ -385,6 +385,7 @@ impl Shared {
             digest_hex: hex::encode(digest),
             description,
             pre,
+            lines: found.lines.clone(),
             engine: self.engine.clone(),
             ticker: self.ticker.clone(),
             slots: Arc::clone(&self.slots),
@@ -419,7 +420,7 @@ impl Shared {
             .acquire_owned()
             .await
             .map_err(|error| LoadError::io("the runtime is shutting down", error))?;
-        let mut store = guest::store(&self.engine, Guest::new(request));
+        let mut store = guest::store(&self.engine, Guest::new(request, found.lines.clone()));
         let call = call::begin(&mut store, &self.ticker)
             .map_err(|error| LoadError::io("cannot set the limits of a call", error))?;
         let described =

@@ -35,14 +35,16 @@ fn a_single_bit_is_a_value_or_a_status() {
 
 #[test]
 fn a_scale_factor_counts_only_if_it_stays_the_same_around_the_value() {
-    let register = json!({ "at": 0, "exponent_at": "2" });
-    assert_eq!(read(register.clone(), holding(&[82, 0, 0xffff])), Ok(8.2));
-    assert!(read(register.clone(), holding(&[82, 0, 0x8000])).is_err());
+    // The two registers are too far apart for one request.
+    let register = json!({ "at": 0, "exponent_at": "200" });
+    let device = |value, exponent| holding(&[&[value][..], &[0; 199], &[exponent]].concat());
+    assert_eq!(read(register.clone(), device(82, 0xffff)), Ok(8.2));
+    assert!(read(register.clone(), device(82, 0x8000)).is_err());
     for changes_after in [1, 2] {
         let mut requests = 0;
         let switching = move |request: &[u8]| {
             requests += 1;
-            holding(if requests > changes_after { &[820, 0, 0xfffe] } else { &[82, 0, 0xffff] })(request)
+            if requests > changes_after { device(820, 0xfffe)(request) } else { device(82, 0xffff)(request) }
         };
         assert!(read(register.clone(), switching).unwrap_err().contains("changed while"));
     }

@@ -1,6 +1,8 @@
 //! The way of a plugin's author: from a template, through drivers and recordings, to a signed plugin on a host.
 
+mod behaviours;
 mod binary;
+mod c;
 mod captures;
 mod libraries;
 mod listening;

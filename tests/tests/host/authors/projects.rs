@@ -40,6 +40,29 @@ fn new_projects_in_python() {
 }
 
 #[test]
+fn new_projects_in_c() {
+    needs(&[Need::WasmTarget]);
+    let mut desk = Desk::new();
+    for (name, template) in [("meter", "device"), ("table", "table")] {
+        desk.ok(&format!("inquisitor plugin new {name} --language c --template {template}"));
+        desk.ok(&format!("inquisitor plugin test ./{name}"));
+    }
+    // This is the lint of the SDK.
+    desk.ok("cd meter; for source in probe.c $(find $repository/sdk/c/src -name '*.c'); do
+        python-zig cc -target wasm32-wasi -D__wasilibc_use_wasip2 -D_WASI_EMULATED_SIGNAL -Wall -Wextra -Werror \
+            -I. -Itarget/components/meter -c $source -o target/lint.o
+    done");
+    work_on(&mut desk, "python meter/simulator.py", "probe.c", "");
+    desk.ok("sed -i s/inq_decimal/inq_decimals/ meter/probe.c");
+    desk.wait_for("dev.log", "probe.c:11:20: error: call to undeclared function");
+    desk.fails("WASI_SDK_PATH=nowhere inquisitor plugin build ./table", "WASI_SDK_PATH");
+    desk.fails(
+        "program=$(command -v inquisitor); PATH= $program plugin build ./table",
+        "curl -fL https://github.com/",
+    );
+}
+
+#[test]
 fn new_projects_in_typescript() {
     needs(&[Need::Node]);
     let desk = Desk::new();

@@ -1,4 +1,4 @@
-//! The drivers `snmp`, `bacnet` and `opcua`, with devices that others wrote.
+//! The drivers `snmp`, `bacnet` and `opcua` with devices that others wrote, and `json` with small web servers.
 
 mod bacnet;
 mod bad_network;
@@ -8,3 +8,4 @@ mod opcua;
 mod snmp;
 mod support;
 mod turns;
+mod web_servers;

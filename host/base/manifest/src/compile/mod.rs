@@ -15,6 +15,7 @@ mod formulas;
 mod hooks;
 mod inputs;
 mod instruments;
+mod lines;
 mod names;
 mod order;
 mod parameters;
@@ -95,6 +96,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
     if let Some(plan) = &plan {
         compiler.duplicates(plan);
         compiler.warn_of_missing_cleanup(plan);
+        compiler.warn_of_slow_lines(plan);
     }
     compiler.diagnostics.sort();
     (plan, compiler.diagnostics)

@@ -1,4 +1,4 @@
-//! Checks the certificates and headers in `capabilities`.
+//! Checks the certificates, headers and logins in `capabilities`.
 
 use super::Rules;
 use crate::diagnostic::{Code, quote};
@@ -13,6 +13,7 @@ impl Rules<'_> {
         let path = path.field(key);
         for (index, grant) in capabilities.items_of(Network::HTTP).enumerate() {
             self.added_headers(grant, &path.field(Network::HTTP).index(index));
+            self.login(grant, &path.field(Network::HTTP).index(index));
         }
         for protocol in [Network::HTTP, Network::TCP] {
             for (index, grant) in capabilities.items_of(protocol).enumerate() {
@@ -42,6 +43,27 @@ impl Rules<'_> {
             let help = "leave one of them out".to_owned();
             self.push(tls, Code::Conflict, &path.field(TcpGrant::TLS), message, Some(help));
         }
+    }
+
+    fn login(&mut self, grant: At<'_>, path: &Path<'_>) {
+        let mut headers = grant.get(HttpGrant::HEADERS).into_iter().flat_map(At::entries);
+        let has_header = headers.any(|header| header.key_text().eq_ignore_ascii_case("authorization"));
+        let (at, field, message, help) = match (grant.get(HttpGrant::USER), grant.get(HttpGrant::PASSWORD)) {
+            (None, Some(password)) => (
+                password,
+                HttpGrant::PASSWORD,
+                "a password needs a user",
+                "add `user: admin`, or the device's name for its user",
+            ),
+            (Some(user), _) if has_header => (
+                user,
+                HttpGrant::USER,
+                "the header `Authorization` is a login already",
+                "leave one of them out",
+            ),
+            _ => return,
+        };
+        self.push(at, Code::Conflict, &path.field(field), message.to_owned(), Some(help.to_owned()));
     }
 
     /// Checks the headers that the host adds to the requests of an HTTP grant. Each value must be one line of

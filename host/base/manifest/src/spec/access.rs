@@ -193,6 +193,25 @@ pub struct AddedHeaders {
     pub to: String,
     /// The header values by header name. The values may contain secret references.
     pub headers: BTreeMap<String, String>,
+    /// The login with which the host answers the server's challenge. This exists since data format 12.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub login: Option<Login>,
+}
+
+impl AddedHeaders {
+    /// Returns the texts that may contain secret references.
+    pub fn texts(&self) -> impl Iterator<Item = &String> {
+        self.headers.values().chain(self.login.iter().flat_map(|login| [&login.user, &login.password]))
+    }
+}
+
+/// A login at an HTTP server. Both texts may contain secret references.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Login {
+    /// The user name.
+    pub user: String,
+    /// The password.
+    pub password: String,
 }
 
 /// The TLS certificates with which the host and one server authenticate each other.

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::MAX_DECLARATIONS;
-use super::access::{AddedHeaders, Capabilities, FileGrant, Trust};
+use super::access::{AddedHeaders, Capabilities, FileGrant, Login, Trust};
 use super::serial::SerialPort;
 use crate::declare::{
     At, Declared, DeclaredObject, Shape, TextRule, ValueKind, headers, list, list_of, text_or_object,
@@ -31,7 +31,7 @@ impl WrittenCapabilities {
 /// Access to the network and to serial ports that one instrument gets.
 #[derive(Declared)]
 pub(crate) struct Network {
-    /// Addresses (`host:port`) for outgoing HTTP, each with optional headers that the host adds.
+    /// Addresses (`host:port`) for outgoing HTTP, each with optional headers or a login that the host adds.
     #[field(value = list_of(http_grant(), 0..=MAX_DECLARATIONS), default)]
     http: Vec<HttpGrant>,
     /// Addresses (`host:port`) for outgoing TCP, each with optional TLS that the host handles.
@@ -49,9 +49,10 @@ impl Network {
     pub(super) fn into_capabilities(self) -> Capabilities {
         let Self { http, tcp, udp, serial } = self;
         let mut capabilities = Capabilities { udp, ..Capabilities::default() };
-        for HttpGrant { to, headers, certificates } in http {
-            if !headers.is_empty() {
-                capabilities.headers.push(AddedHeaders { to: to.clone(), headers });
+        for HttpGrant { to, headers, user, password, certificates } in http {
+            let login = user.map(|user| Login { user, password: password.unwrap_or_default() });
+            if !headers.is_empty() || login.is_some() {
+                capabilities.headers.push(AddedHeaders { to: to.clone(), headers, login });
             }
             if certificates.are_given() {
                 capabilities.trust.push(certificates.into_trust(&to));
@@ -75,8 +76,8 @@ impl Network {
     }
 }
 
-/// An address for outgoing HTTP, with headers that the host adds to each request. Instruments never see these
-/// headers.
+/// An address for outgoing HTTP, with headers and a login that the host adds to requests. Instruments never see
+/// those.
 #[derive(Default, Declared)]
 pub(crate) struct HttpGrant {
     /// The address (`host:port`).
@@ -85,6 +86,12 @@ pub(crate) struct HttpGrant {
     /// The header values by header name. The values may contain secret references.
     #[field(value = headers(), default)]
     headers: BTreeMap<String, String>,
+    /// The user name for a server that asks for a login, by Digest or Basic authentication.
+    #[field(value = TextRule::Any)]
+    user: Option<String>,
+    /// That user's password, best as a secret reference such as `${NAME}`. The default is empty.
+    #[field(value = TextRule::Any)]
+    password: Option<String>,
     #[field(flatten)]
     certificates: Certificates,
 }

@@ -54,6 +54,41 @@ fn a_history_is_of_a_continuous_inquiry() {
     }
 }
 
+/// Returns a watch of meters on one serial line. Each has 30 values with gaps between them, and `more` parameters.
+fn meters_on_a_line(count: usize, interval: &str, more: &str) -> String {
+    let registers = Vec::from_iter((0..30).map(|number| format!("{{ at: {}, type: float32 }}", 4 * number)));
+    let mut text = "id: meters\ncapabilities: { serial: [{ name: bus, device: /dev/ttyUSB0, baud: 9600 }] }\ninstruments:\n".to_owned();
+    for unit in 1..=count {
+        let parameters =
+            format!("{{ address: bus, device: {unit}, registers: [{}], {more} }}", registers.join(", "));
+        text += &format!(
+            "  - {{ id: m{unit}, type: modbus, probeInterval: {interval}, parameters: {parameters} }}\n"
+        );
+    }
+    text
+}
+
+#[test]
+fn a_line_is_too_slow_if_the_requests_alone_fill_its_interval() {
+    // One request for 118 registers takes 0.29 s, and thirty requests for two take 1.6 s.
+    for (count, interval, more, is_too_slow) in [
+        (10, "2s", "", true),
+        (10, "5s", "", false),
+        (10, "15s", "read_gaps: false", true),
+        (10, "5s", "pause_between_requests: 0.2", true),
+        (1, "300ms", "", false),
+        (1, "250ms", "", true),
+    ] {
+        let found = found(&meters_on_a_line(count, interval, more));
+        assert!(!found.has_errors(), "{found:#?}");
+        assert_eq!(
+            found.iter().any(|one| one.code == Code::LineTooSlow),
+            is_too_slow,
+            "{count} {interval} {more}"
+        );
+    }
+}
+
 #[test]
 fn the_good_manifest_is_good() {
     assert!(found(GOOD).is_empty(), "{:#?}", found(GOOD));
@@ -126,6 +161,21 @@ fn samples() -> Vec<(Code, String, &'static str, &'static str, &'static str)> {
     vec![
         (Code::TooLarge, "#".repeat(MAX_MANIFEST_BYTES + 1), "", "", "4194304"),
         (Code::TooLarge, bomb(), "", "*e", "aliases counted"),
+        (Code::LineTooSlow, meters_on_a_line(10, "2s", ""), "instruments", "instruments", "at 9600 baud"),
+        (
+            Code::Conflict,
+            good_with("capabilities: { http: [{ to: 'plug:80', password: made-up }] }"),
+            "capabilities.http[0].password",
+            "made-up",
+            "a password needs a user",
+        ),
+        (
+            Code::Conflict,
+            good_with("capabilities: { http: [{ to: 'plug:80', user: admin, headers: { authorization: x } }] }"),
+            "capabilities.http[0].user",
+            "admin",
+            "is a login already",
+        ),
         (Code::TooDeep, "[".repeat(70), "", "[", "64 levels"),
         (
             Code::UnwatchedInstrument,

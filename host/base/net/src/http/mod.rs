@@ -6,11 +6,13 @@ mod redact;
 mod response;
 mod send;
 mod transport;
+mod unpacker;
 
 pub use self::error_response::{describe_error, error_text, retry_after};
-pub use self::redact::HostRange;
+pub use self::redact::{HostRange, unpacked};
 pub use self::response::StreamedResponse;
 pub use self::send::{Connection, Timeouts, send};
 pub use self::transport::{Destination, Exchange, Transport, authority, basic};
 pub use crate::grants::ProxyUse;
 pub use crate::http_link::{Body, HttpError, KEEP_ALIVE, KeepAlive, RequestBody};
+pub use crate::login::refusal;

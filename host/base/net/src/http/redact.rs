@@ -1,15 +1,13 @@
 //! Adds secret headers to a request, and removes the secrets from the response before the caller can read it.
 
-use std::io::Write as _;
-
 use bytes::Bytes;
-use flate2::write::MultiGzDecoder;
 use futures::stream;
 use http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_LENGTH, IF_RANGE, RANGE};
-use http::{HeaderValue, Request, Response};
+use http::{HeaderMap, HeaderValue, Request, Response};
 use http_body_util::{BodyExt as _, StreamBody};
 use hyper::body::Frame;
 
+use super::unpacker::Unpacker;
 use crate::grants::HostHeaders;
 use crate::http_link::{Body, HttpError};
 use crate::redact::{REDACTED, Redactor};
@@ -39,13 +37,35 @@ pub(super) fn add<B>(request: &mut Request<B>, added: &HostHeaders) {
 
 /// The content codings in which secrets can be found. gzip is included because an object store sends it
 /// regardless of what the request accepts.
-const READABLE: [&str; 4] = ["", "identity", "gzip", "x-gzip"];
+const READABLE: [&str; 5] = ["", "identity", "gzip", "x-gzip", DEFLATE];
+const DEFLATE: &str = "deflate";
 
-/// Removes the secrets from a response. A gzip body is decompressed while it is read, so the reader's size
+/// Decompresses the answer to a request that has asked for no compression. Small servers keep only the compressed form.
+///
+/// # Errors
+/// If the response has a further coding.
+pub fn unpacked(response: Response<Body>) -> Result<Response<Body>, HttpError> {
+    if codings(response.headers()).iter().any(|coding| coding.ends_with("gzip") || coding == DEFLATE) {
+        redact(response, Redactor::default())
+    } else {
+        Ok(response)
+    }
+}
+
+fn codings(headers: &HeaderMap) -> Vec<String> {
+    let mut all = Vec::new();
+    for value in headers.get_all(CONTENT_ENCODING) {
+        let text = String::from_utf8_lossy(value.as_bytes()).to_ascii_lowercase();
+        all.extend(text.split(',').map(|coding| coding.trim().to_owned()));
+    }
+    all
+}
+
+/// Removes the secrets from a response. A compressed body is decompressed while it is read, so the reader's size
 /// limit applies to the decompressed size.
 ///
 /// # Errors
-/// Fails if the response uses a content coding other than gzip or identity.
+/// Fails if the response uses a content coding other than gzip, deflate or identity.
 pub(super) fn redact(response: Response<Body>, redactor: Redactor) -> Result<Response<Body>, HttpError> {
     let (mut parts, body) = response.into_parts();
     for value in parts.headers.values_mut() {
@@ -55,11 +75,9 @@ pub(super) fn redact(response: Response<Body>, redactor: Redactor) -> Result<Res
             *value = HeaderValue::from_bytes(&bytes).unwrap_or_else(|_| HeaderValue::from_static(REDACTED));
         }
     }
-    for codings in parts.headers.get_all(CONTENT_ENCODING) {
-        let codings = String::from_utf8_lossy(codings.as_bytes()).to_ascii_lowercase();
-        if !codings.split(',').all(|coding| READABLE.contains(&coding.trim())) {
-            return Err(HttpError::ContentCoding(codings));
-        }
+    let codings = codings(&parts.headers);
+    if !codings.iter().all(|coding| READABLE.contains(&coding.as_str())) {
+        return Err(HttpError::ContentCoding(codings.join(", ")));
     }
     parts.headers.remove(CONTENT_ENCODING);
     // Redaction changes the length of the body.
@@ -69,7 +87,11 @@ pub(super) fn redact(response: Response<Body>, redactor: Redactor) -> Result<Res
         body: Some(body),
         is_plain: false,
         is_torn: false,
-        gzip: None,
+        unpacker: if codings.iter().any(|coding| coding == DEFLATE) {
+            Some(Unpacker::deflate())
+        } else {
+            None
+        },
         packed,
         held,
         redactor,
@@ -90,9 +112,9 @@ struct RedactedResponse {
     body: Option<Body>,
     /// Whether the first bytes showed that the body is not gzip.
     is_plain: bool,
-    /// Whether the gzip data are truncated. The error is returned after the bytes that could be unpacked.
+    /// Whether the compressed data are truncated. The error is returned after the bytes that could be unpacked.
     is_torn: bool,
-    gzip: Option<MultiGzDecoder<Vec<u8>>>,
+    unpacker: Option<Unpacker>,
     /// Bytes that have been received but not decompressed yet.
     packed: Bytes,
     /// The most recent bytes. They are held back because they may contain the start of a secret.
@@ -107,23 +129,20 @@ fn unreadable() -> HttpError {
 impl RedactedResponse {
     /// Reads the next bytes of the response, and appends them to `held`.
     async fn read(&mut self) -> Result<(), HttpError> {
-        if let Some(gzip) = self.gzip.as_mut().filter(|_| !self.packed.is_empty()) {
+        if let Some(unpacker) = self.unpacker.as_mut().filter(|_| !self.packed.is_empty()) {
             let part = self.packed.split_to(self.packed.len().min(UNPACKED_AT_ONCE));
-            gzip.write_all(&part).map_err(|_| unreadable())?;
-            self.held.append(gzip.get_mut());
-            return Ok(());
+            return unpacker.unpack(&part, &mut self.held).map_err(|_| unreadable());
         }
         let Some(body) = &mut self.body else { return Ok(()) };
         // Trailers are left out: instruments have no use for them.
         let data = body.frame().await.transpose()?.map(|frame| frame.into_data().unwrap_or_default());
-        match (data, &mut self.gzip) {
+        match (data, &mut self.unpacker) {
             (Some(data), Some(_)) => self.packed = data,
             (Some(data), None) => self.held.extend_from_slice(&data),
-            (None, gzip) => {
+            (None, unpacker) => {
                 self.body = None;
-                if let Some(gzip) = gzip {
-                    self.is_torn = gzip.try_finish().is_err();
-                    self.held.append(gzip.get_mut());
+                if let Some(unpacker) = unpacker {
+                    self.is_torn = !unpacker.finish(&mut self.held);
                 }
             }
         }
@@ -138,7 +157,7 @@ impl RedactedResponse {
             self.read().await?;
             if !self.is_plain && self.held.starts_with(&GZIP) {
                 // A body that is compressed twice is refused.
-                if self.gzip.replace(MultiGzDecoder::new(Vec::new())).is_some() {
+                if self.unpacker.replace(Unpacker::gzip()).is_some() {
                     return Err(unreadable());
                 }
                 self.packed = std::mem::take(&mut self.held).into();
@@ -160,6 +179,8 @@ impl RedactedResponse {
 
 #[cfg(test)]
 mod tests {
+    use std::io::Write as _;
+
     use super::*;
 
     fn answer(parts: &'static [&'static str]) -> Response<Body> {

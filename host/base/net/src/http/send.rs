@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::stream;
-use http::header::{CONTENT_LENGTH, HOST, TRANSFER_ENCODING};
+use http::header::{AUTHORIZATION, CONTENT_LENGTH, HOST, TRANSFER_ENCODING};
 use http::uri::{Authority, Scheme};
-use http::{HeaderValue, Method, Request, Response, Uri};
-use http_body_util::{BodyExt as _, Empty, StreamBody};
+use http::{HeaderValue, Method, Request, Response, StatusCode, Uri};
+use http_body_util::{BodyExt as _, Empty, Full, Limited, StreamBody};
 use hyper::body::Incoming;
 use inquisitor_values::Denial;
 use rustls::ClientConfig;
@@ -22,12 +22,15 @@ use crate::authorities::default_trust;
 use crate::connect::HANDOVER;
 use crate::gate::Gate;
 use crate::http_link::{Body, HttpError, KeepAlive, Link, Origin, RequestBody, Way};
+use crate::login::{self, Login};
 use crate::redact::Redactor;
 
 /// The default HTTPS port. Secrets are never sent to this port without TLS.
 const HTTPS: u16 = 443;
 /// The maximum timeout for each stage of a request. It caps any longer timeout that the caller sets.
 const MAX_TIMEOUT: Duration = Duration::from_secs(60);
+/// The largest body of a request with a login. The host keeps it, because the server may answer with a challenge.
+const MAX_KEPT_BODY: usize = 1 << 20;
 
 /// The timeouts of a request. `None` means a minute, which is also the maximum.
 #[derive(Clone, Copy)]
@@ -88,6 +91,7 @@ pub fn send(
     for added in &added {
         redact::add(&mut request, added);
     }
+    let has_own_login = request.headers().contains_key(AUTHORIZATION);
     Ok(async move {
         let way = find_way(&gate, &uri, (&host, port), bounded(timeouts.connect)).await?;
         // Do not pool a connection that trusts custom certificates. Another inquiry could reuse the
@@ -96,11 +100,14 @@ pub fn send(
         let tls = (default == HTTPS).then(|| trust.unwrap_or_else(default_trust));
         let route = Route { origin: Origin { host, port, has_tls: tls.is_some() }, way, tls, timeouts };
         address(&mut request)?;
-        let (response, connection) = match keep_alive {
-            Some(kept) if may_be_repeated(&request) => route.reuse(kept, request.map(drop)).await?,
-            Some(kept) => kept.making_way(&route.origin, route.once(request)).await?,
-            None => route.once(request).await?,
+        let login = added.iter().rev().find_map(|added| added.login.as_deref());
+        let (response, connection) = match login {
+            Some(login) => Box::pin(route.send_as(login, keep_alive, request)).await?,
+            None => route.send(keep_alive, request).await?,
         };
+        if response.status() == StatusCode::UNAUTHORIZED && !has_own_login {
+            gate.fail_connection(&login::refusal(response.headers(), login.is_some()));
+        }
         match added.into_iter().map(|added| added.redactor).reduce(Redactor::and) {
             Some(redactor) => Ok((redact::redact(response, redactor)?, connection)),
             None => Ok((response, connection)),
@@ -132,6 +139,9 @@ fn may_be_repeated<B>(request: &Request<B>) -> bool {
 /// The result of sending a request: the response head, and the connection that delivers its body.
 type Asked<B> = Result<(Response<Incoming>, Link<B>), HttpError>;
 
+/// A response, and the connection that delivers its body.
+type Sent = Result<(Response<Body>, Connection), HttpError>;
+
 /// The settings for reaching a server whose addresses were checked.
 struct Route {
     origin: Origin,
@@ -141,21 +151,49 @@ struct Route {
 }
 
 impl Route {
-    /// Sends a request on a new connection that is not reused.
-    async fn once(
+    async fn send(&self, keep_alive: Option<&KeepAlive>, request: Request<impl RequestBody>) -> Sent {
+        match keep_alive {
+            Some(kept) if may_be_repeated(&request) => self.reuse(kept, request.map(drop)).await,
+            Some(kept) => kept.making_way(&self.origin, self.once(request)).await,
+            None => self.once(request).await,
+        }
+    }
+
+    /// Sends a request, and sends it once more if the server answers with a challenge.
+    async fn send_as(
         &self,
+        login: &Login,
+        keep_alive: Option<&KeepAlive>,
         request: Request<impl RequestBody>,
-    ) -> Result<(Response<Body>, Connection), HttpError> {
+    ) -> Sent {
+        let (head, body) = request.into_parts();
+        let collected = Limited::new(body, MAX_KEPT_BODY).collect().await;
+        let body = collected.map_err(|_| HttpError::RequestBody(MAX_KEPT_BODY))?.to_bytes();
+        let answering = || {
+            let mut request = Request::from_parts(head.clone(), Full::new(body.clone()));
+            if let Some(answer) = login.answer(&head.method, &head.uri.to_string(), &body) {
+                request.headers_mut().insert(AUTHORIZATION, answer);
+            }
+            request
+        };
+        let (response, connection) = self.send(keep_alive, answering()).await?;
+        if response.status() != StatusCode::UNAUTHORIZED || !login.note_challenge(response.headers()) {
+            return Ok((response, connection));
+        }
+        // The device may serve only one client.
+        drop((response, connection));
+        tokio::time::sleep(HANDOVER).await;
+        self.send(keep_alive, answering()).await
+    }
+
+    /// Sends a request on a new connection that is not reused.
+    async fn once(&self, request: Request<impl RequestBody>) -> Sent {
         let (response, link) = self.connect_and_ask(request).await?;
         Ok((response.map(|body| self.body(body, || ())), Connection(Some(link.task))))
     }
 
     /// Sends a request on an idle connection if there is one, and keeps the connection afterwards.
-    async fn reuse(
-        &self,
-        kept: &KeepAlive,
-        request: Request<()>,
-    ) -> Result<(Response<Body>, Connection), HttpError> {
+    async fn reuse(&self, kept: &KeepAlive, request: Request<()>) -> Sent {
         let request = request.map(|()| Empty::new());
         let (response, link) = loop {
             if let Some(mut link) = kept.take(&self.origin, self.way.addresses()) {

@@ -47,6 +47,9 @@ pub enum HttpError {
     /// The response uses a compression that would hide secrets from redaction, or its gzip data are damaged.
     #[error("unsupported or damaged HTTP response content coding: {0:?}")]
     ContentCoding(String),
+    /// The request's body cannot be kept for a second try after the server's challenge.
+    #[error("a request with a login needs a whole body of at most {0} bytes")]
+    RequestBody(usize),
     /// The exchange violated the HTTP protocol, or was cut off.
     #[error("hyper error: {0}")]
     Protocol(#[from] hyper::Error),

@@ -64,7 +64,12 @@ impl<B: RequestBody> Link<B> {
             }
             None => Box::new(stream),
         };
-        let (sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
+        let (sender, connection) = http1::Builder::new()
+            // Small servers print debug output among their headers, or put a space before the colon.
+            .ignore_invalid_headers_in_responses(true)
+            .allow_spaces_after_header_name_in_responses(true)
+            .handshake(TokioIo::new(stream))
+            .await?;
         Ok(Self { address, task: AbortOnDropHandle::new(tokio::spawn(connection)), sender })
     }
 

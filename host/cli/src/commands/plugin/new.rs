@@ -20,6 +20,7 @@ pub(crate) fn run(global: &Global, args: &PluginNew) -> anyhow::Result<ExitCode>
         plugin::Language::Rust => Language::Rust,
         plugin::Language::Python => Language::Python,
         plugin::Language::Typescript => Language::Typescript,
+        plugin::Language::C => Language::C,
     };
     let template = match args.template {
         plugin::Template::Device => Template::Device,

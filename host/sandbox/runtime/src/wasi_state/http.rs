@@ -7,7 +7,7 @@ use ::http::{Request, Response};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
 use inquisitor_net::conversation::{Data, Exchange, Tap};
-use inquisitor_net::http::{Body, HttpError, Timeouts, send};
+use inquisitor_net::http::{Body, HttpError, Timeouts, send, unpacked};
 use inquisitor_net::{Gate, LookupError};
 use wasmtime_wasi_http::{Error, RequestOptions, WasiBody, WasiHttpHooks};
 
@@ -59,9 +59,12 @@ impl WasiHttpHooks for HttpGate {
                 Ok((answer.await?, Box::new(async { Ok(()) }) as Box<dyn Future<Output = _> + Send>))
             });
         }
+        let accepted = request.headers().get(::http::header::ACCEPT_ENCODING);
+        let unpacks_itself = accepted.is_some_and(|codings| codings != "identity");
         let sending = send(Arc::clone(&self.gate), request, timeouts);
         Box::new(async move {
             let (response, connection) = sending.map_err(error_code)?.await.map_err(error_code)?;
+            let response = if unpacks_itself { response } else { unpacked(response).map_err(error_code)? };
             let closed: Box<dyn Future<Output = _> + Send> =
                 Box::new(async move { connection.closed().await.map_err(error_code) });
             Ok((response.map(bounded), closed))
@@ -106,7 +109,7 @@ async fn tapped(
                 let sending =
                     send(gate, Request::from_parts(head, Full::new(body)), timeouts).map_err(error_code)?;
                 let (response, _connection) = sending.await.map_err(error_code)?;
-                let (head, body) = response.into_parts();
+                let (head, body) = unpacked(response).map_err(error_code)?.into_parts();
                 Ok::<_, Error>(Response::from_parts(head, bounded(body).collect().await?.to_bytes()))
             };
             let response = whole.await;
@@ -144,6 +147,7 @@ fn error_code(error: HttpError) -> Error {
         HttpError::Untrusted(why) => Error::InternalError(Some(format!("no TLS: {why}"))),
         HttpError::ReadTimeout => Error::ConnectionReadTimeout,
         HttpError::ContentCoding(coding) => Error::HttpResponseContentCoding(Some(coding)),
+        HttpError::RequestBody(most) => Error::HttpRequestBodySize(Some(most as u64)),
         HttpError::Protocol(error) => Error::Hyper(error),
     }
 }

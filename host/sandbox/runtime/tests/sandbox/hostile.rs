@@ -135,6 +135,40 @@ async fn many_memories_are_counted_together() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn exceptions_are_caught_and_those_that_a_guest_keeps_count_as_memory() {
+    // The start function throws and catches 30,000 exceptions. Each of them holds the value of the global.
+    let throwing = |afterwards: &str| {
+        let module = format!(
+            "(module (tag $tag (param exnref)) (global $kept (mut exnref) (ref.null exn))
+                (func $start (local $count i32)
+                    (loop $again
+                        (block $caught (result exnref)
+                            (try_table (catch_all_ref $caught) (throw $tag (global.get $kept)))
+                            (unreachable))
+                        {afterwards}
+                        (local.tee $count (i32.add (local.get $count) (i32.const 1)))
+                        (br_if $again (i32.lt_u (i32.const 30000)))))
+                (start $start))"
+        );
+        with_core_module(&guest("plain"), &module)
+    };
+    let step = parameters(json!({}));
+    for (afterwards, fits) in [("(drop)", true), ("(global.set $kept)", false)] {
+        let plugin = runtime().load(&throwing(afterwards)).await.unwrap();
+        let limit = plugin.description().minimum_memory + (1 << 19);
+        let result = plugin.run(limited(|l| l.memory = limit), &step).await.result;
+        assert!(
+            if fits { result.is_ok() } else { matches!(result, Err(Failure::MemoryLimit { .. })) },
+            "{result:?}"
+        );
+    }
+    let uncaught = with_core_module(&guest("plain"), "(module (tag $tag) (func $f (throw $tag)) (start $f))");
+    let error = runtime().load(&uncaught).await.unwrap_err();
+    assert!(error.to_string().contains("exception"), "{error}");
+    assert_well().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_stack_ends_with_its_name() {
     // The start function runs when the instance is created, so even `describe` fails.
     let endless = with_core_module(&guest("plain"), "(module (func $f (call $f) (call $f)) (start $f))");

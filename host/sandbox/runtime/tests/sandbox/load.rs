@@ -96,18 +96,18 @@ async fn memory_and_tables_are_checked_before_compiling() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn features_that_are_not_needed_are_off() {
-    for module in [
-        "(core module (memory 1 1 shared))",
-        "(core module (memory i64 1))",
-        "(core module (memory 1) (memory 1))",
+async fn a_feature_that_is_switched_off_is_named() {
+    for (module, name) in [
+        ("(memory 1 1 shared)", "threads"),
+        ("(memory i64 1)", "memory64"),
+        ("(type (struct (field i32)))", "gc"),
+        ("(func try catch_all end)", "legacy-exceptions"),
     ] {
-        let error = refused_wat(&empty_instrument(module)).await;
-        assert!(
-            matches!(&error, LoadError::Malformed { .. } | LoadError::CompileFailed { .. }),
-            "{module}: {error:?}"
-        );
+        let error = refused_wat(&empty_instrument(&format!("(core module {module})"))).await;
+        assert_eq!(error, LoadError::DisabledFeatures { names: vec![name.to_owned()] });
     }
+    let error = refused_wat(&empty_instrument("(core module (memory 1) (memory 1))")).await;
+    assert!(matches!(&error, LoadError::CompileFailed { .. }), "{error:?}");
 }
 
 /// Returns a component that is expensive to compile. Its functions have many locals, each used in many

@@ -392,7 +392,7 @@ fn secrets_of_the_host(plan: &Plan) -> BTreeSet<(String, Option<String>)> {
     };
     let asked = plan.asked();
     for added in &asked.headers {
-        add(added.headers.values().flat_map(|value| names_in_text(value)).collect(), Some(added.to.clone()));
+        add(added.texts().flat_map(|value| names_in_text(value)).collect(), Some(added.to.clone()));
     }
     for trust in asked.trust.iter().chain(&asked.tls) {
         add(names_in_text(trust.identity.as_deref().unwrap_or_default()), Some(trust.to.clone()));

@@ -20,6 +20,7 @@ use inquisitor_model::reading::Observation;
 use inquisitor_net::Trust;
 use inquisitor_net::redact::Redactor;
 use inquisitor_net::secrets::MIN_SECRET_BYTES;
+use inquisitor_net::{HostHeaders, Login};
 use inquisitor_policy::{Bounds, SECRET_PREFIX};
 use inquisitor_values::text::cut;
 use inquisitor_values::{TenantName, Timestamp};
@@ -209,24 +210,34 @@ impl Contact<'_> {
                 .transpose()
                 .map_err(unreachable)?,
         );
+        let headers = grant["headers"].as_object().into_iter().flatten();
+        let headers = headers.map(|(name, value)| (name.clone(), text(value)));
+        let mut added =
+            HostHeaders::new(text(&grant["to"]), headers, Redactor::default()).map_err(unreachable)?;
+        let has_login = grant.get("user").is_some();
+        if has_login {
+            added = added.with_login(Login::new(text(&grant["user"]), text(&grant["password"])));
+        }
+        grants.headers.push(added);
         let request = http::Request::get(text(&instrument["parameters"]["url"]))
-            .header(http::header::ACCEPT, "application/json");
-        let request = grant["headers"]
-            .as_object()
-            .into_iter()
-            .flatten()
-            .fold(request, |request, (name, value)| request.header(name, text(value)));
+            .header(http::header::ACCEPT, inquisitor_xml::ACCEPT);
         let request = request.body(Default::default()).map_err(unreachable)?;
         let mut answer = Box::pin(egress.send(grants, request, PATIENCE / 2)).await.map_err(unreachable)?;
-        if !answer.head.status().is_success() {
-            return Err(unreachable(format!("it answered {}", answer.head.status())));
+        match answer.head.status() {
+            http::StatusCode::UNAUTHORIZED => {
+                return Err(unreachable(inquisitor_net::http::refusal(answer.head.headers(), has_login)));
+            }
+            status if !status.is_success() => return Err(unreachable(format!("it answered {status}"))),
+            _ => {}
         }
-        let document = serde_json::from_slice(
-            &timeout(PATIENCE, answer.beginning(MAX_DOCUMENT)).await.unwrap_or_default(),
-        );
-        let document = document.map_err(|_| {
-            unreachable(format!("its answer is not JSON of at most {} KiB", MAX_DOCUMENT >> 10))
-        })?;
+        let body = timeout(PATIENCE, answer.beginning(MAX_DOCUMENT)).await.unwrap_or_default();
+        let document = if inquisitor_xml::is_xml(&body) {
+            inquisitor_xml::to_json(&body).map_err(|error| unreachable(format!("its answer {error}")))?
+        } else {
+            serde_json::from_slice(&body).map_err(|_| {
+                unreachable(format!("its answer is not JSON or XML of at most {} KiB", MAX_DOCUMENT >> 10))
+            })?
+        };
         let mut sample = Sample::default();
         flatten(&document, "", &mut sample.cells);
         sample.cells.iter_mut().for_each(|(_, text)| redactor.redact(text));

@@ -174,6 +174,7 @@ fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(TenantNam
     });
     let layouts = if parsed.names_layout() { layouts::usable(app, &name)? } else { Layouts::default() };
     let parsed = parsed.with_layouts(|name| layouts.parameter(name));
+    let parsed = parsed.with_serial_ports(app.execution.executor.serial_ports().settings());
     let versions =
         VersionChoice { preferred: draft.preferred.clone(), withdrawn: withdrawn(app, Some(&name))? };
     let mut validated = validate_parsed(parsed, &app.plugins.loaded()?.visible_to(&name).choosing(versions));

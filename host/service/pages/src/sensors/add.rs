@@ -26,6 +26,7 @@ use inquisitor_values::{TenantName, Timestamp, WatchId};
 
 use super::connection::{WAYS, Way};
 use super::json::{set, text};
+use super::modbus;
 use super::rebase::rebase;
 use super::told::Told;
 use super::value::Picked;
@@ -229,7 +230,14 @@ pub(crate) async fn connect(
             )));
         }
         let mut secrets = NewSecrets::default();
-        let instrument = way.instrument(&form, &document?, &mut secrets)?;
+        let document = document?;
+        let instrument = way.instrument(&form, &document, &mut secrets)?;
+        if matches!(way, Way::Modbus) {
+            let staying = document.sensors().filter(|sensor| Some(sensor.name()) != replaces.as_deref());
+            let others = staying.map(|sensor| sensor.instrument).collect();
+            modbus::check_line(&app, &principal, &tenant, (instrument.clone(), site.as_deref()), others)
+                .await?;
+        }
         let draft = SensorDraft {
             watch: named,
             instrument,

@@ -5,7 +5,6 @@ use inquisitor_app::admission::sampling::{NewSecrets, Sampling};
 use inquisitor_journal::saved::SecretHolder;
 use inquisitor_manifest::secret::{escape, is_sensitive};
 use inquisitor_manifest::show_duration;
-use inquisitor_net::http::basic;
 use inquisitor_server::problem::{HttpError, Result};
 use serde_json::{Value, json};
 use url::Url;
@@ -22,7 +21,7 @@ use crate::setup::Document;
 pub(super) const WAYS: [(&str, &str, &str); 7] = [
     ("webhook", "Webhook", "A gateway or a LoRaWAN network sends each message to this host."),
     ("mqtt", "MQTT", "The sensor publishes to a broker, as Tasmota, Shelly and Zigbee2MQTT do."),
-    ("http", "HTTP", "This host asks the device for its values in JSON."),
+    ("http", "HTTP", "This host asks the device for its values in JSON or XML."),
     ("modbus", "Modbus", "This host reads a register over Modbus TCP or a serial port."),
     ("bacnet", "BACnet", "This host reads an object of a building’s controller or of a freezer."),
     ("snmp", "SNMP", "This host reads a probe in a server room, a UPS or a switch."),
@@ -199,11 +198,18 @@ fn broker(form: &Form, document: &Document, secrets: &mut NewSecrets) -> Result<
 
 fn http(form: &Form, secrets: &mut NewSecrets) -> Result<Value> {
     let (url, authority) = address(form, "url", HTTP)?;
-    let mut headers = form.headers("headers")?;
-    if let Some(user) = form.filled("user") {
-        headers.insert("Authorization".to_owned(), basic(user, form.raw("password")));
-    }
+    let headers = form.headers("headers")?;
     let mut grant = json!({ "to": authority });
+    set(&mut grant, "user", form.filled("user").map(escape));
+    match (form.filled("user"), form.raw("password")) {
+        (_, "") => {}
+        (Some(_), typed) => {
+            grant["password"] = secrets.add(typed, SecretHolder::Server(authority.clone()))?.into();
+        }
+        (None, _) => {
+            return Err(HttpError::bad_request("`user` is needed for a password; that of a Shelly is admin"));
+        }
+    }
     for (name, value) in headers {
         if let Some(fault) = inquisitor_manifest::header_fault(&name) {
             return Err(HttpError::bad_request(format!("`headers` has {name:.80?}, which {fault}")));

@@ -1,7 +1,14 @@
 //! The section of the sensor forms that connects to a Modbus device.
 
+use std::sync::Arc;
+
+use inquisitor_access::gate::Principal;
+use inquisitor_app::App;
+use inquisitor_app::admission::{Draft, forms};
+use inquisitor_manifest::Code;
 use inquisitor_manifest::secret::escape;
 use inquisitor_server::problem::{HttpError, Result};
+use inquisitor_values::TenantName;
 use serde_json::{Value, json};
 
 use super::address::device;
@@ -80,4 +87,34 @@ fn register(form: &Form) -> Result<Value> {
         _ => return Err(HttpError::bad_request("`status_at` and `good` need each other")),
     }
     Ok(register)
+}
+
+/// Refuses a new sensor whose line could not keep its intervals with it. `others` are the instruments that stay in the watch.
+pub(super) async fn check_line(
+    app: &Arc<App>,
+    principal: &Principal,
+    tenant: &TenantName,
+    (mut new, site): (Value, Option<&str>),
+    mut others: Vec<Value>,
+) -> Result<()> {
+    others.retain(|other| {
+        other["type"] == "modbus" && other["parameters"]["address"] == new["parameters"]["address"]
+    });
+    // With a profile, the register is not chosen yet.
+    new["parameters"]["registers"] = json!([{ "at": 0, "quantity": "value", "unit": "1" }]);
+    others.push(new);
+    for (number, instrument) in others.iter_mut().enumerate() {
+        instrument["id"] = format!("sensor-{number}").into();
+    }
+    let mut manifest = json!({ "instruments": others });
+    set(&mut manifest, "site", site);
+    let validation = forms::validate(app, principal, tenant, Draft::new(manifest.to_string().into())).await?;
+    match validation.validated.diagnostics.as_slice().iter().find(|one| one.code == Code::LineTooSlow) {
+        Some(slow) => Err(HttpError::bad_request(format!(
+            "`interval` is too short, because {}; {}",
+            slow.message,
+            slow.help.as_deref().unwrap_or_default()
+        ))),
+        None => Ok(()),
+    }
 }

@@ -59,6 +59,8 @@ impl Installed {
         modbus.capabilities =
             vec![WantedCapability::Tcp("*".into()), WantedCapability::ReadFiles("/data/maps".into())];
         modbus.aliases = vec!["probe".into()];
+        modbus.parameters_schema =
+            json!({ "properties": { "address": { "x-inquisitor-turns": "device" } } }).into();
         let mut broken = plugin("broken", "1.0.0", 'e');
         broken.parameters_schema = json!({ "$ref": "#" }).into();
         let mut table = plugin("table", "1.0.0", '9');

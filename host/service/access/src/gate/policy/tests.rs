@@ -67,6 +67,7 @@ fn plan() -> Plan {
         capabilities: Capabilities {
             http: vec!["api.example.org:443".into()],
             headers: vec![AddedHeaders {
+                login: None,
                 to: "api.example.org:443".into(),
                 headers: BTreeMap::from([("Authorization".into(), "Bearer ${KEY}".into())]),
             }],

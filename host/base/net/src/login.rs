@@ -1,0 +1,89 @@
+//! Answers the challenge of a server that asks for a password, by Digest (RFC 7616) or Basic (RFC 7617) authentication.
+
+use http::header::WWW_AUTHENTICATE;
+use http::{HeaderMap, HeaderValue, Method};
+use http_auth::{ChallengeParser, PasswordClient, PasswordParams};
+use parking_lot::Mutex;
+
+/// The challenge that stands in for one without a realm, and for a missing one.
+const BASIC: &str = r#"Basic realm="""#;
+
+/// A user and a password for one server.
+pub struct Login {
+    user: String,
+    password: String,
+    /// The server's latest challenge. Later requests answer it at once, so that a poll stays one request.
+    challenge: Mutex<Option<PasswordClient>>,
+}
+
+impl Login {
+    /// Creates a login that has seen no challenge yet.
+    pub fn new(user: String, password: String) -> Self {
+        Self { user, password, challenge: Mutex::new(None) }
+    }
+
+    /// Returns the one form in which a server gets the password itself, and so could echo it.
+    pub(crate) fn token(&self) -> String {
+        http_auth::basic::encode_credentials(&self.user, &self.password).replace("Basic ", "")
+    }
+
+    /// Returns the header `Authorization` for a request, or `None` before the first challenge.
+    pub(crate) fn answer(&self, method: &Method, target: &str, body: &[u8]) -> Option<HeaderValue> {
+        let Self { user, password, challenge } = self;
+        let parameters = PasswordParams {
+            username: user,
+            password,
+            uri: target,
+            method: method.as_str(),
+            body: Some(body),
+        };
+        let answer = challenge.lock().as_mut()?.respond(&parameters).ok()?;
+        let mut value = HeaderValue::from_str(&answer).ok()?;
+        value.set_sensitive(true);
+        Some(value)
+    }
+
+    /// Takes the strongest challenge of a response with the status 401. Returns false if there is none to answer.
+    pub(crate) fn note_challenge(&self, headers: &HeaderMap) -> bool {
+        let mut challenges = challenges(headers);
+        if challenges.is_empty() {
+            challenges.push(BASIC.to_owned());
+        }
+        let client = challenges.iter().fold(PasswordClient::builder(), |client, one| client.challenges(one));
+        let mut kept = self.challenge.lock();
+        *kept = client.build().ok();
+        kept.is_some()
+    }
+}
+
+/// Returns each header `WWW-Authenticate`. The realm of Basic has no effect, so a sloppy one is replaced.
+fn challenges(headers: &HeaderMap) -> Vec<String> {
+    let mut all = Vec::new();
+    for value in headers.get_all(WWW_AUTHENTICATE) {
+        let text = String::from_utf8_lossy(value.as_bytes());
+        let lower = text.to_ascii_lowercase();
+        let is_only_basic = lower.starts_with("basic") && !lower.contains("digest ");
+        all.push(if is_only_basic { BASIC.to_owned() } else { text.into_owned() });
+    }
+    all
+}
+
+/// Says what a response with the status 401 asks for. `has_login` tells whether the grant has a login.
+pub fn refusal(headers: &HeaderMap, has_login: bool) -> String {
+    let mut schemes = Vec::new();
+    for text in challenges(headers) {
+        let parsed = ChallengeParser::new(&text).map_while(Result::ok);
+        schemes.extend(parsed.map(|challenge| challenge.scheme.to_owned()));
+    }
+    let is_password = |scheme: &String| ["basic", "digest"].contains(&scheme.to_ascii_lowercase().as_str());
+    let asked = match &schemes[..] {
+        [] => "the server asks for a login".to_owned(),
+        named => format!("the server asks for {} authentication", named.join(" or ")),
+    };
+    let advice = match (schemes.is_empty() || schemes.iter().any(is_password), has_login) {
+        (true, true) => "and has refused the `user` and `password`",
+        (true, false) => "so give the `http` grant a `user` and a `password`",
+        (false, _) => "which the host does not answer; a token can go into the `headers` of the grant",
+    };
+    format!("{asked}, {advice}")
+}
