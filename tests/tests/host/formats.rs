@@ -38,7 +38,8 @@ fn expected(folder: &TempDir) -> Value {
 /// Starts a host on the folder, with the key of its secrets.
 fn start(folder: TempDir, options: &[&str]) -> Server {
     let expected = expected(&folder);
-    let mut options = options.to_vec();
+    // The fixtures grow older than the default time for which a host keeps a series.
+    let mut options = [options, &["--keep-readings", "36500d"]].concat();
     if let Some(key) = expected["secrets_key"].as_str() {
         options.extend(["--secrets-key", key]);
     }
@@ -102,8 +103,10 @@ fn assert_whole(folder: TempDir, format: u16) {
     let expected = expected(&folder);
     let text = |name: &str| expected[name].as_str().unwrap();
     let server = start(folder, &[]);
-    assert_format(&server, PREVIOUS);
-    succeeded(server.run(["raft", "switch-format"]));
+    if format < NEWEST {
+        assert_format(&server, PREVIOUS);
+        succeeded(server.run(["raft", "switch-format"]));
+    }
     assert_format(&server, NEWEST);
 
     for (path, then) in expected["documents"].as_object().unwrap() {
@@ -313,4 +316,36 @@ fn a_directory_of_format_11_opens_whole() {
 #[test]
 fn a_backup_of_format_11_is_restored_whole() {
     assert_whole(restore(11), 11);
+}
+
+#[test]
+fn a_directory_of_format_12_opens_whole() {
+    assert_whole(unpack(12), 12);
+}
+
+#[test]
+fn a_backup_of_format_12_is_restored_whole() {
+    assert_whole(restore(12), 12);
+}
+
+#[test]
+fn a_site_of_format_12_forwards_its_backlog() {
+    let folder = unpack(12);
+    let expected = expected(&folder);
+    let text = |name: &str| expected["site"][name].as_str().unwrap();
+    let site_folder = tempfile::tempdir().unwrap();
+    std::fs::rename(folder.path().join("site"), site_folder.path().join("data")).unwrap();
+    let centre = start(folder, &[]);
+    let has_waiting_reading = || {
+        let readings = body(&centre, &format!("{}/periods/2025-01-01../readings", text("inquiry")));
+        String::from_utf8(readings).unwrap().contains(text("waiting"))
+    };
+    assert!(!has_waiting_reading());
+    let (_, code) = text("join").split_once('#').unwrap();
+    let secrets_key = expected["secrets_key"].as_str().unwrap();
+    let _site = Server::on(
+        site_folder,
+        &["--join", &format!("{}/#{code}", centre.url()), "--secrets-key", secrets_key],
+    );
+    centre.until("the backlog", || has_waiting_reading().then_some(()));
 }
