@@ -35,7 +35,7 @@ def test_sensors_that_the_host_asks(visitor, host, tenant, tmp_path):
                 "HTTP",
                 {"Address": f"{locked}/xml", "User": "admin", "Password": "open ${sesame"},
                 "/root/sns/@val 5.5",
-                {"Name": "XML", "Unit": "°C"},
+                {"Name": "XML"},
                 "5.5 °C",
             ),
             ("Modbus", {"Address": modbus, "Register": "2", "Scale": "0.1"}, "value -1.5", {"Unit": "°C"}, "-1.5 °C"),

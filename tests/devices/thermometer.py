@@ -12,7 +12,7 @@ from urllib.request import parse_http_list, parse_keqv_list
 USER = "admin"
 PASSWORD = "open ${sesame"
 BODY = b'{"level": 5.5}'
-XML = '<?xml version="1.0" encoding="ISO-8859-1"?><root><sns id="1" unit="°C" val="5.5"/></root>'.encode("latin-1")
+XML = '<?xml version="1.0" encoding="ISO-8859-1"?><root><sns id="1" val="5.5°C"/></root>'.encode("latin-1")
 NONCES = itertools.count()
 ISSUED = set()
 
@@ -50,7 +50,7 @@ class Thermometer(BaseHTTPRequestHandler):
             return hashlib.new(algorithm.replace("-", ""), ":".join(parts).encode()).hexdigest()
 
         fields = parse_keqv_list(parse_http_list(given[7:])) if given.startswith("Digest ") else {}
-        counted = [fields.get(name, "") for name in ("nonce", "nc", "cnonce", "qop")]
+        counted = [fields.get(name, "") for name in ("nonce", "nc", "cnonce")] + ["auth"]
         expected = digest(digest(USER, "lab", PASSWORD), *counted, digest("GET", self.path))
         if fields.get("response") == expected and fields["nonce"] in ISSUED:
             ISSUED.remove(fields["nonce"])
@@ -58,7 +58,7 @@ class Thermometer(BaseHTTPRequestHandler):
         else:
             nonce = str(next(NONCES))
             ISSUED.add(nonce)
-            self.refuse(f'Digest qop="auth", realm="lab", nonce="{nonce}", algorithm={algorithm}')
+            self.refuse(f'Digest qop="auth-int,auth", realm="lab", nonce="{nonce}", algorithm={algorithm}')
 
     def refuse(self, challenge):
         self.answer(401, f"WWW-Authenticate: {challenge}\r\n".encode(), b"")

@@ -205,3 +205,25 @@ fn a_list_has_the_pointer_of_each_value() {
         assert_eq!(names, expected.map(Value::from));
     }
 }
+
+#[test]
+fn a_listed_entry_stays_with_its_probe_when_another_drops_out() {
+    const BOTH: &str = "<r><sns valid='1' id='1' val='4.5°C'/><sns valid='2' id='2' val='7.5&deg;C'/></r>";
+    let device =
+        bench(|_| Some(http::Response::new(200, BOTH))).parameters(json!({ "url": "http://10.0.0.8:8080/" }));
+    let listed = device.observe(json!({ "list": "@val" })).unwrap();
+    let offer = listed.readings().iter().find(|offer| offer.value == "/r/sns/0/@val".into()).unwrap();
+    let (_, entry) = offer.attributes.iter().find(|(name, _)| name == "inquisitor:offer").unwrap();
+    let entry: Json = serde_json::from_str(entry.as_str().unwrap()).unwrap();
+    assert_eq!(value_in(BOTH, entry.clone()), Some(4.5));
+    assert_eq!(value_in("<r><sns id='2' val='7.5°C'/></r>", entry), None);
+}
+
+#[test]
+fn a_text_is_a_number_only_if_nothing_but_its_own_unit_follows() {
+    let read = |document| value_in(document, json!({ "value": "/t", "unit": "Cel" }));
+    assert_eq!(["<t>-3.5°C</t>", "<t> 3 C </t>"].map(read), [Some(-3.5), Some(3.0)]);
+    for document in ["<t>38°F</t>", "<t>3,5°C</t>", "<t>--.-°C</t>", "<t>1-2°C</t>", "<t>12<b/>34</t>"] {
+        assert_eq!(read(document), None, "{document}");
+    }
+}

@@ -1,5 +1,6 @@
 //! Sends a request and checks that the answer belongs to it.
 
+use std::fmt;
 use std::time::Duration;
 
 use inquisitor_sdk::{Context, Error, tcp, udp};
@@ -30,9 +31,9 @@ impl Exception {
         matches!(self.code, 2..=4)
     }
 
-    /// Returns whether a gateway has got no answer from the device.
-    pub(crate) fn is_silence(&self) -> bool {
-        self.code == 11
+    /// Returns whether the device has no time now, which says nothing about the request.
+    pub(crate) fn is_busy(&self) -> bool {
+        matches!(self.code, 5 | 6)
     }
 }
 
@@ -137,7 +138,7 @@ impl Device {
         context.sleep(self.ready_at.saturating_sub(context.monotonic()));
         let answer = self.exchange(&request, context)?;
         if answer[0] == function | 0x80 {
-            let what = format!("{} at {} of {}", count(block), block.first, self.address);
+            let what = format!("{block} of {}", self.address);
             return Ok(Err(Exception { code: answer[1], error: exception(answer[1], &what) }));
         }
         let bytes = if block.table.is_of_bits() { block.count.div_ceil(8) } else { 2 * block.count };
@@ -239,6 +240,12 @@ impl Device {
 
 fn seconds(seconds: f64) -> Duration {
     Duration::try_from_secs_f64(seconds).unwrap_or_default()
+}
+
+impl fmt::Display for Block {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} at {}", count(self), self.first)
+    }
 }
 
 fn count(block: &Block) -> String {

@@ -33,6 +33,8 @@ pub(crate) struct Reader<'a> {
     /// Whether places that were read apart stay apart.
     keeps_splits: bool,
     reads_gaps: bool,
+    /// Whether the device has answered a request of this reader.
+    has_answered: bool,
     /// After this time, the reader no longer searches for the cause of a refusal, so that the poll ends in time.
     searches_until: Option<i64>,
     /// The number of requests that were split.
@@ -47,6 +49,7 @@ impl<'a> Reader<'a> {
             device: Some(device),
             answered: BTreeSet::new(),
             keeps_splits: true,
+            has_answered: false,
             reads_gaps: parameters.read_gaps,
             searches_until: context.facts().deadline.map(|deadline| deadline.midpoint(context.now())),
             splits: 0,
@@ -121,7 +124,15 @@ impl<'a> Reader<'a> {
             Some(device) => device,
             None => Device::connect(self.parameters, self.context)?,
         };
-        let answer = device.read(block, self.context)?;
+        let answer = match device.read(block, self.context) {
+            Err(Error::Unavailable { message, .. }) if self.has_answered => {
+                return Err(Error::unavailable(format!(
+                    "the request for {block} has failed after others had succeeded, so check that the device has those: {message}"
+                )));
+            }
+            answer => answer?,
+        };
+        self.has_answered = true;
         self.device = Some(device);
         Ok(answer)
     }
@@ -137,8 +148,8 @@ impl<'a> Reader<'a> {
         let why = match answer {
             Ok(Err(exception)) if exception.may_be_of_one_register() && has_time => return group.halves(),
             Ok(Err(exception)) if exception.may_be_of_one_register() && group.has_gaps() => &exception.error,
-            Ok(Err(exception)) if exception.is_silence() && is_untried => &exception.error,
-            Err(error) if is_untried => error,
+            Ok(Err(exception)) if exception.is_busy() => return None,
+            Ok(Err(Exception { error, .. })) | Err(error) if is_untried => error,
             _ => return None,
         };
         log::info!("a request with gaps has failed, so the next ones have none: {}", why.message());

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 use inquisitor_sdk::{Accuracy, Raw, Reading, Value};
-pub use inquisitor_units::OVERLOAD;
+pub use inquisitor_units::{OVERLOAD, number_with_unit};
 use jiff::Timestamp;
 use jiff::fmt::rfc2822;
 use serde::{Deserialize, Serialize};
@@ -54,12 +54,15 @@ impl Place<'_> {
     /// If there is nothing at a place, or something of the wrong type.
     pub fn read(&self, document: &Json) -> Result<Reading, String> {
         let mut value = value(at(document, self.value)?).map_err(|why| format!("`{}` {why}", self.value))?;
-        // Texts such as `1,83` and `1.83 m` are for people, and are not numbers in metres.
+        // A text such as `1,83` is no number. One with a unit counts only if the unit is the expected one.
         let unit = self.unit.or_else(|| document.pointer(self.unit_at?)?.as_str());
         if let (Value::Text(text), Some(unit)) = (&value, unit.filter(|unit| !matches!(*unit, "" | "1"))) {
             let start: String = text.chars().take(100).collect();
             let no_number = || format!("`{}` is `{start}`, which is no number in {unit}", self.value);
-            value = overload(&start).ok_or_else(no_number)?.into();
+            value = match number_with_unit(text) {
+                Some((number, stated)) if stated == unit_code(unit) => number.into(),
+                _ => overload(&start).ok_or_else(no_number)?.into(),
+            };
         }
         let mut reading = Reading::of(self.quantity, value);
         reading.uncertainty = self

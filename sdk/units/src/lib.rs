@@ -47,6 +47,17 @@ pub fn code_of(text: &str, place: Place) -> Option<&'static str> {
     spellings(place).find(|(spelling, _)| *spelling == text).map(|(_, code)| code)
 }
 
+/// Reads a text such as `23.5°C` or `1013 hPa`. Returns the number, and the UCUM code of a unit that the table knows.
+pub fn number_with_unit(text: &str) -> Option<(f64, &'static str)> {
+    let text = text.trim();
+    let (number, unit) = text.split_at(text.find(|one: char| !"+-.0123456789".contains(one))?);
+    let unit = unit.trim_start();
+    let code = code_of(unit, Place::File)
+        .or_else(|| code_of(&unit.to_lowercase(), Place::Device))
+        .or(if unit == "%" { Some("%") } else { None })?;
+    Some((number.parse().ok()?, code))
+}
+
 /// Whether a text is a spelling of this UCUM code. The case of ASCII letters does not matter.
 pub fn spells(text: &str, code: &str, place: Place) -> bool {
     spellings(place).any(|(spelling, known)| known == code && spelling.eq_ignore_ascii_case(text))

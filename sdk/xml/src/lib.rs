@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use quick_xml::Reader;
-use quick_xml::escape::{resolve_predefined_entity, unescape};
+use quick_xml::escape::{resolve_predefined_entity, unescape_with};
 use quick_xml::events::{BytesStart, Event};
 use serde_json::{Map, Value};
 
@@ -64,14 +64,21 @@ impl Element {
         for attribute in tag.html_attributes() {
             let attribute = attribute.map_err(malformed)?;
             if attribute.key.as_namespace_binding().is_none() {
-                let value = unescape(&attribute.value).unwrap_or(Cow::Borrowed(&attribute.value));
-                element.members.insert(format!("@{}", attribute.key.local_name().as_ref()), value.into());
+                let value =
+                    unescape_with(&attribute.value, entity).unwrap_or(Cow::Borrowed(&attribute.value));
+                let mut name = format!("@{}", attribute.key.local_name().as_ref());
+                if element.members.contains_key(&name) {
+                    name = format!("@{}", attribute.key.as_ref());
+                }
+                element.members.insert(name, value.into());
             }
         }
         Ok(element)
     }
 
     fn add(&mut self, mut child: Self) {
+        // The digits on both sides of a child are not one number.
+        self.text.push(' ');
         let text = child.text.trim();
         let value = match (child.members.is_empty(), text.is_empty()) {
             (true, true) => Value::Null,
@@ -88,6 +95,11 @@ impl Element {
             Some(first) => *first = Value::Array(vec![first.take(), value]),
         }
     }
+}
+
+/// Returns the text of an entity of XML, or of the one that thermometers borrow from HTML.
+fn entity(name: &str) -> Option<&'static str> {
+    if name == "deg" { Some("°") } else { resolve_predefined_entity(name) }
 }
 
 fn malformed(why: impl fmt::Display) -> Error {
@@ -130,13 +142,11 @@ pub fn to_json(body: &[u8]) -> Result<Value, Error> {
             }
             Event::Text(text) => present.text += text.as_ref(),
             Event::CData(text) => present.text += text.as_ref(),
-            Event::GeneralRef(name) => {
-                match (name.resolve_char_ref(), resolve_predefined_entity(name.as_ref())) {
-                    (Ok(Some(character)), _) => present.text.push(character),
-                    (_, Some(text)) => present.text += text,
-                    _ => present.text += &format!("&{};", name.as_ref()),
-                }
-            }
+            Event::GeneralRef(name) => match (name.resolve_char_ref(), entity(name.as_ref())) {
+                (Ok(Some(character)), _) => present.text.push(character),
+                (_, Some(text)) => present.text += text,
+                _ => present.text += &format!("&{};", name.as_ref()),
+            },
             Event::Eof if parents.is_empty() && !present.members.is_empty() => {
                 return Ok(present.members.into());
             }

@@ -28,15 +28,11 @@ impl Login {
     }
 
     /// Returns the header `Authorization` for a request, or `None` before the first challenge.
-    pub(crate) fn answer(&self, method: &Method, target: &str, body: &[u8]) -> Option<HeaderValue> {
+    pub(crate) fn answer(&self, method: &Method, target: &str) -> Option<HeaderValue> {
         let Self { user, password, challenge } = self;
-        let parameters = PasswordParams {
-            username: user,
-            password,
-            uri: target,
-            method: method.as_str(),
-            body: Some(body),
-        };
+        // With a body, the library would prefer `auth-int` to `auth`. Devices that offer it often check only `auth`.
+        let parameters =
+            PasswordParams { username: user, password, uri: target, method: method.as_str(), body: None };
         let answer = challenge.lock().as_mut()?.respond(&parameters).ok()?;
         let mut value = HeaderValue::from_str(&answer).ok()?;
         value.set_sensitive(true);
@@ -82,7 +78,9 @@ pub fn refusal(headers: &HeaderMap, has_login: bool) -> String {
     };
     let advice = match (schemes.is_empty() || schemes.iter().any(is_password), has_login) {
         (true, true) => "and has refused the `user` and `password`",
-        (true, false) => "so give the `http` grant a `user` and a `password`",
+        (true, false) => {
+            "so give the `http` grant a `user` and a `password` (`--http-user` in `plugin call`)"
+        }
         (false, _) => "which the host does not answer; a token can go into the `headers` of the grant",
     };
     format!("{asked}, {advice}")

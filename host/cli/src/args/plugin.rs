@@ -378,6 +378,12 @@ pub(crate) struct CallOptions {
     /// Allow the plugin to send HTTP requests to this `host:port`. Repeatable.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) allow_http: Vec<String>,
+    /// The user name for the servers in --allow-http, if they ask for a login.
+    #[arg(long, value_name = "USER", requires = "allow_http")]
+    pub(crate) http_user: Option<String>,
+    /// That user's password.
+    #[arg(long, value_name = "PASSWORD", env = "INQUISITOR_HTTP_PASSWORD", hide_env_values = true)]
+    pub(crate) http_password: Option<String>,
     /// Allow the plugin to open TCP connections to this `host:port`. Repeatable.
     #[arg(long, value_name = "HOST:PORT")]
     pub(crate) allow_tcp: Vec<String>,

@@ -19,8 +19,10 @@ use inquisitor_model::call::{LogLevel, LogLine};
 use inquisitor_model::cause::MAX_WHY;
 use inquisitor_net::conversation::Tap;
 use inquisitor_net::networks::named;
+use inquisitor_net::redact::Redactor;
 use inquisitor_net::serial::Ports;
 use inquisitor_net::{Grants, Trust};
+use inquisitor_net::{HostHeaders, Login};
 use inquisitor_os::path::with_slashes;
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_runtime::request::{Facts, Limits, Report, SessionRequest};
@@ -64,6 +66,10 @@ pub struct CallOptions {
     pub fuel: Option<u64>,
     /// Each `host:port` that the plugin may send HTTP requests to.
     pub allow_http: Vec<String>,
+    /// The user name with which the host logs in at those servers.
+    pub http_user: Option<String>,
+    /// That user's password.
+    pub http_password: Option<String>,
     /// Each `host:port` that the plugin may open TCP connections to.
     pub allow_tcp: Vec<String>,
     /// Each `host:port` that the plugin may exchange UDP datagrams with.
@@ -300,6 +306,7 @@ impl Callable {
             limits: limits(&plan),
             grants: Grants {
                 named: named(plan.capabilities.all_addresses()),
+                headers: logins(&plan.capabilities.http, options)?,
                 http: plan.capabilities.http,
                 tcp: plan.capabilities.tcp,
                 udp: plan.capabilities.udp,
@@ -410,6 +417,16 @@ fn manifest(
     let tcp: Vec<_> = options.allow_tcp.iter().map(|to| granted(to, true)).collect();
     manifest["capabilities"] = json!({ "http": http, "tcp": tcp, "udp": options.allow_udp, "files": files });
     Ok(manifest)
+}
+
+fn logins(servers: &[String], options: &CallOptions) -> anyhow::Result<Vec<HostHeaders>> {
+    let mut logins = Vec::new();
+    let Some(user) = &options.http_user else { return Ok(logins) };
+    for server in servers {
+        let login = Login::new(user.clone(), options.http_password.clone().unwrap_or_default());
+        logins.push(HostHeaders::new(server.clone(), [], Redactor::default())?.with_login(login));
+    }
+    Ok(logins)
 }
 
 fn trusted(named: &[spec::Trust]) -> anyhow::Result<Vec<Trust>> {

@@ -89,12 +89,13 @@ fn any_map_on_any_device_gives_the_values_of_single_reads() {
             (state >> 40) as u16 % bound
         };
         let refusal = [
+            Refusal::Exception(1),
             Refusal::Exception(2),
             Refusal::Exception(4),
             Refusal::Exception(11),
             Refusal::Silence,
             Refusal::HangUp,
-        ][usize::from(below(5))];
+        ][usize::from(below(6))];
         let mut registers = Vec::new();
         let mut wanted = BTreeSet::new();
         let mut at = 0;
@@ -135,4 +136,14 @@ fn any_map_on_any_device_gives_the_values_of_single_reads() {
         }
         assert!(costs[1] <= costs[0] && costs[1] == costs[2], "seed {seed}: {costs:?}");
     }
+}
+
+#[test]
+fn a_wanted_register_for_which_the_device_stays_silent_is_named() {
+    let (bench, _) = meter(&[register(0, "uint16"), register(400, "uint32")], [400].into(), Refusal::Silence);
+    let error = bench.observe(json!({})).unwrap_err().to_string();
+    assert!(
+        error.starts_with("unavailable: the request for 2 holding registers at 400 has failed"),
+        "{error}"
+    );
 }

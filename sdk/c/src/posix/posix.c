@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
 
 int __real_fcntl(int descriptor, int command, ...);
 ssize_t __real_read(int descriptor, void *buffer, size_t size);
@@ -83,4 +85,22 @@ void __SIG_IGN(int number) {
 void __SIG_ERR(int number) {
     (void)number;
     __builtin_trap();
+}
+
+// Libraries measure timeouts with this function, so it counts the time since its first call, as on Windows.
+clock_t clock(void) {
+    static struct timespec start;
+    static bool has_started;
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    if (!has_started) {
+        start = now;
+        has_started = true;
+    }
+    double seconds = (double)(now.tv_sec - start.tv_sec) + (double)(now.tv_nsec - start.tv_nsec) / 1e9;
+    return (clock_t)(seconds * CLOCKS_PER_SEC);
+}
+
+pid_t getpid(void) {
+    return 1;
 }

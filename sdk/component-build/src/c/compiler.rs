@@ -30,6 +30,11 @@ impl Dialect {
             _ => None,
         }
     }
+
+    /// Returns false for an option that names a standard of the other language.
+    pub(super) fn takes(self, option: &str) -> bool {
+        !option.starts_with("-std=") || option.contains("++") == (self == Self::Cpp)
+    }
 }
 
 pub(super) enum Compiler {

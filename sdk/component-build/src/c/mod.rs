@@ -30,6 +30,10 @@ const SDK: &[(&str, &str)] = files!("../../../c/src/":
     "text.c"
 );
 
+/// These macros make the C library's headers declare what posix.c defines.
+const EMULATED: [&str; 3] =
+    ["-D_WASI_EMULATED_GETPID", "-D_WASI_EMULATED_PROCESS_CLOCKS", "-D_WASI_EMULATED_SIGNAL"];
+
 /// Options for the author's sources.
 const OWN_OPTIONS: &[&str] = &[
     "-Wall",
@@ -113,9 +117,11 @@ pub fn build(request: &Request<'_>, say: &mut dyn FnMut(&str)) -> Result<Linked,
 
     let mut objects = Vec::new();
     let mut compile = |source: &Path, dialect, options: &[String]| {
-        let object = work.join(format!("{}.o", objects.len()));
+        // The linker names the object in which a symbol is missing.
+        let name = source.file_name().unwrap_or_default().to_string_lossy();
+        let object = work.join(format!("{}-{name}.o", objects.len()));
         let mut command = compiler.command(dialect);
-        command.current_dir(project).args(["-c", "-O2", "-I.", "-D_WASI_EMULATED_SIGNAL"]);
+        command.current_dir(project).args(["-c", "-O2", "-I."]).args(EMULATED);
         command.arg("-I").arg(work.join("posix")).args(options);
         run_builder(command.arg(source).arg("-o").arg(&object))?;
         objects.push(object);
@@ -124,9 +130,9 @@ pub fn build(request: &Request<'_>, say: &mut dyn FnMut(&str)) -> Result<Linked,
     let mut options = Vec::from_iter(OWN_OPTIONS.iter().map(|option| (*option).to_owned()));
     options.push(format!("-fdebug-compilation-dir={OWN_SOURCES}"));
     options.extend(request.include.iter().map(|folder| format!("-I{}", folder.display())));
-    options.extend_from_slice(request.flags);
     for (source, dialect) in &own {
-        compile(source, *dialect, &options)?;
+        let flags = request.flags.iter().filter(|flag| dialect.takes(flag));
+        compile(source, *dialect, &Vec::from_iter(options.iter().chain(flags).cloned()))?;
     }
     for source in of_sdk {
         compile(&source, Dialect::C, &["-g0".to_owned()])?;

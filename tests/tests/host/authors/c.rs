@@ -85,6 +85,7 @@ fn the_usual_calls_of_bsd_sockets_work() {
     needs(&[Need::WasmTarget]);
     let mut desk = Desk::new();
     project(&desk, "sockets.c", "sockets.c");
+    desk.ok(r#"sed -i 's/flags = \[/&"-std=gnu11", "-std=c++17"/' meter/plugin.toml"#);
     let port = free_port();
     desk.start(&format!("python meter/simulator.py {port}"));
     wait_for(port);

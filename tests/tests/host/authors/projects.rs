@@ -49,7 +49,8 @@ fn new_projects_in_c() {
     }
     // This is the lint of the SDK.
     desk.ok("cd meter; for source in probe.c $(find $repository/sdk/c/src -name '*.c'); do
-        python-zig cc -target wasm32-wasi -D__wasilibc_use_wasip2 -D_WASI_EMULATED_SIGNAL -Wall -Wextra -Werror \
+        python-zig cc -target wasm32-wasi -D__wasilibc_use_wasip2 -Wall -Wextra -Werror \
+            -D_WASI_EMULATED_{GETPID,PROCESS_CLOCKS,SIGNAL} \
             -I. -Itarget/components/meter -c $source -o target/lint.o
     done");
     work_on(&mut desk, "python meter/simulator.py", "probe.c", "");

@@ -28,6 +28,8 @@ fn what_a_browser_reads_is_read_and_a_refusal_says_what_the_device_asks_for() {
     let secret = Some("${IDENTITY}");
     let mut xml = page("xml", secret);
     xml["parameters"]["values"][0]["value"] = "/root/sns/@val".into();
+    xml["parameters"]["values"][0]["unit"] = "Cel".into();
+    xml["parameters"]["values"][0]["quantity"] = "temperature".into();
     let mut read = vec![("xml", xml), ("digest", page("digest?id=0", secret))];
     read.extend(["md5", "basic"].map(|path| (path, page(path, secret))));
     read.extend(["gzip", "deflate", "bare-deflate", "stray-line"].map(|path| (path, page(path, None))));
@@ -39,7 +41,7 @@ fn what_a_browser_reads_is_read_and_a_refusal_says_what_the_device_asks_for() {
         ),
         ("wrong-login", page("basic", Some("a guess")), "asks for Basic authentication, and has refused"),
         ("token", page("token", secret), "asks for Bearer authentication, which the host does not answer"),
-        ("cut-gzip", page("cut-gzip", None), "broke off"),
+        ("cut-gzip", page("cut-gzip", None), "the compressed answer is damaged or incomplete"),
         ("huge-gzip", page("huge-gzip", None), "sent more than 4194304 bytes"),
         ("two-lengths", page("two-lengths", None), "length"),
     ];
@@ -49,6 +51,11 @@ fn what_a_browser_reads_is_read_and_a_refusal_says_what_the_device_asks_for() {
     for (id, _) in read {
         assert_eq!(step(id)["value"], 5.5, "{:#}", step(id));
     }
+    let parameters = json!({ "url": format!("http://{address}/xml") }).to_string();
+    let login = ["--http-user", "admin", "--http-password", "open ${sesame"];
+    let list = ["plugin", "call", "json", "--list", "--params", &parameters, "--allow-http", &address];
+    let listed = inquisitor_tests::run(list.into_iter().chain(login));
+    assert!(listed.stdout.contains("/root/sns/@val"), "{}{}", listed.stdout, listed.stderr);
     for (id, _, expected) in refused {
         let step = step(id);
         assert!(step["message"].as_str().is_some_and(|message| message.contains(expected)), "{step:#}");

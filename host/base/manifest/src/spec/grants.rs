@@ -87,10 +87,10 @@ pub(crate) struct HttpGrant {
     #[field(value = headers(), default)]
     headers: BTreeMap<String, String>,
     /// The user name for a server that asks for a login, by Digest or Basic authentication.
-    #[field(value = TextRule::Any)]
+    #[field(value = TextRule::Key)]
     user: Option<String>,
     /// That user's password, best as a secret reference such as `${NAME}`. The default is empty.
-    #[field(value = TextRule::Any)]
+    #[field(value = TextRule::Key)]
     password: Option<String>,
     #[field(flatten)]
     certificates: Certificates,

@@ -90,6 +90,13 @@ fn a_line_is_too_slow_if_the_requests_alone_fill_its_interval() {
 }
 
 #[test]
+fn a_login_may_have_secrets() {
+    let found =
+        found(&good_with("capabilities: { http: [{ to: 'plug:80', user: '${USER}', password: '${PW}' }] }"));
+    assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
 fn the_good_manifest_is_good() {
     assert!(found(GOOD).is_empty(), "{:#?}", found(GOOD));
 }

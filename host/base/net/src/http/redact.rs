@@ -122,16 +122,12 @@ struct RedactedResponse {
     redactor: Redactor,
 }
 
-fn unreadable() -> HttpError {
-    HttpError::ContentCoding("gzip".to_owned())
-}
-
 impl RedactedResponse {
     /// Reads the next bytes of the response, and appends them to `held`.
     async fn read(&mut self) -> Result<(), HttpError> {
         if let Some(unpacker) = self.unpacker.as_mut().filter(|_| !self.packed.is_empty()) {
             let part = self.packed.split_to(self.packed.len().min(UNPACKED_AT_ONCE));
-            return unpacker.unpack(&part, &mut self.held).map_err(|_| unreadable());
+            return unpacker.unpack(&part, &mut self.held).map_err(|_| HttpError::DamagedBody);
         }
         let Some(body) = &mut self.body else { return Ok(()) };
         // Trailers are left out: instruments have no use for them.
@@ -158,7 +154,7 @@ impl RedactedResponse {
             if !self.is_plain && self.held.starts_with(&GZIP) {
                 // A body that is compressed twice is refused.
                 if self.unpacker.replace(Unpacker::gzip()).is_some() {
-                    return Err(unreadable());
+                    return Err(HttpError::DamagedBody);
                 }
                 self.packed = std::mem::take(&mut self.held).into();
             }
@@ -173,7 +169,7 @@ impl RedactedResponse {
                 return Ok(Some((Frame::data(ready.into()), self)));
             }
         }
-        if self.is_torn { Err(unreadable()) } else { Ok(None) }
+        if self.is_torn { Err(HttpError::DamagedBody) } else { Ok(None) }
     }
 }
 

@@ -171,7 +171,7 @@ impl Route {
         let body = collected.map_err(|_| HttpError::RequestBody(MAX_KEPT_BODY))?.to_bytes();
         let answering = || {
             let mut request = Request::from_parts(head.clone(), Full::new(body.clone()));
-            if let Some(answer) = login.answer(&head.method, &head.uri.to_string(), &body) {
+            if let Some(answer) = login.answer(&head.method, &head.uri.to_string()) {
                 request.headers_mut().insert(AUTHORIZATION, answer);
             }
             request

@@ -44,9 +44,12 @@ pub enum HttpError {
     /// The server was silent for too long.
     #[error("connection read timeout")]
     ReadTimeout,
-    /// The response uses a compression that would hide secrets from redaction, or its gzip data are damaged.
-    #[error("unsupported or damaged HTTP response content coding: {0:?}")]
+    /// The response uses a compression that would hide secrets from redaction.
+    #[error("unsupported HTTP response content coding: {0:?}")]
     ContentCoding(String),
+    /// The body cannot be unpacked.
+    #[error("the compressed answer is damaged or incomplete")]
+    DamagedBody,
     /// The request's body cannot be kept for a second try after the server's challenge.
     #[error("a request with a login needs a whole body of at most {0} bytes")]
     RequestBody(usize),

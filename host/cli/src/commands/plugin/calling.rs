@@ -46,6 +46,8 @@ pub(super) fn options(args: &plugin::CallOptions) -> CallOptions {
         wall: args.wall.clone(),
         fuel: args.fuel,
         allow_http: args.allow_http.clone(),
+        http_user: args.http_user.clone(),
+        http_password: args.http_password.clone(),
         allow_tcp: args.allow_tcp.clone(),
         allow_udp: args.allow_udp.clone(),
         serial_ports: args.serial_port.clone(),

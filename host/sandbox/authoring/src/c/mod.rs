@@ -8,6 +8,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use inquisitor_component_build::c::{self, Request};
 use inquisitor_runtime::lines::SECTION;
+use wasm_encoder::{ComponentSection as _, CustomSection};
 
 use self::description::Description;
 
@@ -25,23 +26,7 @@ pub(crate) fn build(file: &Path, work: &Path, note: &mut dyn FnMut(&str)) -> any
     let linked = c::build(&request, note)?;
     let lines = lines::read(&linked.with_lines).context("the lines of the sources cannot be read")?;
     let mut component = linked.stripped;
-    append_section(&mut component, SECTION, &serde_json::to_vec(&lines)?);
+    let section = CustomSection { name: SECTION.into(), data: serde_json::to_vec(&lines)?.into() };
+    section.append_to_component(&mut component);
     Ok(component)
-}
-
-fn append_section(component: &mut Vec<u8>, name: &str, data: &[u8]) {
-    let content = [&leb128(name.len()), name.as_bytes(), data].concat();
-    component.push(0);
-    component.extend(leb128(content.len()));
-    component.extend(content);
-}
-
-fn leb128(mut number: usize) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    while number >= 0x80 {
-        bytes.push(number as u8 | 0x80);
-        number >>= 7;
-    }
-    bytes.push(number as u8);
-    bytes
 }

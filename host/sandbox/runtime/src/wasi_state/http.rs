@@ -147,6 +147,7 @@ fn error_code(error: HttpError) -> Error {
         HttpError::Untrusted(why) => Error::InternalError(Some(format!("no TLS: {why}"))),
         HttpError::ReadTimeout => Error::ConnectionReadTimeout,
         HttpError::ContentCoding(coding) => Error::HttpResponseContentCoding(Some(coding)),
+        HttpError::DamagedBody => Error::InternalError(Some(error.to_string())),
         HttpError::RequestBody(most) => Error::HttpRequestBodySize(Some(most as u64)),
         HttpError::Protocol(error) => Error::Hyper(error),
     }

@@ -240,7 +240,13 @@ impl Contact<'_> {
         };
         let mut sample = Sample::default();
         flatten(&document, "", &mut sample.cells);
-        sample.cells.iter_mut().for_each(|(_, text)| redactor.redact(text));
+        for (name, text) in &mut sample.cells {
+            if let Some((number, unit)) = inquisitor_units::number_with_unit(text) {
+                *text = number.to_string();
+                sample.measured.insert(name.clone(), (unit.to_owned(), false));
+            }
+            redactor.redact(text);
+        }
         Ok(sample)
     }
 

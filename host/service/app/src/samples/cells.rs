@@ -122,6 +122,11 @@ impl Sample {
     /// Guesses the unit of the cell `value`, in its everyday notation. Returns an empty string if there is no
     /// guess.
     pub fn unit(&self, value: &str) -> &'static str {
+        match self.measured.get(value).map(|(unit, _)| unit.as_str()) {
+            Some(inquisitor_units::CELSIUS) => return "°C",
+            Some(inquisitor_units::FAHRENHEIT) => return "°F",
+            _ => {}
+        }
         let stated = self
             .cells
             .iter()
