@@ -83,8 +83,7 @@ pub struct Sample {
     pub topic: Option<String>,
     /// The name and the text of each cell.
     pub cells: Vec<(String, String)>,
-    /// For each cell that a plugin produced, its unit and whether it has an uncertainty. Empty if the cells
-    /// did not come from a plugin.
+    /// For each cell whose unit a plugin or the device stated, that unit and whether the cell has an uncertainty.
     pub measured: BTreeMap<String, (String, bool)>,
     /// If the sample is one value of a device's own list, the entry of the plugin's parameter `values` that reads it.
     #[serde(default, skip_serializing_if = "Option::is_none")]

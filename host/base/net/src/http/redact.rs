@@ -243,7 +243,7 @@ mod tests {
         assert_eq!(read(redacted(&packed)).await, text.replace("hunter22", "[secret]"));
         for wrong in [&pack(&packed), &packed[..4], &packed[..packed.len() / 2]] {
             let read = redacted(wrong).into_body().collect().await;
-            assert!(matches!(read, Err(HttpError::ContentCoding(_))));
+            assert!(matches!(read, Err(HttpError::DamagedBody)));
         }
     }
 }

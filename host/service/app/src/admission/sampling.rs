@@ -116,7 +116,7 @@ impl Contact<'_> {
                     found = Box::pin(self.list(&mut draft, request)).await?;
                 }
                 (None, Sampling::Fetch) => {
-                    found = samples::of_row(self.fetch(&draft.instrument).await?.cells);
+                    found = self.fetch(&draft.instrument).await?;
                 }
                 (None, Sampling::Observe) => {
                     found.push(Box::pin(self.observe(draft.instrument.clone())).await?);
@@ -194,7 +194,7 @@ impl Contact<'_> {
     }
 
     /// Requests the document that the `json` plugin will read.
-    async fn fetch(&self, instrument: &Value) -> Result<Sample> {
+    async fn fetch(&self, instrument: &Value) -> Result<Vec<Sample>> {
         let (instrument, redactor) = self.resolved(instrument)?;
         let egress = &self.app.execution.executor.host().egress;
         let grant = &instrument["capabilities"]["http"][0];
@@ -238,16 +238,12 @@ impl Contact<'_> {
                 unreachable(format!("its answer is not JSON or XML of at most {} KiB", MAX_DOCUMENT >> 10))
             })?
         };
-        let mut sample = Sample::default();
-        flatten(&document, "", &mut sample.cells);
-        for (name, text) in &mut sample.cells {
-            if let Some((number, unit)) = inquisitor_units::number_with_unit(text) {
-                *text = number.to_string();
-                sample.measured.insert(name.clone(), (unit.to_owned(), false));
-            }
+        let mut cells = Vec::new();
+        flatten(&document, "", &mut cells);
+        for (_, text) in &mut cells {
             redactor.redact(text);
         }
-        Ok(sample)
+        Ok(samples::of_document(cells))
     }
 
     /// Takes a sample of the instrument's readings.

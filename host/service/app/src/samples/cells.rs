@@ -119,13 +119,14 @@ impl Sample {
         }
     }
 
-    /// Guesses the unit of the cell `value`, in its everyday notation. Returns an empty string if there is no
-    /// guess.
-    pub fn unit(&self, value: &str) -> &'static str {
+    /// Returns the unit that the device stated for the cell `value`, or else a guess from the cell's name. Returns an
+    /// empty string if there is no guess.
+    pub fn unit(&self, value: &str) -> &str {
         match self.measured.get(value).map(|(unit, _)| unit.as_str()) {
             Some(inquisitor_units::CELSIUS) => return "°C",
             Some(inquisitor_units::FAHRENHEIT) => return "°F",
-            _ => {}
+            None | Some("" | "1") => {}
+            Some(code) => return code,
         }
         let stated = self
             .cells
@@ -177,6 +178,14 @@ mod tests {
                 [ids.0.first(), sample.time(value, Timestamp::from_nanos(arrived), &TimeZone::UTC)]
                     .map(|cell| cell.map_or("", |cell| &cell.0));
             assert_eq!([device, time, sample.unit(value)], expected);
+        }
+    }
+
+    #[test]
+    fn a_stated_unit_counts_more_than_the_name() {
+        for (stated, expected) in [("K", "K"), ("[degF]", "°F"), ("1", "°C")] {
+            let measured = [("/temp".to_owned(), (stated.to_owned(), false))].into();
+            assert_eq!(Sample { measured, ..Sample::default() }.unit("/temp"), expected);
         }
     }
 }

@@ -27,7 +27,7 @@ pub use self::names::leaf;
 pub use self::probes::{ProbeIds, ids_among};
 pub use self::recent::{MixedProbe, Unwatched, all_mixed, mixed, unwatched};
 use self::rows::MAX_CELL;
-pub(crate) use self::rows::of_row;
+pub(crate) use self::rows::of_document;
 pub use self::selector::Selector;
 pub use self::unread::{StoredReadings, Unread, unread};
 use crate::saved::{Sample, SensorDraft};

@@ -20,8 +20,30 @@ pub(super) fn of_message(body: &[u8]) -> Vec<Sample> {
     preview(body).into_iter().flat_map(of_row).take(MAX_ROWS).collect()
 }
 
+/// Returns the samples of a document that the `json` plugin will read. For that plugin, a text such as `23.5°C` is a
+/// number with a unit.
+pub(crate) fn of_document(mut cells: Vec<Cell>) -> Vec<Sample> {
+    let mut units = Vec::new();
+    for (name, text) in &mut cells {
+        if let Some((number, unit)) = inquisitor_units::number_with_unit(text) {
+            *text = number.to_string();
+            units.push((name.clone(), unit));
+        }
+    }
+    let mut samples = of_row(cells);
+    for sample in &mut samples {
+        for (name, unit) in &units {
+            let name = starred(name, &sample.position);
+            if sample.text(&name).is_some() {
+                sample.measured.insert(name, ((*unit).to_owned(), false));
+            }
+        }
+    }
+    samples
+}
+
 /// Returns a sample for each entry that has an id, and one for the rest of the row.
-pub(crate) fn of_row(mut cells: Vec<Cell>) -> Vec<Sample> {
+fn of_row(mut cells: Vec<Cell>) -> Vec<Sample> {
     cells.retain(|(name, text)| name.len().max(text.len()) <= MAX_CELL);
     if cells.iter().all(|(name, _)| entries_around(name).is_empty()) {
         return whole(cells);
@@ -81,4 +103,19 @@ fn by_entry(cells: &[Cell]) -> Vec<Sample> {
         samples.push(Sample { cells, position: (*entry).to_owned(), ..Sample::default() });
     }
     samples
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_entry_of_a_document_keeps_the_unit_of_its_own_text() {
+        let cells =
+            [("/sns/0/@id", "a"), ("/sns/0/@val", "5.5°C"), ("/sns/1/@id", "b"), ("/sns/1/@val", "1013 hPa")];
+        let samples = of_document(cells.map(|(name, text)| (name.to_owned(), text.to_owned())).into());
+        let value = "/sns/*/@val";
+        let found = Vec::from_iter(samples.iter().map(|sample| (sample.text(value), sample.unit(value))));
+        assert_eq!(found, [(Some("5.5"), "°C"), (Some("1013"), "hPa")]);
+    }
 }
