@@ -1,8 +1,12 @@
 //! The inquiries that the pages show.
 
 use std::fmt::Write as _;
+use std::fs::File;
+use std::io::Write as _;
 use std::ops::Range;
 
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use inquisitor_tests::Server;
 use serde_json::Value;
 
@@ -33,7 +37,11 @@ pub(crate) fn large(server: &Server, readings: usize) -> String {
         let noise = (row.wrapping_mul(2_654_435_761) % 1000) as f64 / 2000.0;
         writeln!(csv, "{time},{:.2}", 5.0 + (row as f64 / 9000.0).sin() + noise).unwrap();
     }
-    let file = server.file("large.csv", &csv);
+    // A host with 2 GiB does not accept a body as large as the plain file.
+    let file = server.file("large.csv.gz", "");
+    let mut gzip = GzEncoder::new(File::create(&file).unwrap(), Compression::fast());
+    gzip.write_all(csv.as_bytes()).unwrap();
+    gzip.finish().unwrap();
     let checked =
         server.run(["check", "--server", server.url(), "--min", "2", "--max", "8", file.to_str().unwrap()]);
     assert_eq!(checked.code, 0, "{}", checked.stderr);

@@ -25,7 +25,7 @@ fn main() {
     let [ended, running, readings, open, seconds] =
         if is_short { [200, 6, 10_000, 5, 3] } else { [10_000, 300, 1_000_000, 200, 40] };
     let folder = tempfile::tempdir().unwrap();
-    let server = Server::release(folder.path(), &["--max-body-size", "64MiB"]);
+    let server = Server::release(folder.path(), &[]);
     fill::ended(&server, ended);
     let large = format!("/inquiries/{}", fill::large(&server, readings));
     let browser = Browser::signed_in(&server);

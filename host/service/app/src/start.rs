@@ -103,6 +103,12 @@ pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartErr
     let worker: Arc<dyn Worker> = leased.clone();
     conductor.run_steps_with(&worker);
     let max_body_bytes = config.max_body_bytes.min(budgets.largest_body());
+    if max_body_bytes < config.max_body_bytes {
+        tracing::info!(
+            max_body_bytes,
+            "the host's memory limits request bodies to less than --max-body-size"
+        );
+    }
     let config = ServerConfig { max_body_bytes, ..config };
     let dispatch = DispatchConfig { max_running: config.max_running, ..DispatchConfig::default() };
     let dispatcher = Dispatcher::new(engine.clone(), observer, dispatch);

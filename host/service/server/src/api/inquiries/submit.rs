@@ -190,7 +190,7 @@ async fn receive(
     let bytes = extract::body(body, app.config.max_body_bytes).await.map_err(|mut error| {
         if let HttpError::App(AppError::TooLarge(detail)) = &mut error {
             detail
-                .push_str("; compress a data file by gzip, or start the host with a larger --max-body-size");
+                .push_str("; compress a data file by gzip, or start the host with a larger --max-body-size and enough memory for it");
         }
         error
     })?;
