@@ -181,11 +181,7 @@ impl Checker<'_> {
                     let message = format!("{} {}", quote(word), fault.what);
                     return self.push(at, Code::InvalidValue, at.span(), path, message, Some(fault.help));
                 }
-                let message = format!(
-                    "{} is not a {} that the host knows; it is run as `measurement`",
-                    quote(word),
-                    words.what
-                );
+                let message = format!("{} is not {}", quote(word), with_article(words.what));
                 self.push(at, Code::UnknownStepType, at.span(), path, message, Some(suggestion));
             }
         }

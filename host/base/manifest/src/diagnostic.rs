@@ -6,6 +6,7 @@ use inquisitor_values::text::shorten;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::edition::Edition;
 use crate::source::{Position, Source, Span};
 
 /// The maximum number of diagnostics that are kept. The rest are only counted. Nobody reads more than this,
@@ -111,9 +112,9 @@ codes! {
     /// A secret reference in a field where secret references are not resolved.
     MisplacedSecret = "misplaced-secret", Warning;
     /// A type of step that the host does not know.
-    UnknownStepType = "unknown-step-type", Warning;
+    UnknownStepType = "unknown-step-type", Error;
     /// A phase given as a plain name that the host does not know.
-    UnknownPhase = "unknown-phase", Warning;
+    UnknownPhase = "unknown-phase", Error;
     /// A field that has no effect in its context.
     IgnoredField = "ignored-field", Warning;
     /// A step that runs later than its position in the manifest suggests.
@@ -178,6 +179,13 @@ codes! {
     InvalidExpression = "invalid-expression", Error;
     /// The plan would have more steps or more dependencies than a host accepts.
     PlanTooLarge = "plan-too-large", Error;
+}
+
+impl Code {
+    /// Returns whether a manifest of this edition is valid in spite of this mistake.
+    fn is_accepted_in(self, edition: Edition) -> bool {
+        edition == Edition::First && matches!(self, Self::UnknownStepType | Self::UnknownPhase)
+    }
 }
 
 impl fmt::Display for Code {
@@ -283,9 +291,17 @@ pub struct Diagnostics {
     kept: Vec<Diagnostic>,
     errors: usize,
     warnings: usize,
+    /// The mistakes that this edition accepts are left out.
+    #[serde(skip)]
+    edition: Edition,
 }
 
 impl Diagnostics {
+    /// Returns an empty list for a manifest of this edition.
+    pub(crate) fn of_edition(edition: Edition) -> Self {
+        Self { edition, ..Self::default() }
+    }
+
     /// The diagnostics that were kept, in the order of the text.
     pub fn as_slice(&self) -> &[Diagnostic] {
         &self.kept
@@ -351,6 +367,9 @@ impl Diagnostics {
 
     /// Adds a diagnostic. If the list is full, an error replaces a warning.
     pub(crate) fn push(&mut self, diagnostic: Diagnostic) {
+        if diagnostic.code.is_accepted_in(self.edition) {
+            return;
+        }
         match diagnostic.severity {
             Severity::Error => self.errors += 1,
             Severity::Warning => self.warnings += 1,

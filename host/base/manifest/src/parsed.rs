@@ -8,6 +8,7 @@ use crate::certificate::{CertificateError, MAX_CERTIFICATES};
 use crate::check::Checker;
 use crate::diagnostic::{Code, Diagnostic, Diagnostics};
 use crate::document::{Layout, Spelling};
+use crate::edition::Edition;
 use crate::path::Path;
 use crate::rules::Rules;
 use crate::shape::{Form, Object, Shape};
@@ -27,6 +28,7 @@ pub struct Parsed {
     pub diagnostics: Diagnostics,
     /// SHA-256 of the text, lower-case hex.
     pub digest: String,
+    edition: Edition,
     source: Source,
     tree: Tree,
     layout: Layout,
@@ -71,8 +73,13 @@ pub fn digest(text: &[u8]) -> String {
 
 /// Parse a manifest from bytes, like [`parse`]. If they are not UTF-8, the result has a diagnostic.
 pub fn parse_bytes(name: &str, bytes: &[u8]) -> Parsed {
+    parse_stored(name, bytes, Edition::Current)
+}
+
+/// Parses a manifest like [`parse_bytes`], with the defaults and refusals of the edition that accepted it.
+pub fn parse_stored(name: &str, bytes: &[u8], edition: Edition) -> Parsed {
     match std::str::from_utf8(bytes) {
-        Ok(text) => parse(name, text),
+        Ok(text) => parse_text(name, text, edition),
         Err(error) => {
             let (right, wrong) = bytes.split_at(error.valid_up_to());
             // The text before the invalid byte is enough to compute the byte's location.
@@ -99,9 +106,13 @@ pub fn parse_bytes(name: &str, bytes: &[u8]) -> Parsed {
 /// Parses a manifest in YAML or JSON, whether it is a plain manifest or a Kubernetes resource. `name` is the
 /// file name that diagnostics show.
 pub fn parse(name: &str, text: &str) -> Parsed {
+    parse_text(name, text, Edition::Current)
+}
+
+fn parse_text(name: &str, text: &str, edition: Edition) -> Parsed {
     let source = Source::new(name, text);
     let digest = digest(text.as_bytes());
-    let mut diagnostics = Diagnostics::default();
+    let mut diagnostics = Diagnostics::of_edition(edition);
     let Some(tree) = yaml::read(&source, &mut diagnostics) else {
         return Parsed::failed(source, digest, diagnostics);
     };
@@ -121,6 +132,7 @@ pub fn parse(name: &str, text: &str) -> Parsed {
         manifest,
         diagnostics,
         digest,
+        edition,
         source,
         tree,
         layout,
@@ -141,6 +153,7 @@ impl Parsed {
             manifest: None,
             diagnostics,
             digest,
+            edition: Edition::Current,
             source,
             tree,
             layout: Layout::Bare,
@@ -165,6 +178,11 @@ impl Parsed {
     pub fn allow_missing_inputs(mut self) -> Self {
         self.needs_inputs = false;
         self
+    }
+
+    /// Returns the edition whose defaults and refusals apply.
+    pub fn edition(&self) -> Edition {
+        self.edition
     }
 
     pub(crate) fn given_inputs(&self) -> &BTreeMap<String, String> {

@@ -44,7 +44,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
     let Some(written) = &parsed.manifest else {
         return (None, Diagnostics::default());
     };
-    let mut diagnostics = Diagnostics::default();
+    let mut diagnostics = Diagnostics::of_edition(parsed.edition());
     let mut written = Cow::Borrowed(written);
     let mut inputs = Vec::new();
     if amounts::has_placeholders(parsed) || !written.inputs.is_empty() || !parsed.given_inputs().is_empty() {

@@ -283,10 +283,7 @@ impl<'a> Compiler<'a> {
     }
 
     fn unknown_phase(&mut self, index: usize, name: &str) {
-        let message = format!(
-            "the phase {} has no steps and no meaning of its own; it observes every instrument",
-            quote(name)
-        );
+        let message = format!("the phase {} has no steps and no meaning of its own", quote(name));
         let known = ["initialization", "execution", "analysis", "reporting", "cleanup"];
         let help = format!("{}, or give it steps", crate::text_rule::suggest(name, known));
         let at = self.field(&[Manifest::PROTOCOL, Protocol::PHASES]).and_then(|phases| phases.item(index));

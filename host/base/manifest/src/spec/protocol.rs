@@ -107,8 +107,6 @@ pub struct Step {
     #[field(value = TextRule::Name, placeholder)]
     pub name: String,
     /// What the step is for.
-    ///
-    /// One of the known words, or a word of the author's own.
     #[field(name = "type", value = STEP_KINDS, placeholder = "measurement".to_owned())]
     #[serde(rename = "type")]
     pub kind: String,

@@ -127,11 +127,11 @@ pub fn lacks_remarks(remarks: &[Remark]) -> bool {
 /// The version of this program's evaluation rules. Increase it whenever a change makes the same manifest and
 /// files give a different result: a different plan, different rows, or a different number, typed detail or
 /// decision in the finding. A change in the wording of a sentence does not count.
-pub const RULES: u32 = 9;
+pub const RULES: u32 = 10;
 
 /// The oldest version of the rules that gives the same plans, rows, numbers and decisions as [`RULES`].
-/// Version 9 judges the readings of a procedure step by step, and refuses formulas that may be scaled twice.
-pub const SAME_FIGURES_SINCE: u32 = 9;
+/// Version 10 passes no reading that was made up, merged or left unread.
+pub const SAME_FIGURES_SINCE: u32 = 10;
 
 impl_json!(Finding);
 
