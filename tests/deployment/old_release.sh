@@ -4,7 +4,7 @@
 # of an hour on two cores. INQUISITOR_TEST_OLD_PLUGINS names a folder that replaces the commit's own built plugins.
 set -euo pipefail
 cd "$(dirname "$0")"
-commit=e845a09
+commit=0b2be3d
 source=$1
 
 mkdir -p "$source"

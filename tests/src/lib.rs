@@ -114,14 +114,6 @@ pub fn old_release() -> Command {
     apart(&Need::OldRelease.program())
 }
 
-/// Like [`inquisitor`], with the binary of a release before the last.
-///
-/// # Panics
-/// If the test has not declared [`Need::OlderRelease`].
-pub fn older_release() -> Command {
-    apart(&Need::OlderRelease.program())
-}
-
 /// Like [`inquisitor`], started by a simulator of devices, a Python script that runs its arguments.
 ///
 /// # Panics

@@ -1,4 +1,4 @@
-"""A rolling upgrade from the chart and the binary of an earlier commit, and a rollback. `old_release.sh` builds that commit."""
+"""A rolling upgrade from the chart and the binary of an earlier commit. `old_release.sh` builds that commit."""
 
 import os
 from pathlib import Path
@@ -12,7 +12,6 @@ from .release import SMALL, helm, install
 from .test_controller import LIMITS, PROBE, apply, statuses
 
 OLD_RELEASE = os.environ.get("OLD_RELEASE")
-OLD_IMAGE = f"{IMAGE.rpartition(':')[0]}:old"
 CONTROLLER = {"controller": {"enabled": True}}
 
 
@@ -22,7 +21,7 @@ def node_ids() -> dict[str, str]:
 
 @pytest.mark.long
 @pytest.mark.skipif(not OLD_RELEASE, reason="`isolated.sh --old-release` builds the earlier commit")
-def test_an_upgrade_and_a_rollback_keep_the_data() -> None:
+def test_an_upgrade_keeps_the_data() -> None:
     install(CONTROLLER | {"image": {"tag": "old"}}, of=Path(OLD_RELEASE or "") / chart.CHART.relative_to(chart.REPOSITORY))
     apply("room", {"instruments": [PROBE | {"probeInterval": "5s"}], "requirements": LIMITS, "alarms": {}})
     control("wait", "--for=condition=Ready", "inquiry/room", "--timeout=5m")
@@ -31,23 +30,17 @@ def test_an_upgrade_and_a_rollback_keep_the_data() -> None:
         load.wait_for(50)
     ledger = load.check("old release")
 
-    for scenario, command, values, image in [
-        ("upgraded", ["upgrade", chart.RELEASE, chart.CHART], SMALL | CONTROLLER, IMAGE),
-        ("rolled back", ["rollback", chart.RELEASE], None, OLD_IMAGE),
-    ]:
-        with load:
-            helm(*command, values=values)
-            settle(3)
-            load.wait_for(10)
-        assert images() == {image}
-        assert node_ids() == members, "each member kept its data"
-        earlier, ledger = ledger, load.check(scenario)
-        assert ledger[: len(earlier)] == earlier
-        assert "Succeeded" in helm("test", chart.RELEASE)
+    with load:
+        helm("upgrade", chart.RELEASE, chart.CHART, values=SMALL | CONTROLLER)
+        settle(3)
+        load.wait_for(10)
+    assert images() == {IMAGE}
+    assert node_ids() == members, "each member kept its data"
+    assert load.check("upgraded")[: len(ledger)] == ledger
+    assert "Succeeded" in helm("test", chart.RELEASE)
 
-        control("rollout", "status", "deployment/inquisitor-controller")
-        gate = scenario.replace(" ", "-")
-        apply(gate, {"instruments": [PROBE], "requirements": LIMITS})
-        control("wait", "--for=condition=Verified", f"inquiry/{gate}", "--timeout=5m")
-        assert statuses("room") == ["running"], "the controller has kept its watch"
+    control("rollout", "status", "deployment/inquisitor-controller")
+    apply("upgraded", {"instruments": [PROBE], "requirements": LIMITS})
+    control("wait", "--for=condition=Verified", "inquiry/upgraded", "--timeout=5m")
+    assert statuses("room") == ["running"], "the controller has kept its watch"
     control("delete", "inquiries", "--all")

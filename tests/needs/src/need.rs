@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use crate::machine::{self, Program};
 
 const OLD_BINARY: &str = "INQUISITOR_TEST_OLD_BINARY";
-const OLDER_BINARY: &str = "INQUISITOR_TEST_OLDER_BINARY";
 const WINDOWS_BINARY: &str = "INQUISITOR_WINDOWS_BINARY";
 
 /// Something that a test needs besides Rust, a C compiler and Python.
@@ -33,8 +32,6 @@ pub enum Need {
     Node,
     /// The binary of the last release, which `INQUISITOR_TEST_OLD_BINARY` names.
     OldRelease,
-    /// The binary of a release before that, which `INQUISITOR_TEST_OLDER_BINARY` names.
-    OlderRelease,
     /// The command `openssl`.
     OpenSsl,
     /// An independent reader of PDF files.
@@ -69,7 +66,6 @@ impl Need {
         Self::Nginx,
         Self::Node,
         Self::OldRelease,
-        Self::OlderRelease,
         Self::OpenSsl,
         Self::Poppler,
         Self::PostgreSql,
@@ -92,7 +88,6 @@ impl Need {
             Self::Namespaces => machine::no_namespaces(),
             Self::Node => machine::no_recent_node(),
             Self::OldRelease => machine::no_variable(OLD_BINARY),
-            Self::OlderRelease => machine::no_variable(OLDER_BINARY),
             Self::WasmTarget => machine::no_target("wasm32-wasip2"),
             Self::WindowsBinary => machine::no_variable(WINDOWS_BINARY),
             _ => None,
@@ -102,7 +97,6 @@ impl Need {
     pub(crate) fn find_program(self) -> Option<PathBuf> {
         match self {
             Self::OldRelease => std::env::var_os(OLD_BINARY).map(PathBuf::from),
-            Self::OlderRelease => std::env::var_os(OLDER_BINARY).map(PathBuf::from),
             Self::WindowsBinary => std::env::var_os(WINDOWS_BINARY).map(PathBuf::from),
             _ => self.programs().first()?.find(),
         }
@@ -135,12 +129,7 @@ impl Need {
             Self::Registry => &[Program { name: "docker-registry", package: "docker-registry" }],
             Self::Snmpd => &[Program { name: "snmpd", package: "snmpd" }],
             Self::Strace => &[Program { name: "strace", package: "strace" }],
-            Self::Cosign
-            | Self::Mounts
-            | Self::OldRelease
-            | Self::OlderRelease
-            | Self::WasmTarget
-            | Self::WindowsBinary => &[],
+            Self::Cosign | Self::Mounts | Self::OldRelease | Self::WasmTarget | Self::WindowsBinary => &[],
         }
     }
 }

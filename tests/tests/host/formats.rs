@@ -9,9 +9,8 @@ use tempfile::TempDir;
 use crate::fridge::{document, succeeded};
 use crate::proof::support::{export, verify};
 
-/// The format to which older data are switched at once, and the format of a new cluster.
-const PREVIOUS: u16 = 11;
-const NEWEST: u16 = 12;
+/// The format of a new cluster, to which older data are switched at once.
+const NEWEST: u16 = 13;
 
 /// A folder with `data`, `backup.tar` and `expected.json`.
 fn unpack(format: u16) -> TempDir {
@@ -97,16 +96,11 @@ fn assert_format(server: &Server, format: u16) {
     assert_eq!(marker, format!("inquisitor data directory, format {format}\n"));
 }
 
-/// Starts a host on the folder, and checks that everything is there and that work goes on, also after the switch to the
-/// newest format.
+/// Starts a host on the folder, and checks that everything is there and that work goes on.
 fn assert_whole(folder: TempDir, format: u16) {
     let expected = expected(&folder);
     let text = |name: &str| expected[name].as_str().unwrap();
     let server = start(folder, &[]);
-    if format < NEWEST {
-        assert_format(&server, PREVIOUS);
-        succeeded(server.run(["raft", "switch-format"]));
-    }
     assert_format(&server, NEWEST);
 
     for (path, then) in expected["documents"].as_object().unwrap() {
@@ -180,32 +174,28 @@ fn assert_whole(folder: TempDir, format: u16) {
 }
 
 #[test]
-fn an_upgraded_host_switches_after_a_day_unless_its_operator_holds_that_back() {
-    let switch_of = |server: &Server| {
-        server.until("a pending switch", || {
-            document(server, "/raft/status")["format_switch"].as_object().cloned()
-        })
+fn a_host_that_must_hold_its_format_refuses_older_data_and_leaves_them_alone() {
+    let folder = unpack(12);
+    let data = folder.path().join("data");
+    let files = || {
+        ["inquisitor-data", "state.redb", "raft-log.redb"].map(|name| std::fs::read(data.join(name)).unwrap())
     };
-    let server = start(unpack(PREVIOUS), &[]);
-    let remaining = switch_of(&server)["in_seconds"].as_u64().unwrap();
-    assert!((23 * 3600..=24 * 3600).contains(&remaining), "{remaining}");
-    let shown = succeeded(server.run(["raft", "status"])).stdout;
-    assert!(shown.contains("or now with `inquisitor raft switch-format`"), "{shown}");
-    assert!(server.log().contains("will switch to this data format, which rules out a rollback"));
+    let before = files();
+    let data_dir = data.to_str().unwrap();
+    let refused =
+        run(["serve", "--hold-data-format", "--http-listen", "127.0.0.1:0", "--data-dir", data_dir]);
+    assert_ne!(refused.code, 0);
+    assert!(
+        refused.stderr.contains("has data format 12") && refused.stderr.contains("remove HOLD_DATA_FORMAT"),
+        "{}",
+        refused.stderr
+    );
+    assert!(files() == before);
 
-    // Date the upgrade back by a day.
-    let folder = server.stop("TERM");
-    let note = folder.path().join("data/snapshots/reads-format-12-since");
-    let since: u64 = std::fs::read_to_string(&note).unwrap().trim().parse().unwrap();
-    std::fs::write(&note, (since - 24 * 3600).to_string()).unwrap();
-
-    let server = start(folder, &["--hold-data-format"]);
-    assert_eq!(switch_of(&server)["held_by"].as_array().unwrap().len(), 1);
-    assert_format(&server, PREVIOUS);
-
-    let server = start(server.stop("TERM"), &[]);
-    server.until("the switch", || (document(&server, "/raft/status")["data_format"] == NEWEST).then_some(()));
+    let switched = start(folder, &[]).stop("TERM");
+    let server = start(switched, &["--hold-data-format"]);
     assert_format(&server, NEWEST);
+    succeeded(server.run(["raft", "switch-format"]));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Rolling upgrades from earlier releases. `tests/README.md` says how their binaries are named.
+//! Rolling upgrades from the last release. `tests/README.md` says how its binary is named.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -6,7 +6,7 @@ use std::process::Command;
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::{API_KEY, PATIENCE, get};
-use inquisitor_tests::{Need, inquisitor, needs, old_release, older_release};
+use inquisitor_tests::{Need, inquisitor, needs, old_release};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -118,14 +118,6 @@ impl Store {
     }
 
     /// Replaces one member at a time, and checks after each that the watch goes on.
-    fn roll(&mut self, release: fn() -> Command) {
-        for member in 0..3 {
-            self.replace(member, release);
-            self.push_warm(member);
-            self.until_all_are_stored();
-        }
-    }
-
     fn status(&self, member: usize) -> Value {
         self.cluster.until("the status", || self.cluster.status(member))
     }
@@ -184,42 +176,23 @@ impl Store {
 }
 
 #[test]
-#[ignore = "slow: a delay must outlast nine restarts"]
-fn the_last_release_upgrades_rolls_back_upgrades_and_switches_without_missing_anything() {
+#[ignore = "slow: a delay must outlast five restarts"]
+fn the_last_release_works_until_its_last_member_is_upgraded_and_misses_nothing() {
     needs(&[Need::OldRelease]);
     let mut store = Store::start(old_release);
-    store.roll(inquisitor);
-    store.until_format(11);
-    let note = store.cluster.member_folder(0).join("data/snapshots/reads-format-12-since");
-    assert!(note.exists());
-
-    store.roll(old_release);
-    store.until_format(11);
-    assert!(!note.exists(), "a rollback must start the day anew");
-    let refused = store.cluster.run(1, ["raft", "switch-format"]);
-    assert!(refused.stderr.contains("upgrade all members first"), "{}", refused.stderr);
-
-    store.roll(inquisitor);
-    store.cluster.until("the announced switch", || store.status(1)["format_switch"]["in_seconds"].as_u64());
-    succeeded(store.cluster.run(1, ["raft", "switch-format"]));
+    // A member can go back while another has not been upgraded.
+    store.replace(0, inquisitor);
+    store.replace(0, old_release);
     store.until_format(12);
-    store.push_warm(2);
-    store.assert_missed_nothing();
-}
-
-#[test]
-#[ignore = "slow: a delay must outlast three restarts"]
-fn an_older_release_waits_until_all_members_are_upgraded_and_loses_nothing() {
-    needs(&[Need::OlderRelease]);
-    let mut store = Store::start(older_release);
     for member in 0..2 {
         store.replace(member, inquisitor);
         assert!(get(store.cluster.address(member), "/ready").is_some());
         let obstacles = store.status(member)["format_switch"]["obstacles"].to_string();
-        assert!(obstacles.contains("`host-2` reads formats up to 10"), "{obstacles}");
+        assert!(obstacles.contains("`host-2` reads formats up to 12"), "{obstacles}");
         assert!(!try_push(&store.cluster, member, "warm", 20.0));
         // The old member still takes rows, whichever member leads.
         store.push_warm(2);
+        store.until_all_are_stored();
     }
     // Without the old member, an upgraded one leads. Its metric raises the alert `InquisitorNoStepSlots`.
     store.cluster.stop(2);
@@ -232,7 +205,7 @@ fn an_older_release_waits_until_all_members_are_upgraded_and_loses_nothing() {
         (has_no_slots && shown.contains("no step runs until all members are upgraded")).then_some(())
     });
     store.replace(2, inquisitor);
-    store.until_format(11);
+    store.until_format(13);
     store.push_warm(0);
     store.assert_missed_nothing();
 }

@@ -85,7 +85,7 @@ fn skip_options_with(
         for &need in &test.needs {
             let Some(obstacle) = obstacles.entry(need).or_insert_with(|| obstacle(need)) else { continue };
             can_run = false;
-            if matches!(need, Need::OldRelease | Need::OlderRelease) {
+            if need == Need::OldRelease {
                 // No package has that binary, so even a complete run may lack it.
                 left_out.note(&test.path, obstacle);
             } else {

@@ -55,8 +55,8 @@ shrinkHook:
   # -- Before an upgrade or rollback, run a Job that removes surplus members. Without it, run `inquisitor raft keep` yourself.
   enabled: true
 
-# -- After an upgrade, keep the previous data format until you run `inquisitor raft switch-format`.
-# Otherwise the cluster switches after a day, which rules out `helm rollback`.
+# -- Stop an upgrade to a release with a newer data format at its first pod, which then refuses to start.
+# Otherwise the cluster switches its format with the last pod, which rules out `helm rollback`.
 holdDataFormat: false
 
 ## Workers

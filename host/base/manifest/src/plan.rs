@@ -281,12 +281,6 @@ impl Plan {
         frozen.fold(self.longest_interval() * u64::from(SETTLING_ROUNDS), TimeSpan::max)
     }
 
-    /// Returns whether an HTTP grant has a login.
-    pub fn has_login(&self) -> bool {
-        let all = self.instruments.values().map(|one| &one.capabilities).chain([&self.capabilities]);
-        all.flat_map(|capabilities| &capabilities.headers).any(|added| added.login.is_some())
-    }
-
     /// Returns how long a reading may be on its way from the site while the link is up. Until then, it is not missed.
     pub fn transit(&self) -> TimeSpan {
         if self.site.is_some() { TimeSpan::from_secs(15) } else { TimeSpan::ZERO }

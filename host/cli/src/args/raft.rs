@@ -101,9 +101,8 @@ Examples:
     },
     /// Make this host take a snapshot and then purge its Raft log.
     Snapshot,
-    /// Switch an upgraded cluster to the newest data format now. This rules out a rollback.
+    /// Switch an upgraded cluster to the newest data format, or fail with the members that prevent it.
     ///
-    /// Without this command, the cluster switches by itself a day after all members and workers are upgraded,
-    /// unless a member has HOLD_DATA_FORMAT. `raft status` shows when.
+    /// The cluster also switches by itself as soon as all members are upgraded. The switch rules out a rollback.
     SwitchFormat,
 }

@@ -171,7 +171,7 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "BOOL", env = "STRICT_READINESS", num_args = 0..=1, default_missing_value = "true", help_heading = "Cluster")]
     pub(crate) strict_readiness: Option<bool>,
 
-    /// If true, an upgraded cluster keeps its data format until you run `inquisitor raft switch-format`. [default: false]
+    /// If true, the host refuses to start on data of an older format, so that a rollback stays possible. [default: false]
     #[arg(long, value_name = "BOOL", env = "HOLD_DATA_FORMAT", num_args = 0..=1, default_missing_value = "true", help_heading = "Cluster")]
     pub(crate) hold_data_format: Option<bool>,
 

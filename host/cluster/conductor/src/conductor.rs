@@ -26,6 +26,7 @@ use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName, Timestamp};
 use parking_lot::Mutex;
 
 pub use checking::StorageReport;
+pub use format::directory_format;
 pub use members::{MemberStatus, Staleness};
 pub use queries::{RaftStatus, StoreSizes};
 

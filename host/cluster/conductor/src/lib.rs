@@ -45,11 +45,12 @@ pub use cluster::identity::Identity;
 pub use cluster::node::Originals;
 pub use cluster::peers::{MAX_PEERS, PeerList};
 pub use cluster::pending_switch::PendingSwitch;
-pub use cluster::switch::schedule::SwitchPolicy;
 pub use command::change::MAX_COMMAND_BYTES;
 pub use command::check::{MAX_ARTIFACTS, MAX_INQUIRY_ID_BYTES, MAX_PUSH_BYTES};
 pub use command::facts::MAX_IDEMPOTENCY_KEY_BYTES;
-pub use conductor::{Conductor, MemberStatus, RaftStatus, Staleness, StorageReport, StoreSizes};
+pub use conductor::{
+    Conductor, MemberStatus, RaftStatus, Staleness, StorageReport, StoreSizes, directory_format,
+};
 pub use error::{ConductorError, Remedy};
 pub use inquisitor_leases::STEP_LEASE;
 pub use inquisitor_peer::{

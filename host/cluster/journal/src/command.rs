@@ -6,7 +6,7 @@ use inquisitor_attempts::{Abort, Route, StepRecord, Token};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::finding::Finding;
 use inquisitor_policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, Tenant};
-use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName, Timestamp, impl_json};
+use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::lineage::{LineageChange, Succession};
@@ -339,29 +339,6 @@ impl Command {
             json: None,
             at: Timestamp::now(),
             told: None,
-        }
-    }
-
-    /// Returns the oldest data format in which a cluster may commit this command. A command needs
-    /// [`DataFormat::NEWEST`] if the previous release could not read it, or would act differently because it ignores a
-    /// field. The exception is the work of watches, which the conductor rewrites for the previous format.
-    pub fn format(&self) -> DataFormat {
-        match self {
-            // Every release reads a decision. An operator must be able to remove the member that holds up an upgrade, and
-            // that request is recorded first.
-            Self::Decide { .. } => DataFormat::UNNAMED,
-            Self::Authorized { change, .. } => change.format().max(DataFormat::PREVIOUS),
-            // The other values of sites follow from a site or its code.
-            Self::Save {
-                kind: SavedKind::Layout | SavedKind::Site | SavedKind::SiteCode | SavedKind::PeerAlarms,
-                ..
-            }
-            | Self::Forward { .. } => DataFormat::NEWEST,
-            Self::Submit { plan, .. } if plan.site.is_some() || plan.has_login() => DataFormat::NEWEST,
-            Self::Submit { plan, .. } if plan.sources().any(|source| source.layout().is_some()) => {
-                DataFormat::NEWEST
-            }
-            _ => DataFormat::PREVIOUS,
         }
     }
 }

@@ -8,7 +8,7 @@ use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, encode_readings, is_
 use inquisitor_model::reading::Observation;
 use inquisitor_runtime::request::Report;
 use inquisitor_values::text::bounded;
-use inquisitor_values::{DataFormat, Failure, MAX_BLOB_BYTES, Timestamp};
+use inquisitor_values::{Failure, MAX_BLOB_BYTES, Timestamp};
 
 use crate::attempt::AttemptError;
 use crate::disk::{Disk, Work};
@@ -118,7 +118,7 @@ async fn keep_state(
     let is_small = state.len() <= MAX_ATTACHED_BYTES;
     Ok(match place {
         StatePlace::Record if is_small => KeptState::Inline(state),
-        StatePlace::Block if is_small && store.format() >= DataFormat::NEWEST => KeptState::Private(state),
+        StatePlace::Block if is_small => KeptState::Private(state),
         _ => KeptState::Blob(store.put_blob(state).await?),
     })
 }

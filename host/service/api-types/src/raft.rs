@@ -67,12 +67,8 @@ pub struct Raft {
 pub struct FormatSwitch {
     /// The format that the cluster will switch to.
     pub format: u16,
-    /// Seconds until the cluster switches by itself; `null` while there is an obstacle or a member holds the switch back.
-    pub in_seconds: Option<u64>,
-    /// The members and workers that prevent the switch, each with what to do about it.
+    /// The members that prevent the switch, each with what to do about it.
     pub obstacles: Vec<String>,
-    /// The members that hold the automatic switch back with `HOLD_DATA_FORMAT`.
-    pub held_by: Vec<String>,
 }
 
 /// Returns the data format to assume for a host whose status does not name one.

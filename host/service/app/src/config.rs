@@ -32,8 +32,6 @@ pub struct ServerConfig {
     /// Whether a member without a leader reports itself as ready while too few of its peers exist. Kubernetes
     /// may wait for this member to be ready before it creates the peers.
     pub is_ready_without_peers: bool,
-    /// Whether this member holds back the automatic switch to the newest data format.
-    pub holds_data_format: bool,
     /// Whether the data directory lies on a container's own file system.
     pub is_data_ephemeral: bool,
     /// The settings of the link to its centre, if this host is a site.
@@ -110,7 +108,6 @@ impl ServerConfig {
             provider: None,
             worker_credentials: None,
             is_ready_without_peers: false,
-            holds_data_format: false,
             is_data_ephemeral: false,
             site: None,
             manifest_dir: None,

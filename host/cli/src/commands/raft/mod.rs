@@ -6,9 +6,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use inquisitor_api_types::raft::{FormatSwitch, Raft, Transfer};
-use inquisitor_client::{Client, ClientError};
-use inquisitor_model::format::elapsed;
-use inquisitor_values::TimeSpan;
+use inquisitor_client::Client;
 use reqwest::Method;
 
 use crate::args::Global;
@@ -70,12 +68,7 @@ pub(crate) async fn run(
         RaftCommand::SwitchFormat => {
             let request =
                 client.request(Method::POST, &["v1", "raft", "switch-format"], &[])?.safe_to_repeat();
-            let answer = match client.answer(&request).await {
-                Err(ClientError::Problem(problem)) if problem.status == 404 => {
-                    anyhow::bail!("this host runs an earlier release; upgrade all members first")
-                }
-                answer => answer?,
-            };
+            let answer = client.answer(&request).await?;
             print::result(global.output, &answer.value, || {
                 let raft: Raft = answer.typed()?;
                 Ok(format!("the cluster has data format {}\n", raft.data_format))
@@ -229,20 +222,9 @@ fn of_member(raft: &Raft) -> String {
     ])
 }
 
-/// Says when the cluster switches its data format, or what it waits for.
+/// Says what the switch of the data format waits for.
 fn next_format(switch: &FormatSwitch) -> String {
-    let format = switch.format;
-    if let Some(seconds) = switch.in_seconds {
-        let remaining = elapsed(TimeSpan::from(Duration::from_secs(seconds)));
-        return format!("{format} in {remaining}, or now with `inquisitor raft switch-format`");
-    }
-    if switch.obstacles.is_empty() {
-        let members = switch.held_by.join(", ");
-        return format!(
-            "{format} with `inquisitor raft switch-format`; HOLD_DATA_FORMAT is set on {members}"
-        );
-    }
-    format!("{format}, but not yet: {}", switch.obstacles.join("; "))
+    format!("{}, but not yet: {}", switch.format, switch.obstacles.join("; "))
 }
 
 #[cfg(test)]
@@ -309,18 +291,9 @@ mod tests {
     }
 
     #[test]
-    fn the_status_says_when_the_format_switches_or_what_the_switch_waits_for() {
-        let shown = |in_seconds, obstacles: &[&str], held_by: &[&str]| {
-            let obstacles = obstacles.iter().map(ToString::to_string).collect();
-            let held_by = held_by.iter().map(ToString::to_string).collect();
-            next_format(&FormatSwitch { format: 12, in_seconds, obstacles, held_by })
-        };
-        assert_eq!(shown(Some(7200), &[], &[]), "12 in 2 h, or now with `inquisitor raft switch-format`");
-        assert_eq!(
-            shown(None, &[], &["a", "b"]),
-            "12 with `inquisitor raft switch-format`; HOLD_DATA_FORMAT is set on a, b"
-        );
-        assert_eq!(shown(None, &["upgrade `c`"], &["a"]), "12, but not yet: upgrade `c`");
+    fn the_status_says_what_the_switch_of_the_format_waits_for() {
+        let switch = FormatSwitch { format: 13, obstacles: vec!["upgrade `c`".to_owned()] };
+        assert_eq!(next_format(&switch), "13, but not yet: upgrade `c`");
         assert!(!of_member(&raft(Vec::new())).contains("next format"));
     }
 

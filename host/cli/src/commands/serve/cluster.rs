@@ -1,10 +1,14 @@
 //! The settings that make a host part of a cluster: its peers, and the credentials of members and workers.
 
 use std::net::Ipv4Addr;
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use inquisitor_conductor::{CertificatePaths, ClusterConfig, ConductorConfig, Credentials, PeerList};
+use inquisitor_conductor::{
+    CertificatePaths, ClusterConfig, ConductorConfig, Credentials, PeerList, directory_format,
+};
+use inquisitor_values::DataFormat;
 
 use super::config::RAFT_PORT;
 use super::volumes;
@@ -25,6 +29,9 @@ const MAX_ELECTION_TIMEOUT: Duration = Duration::from_secs(60);
 /// If the list of peers is invalid, or if the members do not have exactly one way to authenticate each other.
 pub(super) async fn conductor(effective: &Settings) -> anyhow::Result<ConductorConfig> {
     let data_dir = effective.data_dir.clone().context("there is no data directory")?;
+    if effective.hold_data_format == Some(true) {
+        refuse_older_format(&data_dir)?;
+    }
     let mut config = ConductorConfig::new(data_dir, effective.raft_node_id.clone().unwrap_or_default());
     config.signer = ledger_key::configured(effective)?;
     if let Some(keys) =
@@ -62,6 +69,22 @@ pub(super) async fn conductor(effective: &Settings) -> anyhow::Result<ConductorC
     }
     config.cluster = Some(cluster);
     Ok(config)
+}
+
+/// This program writes only the newest data format, so running at all would rule out the rollback.
+fn refuse_older_format(data_dir: &Path) -> anyhow::Result<()> {
+    let newest = DataFormat::NEWEST;
+    if let Some(found) = directory_format(data_dir)?
+        && found < newest
+    {
+        bail!(
+            "HOLD_DATA_FORMAT is set, and {} has data format {found}. This release works only in format {newest}, which \
+             rules out a rollback. Nothing was changed: start the previous release again, or take a backup with it and \
+             then remove HOLD_DATA_FORMAT",
+            data_dir.display()
+        );
+    }
+    Ok(())
 }
 
 async fn member_credentials(effective: &Settings) -> anyhow::Result<Credentials> {

@@ -237,7 +237,6 @@ pub(super) fn server(effective: &Settings) -> anyhow::Result<ServerConfig> {
         previous_api_key,
         provider,
         is_ready_without_peers: !effective.strict_readiness.unwrap_or(effective.pod_name.is_none()),
-        holds_data_format: effective.hold_data_format.unwrap_or(false),
         manifest_dir: effective.manifest_dir.clone(),
         artifact_dir: effective.artifact_dir.clone(),
         substrate_dir: effective.substrate_dir.clone(),

@@ -16,7 +16,7 @@ use crate::cluster::forward::Forwarder;
 use crate::cluster::histories::Histories;
 use crate::cluster::identity::Identity;
 use crate::cluster::network::links::Links;
-use crate::cluster::network::wire::{Consent, Target};
+use crate::cluster::network::wire::Target;
 use crate::cluster::pending_switch::PendingSwitch;
 use crate::cluster::propose::Proposer;
 use crate::cluster::read_index::ReadIndex;
@@ -99,9 +99,7 @@ pub(crate) struct Node {
     pub(crate) must_rejoin: SetOnce<()>,
     /// Held during every change of the membership, so that changes do not overlap.
     pub(crate) changing_members: tokio::sync::Mutex<()>,
-    /// What this member says about the automatic switch of the data format. `None` while the host starts.
-    pub(crate) consent: Mutex<Option<Consent>>,
-    /// The result of this member's last survey about that switch.
+    /// The result of this member's last try to switch the data format.
     pub(crate) pending_switch: Mutex<Option<PendingSwitch>>,
     /// A lock that keeps blob sweeps and backups apart. A sweep takes the write lock. A backup takes a read
     /// lock, because it needs all blobs that its copy of the state refers to.
@@ -133,7 +131,6 @@ impl Node {
             originals: OnceLock::new(),
             must_rejoin: SetOnce::new(),
             changing_members: tokio::sync::Mutex::default(),
-            consent: Mutex::default(),
             pending_switch: Mutex::default(),
             sweeping: Arc::default(),
         }

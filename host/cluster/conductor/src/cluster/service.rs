@@ -124,7 +124,6 @@ impl Service {
                 whole(async move { crate::cluster::members::change_here(&node, &change).await }).await
             }
             wire::SWITCH_FORMAT => encode(&switch::switch(&self.node, running, message(rest)?).await),
-            wire::FORMAT_CONSENT => encode(&*self.node.consent.lock()),
             wire::BACKFILL => encode(&crate::cluster::members::fetch_missing(&self.node).await),
             wire::CLOCK => encode(&Timestamp::now()),
             wire::CAN_LEAD => encode(&relief::can_lead(&self.node)),

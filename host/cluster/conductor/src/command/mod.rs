@@ -4,7 +4,7 @@
 //! `facts` has the data that members need to apply them. `parts` and `key`
 //! have the types that commands share with the rows of the state. `check` refuses commands that cannot be
 //! applied, `logged` encodes commands for the log, and `entry` builds their ledger entries. `block` encodes the rounds of
-//! watches, `round_entry` builds their entries, and `previous_format` writes them for a cluster that has not switched yet.
+//! watches, and `round_entry` builds their entries.
 
 pub(crate) mod additions;
 pub(crate) mod block;
@@ -15,5 +15,4 @@ pub(crate) mod facts;
 pub(crate) mod key;
 pub(crate) mod logged;
 pub(crate) mod parts;
-pub(crate) mod previous_format;
 pub(crate) mod round_entry;

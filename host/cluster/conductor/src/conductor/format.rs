@@ -1,35 +1,38 @@
 //! The cluster's data format, and its switches.
 
+use std::path::Path;
+
 use futures::future::BoxFuture;
 use inquisitor_journal::JournalError;
 use inquisitor_values::DataFormat;
 
 use super::Conductor;
 use crate::cluster::pending_switch::PendingSwitch;
-use crate::cluster::switch::schedule::{self, SwitchPolicy};
+use crate::cluster::switch;
+use crate::error::ConductorError;
+use crate::storage::format::marked;
+
+/// Returns the data format of a data directory without opening it, or `None` if the directory is new.
+///
+/// # Errors
+/// If the directory's marker cannot be read, or names a format that this program does not read.
+pub fn directory_format(data_dir: &Path) -> Result<Option<DataFormat>, ConductorError> {
+    marked(data_dir)
+}
 
 impl Conductor {
     /// Lets an upgraded cluster switch its data format by itself. Every member of a running host does this. The future
     /// completes when the cluster has the newest format.
-    pub fn follow_format<'a>(&'a self, policy: &'a SwitchPolicy<'a>) -> BoxFuture<'a, ()> {
-        Box::pin(schedule::follow(&self.node, &self.files.snapshots, policy))
+    pub fn follow_format(&self) -> BoxFuture<'_, ()> {
+        Box::pin(switch::follow(&self.node))
     }
 
-    /// Switches the cluster to the newest data format now. This rules out a rollback.
+    /// Switches the cluster to the newest data format now, unless it has that format.
     ///
     /// # Errors
-    /// [`JournalError::TooEarly`] if a member or a worker is not known to read the format.
+    /// [`JournalError::TooEarly`] if a member is not known to read the format.
     pub fn switch_format(&self) -> BoxFuture<'_, Result<(), JournalError>> {
-        Box::pin(schedule::switch_now(&self.node))
-    }
-
-    /// Checks that the cluster may commit work which needs `format`. Every proposal passes this check.
-    ///
-    /// # Errors
-    /// [`JournalError::TooEarly`] if the operator must switch first, and [`JournalError::Unavailable`] if the cluster has
-    /// an old format and waits for the upgrade of a member.
-    pub fn require_format(&self, format: DataFormat) -> BoxFuture<'_, Result<(), JournalError>> {
-        Box::pin(self.node.require_format(format))
+        Box::pin(switch::switch_now(&self.node))
     }
 
     /// Returns what [`Self::follow_format`] last learned about the next switch, unless the cluster has made that switch.

@@ -4,11 +4,10 @@ use bytes::Bytes;
 use futures::future::try_join_all;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Applied, AttemptStore as _, Command, JournalError, KeptState};
-use inquisitor_values::DataFormat;
 
 use super::Conductor;
 use crate::command::change::{self, Proposal};
-use crate::command::{logged, previous_format};
+use crate::command::logged;
 use crate::error::{Result, chain};
 use crate::storage::blocking::blocking;
 use crate::storage::volume::{SpaceNeed, Volume};
@@ -26,22 +25,22 @@ impl Conductor {
         {
             record.state = Some(KeptState::Blob(self.put_blob(state).await?));
         }
-        let needed_format = command.format();
+        // Every release reads a decision. An operator must be able to remove the member that holds up an upgrade, and
+        // that request is recorded first.
+        let fits_any_format = matches!(command, Command::Decide { .. });
         let needs_request_id = logged::needs_request_id(&command);
         let waits_until_applied = logged::waits_until_applied(&command);
         for digest in change::blobs(&command) {
             self.node.check_blob(digest).await?;
         }
-        let format = self.node.format();
-        let encoded = if is_large(&command) {
-            blocking(move || encode(command, format)).await?
-        } else {
-            encode(command, format)?
-        };
+        let encoded =
+            if is_large(&command) { blocking(move || encode(command)).await? } else { encode(command)? };
         for (_, need) in &encoded {
             self.check_space(*need)?;
         }
-        self.require_format(needed_format).await?;
+        if !fits_any_format {
+            self.node.require_writable_format().await?;
+        }
 
         let commits = encoded.into_iter().map(|(change, _)| self.node.commit(change, needs_request_id));
         let mut answer = Applied::AlreadyDone;
@@ -69,16 +68,11 @@ impl Conductor {
     }
 }
 
-/// Returns the bytes of each proposal of a command, with its need for space. `format` is the cluster's data format.
-fn encode(mut command: Command, format: DataFormat) -> Result<Vec<(Bytes, SpaceNeed)>> {
+/// Returns the bytes of each proposal of a command, with its need for space.
+fn encode(mut command: Command) -> Result<Vec<(Bytes, SpaceNeed)>> {
     let text = change::take_text(&mut command);
-    let proposals = if format < DataFormat::NEWEST {
-        previous_format::proposals(command)?
-    } else {
-        Proposal::from_command(command)?
-    };
     let mut encoded = Vec::new();
-    for proposal in proposals {
+    for proposal in Proposal::from_command(command)? {
         // Applying a proposal must never fail.
         proposal.check()?;
         let mut bytes = proposal.encode()?;

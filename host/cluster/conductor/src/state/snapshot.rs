@@ -45,7 +45,6 @@ use crate::storage::compression::MAX_ROW_BYTES;
 use crate::storage::encoding::{decode, encode};
 use crate::storage::format::SNAPSHOT;
 use crate::storage::hashing::Hashing;
-use crate::storage::upgrade_age;
 
 const MAGIC: &[u8; 8] = b"INQSNAP\0";
 /// Marks the end of the rows; no table has this number.
@@ -240,14 +239,10 @@ pub(crate) fn resume_install(store: &StateStore, dir: &Path, purged: Option<LogI
     clear(dir).map_err(ConductorError::io("clear", dir))
 }
 
-/// Removes all files from the snapshot folder, except the note of the [upgrade's age](crate::storage::upgrade_age).
+/// Removes all files from the snapshot folder.
 fn clear(dir: &Path) -> std::io::Result<()> {
-    let kept = upgrade_age::note_path(dir, DataFormat::NEWEST);
     for file in std::fs::read_dir(dir)? {
-        let path = file?.path();
-        if path != kept {
-            std::fs::remove_file(path)?;
-        }
+        std::fs::remove_file(file?.path())?;
     }
     Ok(())
 }

@@ -17,6 +17,5 @@ pub(crate) mod key_file;
 pub(crate) mod pages;
 pub(crate) mod pieces;
 pub(crate) mod spare;
-pub(crate) mod upgrade_age;
 pub(crate) mod vault;
 pub(crate) mod volume;

@@ -78,11 +78,6 @@ impl RemoteWorker {
         self.state.lock().reads.is_some()
     }
 
-    /// Returns the newest data format that the worker reads, or `None` while it accepts no attempts.
-    pub(super) fn newest_format(&self) -> Option<DataFormat> {
-        self.state.lock().reads
-    }
-
     pub(super) fn take_orders(&self) -> Vec<Order> {
         std::mem::take(&mut self.state.lock().orders)
     }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use inquisitor_journal::execution::{Offer, WORKER_PREFIX, is_worker};
 use inquisitor_peer::PeerIdentity;
-use inquisitor_values::DataFormat;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
@@ -24,8 +23,6 @@ pub struct ConnectedWorker {
     pub slots: u32,
     /// The number of attempts that the worker is running now.
     pub running: usize,
-    /// The newest data format that the worker reads.
-    pub newest_format: DataFormat,
 }
 
 pub(super) struct Roster {
@@ -130,9 +127,9 @@ impl Roster {
         let all = self.workers.lock();
         let mut connected = Vec::new();
         for Entry { name, worker, slots, .. } in all.iter().flat_map(HashMap::values) {
-            if let Some(newest_format) = worker.newest_format() {
+            if worker.is_open() {
                 let running = worker.running();
-                connected.push(ConnectedWorker { name: name.clone(), slots: *slots, running, newest_format });
+                connected.push(ConnectedWorker { name: name.clone(), slots: *slots, running });
             }
         }
         connected.sort();

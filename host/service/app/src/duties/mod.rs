@@ -4,7 +4,6 @@
 pub mod addresses;
 pub mod declared;
 mod expiry;
-mod format;
 mod leadership;
 pub mod metrics;
 mod plugins;

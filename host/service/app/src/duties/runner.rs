@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use super::plugins::{follow_uploads, lacks_plugins, load_missing, load_plugins, sync_plugins};
-use super::{addresses, declared, expiry, format, leadership, readiness, retention, site};
+use super::{addresses, declared, expiry, leadership, readiness, retention, site};
 use crate::admission::plugins::rollout::trial;
 use crate::quota;
 use crate::start::StartError;
@@ -82,8 +82,9 @@ impl Duties {
             // Start this after `serving`, because manifests cannot be validated before then.
             self.spawn(declared::follow(app.clone()));
             self.spawn(every(TRIALS_EVERY, app.clone(), async |app| trial::settle_all(app).await));
-            // A release that cannot start must not use up the time for a rollback.
-            self.spawn(format::follow(app.clone()));
+            // A release that cannot start must not rule out the rollback.
+            let conductor = app.conductor.clone();
+            self.spawn(async move { conductor.follow_format().await });
             self.spawn(readiness::follow(app.clone()));
             self.spawn(check_storage(app.clone()));
             Ok(())

@@ -14,7 +14,7 @@ use inquisitor_manifest::plan::Action;
 use inquisitor_resources::shares::Share;
 use inquisitor_runtime::Plugin;
 use inquisitor_values::text::cut;
-use inquisitor_values::{DataFormat, Digest, InquiryId};
+use inquisitor_values::{Digest, InquiryId};
 
 use super::failures::{self, Found, MAX_REVISIONS, StepOf};
 use super::{inquiries, plugin_use};
@@ -159,7 +159,6 @@ async fn chosen(app: &App, id: &InquiryId, query: &CaptureQuery) -> Result<Found
         if query.round.is_some() {
             return Err(AppError::invalid("ask for either a round or the latest alarm".to_owned()));
         }
-        app.conductor.require_format(DataFormat::NEWEST).await?;
         return failures::alarm_round(app, id, &is_wanted).await?.ok_or_else(|| {
             AppError::not_found(format!(
                 "no value of `{instrument}` has opened an alarm since the cluster has data format 12; for a silence, \

@@ -48,12 +48,7 @@ pub async fn raft(app: &App) -> Result<Raft> {
 }
 
 fn format_switch(pending: PendingSwitch) -> FormatSwitch {
-    FormatSwitch {
-        format: pending.format.0,
-        in_seconds: pending.due_in().map(|remaining| remaining.as_secs()),
-        obstacles: pending.obstacles,
-        held_by: pending.held_by,
-    }
+    FormatSwitch { format: pending.format.0, obstacles: pending.obstacles }
 }
 
 fn member(status: MemberStatus) -> Member {
@@ -95,9 +90,7 @@ pub async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Stora
     });
     let mut warnings = app.config.warnings();
     warnings.extend(app.why_no_step_runs().map(str::to_owned));
-    if let Some(pending) = app.conductor.pending_switch()
-        && !app.conductor.has_writable_format()
-    {
+    if let Some(pending) = app.conductor.pending_switch() {
         warnings.push(format!("this member does no work yet: {}", pending.obstacles.join("; ")));
     }
     let locked = app.conductor.locked_secrets()?;

@@ -70,14 +70,10 @@ fn lacks_unit(form: &Form) -> bool {
     form.filled("unit").or(form.filled("limits")).is_none()
 }
 
-fn saves_layouts(app: &App, principal: &Principal) -> bool {
-    principal.may(Action::LayoutManage) && layouts::are_supported(app)
-}
-
 pub(super) async fn page(Caller(app, principal): Caller, frame: Frame) -> Result<Response> {
     app.gate.require(&principal, Action::InquirySubmit).await?;
     let max_bytes = app.config.max_body_bytes;
-    let saves_layouts = saves_layouts(&app, &principal);
+    let saves_layouts = principal.may(Action::LayoutManage);
     render(&Check { frame, form: Form::default(), max_bytes, saves_layouts, outcome: Outcome::default() })
 }
 
@@ -91,14 +87,14 @@ pub(super) async fn submit(
     app.gate.require(&principal, Action::InquirySubmit).await?;
     let tenant = app.gate.tenant_of(&principal, None)?;
     let max_bytes = app.config.max_body_bytes;
-    let saves_layouts = saves_layouts(&app, &principal);
+    let saves_layouts = principal.may(Action::LayoutManage);
     let form = Form::with_files(&headers, body, max_bytes).await?;
     let mut files = reading::named(&form.files);
     let only_reads = form.get("action") == "read";
     let mut outcome = match complete(&form, only_reads) {
         Ok(mut options) => {
             options.reading.layouts = layouts::usable(&app, &tenant)?;
-            let purpose = reading::purpose(!layouts::are_supported(&app));
+            let purpose = reading::purpose();
             let times = frame.times.clone();
             let request = Request { form: form.clone(), options, purpose, times, only_reads, saves_layouts };
             let files = files.clone();

@@ -15,9 +15,14 @@ const MAX_RECORDS: usize = 8;
 /// The tag of the inquiries that this page submits.
 pub(crate) const TAG: &str = "check";
 
-/// `is_for_older_host` says whether a member of the cluster may run a release without layouts.
-pub(super) fn purpose(is_for_older_host: bool) -> Purpose {
-    Purpose { report: Some("pdf"), is_saved: false, tag: Some(TAG), wants_verdict: true, is_for_older_host }
+pub(super) fn purpose() -> Purpose {
+    Purpose {
+        report: Some("pdf"),
+        is_saved: false,
+        tag: Some(TAG),
+        wants_verdict: true,
+        is_for_older_host: false,
+    }
 }
 
 /// A description of how an uploaded file was interpreted.

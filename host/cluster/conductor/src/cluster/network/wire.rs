@@ -40,8 +40,6 @@ pub(crate) const READ_INDEX: &str = "/log/read-index";
 pub(crate) const CHANGE_MEMBERS: &str = "/cluster/change";
 /// Asks the leader to switch the cluster to a [`DataFormat`].
 pub(crate) const SWITCH_FORMAT: &str = "/cluster/switch-format";
-/// Asks a member for its [`Consent`], which is `None` while the member starts.
-pub(crate) const FORMAT_CONSENT: &str = "/cluster/format-consent";
 /// Asks a member what its clock shows. Older releases (up to data format 9) refuse this request.
 pub(crate) const CLOCK: &str = "/cluster/clock";
 /// Asks a member for a [`CompareReply`]. The message is the size of the sender's ledger. Older releases (up to data format
@@ -89,9 +87,7 @@ const MAX_APPEND_BYTES: u64 = 2 * MAX_COMMAND_BYTES as u64 + FRAME_BYTES;
 pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
     match path {
         HELLO | JOIN | ELECT | VOTE | PRE_VOTE | READ_INDEX | CHANGE_MEMBERS | SWITCH_FORMAT | STEP_RUN
-        | STEP_OFFER | STEP_PORTS | BACKFILL | CLOCK | CAN_LEAD | PRESENT | FORMAT_CONSENT | COMPARE => {
-            Some(FRAME_BYTES)
-        }
+        | STEP_OFFER | STEP_PORTS | BACKFILL | CLOCK | CAN_LEAD | PRESENT | COMPARE => Some(FRAME_BYTES),
         APPEND => Some(MAX_APPEND_BYTES),
         PROPOSE => Some((MAX_PROPOSE_BYTES + MAX_COMMAND_BYTES) as u64 + FRAME_BYTES),
         // Leave room for the snapshot's metadata, which list every member.
@@ -259,17 +255,6 @@ pub(crate) enum SwitchError {
     TooEarly(Vec<String>),
     /// A temporary failure. The caller can retry.
     NotNow(String),
-}
-
-/// What a member says about the automatic switch to the newest data format.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Consent {
-    /// How much longer the member wants to keep a rollback possible.
-    pub(crate) remaining: std::time::Duration,
-    /// Whether the operator holds the switch back.
-    pub(crate) is_held: bool,
-    /// The workers at this member that cannot read the format.
-    pub(crate) outdated_workers: Vec<String>,
 }
 
 /// The log index that a member must have applied before it serves a read, or `None` if the log is empty. The

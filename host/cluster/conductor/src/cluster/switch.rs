@@ -4,13 +4,14 @@
 //! its newest protocol version. Before a switch, the leader asks every member, including learners, which format
 //! it reads. The answers are never stored, so they always reflect the release that a member runs now, even after
 //! a rollback. If all members read the format, the leader commits the switch, which is a log entry with the
-//! format's number and no commands. [`schedule`] decides when that happens.
+//! format's number and no commands.
+//!
+//! This program writes only the newest format. So a member does no work in an older cluster, and tries the switch
+//! until the last member is upgraded.
 //!
 //! A member can still be rolled back between its answer and the switch. Its older release stops at the switch
 //! entry, so it never applies a command that it would misread. Members that have switched refuse its requests
 //! and do not connect to it.
-
-pub(crate) mod schedule;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,12 +26,15 @@ use crate::cluster::commit::{COMMIT_TIMEOUT, LEADER_TIMEOUT, PAUSE};
 use crate::cluster::network::links::{AskError, Links, Question};
 use crate::cluster::network::wire::{self, SwitchError, SwitchReply, Target};
 use crate::cluster::node::{Node, Running};
+use crate::cluster::pending_switch::PendingSwitch;
 use crate::cluster::propose;
 use crate::raft::{Batch, StoredMembership};
 use crate::storage::format::{LOG_ENTRY, PROTOCOL};
 
 /// The time that a member has to report which data format it reads.
 const ANSWER_DEADLINE: Duration = Duration::from_secs(3);
+/// The time between two tries of the switch.
+const INTERVAL: Duration = Duration::from_secs(2);
 
 impl Node {
     /// Returns the cluster's data format according to the log entries that this member has applied.
@@ -40,7 +44,7 @@ impl Node {
 
     /// Returns whether the cluster has a data format that this program writes.
     pub(crate) fn has_writable_format(&self) -> bool {
-        self.format() >= DataFormat::PREVIOUS
+        self.format() >= DataFormat::NEWEST
     }
 
     /// The newest format that this member reads.
@@ -48,35 +52,18 @@ impl Node {
         self.links.as_ref().map_or(DataFormat::NEWEST, |links| links.config.newest_format)
     }
 
-    /// Makes sure that the cluster may commit a command which needs `format`.
+    /// Switches the cluster to the format that this program writes, unless it has that format.
     ///
     /// # Errors
-    /// [`JournalError::TooEarly`] if that takes the switch which rules out a rollback. [`JournalError::Unavailable`] if an
-    /// old cluster is still being upgraded.
-    pub(crate) async fn require_format(&self, format: DataFormat) -> Result<(), JournalError> {
-        if self.format() >= format {
-            return Ok(());
-        }
-        if format <= DataFormat::PREVIOUS {
-            // Clients retry an unavailable host, and so lose no data during the upgrade.
-            return self.switch_to(DataFormat::PREVIOUS).await.map_err(|error| match error {
-                SwitchError::TooEarly(obstacles) => JournalError::Unavailable(format!(
-                    "it waits until all members are upgraded and running: {}",
-                    obstacles.join("; ")
-                )),
-                SwitchError::NotNow(problem) => JournalError::Unavailable(problem),
-            });
-        }
-        // The cluster may have switched a moment ago.
-        self.linearize().await?;
-        let present = self.format();
-        if present >= format {
-            return Ok(());
-        }
-        Err(JournalError::TooEarly(format!(
-            "this needs data format {format}, and the cluster still has format {present}; `inquisitor raft switch-format` \
-             switches now, which rules out a rollback"
-        )))
+    /// [`JournalError::Unavailable`] while the cluster is being upgraded. Clients retry an unavailable host, and so lose no data.
+    pub(crate) async fn require_writable_format(&self) -> Result<(), JournalError> {
+        self.switch_to(DataFormat::NEWEST).await.map_err(|error| match error {
+            SwitchError::TooEarly(obstacles) => JournalError::Unavailable(format!(
+                "it waits until all members are upgraded and running: {}",
+                obstacles.join("; ")
+            )),
+            SwitchError::NotNow(problem) => JournalError::Unavailable(problem),
+        })
     }
 
     /// Asks the leader to switch the cluster to `format`, unless the cluster already uses that format or a
@@ -103,6 +90,47 @@ impl Node {
             sleep(PAUSE).await;
         }
         Err(SwitchError::NotNow(problem))
+    }
+}
+
+/// Tries the switch to the newest format again and again. Returns when the cluster has that format.
+pub(crate) async fn follow(node: &Node) {
+    node.started().await;
+    // A new cluster has its format before it has its id.
+    let _ = node.published.cluster.subscribe().wait_for(Option::is_some).await;
+    let newest = node.newest_format();
+    let mut formats = node.published.format.subscribe();
+    while *formats.borrow_and_update() < newest {
+        if let Err(SwitchError::TooEarly(obstacles)) = node.switch_to(newest).await {
+            note_pending(node, PendingSwitch { format: newest, obstacles });
+        }
+        let _ = timeout(INTERVAL, formats.changed()).await;
+    }
+}
+
+fn note_pending(node: &Node, pending: PendingSwitch) {
+    let mut known = node.pending_switch.lock();
+    if known.as_ref() != Some(&pending) {
+        let obstacles = pending.obstacles.join("; ");
+        tracing::warn!(obstacles, "this member does no work until all members are upgraded and running");
+        *known = Some(pending);
+    }
+}
+
+/// Tries the switch to the newest format once.
+///
+/// # Errors
+/// [`JournalError::TooEarly`] if a member is not known to read the format.
+pub(crate) async fn switch_now(node: &Node) -> Result<(), JournalError> {
+    let format = node.newest_format();
+    match node.switch_to(format).await {
+        // The caller reads the new format from this member.
+        Ok(()) => Ok(node.linearize().await?),
+        Err(SwitchError::TooEarly(obstacles)) => Err(JournalError::TooEarly(format!(
+            "the cluster cannot switch to data format {format} yet: {}",
+            obstacles.join("; ")
+        ))),
+        Err(SwitchError::NotNow(problem)) => Err(JournalError::Unavailable(problem)),
     }
 }
 
