@@ -31,6 +31,7 @@ pub(crate) enum Source {
     },
     "unless": { "source": "simulated" }
 }))]
+#[schemars(extend("x-inquisitor-simulates" = ["source", "tags"]))]
 pub(crate) struct Parameters {
     /// `substrate` or `simulated`. By default the substrate where the inquiry has one, else a simulation.
     source: Option<Source>,
@@ -104,9 +105,10 @@ impl Parameters {
         }
         let Some(columns) = context.substrate().columns_if_any()? else {
             return match self.source {
-                Some(_) => {
-                    Err(Error::invalid("/source", "the inquiry has no substrate; leave this out to simulate"))
-                }
+                Some(_) => Err(Error::invalid(
+                    "/source",
+                    "the inquiry has no substrate; write `simulated` to simulate",
+                )),
                 None => Ok(Origin::Simulation),
             };
         };

@@ -134,9 +134,10 @@ impl Probe {
         }
         let Some(columns) = context.substrate().columns_if_any()? else {
             return match parameters.source {
-                Some(_) => {
-                    Err(Error::invalid("/source", "the inquiry has no substrate; leave this out to simulate"))
-                }
+                Some(_) => Err(Error::invalid(
+                    "/source",
+                    "the inquiry has no substrate; write `simulated` to simulate",
+                )),
                 None => Ok(Origin::Simulation),
             };
         };

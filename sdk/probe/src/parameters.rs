@@ -37,6 +37,7 @@ pub struct Step {
     },
     "unless": { "source": "simulated" }
 }))]
+#[schemars(extend("x-inquisitor-simulates" = ["source", "baseline", "deviation"]))]
 pub struct Parameters<A = f64> {
     /// `substrate` or `simulated`. By default the substrate where the inquiry has one, else a simulation.
     pub source: Option<Source>,

@@ -176,7 +176,7 @@ impl Checker<'_> {
                 self.push(at, Code::Unsupported, at.span(), path, message, Some(suggestion));
             }
             Others::Unsupported => self.unsupported(at, path, words.what, word, words.known),
-            Others::Warned => {
+            Others::RefusedStepType => {
                 if let Err(fault) = TextRule::Name.check(word) {
                     let message = format!("{} {}", quote(word), fault.what);
                     return self.push(at, Code::InvalidValue, at.span(), path, message, Some(fault.help));

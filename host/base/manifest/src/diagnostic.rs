@@ -147,6 +147,8 @@ codes! {
     UnmeasuredQuantity = "unmeasured-quantity", Warning;
     /// A requirement or a derived quantity needs readings that the instruments can never supply.
     ImpossibleRequirement = "impossible-requirement", Error;
+    /// A verdict would rest on simulated readings that nobody asked for.
+    UnaskedSimulation = "unasked-simulation", Error;
     /// The history of a continuous inquiry is so short that readings are dropped before the axioms have
     /// judged them.
     HistoryTooShort = "history-too-short", Error;
@@ -184,7 +186,8 @@ codes! {
 impl Code {
     /// Returns whether a manifest of this edition is valid in spite of this mistake.
     fn is_accepted_in(self, edition: Edition) -> bool {
-        edition == Edition::First && matches!(self, Self::UnknownStepType | Self::UnknownPhase)
+        edition == Edition::First
+            && matches!(self, Self::UnknownStepType | Self::UnknownPhase | Self::UnaskedSimulation)
     }
 }
 

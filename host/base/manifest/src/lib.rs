@@ -41,6 +41,7 @@ mod schema_guard;
 mod script;
 pub mod secret;
 mod shape;
+mod simulation;
 mod source;
 pub mod spec;
 mod text_rule;

@@ -12,6 +12,7 @@ use serde_json::Value;
 use crate::column_parameters::ColumnParameters;
 use crate::named_device;
 use crate::schema_guard::{Guarded, guard};
+use crate::simulation::Simulation;
 
 /// `docs/reference/contract.md` describes this keyword.
 const ONLY_READS_ROWS: &str = "x-inquisitor-only-reads-rows";
@@ -32,6 +33,7 @@ pub struct ParametersSchema(Arc<Inner>);
 struct Inner {
     schema: Value,
     columns: Result<Option<ColumnParameters>, String>,
+    simulation: Result<Option<Simulation>, String>,
     validator: OnceLock<Kept>,
 }
 
@@ -63,18 +65,24 @@ impl ParametersSchema {
         self.validator_within(MAX_KEPT)
     }
 
-    /// Describes the first mistake in the keywords that say how the plugin reads rows and takes turns.
+    /// Describes the first mistake in the keywords that say how the plugin reads rows, simulates and takes turns.
     pub fn mistake_in_keywords(&self) -> Option<String> {
         if self.0.schema.get(ONLY_READS_ROWS).is_some_and(|value| !value.is_boolean()) {
             return Some(format!("`{ONLY_READS_ROWS}` must be true or false"));
         }
-        self.0.columns.as_ref().err().cloned().or_else(|| named_device::mistake_in(&self.0.schema))
+        let mistake = self.0.columns.as_ref().err().or(self.0.simulation.as_ref().err());
+        mistake.cloned().or_else(|| named_device::mistake_in(&self.0.schema))
     }
 
     /// Returns the parameters that name columns, if the plugin declares them. [`Self::validator`] reports a mistake
     /// in that declaration.
     pub(crate) fn column_parameters(&self) -> Option<&ColumnParameters> {
         self.0.columns.as_ref().ok()?.as_ref()
+    }
+
+    /// Returns what asks for a simulation, if the plugin declares that it simulates without a data source.
+    pub(crate) fn simulation(&self) -> Option<&Simulation> {
+        self.0.simulation.as_ref().ok()?.as_ref()
     }
 
     /// Returns whether the plugin declares that it does nothing but turn rows into readings.
@@ -98,7 +106,8 @@ impl ParametersSchema {
 impl From<Value> for ParametersSchema {
     fn from(schema: Value) -> Self {
         let columns = ColumnParameters::from_schema(&schema);
-        Self(Arc::new(Inner { schema, columns, validator: OnceLock::new() }))
+        let simulation = Simulation::from_schema(&schema);
+        Self(Arc::new(Inner { schema, columns, simulation, validator: OnceLock::new() }))
     }
 }
 

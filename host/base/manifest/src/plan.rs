@@ -448,7 +448,7 @@ pub struct PlannedStep {
     pub needs: Vec<usize>,
     /// Whether the failure of this step ends the inquiry.
     pub break_on_failure: bool,
-    /// Whether the step is attempted at most once per round. A manifest sets this with `repeatable: false`.
+    /// Whether the step is attempted at most once per round. It follows from the step's `repeatable` and its commands.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub at_most_once: bool,
     /// The index in [`Plan::points`] of the point that the step belongs to.

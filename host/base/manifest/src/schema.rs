@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value, json};
 
 use crate::document::Layout;
-use crate::shape::{Field, Forms, MAX_NAME, Object, Others, Shape, Tagged, TextRule, Words};
+use crate::shape::{Field, Forms, MAX_NAME, Object, Shape, Tagged, TextRule};
 use crate::units::{DURATION_PATTERN, SIZE_PATTERN};
 
 /// Returns the JSON Schema of a manifest, for both the plain form and the Kubernetes resource form.
@@ -84,7 +84,7 @@ impl Writer {
     fn shape(&mut self, shape: &Shape) -> Value {
         match shape {
             Shape::Text(rule) => text(*rule),
-            Shape::Words(words) => vocabulary(words),
+            Shape::Words(words) => json!({ "enum": words.known }),
             Shape::Integer { min, max } => json!({ "type": "integer", "minimum": min, "maximum": max }),
             Shape::Number { min, max, above } => {
                 let mut schema = json!({ "type": "number" });
@@ -149,16 +149,6 @@ impl Writer {
     fn forms(&mut self, forms: &Forms) -> Value {
         let forms: Vec<Value> = forms.forms.iter().map(|form| self.reference(&form.object)).collect();
         json!({ "oneOf": forms })
-    }
-}
-
-fn vocabulary(words: &Words) -> Value {
-    match words.others {
-        Others::Warned => {
-            // This field accepts any name, so list the known names only as examples.
-            json!({ "type": "string", "minLength": 1, "maxLength": MAX_NAME, "examples": words.known })
-        }
-        Others::Refused | Others::Unsupported => json!({ "enum": words.known }),
     }
 }
 

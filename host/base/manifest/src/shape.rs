@@ -119,8 +119,8 @@ pub(crate) enum Others {
     Refused,
     /// The manifest format permits other words, but this host reports them as unsupported.
     Unsupported,
-    /// The word is accepted with a warning.
-    Warned,
+    /// The word is an error with the code for step types, which the first edition accepted.
+    RefusedStepType,
 }
 
 #[derive(Clone)]

@@ -253,7 +253,8 @@ pub(crate) fn assemble(
 
     let is_believed = |quantity: &str| plan.belief.as_ref().is_some_and(|belief| belief.quantity == quantity);
     estimated.retain(|one| has_one_value(&one.estimate.quantity) || is_believed(&one.estimate.quantity));
-    let mut remarks = remarks::losses(losses, &requirements);
+    let mut remarks = Vec::from_iter(remarks::simulated(plan, table));
+    remarks.extend(remarks::losses(losses, &requirements));
     remarks.extend(carryover.clock_steps.iter().map(|set| Remark::ClockSet { from: set.from, to: set.to }));
     remarks.extend(
         inventory

@@ -1,14 +1,35 @@
 //! The remarks of a finding that belong to no requirement.
 
+use std::collections::BTreeSet;
+
 use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::finding::{Estimate, Remark, RequirementFinding, has_times};
 use inquisitor_model::loss::{Losses, unreadable};
+use inquisitor_model::reserved::Reserved;
 
 use crate::table::Table;
 use crate::witnesses::listed;
 
 /// The maximum number of instruments that get remarks about their losses.
 const MAX_INSTRUMENTS: usize = 10;
+
+/// Names the instruments whose readings a plugin or a generator has made up.
+pub(crate) fn simulated(plan: &Plan, table: &Table<'_>) -> Option<Remark> {
+    let mut instruments = BTreeSet::new();
+    for run in table.runs() {
+        let id = table.instruments[table.instrument(run.start) as usize];
+        let is_declared =
+            Reserved(table.attributes(run.start)).change().is_some_and(|change| change.is_simulated);
+        if is_declared || matches!(plan.source_of_id(id), Some(Substrate::Synthetic { .. })) {
+            instruments.insert(id);
+        }
+    }
+    if instruments.is_empty() {
+        return None;
+    }
+    Some(Remark::Simulated { instruments: instruments.into_iter().map(str::to_owned).collect() })
+}
 
 /// Returns up to two remarks for each instrument: one about its latest loss, and one about its unreadable
 /// rows.

@@ -6,6 +6,7 @@ use super::compiler::{Compiler, WrittenStep};
 use super::instruments::Resolved;
 use super::work::Work;
 use crate::diagnostic::{Code, quote};
+use crate::edition::Edition;
 use crate::plan::{Action, Plan, PlannedStep};
 use crate::spec::{Parameters, Step};
 
@@ -22,6 +23,24 @@ impl Plan {
 }
 
 impl Compiler<'_> {
+    /// Returns whether a step may run again after an attempt failed or was lost. A command such as a dose may have had its
+    /// effect by then, so it is repeated only if the manifest asks for that in some way.
+    pub(super) fn is_repeatable(&self, step: &Step) -> bool {
+        if let Some(stated) = step.repeatable {
+            return stated;
+        }
+        if !may_have_commands(&step.parameters) || self.parsed.edition() == Edition::First {
+            return true;
+        }
+        let mut called = self
+            .manifest
+            .instruments
+            .iter()
+            .filter(|instrument| step.instrument.as_ref().is_none_or(|id| *id == instrument.id));
+        let runs_in_each_round = called.all(|instrument| instrument.probe_interval.is_some());
+        step.stable.is_some() || runs_in_each_round
+    }
+
     pub(super) fn check_commands(&mut self, resolved: &Resolved) {
         let manifest = self.manifest;
         let is_watch = manifest.instruments.iter().any(|instrument| instrument.probe_interval.is_some());

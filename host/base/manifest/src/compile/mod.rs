@@ -21,6 +21,7 @@ mod order;
 mod parameters;
 mod points;
 mod questions;
+mod simulation;
 mod sources;
 mod steps;
 mod swept;
@@ -85,6 +86,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
     compiler.ask_catalogue();
     compiler.check_quantities(&resolved);
     compiler.questions(&resolved);
+    compiler.check_simulations(&resolved);
     compiler.check_names(&resolved);
     compiler.check_expectations(&resolved);
     let steps = compiler.steps();

@@ -6,10 +6,23 @@ use crate::catalogue::PluginInfo;
 use crate::diagnostic::{Code, quote};
 use crate::plan::ANY_QUANTITY;
 use crate::spec::{
-    Axiom, Falsification, MAX_HISTORY, Manifest, Method, Requirement, SETTLING_ROUNDS, Subject,
+    Axiom, Falsification, Instrument, MAX_HISTORY, Manifest, Method, Requirement, SETTLING_ROUNDS, Subject,
     WrittenExecution,
 };
 use crate::tree::At;
+
+/// Returns whether a requirement may judge readings of this instrument, directly or through a derived quantity.
+pub(super) fn may_cover(
+    manifest: &Manifest,
+    requirement: &Requirement,
+    instrument: &Instrument,
+    plugin: &PluginInfo,
+) -> bool {
+    let may_give = declares(plugin, &requirement.quantity)
+        || declares(plugin, ANY_QUANTITY)
+        || manifest.derived.iter().any(|derived| derived.quantity == requirement.quantity);
+    may_give && (requirement.instruments.is_empty() || requirement.instruments.contains(&instrument.id))
+}
 
 impl<'a> Compiler<'a> {
     /// Checks the manifest's requirements and derived quantities against what its instruments can measure.
@@ -41,15 +54,7 @@ impl<'a> Compiler<'a> {
     fn unwatched(&mut self, plugins: &[&PluginInfo]) {
         let manifest = self.manifest;
         for (index, (instrument, plugin)) in manifest.instruments.iter().zip(plugins).enumerate() {
-            let may_give = |quantity: &str| {
-                declares(plugin, quantity)
-                    || declares(plugin, ANY_QUANTITY)
-                    || manifest.derived.iter().any(|one| one.quantity == quantity)
-            };
-            let covers = |asked: &Requirement| {
-                may_give(&asked.quantity)
-                    && (asked.instruments.is_empty() || asked.instruments.contains(&instrument.id))
-            };
+            let covers = |requirement: &Requirement| may_cover(manifest, requirement, instrument, plugin);
             if instrument.probe_interval.is_some()
                 && !manifest.requirements.is_empty()
                 && !manifest.requirements.iter().any(covers)

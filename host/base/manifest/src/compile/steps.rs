@@ -55,12 +55,12 @@ impl Source<'_> {
 }
 
 /// Returns a planned step that has the options of `step`, but no name, action or order yet.
-fn step_template(step: &Step, work: Work) -> PlannedStep {
+fn step_template(step: &Step, work: Work, is_repeatable: bool) -> PlannedStep {
     // Destructure every field, so that a new field cannot be forgotten here. The ignored fields determine the
     // planned step's name, action and order.
     let Step {
         break_on_failure: _,
-        at_most_once,
+        repeatable: _,
         wait,
         stable,
         name: _,
@@ -80,7 +80,7 @@ fn step_template(step: &Step, work: Work) -> PlannedStep {
     }
     PlannedStep {
         break_on_failure: step.stops_on_failure() && !is_cleanup,
-        at_most_once: *at_most_once && work.calls_instruments() && !is_cleanup,
+        at_most_once: !is_repeatable && work.calls_instruments() && !is_cleanup,
         wait: *wait,
         stable: stable.clone(),
         is_cleanup,
@@ -146,7 +146,10 @@ impl<'a> Compiler<'a> {
         let mut first_positions = HashMap::new();
         for &unit in &arranged.units {
             let source = &sources[unit];
-            let template = source.step.map(|(_, step)| step_template(step, source.work)).unwrap_or_default();
+            let template = match source.step {
+                Some((_, step)) => step_template(step, source.work, self.is_repeatable(step)),
+                None => PlannedStep::default(),
+            };
             let place = (source.phase_index, source.step.map(|(index, _)| index));
             let first = *first_positions.entry(place).or_insert(steps.len());
             let sends = source.step.map(|(_, step)| self.sent_readings(step)).unwrap_or_default();
@@ -340,10 +343,10 @@ impl<'a> Compiler<'a> {
                 &format!("{what} calls no instrument, so it never fails"),
             );
         }
-        if step.at_most_once && source.work != Work::SelfTest {
+        if step.repeatable == Some(false) && source.work != Work::SelfTest {
             self.ignored(
                 source,
-                Step::AT_MOST_ONCE,
+                Step::REPEATABLE,
                 &format!("{what} is the host's work and calls no instrument"),
             );
         }
@@ -355,8 +358,8 @@ impl<'a> Compiler<'a> {
             let help = r#"list the commands that make the device safe, such as `["OUTP OFF"]`"#.to_owned();
             self.complain(self.at(source), &source.path(), Code::Conflict, message, Some(help));
         }
-        if step.at_most_once {
-            self.ignored(source, Step::AT_MOST_ONCE, "a cleanup is repeated until it is known to have run");
+        if step.repeatable == Some(false) {
+            self.ignored(source, Step::REPEATABLE, "a cleanup is repeated until it is known to have run");
         }
         if step.break_on_failure {
             self.ignored(

@@ -228,7 +228,7 @@ impl Rules<'_> {
             let message = format!("a `{}` step cannot wait for a stable reading", step.kind);
             self.conflict(at, path, message, "use `type: diagnostic` or `type: measurement`");
         }
-        if step.at_most_once {
+        if step.repeatable == Some(false) {
             let message = "`stable` repeats the step, but it has `repeatable: false`".to_owned();
             self.conflict(at, path, message, "make two steps of it");
         }

@@ -97,7 +97,7 @@ fn phase() -> impl ValueKind<Value = Phase> {
 const STEP_KINDS: Words = Words {
     what: "step type",
     known: &["measurement", "diagnostic", "calibration", "analysis", "reporting", "cleanup", "operator"],
-    others: Others::Warned,
+    others: Others::RefusedStepType,
 };
 
 /// A step of a phase.
@@ -122,15 +122,10 @@ pub struct Step {
     /// Whether a failure of this step ends the inquiry. The default is false.
     #[field(default)]
     pub break_on_failure: bool,
-    /// Whether the step says `repeatable: false`.
-    #[field(
-        name = "repeatable",
-        value = converted(|repeatable: bool| !repeatable),
-        default,
-        about = "Whether the step may run again after an attempt failed or was lost with its host. The default is true."
-    )]
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub at_most_once: bool,
+    /// Whether the step may run again after an attempt failed or was lost with its host. The default is false for a step
+    /// with `commands` that runs once, and true for all others.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repeatable: Option<bool>,
     /// How long to wait before the step begins, such as the settling time of a supply.
     #[field(value = duration())]
     #[serde(default, skip_serializing_if = "Option::is_none")]

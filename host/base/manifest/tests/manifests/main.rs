@@ -11,6 +11,7 @@ mod columns;
 mod common;
 mod defaults;
 mod diagnostics;
+mod editions;
 mod effects;
 mod json_schema;
 mod procedures;

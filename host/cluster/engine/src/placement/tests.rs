@@ -375,8 +375,8 @@ async fn a_step_that_must_not_be_repeated_runs_again_only_if_it_never_began() {
     let busy =
         Does::Record(StepResult::Failed(Failure::Unavailable { message: "busy".into(), retry_after: None }));
     for (does, attempts, expected) in [
-        (Does::Lose, 1, "`repeatable: false`"),
-        (Does::Vanish, 1, "`repeatable: false`"),
+        (Does::Lose, 1, "`repeatable: true`"),
+        (Does::Vanish, 1, "`repeatable: true`"),
         (busy, 1, "busy"),
         (Does::Decline, 2, ""),
     ] {

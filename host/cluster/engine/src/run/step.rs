@@ -482,10 +482,10 @@ impl Run<'_> {
     }
 }
 
-/// The failure of a step with `repeatable: false` whose attempt was lost.
+/// The failure of a step that is not repeatable, and whose attempt was lost.
 fn not_repeated(cause: &str) -> Failure {
     let message = format!(
-        "the step may have had its effect, and is not run again because it has `repeatable: false`; {cause}"
+        "the step may have had its effect, and only a step with `repeatable: true` is run again; {cause}"
     );
     Failure::Host { message }
 }

@@ -3,7 +3,7 @@
 use inquisitor_engine::redraw::{self, RedrawError, RoundsBasis};
 use inquisitor_journal::BASIS;
 use inquisitor_manifest::plan::Plan;
-use inquisitor_model::finding::{Decision, Finding, RULES, SAME_FIGURES_SINCE, Verdict};
+use inquisitor_model::finding::{Decision, Finding, RULES, Remark, SAME_FIGURES_SINCE, Verdict};
 use inquisitor_report::wording::{self, Reader, answer};
 use inquisitor_report::{Audience, Times};
 use inquisitor_values::json::Json as _;
@@ -17,6 +17,9 @@ use super::ledger::Entries;
 use super::steps::Steps;
 use super::{describe, period, rounds};
 use crate::layout::{self, FINDING};
+
+/// The first version of the rules whose findings have a remark about simulated readings.
+const MARKS_SIMULATIONS: u32 = 10;
 
 /// The recorded finding. It is kept as JSON, because another version of the rules may give it different
 /// fields.
@@ -141,10 +144,14 @@ fn reason(finding: &Finding, reader: Reader<'_>) -> Option<String> {
     }
 }
 
-fn compare(audit: &mut Audit, recorded: &Recorded, drawn: Finding, times: &Times) {
+fn compare(audit: &mut Audit, recorded: &Recorded, mut drawn: Finding, times: &Times) {
     if let Some(subject) = &mut audit.found.subject {
         subject.verdict_now = Some(drawn.verdict);
         subject.reason = reason(&drawn, Reader::new(Audience::Manifest, times));
+    }
+    // Earlier rules had no such remark. The list of changes names simulated readings in any case.
+    if recorded.head.rules < Some(MARKS_SIMULATIONS) {
+        drawn.remarks_details.retain(|remark| !matches!(remark, Remark::Simulated { .. }));
     }
     let json = Finding { rules: recorded.head.rules, ..drawn }.to_json();
     // A finding without JSON differs from every recorded one.

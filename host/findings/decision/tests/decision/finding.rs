@@ -37,6 +37,16 @@ fn assert_has_reason(finding: &Finding, reason: &Reason) {
 }
 
 #[test]
+fn a_finding_names_the_instruments_whose_readings_are_simulated() {
+    let (plan, _) = three_good(0.1);
+    let mut made_up = temperatures(&[5.0; 10], 0.1);
+    made_up.attributes.insert("simulated".to_owned(), inquisitor_model::reading::Value::Boolean(true));
+    let measured = of_series("a", temperatures(&[5.0; 10], 0.1));
+    assert!(conclude(&plan, std::slice::from_ref(&measured), &[]).simulated_instruments().is_empty());
+    assert_eq!(conclude(&plan, &[measured, of_series("b", made_up)], &[]).simulated_instruments(), ["b"]);
+}
+
+#[test]
 fn instruments_that_read_the_same_data_are_one_witness() {
     // Two instruments read the same column, as if the user had copied a line of the manifest. The third
     // instrument saw the shipment getting warm.

@@ -133,6 +133,18 @@ pub const RULES: u32 = 10;
 /// Version 10 passes no reading that was made up, merged or left unread.
 pub const SAME_FIGURES_SINCE: u32 = 10;
 
+impl Finding {
+    /// Returns the ids of the instruments whose readings were made up.
+    pub fn simulated_instruments(&self) -> &[String] {
+        for remark in &self.remarks_details {
+            if let Remark::Simulated { instruments } = remark {
+                return instruments;
+            }
+        }
+        &[]
+    }
+}
+
 impl_json!(Finding);
 
 impl Finding {

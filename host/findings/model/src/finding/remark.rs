@@ -11,6 +11,11 @@ use crate::loss::Loss;
 #[serde(tag = "code", rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum Remark {
+    /// Readings were made up by a plugin or a generator.
+    Simulated {
+        /// The ids of the instruments that gave them.
+        instruments: Vec<String>,
+    },
     /// The clock of an instrument is ahead of the host's.
     ClockAhead {
         /// Id of the instrument.

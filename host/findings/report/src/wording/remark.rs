@@ -19,6 +19,7 @@ pub fn remarks(finding: &Finding, reader: Reader<'_>) -> Vec<String> {
 
 pub(super) fn sentence(finding: &Finding, remark: &Remark, reader: Reader<'_>) -> String {
     match remark {
+        Remark::Simulated { instruments } => simulated(instruments),
         Remark::ClockAhead { instrument, ahead } => format!(
             "the clock of {instrument} is {} ahead; its readings count at their arrival for alarms, and at their own times for the verdict",
             elapsed(*ahead)
@@ -191,6 +192,17 @@ fn list_of(changes: &[String], reader: Reader<'_>) -> String {
     } else {
         changes.join("; ")
     }
+}
+
+fn simulated(instruments: &[String]) -> String {
+    /// More names than this would hide the remark's point.
+    const MAX_NAMED: usize = 4;
+    let names = if instruments.len() > MAX_NAMED {
+        counted(instruments.len() as u64, "instrument")
+    } else {
+        instruments.join(", ")
+    };
+    format!("the readings of {names} are simulated, not measured")
 }
 
 fn stale_readings(subject: &str, age: TimeSpan, reader: Reader<'_>) -> String {

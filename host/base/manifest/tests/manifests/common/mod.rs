@@ -74,10 +74,23 @@ impl Installed {
         let mut python = plugin("python", "1.0.0", '8');
         let script = json!({ "type": "string", "contentMediaType": "text/x-python" });
         python.parameters_schema = json!({ "type": "object", "properties": { "script": script } }).into();
+        let mut hygrometer = plugin("hygrometer", "1.0.0", '7');
+        hygrometer.parameters_schema = json!({ "x-inquisitor-simulates": ["source", "baseline"] }).into();
+        hygrometer.quantities = vec![Quantity { name: "humidity".into(), unit: "%".into() }];
         Self(
-            [python, echo, old_echo, thermal, modbus, broken, table, plugin("rfid", "1.0.0", 'f')]
-                .map(Arc::new)
-                .into(),
+            [
+                hygrometer,
+                python,
+                echo,
+                old_echo,
+                thermal,
+                modbus,
+                broken,
+                table,
+                plugin("rfid", "1.0.0", 'f'),
+            ]
+            .map(Arc::new)
+            .into(),
         )
     }
 }

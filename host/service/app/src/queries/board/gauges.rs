@@ -130,6 +130,13 @@ pub(super) fn of(
             course: Vec::new(),
         }));
     }
+    let simulated: HashSet<&String> = finding.simulated_instruments().iter().collect();
+    for gauge in &mut gauges {
+        if simulated.contains(&gauge.instrument) || gauge.inputs.iter().any(|input| simulated.contains(input))
+        {
+            gauge.notes.insert(0, "Simulated".to_owned());
+        }
+    }
     gauges
 }
 

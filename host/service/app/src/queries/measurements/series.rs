@@ -57,6 +57,8 @@ families! {
         "What the instruments say together at the last moment.";
     READING: "inquisitor_reading" ["instrument", "quantity", "unit"]
         "Last value that an instrument gave, excluded or not.";
+    SIMULATED: "inquisitor_instrument_simulated" ["instrument"]
+        "Always 1; only for an instrument whose readings are made up by a plugin or a generator.";
     AGREES: "inquisitor_instrument_agrees" ["instrument", "quantity"]
         "0 where an instrument differs from the estimate by more than the uncertainties explain, or an axiom excluded its last value.";
     READING_TIME: "inquisitor_instrument_last_reading_timestamp_seconds" ["instrument"]
@@ -281,6 +283,9 @@ impl ManifestSeries<'_> {
                 let expanded = result.expanded_uncertainty;
                 self.estimate(&derived.quantity, &derived.unit, result.value, Some(standard), Some(expanded));
             }
+        }
+        for instrument in finding.simulated_instruments() {
+            self.set(&SIMULATED, &[instrument], 1.0);
         }
         for instrument in &finding.instruments {
             self.instrument(finding, instrument);
