@@ -81,7 +81,7 @@ pub struct Plan {
     /// The targets that are notified of the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notify: Vec<Notice>,
-    /// Alarms and periods.
+    /// Receivers, reminders and periods, if the manifest has a field about them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub monitoring: Option<Monitoring>,
     /// The resource limits for each call of an instrument.
@@ -243,6 +243,12 @@ impl Plan {
         self.calendar()
             .and_then(|calendar| crate::spec::time_zone_named(&calendar.time_zone))
             .unwrap_or(jiff::tz::TimeZone::UTC)
+    }
+
+    /// Returns whether the inquiry opens alarms. Every watch that can fail does, with or without receivers.
+    pub fn has_alarms(&self) -> bool {
+        let can_fail = !self.requirements.is_empty() || self.belief.is_some();
+        self.monitoring.is_some() || (can_fail && self.is_continuous())
     }
 
     /// Returns the routes, which determine who gets notices of alarms and when.

@@ -62,7 +62,7 @@ async fn list(global: &Global, client: &Client, args: &AlarmList) -> anyhow::Res
         given.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     let list = client.items(&["v1", "alarms"], &query, None).await?;
     let none = match args.all {
-        true => "no alarms; an inquiry opens alarms only if its manifest has `alarms`, `alarm` or `period`",
+        true => "no alarms",
         false => "no alarm is open or unacknowledged",
     };
     print::result(global.output, &list.items, || Ok(table(&list.typed()?).text(none)))

@@ -77,7 +77,7 @@ pub(super) async fn describe(conductor: &Conductor, id: &InquiryId) -> Result<Op
     if !conductor.outline(id).await?.is_some_and(|outline| outline.continuous) {
         return Ok(None);
     }
-    let Some(inquiry) = conductor.definition(id).await?.filter(|one| one.plan.monitoring.is_some()) else {
+    let Some(inquiry) = conductor.definition(id).await?.filter(|inquiry| inquiry.plan.has_alarms()) else {
         return Ok(None);
     };
     let (link, _) = conductor.lineage(id).await?;

@@ -22,6 +22,7 @@ impl Rules<'_> {
         };
         if let Some(alarms) = body.get(WrittenMonitoring::ALARMS)
             && body.get(Manifest::REQUIREMENTS).is_none()
+            && body.get(Manifest::BELIEF).is_none()
         {
             let message = "no alarm can open without a requirement";
             let help = "add `requirements`";

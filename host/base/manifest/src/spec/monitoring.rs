@@ -19,7 +19,7 @@ pub const DEFAULT_REMIND: TimeSpan = TimeSpan::HOUR;
 /// they are archived.
 pub const MIN_PERIOD_HISTORY: u32 = 16;
 
-/// The settings of a continuous inquiry that opens alarms.
+/// The receivers, the reminders and the periods of a continuous inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Monitoring {
     /// The time between two reminders of an alarm that nobody has acknowledged.
@@ -33,7 +33,7 @@ pub struct Monitoring {
 /// The fields of the body that are about alarms and periods.
 #[derive(Declared)]
 pub(crate) struct WrittenMonitoring {
-    /// Turns alarms on, and sets where their notices are sent.
+    /// Sets where the notices of alarms are sent.
     alarms: Option<Alarms>,
     /// Gives a continuous inquiry a finding and reports for each day, week or month.
     period: Option<PeriodLength>,

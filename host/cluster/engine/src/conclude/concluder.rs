@@ -150,7 +150,7 @@ impl Concluder {
         }
         let behind = behind(self.journal.as_ref(), self.executor.sources(), &inquiry, true).await?;
 
-        let log = match inquiry.plan.monitoring.is_some() && is_continuous {
+        let log = match inquiry.plan.has_alarms() && is_continuous {
             true => Some(self.alarm_log(id, None, inquiry.submitted, Timestamp::MAX).await?),
             false => None,
         };
@@ -159,7 +159,8 @@ impl Concluder {
             Occasion { now: self.clock.now(), has_ended: true, behind, pauses, ..Occasion::default() };
         // Write the reports of a watch into a subfolder that is named after the inquiry. The inquiry that
         // takes over after an edit has the same destinations, and must not overwrite these reports.
-        let subfolder = log.as_ref().map(|_| inquiry.id.as_str());
+        let has_subfolder = is_continuous && inquiry.plan.monitoring.is_some();
+        let subfolder = if has_subfolder { Some(inquiry.id.as_str()) } else { None };
         let checkpoint = self.journal.checkpoint().await?;
         let signer = self.journal.verifier_key();
         let outcomes = outcomes(&inquiry);

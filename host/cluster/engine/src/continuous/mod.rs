@@ -62,7 +62,7 @@ pub(crate) async fn work(
         Stop::HandedBack => ending::hand_over(run, progress).await.map(|()| Some(Stop::HandedBack))?,
         stop => Some(stop),
     };
-    if stop.is_none() && run.inquiry.plan.monitoring.is_some() {
+    if stop.is_none() && run.inquiry.plan.has_alarms() {
         // Update the finding once more, because the last rounds may open or close an alarm. If this finding
         // cannot be computed, the final finding fails too and reports the reason.
         let plan = Arc::new(run.inquiry.plan.clone());

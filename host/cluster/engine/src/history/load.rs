@@ -121,7 +121,7 @@ pub(crate) async fn read_watch(
     inquiry: &Inquiry,
     now: Timestamp,
 ) -> Result<Option<Watch>, EngineError> {
-    if inquiry.plan.monitoring.is_none() {
+    if !inquiry.plan.has_alarms() {
         return Ok(None);
     }
     Ok(Some(journal.watch(&inquiry.id, now - PAUSES_MATTER).await?))

@@ -147,9 +147,9 @@ fn instant(field: &str, text: &str) -> Result<Timestamp> {
 /// Checks that the plan has alarms, and that each subject exists in the plan. Without this check, a pause for
 /// a misspelt instrument would be accepted but would silence nothing.
 fn check_subjects(plan: &Plan, subjects: &[String]) -> Result<()> {
-    if plan.monitoring.is_none() {
+    if !plan.has_alarms() {
         return Err(AppError::conflict(
-            "the inquiry has no alarms to pause; `alarms: {}` in its manifest turns them on",
+            "the inquiry has no alarms to pause, because it is no watch with a requirement",
         ));
     }
     if subjects.len() > MAX_SUBJECTS {

@@ -144,9 +144,7 @@ async fn a_limited_key_pushes_to_its_manifest_and_learns_of_no_other() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_limited_key_does_not_follow_a_successor_to_another_manifest() {
     let directory = Directory::new();
-    // Add alarms to the manifest. After an edit of the file, the new inquiry takes over from the previous one
-    // only if it has alarms or periods.
-    let monitored = |id| manifest(id) + "requirements: [{ quantity: level, max: 8 }]\nalarms: {}\n";
+    let monitored = |id| manifest(id) + "requirements: [{ quantity: level, max: 8 }]\n";
     directory.write("tank.yaml", &monitored("tank"));
     let host = directory.setup().start().await;
     let (key, _) = limited(&host, "tank").await;

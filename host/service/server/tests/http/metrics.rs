@@ -100,7 +100,6 @@ instruments:
   - { type: thermal, id: liar, probeInterval: 200ms, parameters: { baseline: 30, deviation: 0.01, accuracy: 0.3 } }
 falsification: { axioms: [{ quantity: temperature, unit: Cel, min: -40, max: 20 }] }
 requirements: [{ id: storage, quantity: temperature, unit: Cel, min: 2, max: 8, of: consensus, max_gap: 1h }]
-alarms: {}
 arbitration: { max_faulty: 1 }
 ";
 

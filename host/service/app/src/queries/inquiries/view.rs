@@ -143,7 +143,7 @@ pub(super) fn details(
         finding: None,
         interim,
         states,
-        has_alarms: inquiry.plan.monitoring.is_some(),
+        has_alarms: inquiry.plan.has_alarms(),
         period: inquiry
             .plan
             .calendar()
