@@ -17,8 +17,8 @@ use crate::proof::support::text;
 const KEY: &str = "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
 const OTHER_KEY: &str = "AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=";
 
-/// The fields of a receiver that gets troubles at once, and one by one.
-const PROGRAM: &str = "events: [trouble]";
+/// The fields of a receiver that gets troubles at once, and one by one. It has the default `events`.
+const PROGRAM: &str = "type: webhook";
 
 /// A watch that tells the receiver `team`.
 fn fridge(id: &str) -> String {

@@ -13,6 +13,7 @@ use crate::fridge::succeeded;
 /// A status with its headers, and a body.
 pub(crate) type Answer = (&'static str, &'static str);
 
+/// The hook accepts the request, with the receipt of the service that the request is made for.
 pub(crate) const OK: Answer = ("200 OK", "");
 pub(crate) const DOWN: Answer = ("503 Unavailable", "");
 pub(crate) const OPTIONS: [&str; 4] =
@@ -47,18 +48,13 @@ impl Hook {
             let mut body = vec![0; length.unwrap_or(0)];
             reader.read_exact(&mut body).ok().and(head.first())?;
             let (answer, requests) = &mut *state.lock().unwrap();
-            requests.push(Request {
-                head,
-                body: serde_json::from_slice(&body).unwrap_or_default(),
-                at: Instant::now(),
-                answer: *answer,
-            });
+            let body = serde_json::from_slice(&body).unwrap_or_default();
+            let (status, text) = if *answer == OK { receipt(&body) } else { *answer };
+            requests.push(Request { head, body, at: Instant::now(), answer: *answer });
+            let length = text.len();
             write!(
                 &stream,
-                "HTTP/1.1 {}\r\ncontent-length: {}\r\nconnection: close\r\n\r\n{}",
-                answer.0,
-                answer.1.len(),
-                answer.1
+                "HTTP/1.1 {status}\r\ncontent-length: {length}\r\nconnection: close\r\n\r\n{text}"
             )
             .ok()
         };
@@ -89,6 +85,17 @@ impl Hook {
     pub(crate) fn of_type(&self, kind: &str) -> Vec<Value> {
         self.bodies("/").into_iter().filter(|notice| notice["type"] == kind).collect()
     }
+}
+
+/// Recognizes Slack, Teams, PagerDuty and ntfy by a field of their requests.
+fn receipt(request: &Value) -> Answer {
+    let services = [
+        ("blocks", ("200 OK", "ok")),
+        ("attachments", ("202 Accepted", "")),
+        ("routing_key", ("202 Accepted", r#"{"status":"success","message":"Event processed"}"#)),
+        ("topic", ("200 OK", r#"{"id":"a","event":"message"}"#)),
+    ];
+    services.into_iter().find(|(field, _)| request.get(field).is_some()).map_or(OK, |(_, receipt)| receipt)
 }
 
 pub(crate) fn host_that_reaches(address: &str) -> Server {

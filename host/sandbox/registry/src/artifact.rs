@@ -98,8 +98,16 @@ impl Client<'_> {
         let annotations = json!({ "org.opencontainers.image.version": plugin.version, "org.opencontainers.image.description": plugin.summary });
         let manifest = json!({ "schemaVersion": 2, "mediaType": MANIFEST, "config": config, "layers": [layer], "annotations": annotations });
         let manifest = Bytes::from(manifest.to_string());
-        self.send(Method::PUT, &format!("manifests/{tag}"), Some((MANIFEST, manifest.clone())), MAX_DOCUMENT)
-            .await?;
+        let address = format!("manifests/{tag}");
+        let stored =
+            self.send(Method::PUT, &address, Some((MANIFEST, manifest.clone())), MAX_DOCUMENT).await?;
+        // A registry must answer 201. A proxy's block page may have the status 200.
+        if stored.status() != http::StatusCode::CREATED {
+            return Err(Error::Registry(format!(
+                "the answer to the upload is {} instead of 201 Created, so the plugin may not be published; check for a proxy in between",
+                stored.status()
+            )));
+        }
         Ok(Reference { digest: Some(digest(&manifest)), ..self.reference.clone() })
     }
 

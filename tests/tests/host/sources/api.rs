@@ -342,7 +342,8 @@ fn reports_go_to_an_object_store_signed() {
     let uploads = AtomicUsize::new(0);
     let (address, requests) = api(move |_| match uploads.fetch_add(1, Ordering::Relaxed) {
         0 => "429 Too Many Requests\nretry-after: 1\n\n<Error><Code>SlowDown</Code></Error>".to_owned(),
-        _ => "200 OK\n\n".to_owned(),
+        1 => "200 OK\netag: \"a\"\n\n".to_owned(),
+        _ => "200 OK\n\n<html>Blocked by policy</html>".to_owned(),
     });
     let manifest = json!({
         "version": "1.0", "id": "kept", "name": "Kept elsewhere", "metadata": { "author": "Tests" },
@@ -359,6 +360,8 @@ fn reports_go_to_an_object_store_signed() {
     let folder = tempfile::tempdir().unwrap();
     let ended = run_manifest(folder.path(), &manifest.to_string(), &[]);
     assert_eq!(ended.code, 0, "{}", ended.stderr);
+    let blocked = run_manifest(tempfile::tempdir().unwrap().path(), &manifest.to_string(), &[]);
+    assert!(blocked.code != 0 && blocked.stderr.contains("Blocked by policy"), "{}", blocked.stderr);
     let requests = requests.lock().unwrap();
     let request = &requests[1];
     assert!(

@@ -178,7 +178,7 @@ pub struct Receiver {
 pub enum ExtraEvent {
     /// An alarm needs attention again.
     Renewed,
-    /// The host cannot do its work, or can do it again.
+    /// A warning that the host may soon be unable to do its work, and the end of that warning.
     Trouble,
     /// A calibration is due.
     Calibration,

@@ -184,7 +184,19 @@ impl Destinations {
                 .map_err(|error| error.to_string())?;
             let mut wait = Duration::from_secs(attempts);
             let why = match self.egress.send(grants.clone(), request, TIMEOUT).await {
-                Ok(answer) if answer.head.status().is_success() => return Ok(()),
+                // A store names each object that it has taken. A proxy's block page may have the status 200 too.
+                Ok(answer)
+                    if answer.head.status().is_success()
+                        && answer.head.headers().contains_key(http::header::ETAG) =>
+                {
+                    return Ok(());
+                }
+                Ok(mut answer) if answer.head.status().is_success() => {
+                    let text = error_text(&mut answer, redactor).await;
+                    return Err(format!(
+                        "{name}: the answer has no ETag, so it is not the store's; check for a proxy in between: {text}"
+                    ));
+                }
                 Ok(mut answer) => {
                     let status = answer.head.status();
                     wait = wait.max(retry_after(answer.head.headers()).unwrap_or_default());

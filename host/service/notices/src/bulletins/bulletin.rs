@@ -67,10 +67,12 @@ impl Condition<'_> {
         let receiver = &to.receiver;
         let is_wanted = match receiver.kind {
             _ if receiver.is_person() || to.is_locked() => true,
-            ReceiverKind::Webhook if urgency == Urgency::Note => {
-                receiver.events.contains(&ExtraEvent::Calibration)
-            }
-            ReceiverKind::Webhook => receiver.events.contains(&ExtraEvent::Trouble),
+            ReceiverKind::Webhook => match urgency {
+                // Otherwise the program would take the lack of alarms for good news.
+                Urgency::Critical => true,
+                Urgency::Warning => receiver.events.contains(&ExtraEvent::Trouble),
+                Urgency::Note => receiver.events.contains(&ExtraEvent::Calibration),
+            },
             _ => urgency != Urgency::Note,
         };
         // Nobody can acknowledge a bulletin, so a critical one escalates for as long as it lasts.

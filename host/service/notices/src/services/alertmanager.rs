@@ -60,7 +60,7 @@ pub(crate) async fn post_bulletin(channel: &Channel, bulletin: &Bulletin, tenant
     });
     let annotations = json!({ "summary": bulletin.subject, "description": bulletin.advice });
     let alerts = json!([{ "labels": labels, "annotations": annotations, "endsAt": rfc3339(ends) }]);
-    channel.post(&url(channel, "alerts"), &alerts).await.map(drop)
+    channel.post(&url(channel, "alerts"), &alerts).await
 }
 
 pub(super) async fn test(channel: &Channel, message: &Message) -> SendResult {
@@ -72,7 +72,7 @@ pub(super) async fn test(channel: &Channel, message: &Message) -> SendResult {
         "startsAt": rfc3339(Timestamp::now()),
         "endsAt": rfc3339(ends),
     }]);
-    channel.post(&url(channel, "alerts"), &alerts).await.map(drop)
+    channel.post(&url(channel, "alerts"), &alerts).await
 }
 
 fn url(channel: &Channel, resource: &str) -> String {

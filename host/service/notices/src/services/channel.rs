@@ -18,6 +18,7 @@ use serde_json::Value;
 use tokio::time::timeout;
 
 use super::mail_sessions::MailSessions;
+use super::receipt::is_receipt;
 use super::undelivered::{AFTER_REFUSAL, SendResult, Undelivered};
 
 /// The timeout for each stage of a request.
@@ -51,17 +52,29 @@ impl Channel {
         })
     }
 
-    pub(crate) async fn get(&self, url: &str) -> SendResult<String> {
-        self.send(Request::get(url), String::new()).await
+    /// Reads a document of the service.
+    pub(super) async fn get(&self, url: &str) -> SendResult<String> {
+        let (_, body) = self.request(Request::get(url), String::new()).await?;
+        Ok(String::from_utf8_lossy(&body).into_owned())
     }
 
-    pub(super) async fn post(&self, url: &str, body: &Value) -> SendResult<String> {
+    pub(super) async fn post(&self, url: &str, body: &Value) -> SendResult {
         self.send(Request::post(url), body.to_string()).await
     }
 
-    /// Sends a request with the receiver's credentials and headers, and returns the body of a successful
-    /// response.
-    pub(super) async fn send(&self, mut request: Builder, body: String) -> SendResult<String> {
+    /// Sends a notice. It is delivered only if the service itself says so.
+    pub(super) async fn send(&self, request: Builder, body: String) -> SendResult {
+        let (status, answer) = self.request(request, body).await?;
+        if is_receipt(&self.receiver, status, &answer) {
+            return Ok(());
+        }
+        let answer = describe_error(status, answer, &self.redactor);
+        Err(format!("the answer is not the service's receipt; check the address and any proxy: {answer}")
+            .into())
+    }
+
+    /// Sends a request with the receiver's credentials and headers, and returns a response with a 2xx status.
+    async fn request(&self, mut request: Builder, body: String) -> SendResult<(StatusCode, Vec<u8>)> {
         let Receiver { kind, secret, user, password, headers, .. } = &self.receiver;
         if let Some((user, password)) = user.as_ref().zip(password.as_ref()) {
             request = request.header(AUTHORIZATION, basic(user, password));
@@ -79,14 +92,8 @@ impl Channel {
         }
         let (head, body) = self.exchange(request).await?.into_parts();
         let status = head.status;
-        // A program responds with 410 Gone to decline further notices, so the notice counts as delivered.
-        // From Slack, 410 means that the channel is archived and nobody was notified, so the delivery has
-        // failed.
-        let is_declined = status == StatusCode::GONE
-            && matches!(kind, ReceiverKind::Webhook | ReceiverKind::Alertmanager)
-            && !self.receiver.is_person();
-        if status.is_success() || is_declined {
-            return Ok(String::from_utf8_lossy(&body).into_owned());
+        if status.is_success() {
+            return Ok((status, body));
         }
         let wait = match status {
             StatusCode::UNAUTHORIZED => Some(AFTER_REFUSAL),

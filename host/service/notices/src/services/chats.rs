@@ -32,7 +32,7 @@ pub(super) async fn slack(channel: &Channel, message: &Message) -> SendResult {
             { "type": "section", "text": { "type": "mrkdwn", "text": format!("<{}|{OPEN}>", message.link), "verbatim": true } },
         ],
     });
-    channel.post(&channel.receiver.url, &body).await.map(drop)
+    channel.post(&channel.receiver.url, &body).await
 }
 
 pub(super) async fn teams(channel: &Channel, message: &Message) -> SendResult {
@@ -49,12 +49,7 @@ pub(super) async fn teams(channel: &Channel, message: &Message) -> SendResult {
         "actions": [{ "type": "Action.OpenUrl", "title": OPEN, "url": message.link }],
     });
     let attachment = json!({ "contentType": "application/vnd.microsoft.card.adaptive", "content": card });
-    let answer = channel
-        .post(&channel.receiver.url, &json!({ "type": "message", "attachments": [attachment] }))
-        .await?;
-    // Older Teams connectors report errors, such as too many requests, in the body of a response with status
-    // 200.
-    if answer.contains("returned HTTP error") { Err(answer.into()) } else { Ok(()) }
+    channel.post(&channel.receiver.url, &json!({ "type": "message", "attachments": [attachment] })).await
 }
 
 pub(super) async fn ntfy(channel: &Channel, message: &Message) -> SendResult {
@@ -73,7 +68,7 @@ pub(super) async fn ntfy(channel: &Channel, message: &Message) -> SendResult {
             Status::Note => 2,
         },
     });
-    channel.post(&format!("{root}/{query}"), &body).await.map(drop)
+    channel.post(&format!("{root}/{query}"), &body).await
 }
 
 /// Returns the message's text, with the subject prepended unless the text already starts with it.

@@ -8,11 +8,13 @@ mod email;
 mod mail_sessions;
 mod oauth;
 pub(super) mod pagerduty;
+mod receipt;
 mod signature;
 mod smtp;
 mod undelivered;
 pub(super) mod webhook;
 
+use http::Request;
 use inquisitor_manifest::spec::ReceiverKind;
 
 use crate::message::Message;
@@ -48,7 +50,5 @@ pub(super) fn carries(channel: &Channel, message: &Message, passage: &str) -> bo
 
 /// Sends a heartbeat.
 pub(super) async fn beat(channel: &Channel) -> SendResult {
-    let answer = channel.get(&channel.receiver.url).await?;
-    // Healthchecks.io answers a ping that it has ignored with 200, and with a body such as `OK (not found)`.
-    if answer.starts_with("OK (") { Err(format!("it answered {answer}").into()) } else { Ok(()) }
+    channel.send(Request::get(&channel.receiver.url), String::new()).await
 }

@@ -79,6 +79,6 @@ impl Event<'_> {
             },
             "links": [{ "href": self.message.link, "text": "Inquisitor" }],
         });
-        channel.post(&channel.receiver.url, &body).await.map(drop)
+        channel.post(&channel.receiver.url, &body).await
     }
 }

@@ -32,7 +32,7 @@ pub(crate) async fn post(channel: &Channel, id: &str, body: &(impl ToString + Sy
     if let Some(key) = &channel.receiver.secret {
         request = request.header("webhook-signature", signature(key, &id, now, body.as_bytes())?);
     }
-    channel.send(request, body).await.map(drop)
+    channel.send(request, body).await
 }
 
 /// Posts one notice of an alarm.

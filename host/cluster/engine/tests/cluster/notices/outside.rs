@@ -104,14 +104,16 @@ impl Executor for Outside {
 
 impl Transport for Outside {
     fn send(&self, to: Destination, request: Request<Bytes>, _: usize) -> Exchange<'_> {
-        let status = if self.receivers_are_busy.load(Ordering::Relaxed) {
-            429
+        let (status, answer) = if self.receivers_are_busy.load(Ordering::Relaxed) {
+            (429, "")
         } else {
-            let body = serde_json::from_slice(request.body()).unwrap();
+            let body: serde_json::Value = serde_json::from_slice(request.body()).unwrap();
+            // Only ntfy's requests have a topic. The other answer is Slack's, and suits a webhook too.
+            let receipt = if body.get("topic").is_some() { r#"{"event":"message"}"# } else { "ok" };
             self.accepted.lock().unwrap().push((to.authority, body));
-            200
+            (200, receipt)
         };
-        Box::pin(async move { Ok(Response::builder().status(status).body(Vec::new()).unwrap()) })
+        Box::pin(async move { Ok(Response::builder().status(status).body(answer.into()).unwrap()) })
     }
 }
 
