@@ -88,6 +88,23 @@ fn each_service_gets_its_own_shape_and_a_name_stays_text() {
 }
 
 #[test]
+fn a_watch_without_the_field_alarms_has_alarms_also_for_a_total_and_a_mean() {
+    let server = Server::start();
+    let more = "  - { id: doors, quantity: temperature, unit: Cel, max: 8, max_gap: 1h, \
+                allow: [{ up_to: 15, per_excursion: 1h, in_total: 1ms }] }\n  \
+                - { id: mean, quantity: temperature, unit: Cel, max_mkt: 9, max_gap: 1h }\n";
+    let id = submit(&server, &format!("{FRIDGE}{more}"), &[]);
+    read(&server, &id, 11.0);
+    read(&server, &id, 11.5);
+    let alarms = server
+        .until("three alarms", || serde_json::from_value::<[Value; 3]>(json(&server, "alarm list")).ok());
+    let mut causes = alarms.each_ref().map(|alarm| text(&alarm["cause"]));
+    causes.sort_unstable();
+    assert_eq!(causes, ["above", "allowance_used_up", "mean_kinetic_temperature"]);
+    assert!(series::text(&server, "/").contains("mean kinetic temperature 11 °C, above 9 °C"));
+}
+
+#[test]
 fn an_acknowledgement_covers_neither_the_next_bound_nor_more_than_its_time() {
     let hook = Hook::start(OK);
     let server = host_that_reaches(&hook.address);
@@ -138,6 +155,9 @@ fn a_failing_receiver_is_shown_and_its_wait_is_kept() {
 
     for (kind, answer) in [
         ("slack", ("410 Gone", "channel_is_archived")),
+        ("webhook", ("410 Gone", "unsubscribed")),
+        ("ntfy", ("200 OK", "Blocked by policy")),
+        ("heartbeat", ("200 OK", "<html>Blocked by policy</html>")),
         ("teams", ("200 OK", "Microsoft Teams endpoint returned HTTP error 429")),
     ] {
         keep(&server, &hook, kind, "");

@@ -4,6 +4,7 @@ use inquisitor_decision::requirements::{Courses, Limits};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
 use inquisitor_model::alarm::Watch;
+use inquisitor_model::reading::is_overload;
 use inquisitor_model::units::Converter;
 use inquisitor_values::{TimeSpan, Timestamp};
 
@@ -47,15 +48,19 @@ impl Context<'_> {
         self.asked.until.is_none_or(|until| until >= self.timeline.now)
     }
 
-    /// Converts a value to the unit used in the manifest, and rounds away the floating-point error of the
-    /// conversion.
+    /// Converts a value to the unit used in the manifest.
     pub(super) fn as_written(&self, value: f64) -> f64 {
-        if let Some(written) = &self.asked.unit
-            && *written != self.courses.unit
-            && let Ok(converter) = Converter::between(&self.courses.unit, written)
-        {
-            return format!("{:.11e}", converter.value(value)).parse().unwrap_or(value);
-        }
-        value
+        self.asked.unit.as_ref().map_or(value, |written| converted(value, &self.courses.unit, written))
     }
+}
+
+/// Converts a value, and rounds away the floating-point error of the conversion. An overload is the same in every unit.
+pub(super) fn converted(value: f64, from: &str, to: &str) -> f64 {
+    if from != to
+        && !is_overload(value)
+        && let Ok(converter) = Converter::between(from, to)
+    {
+        return format!("{:.11e}", converter.value(value)).parse().unwrap_or(value);
+    }
+    value
 }

@@ -222,7 +222,7 @@ impl Summary {
             }
             requirements.push(context);
         }
-        outcome.transitions.extend(unwatched::close(&requirements, watch, conditions.now));
+        outcome.transitions.extend(unwatched::close(plan, &requirements, watch, conditions.now));
         if conditions.watch.is_none() {
             outcome.transitions.clear();
         }

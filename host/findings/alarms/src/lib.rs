@@ -17,7 +17,8 @@
 //! | `rounds`, `rows` | the judge's input, and how far it has judged that |
 //! | `window`, `known_rows` | which rounds the judge reads, and which of their rows are new |
 //! | `subject`, `news` | what the judge remembers of one subject, and its new values |
-//! | `excursions`, `silence`, `disagreement` | the three kinds of alarms |
+//! | `excursions`, `overload`, `totals`, `kinetic`, `silence`, `disagreement` | the kinds of alarms |
+//! | `failures` | the alarms for what only a finding shows |
 //! | `excursion` | one excursion, and when its delay runs out |
 //! | `context`, `limit` | one requirement in one step, and one of its limits |
 //! | `pauses` | moves pauses back with the host's clock |
@@ -31,11 +32,14 @@ mod context;
 mod disagreement;
 mod excursion;
 mod excursions;
+mod failures;
 mod judge;
+mod kinetic;
 mod known_rows;
 mod limit;
 mod news;
 mod note;
+mod overload;
 mod pauses;
 mod repeats;
 mod rounds;
@@ -46,9 +50,11 @@ mod status;
 mod subject;
 mod timeline;
 mod topic;
+mod totals;
 mod unwatched;
 mod window;
 
+pub use self::failures::Failures;
 pub use self::judge::{Conditions, Outcome, Summary};
 pub use self::note::AlarmNote;
 pub use self::repeats::without_repeats;

@@ -11,6 +11,8 @@ pub(super) struct News<'a> {
     pub(super) window: &'a Window,
     /// The new values, in the order of their times.
     pub(super) samples: Vec<Sample>,
+    /// The new overloads, in the order of their times.
+    pub(super) overloads: Vec<Sample>,
     /// The latest value before this call of the judge.
     pub(super) previous: Option<Sample>,
     /// The same value, in the first call after an edit. The journal lets no replaced inquiry close an alarm, so this value may

@@ -1,13 +1,14 @@
 //! Opens and closes the alarm about a subject's silence.
 
 use inquisitor_decision::requirements::Sample;
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::news::News;
 use super::topic::TopicAlarms;
 
-/// `delay` is how long a silence may last.
-pub(super) fn judge(news: &News<'_>, delay: TimeSpan, alarms: &mut TopicAlarms<'_>) {
+/// `delay` is how long a silence may last. `overloads` has the times of the latest overloads. An instrument that sends
+/// them is not silent, and has another alarm.
+pub(super) fn judge(news: &News<'_>, overloads: &[Timestamp], delay: TimeSpan, alarms: &mut TopicAlarms<'_>) {
     let in_order = news.in_order();
     if alarms.is_open() {
         let inherited = news.inherited.iter().filter(|sample| alarms.is_later(sample.time));
@@ -25,8 +26,10 @@ pub(super) fn judge(news: &News<'_>, delay: TimeSpan, alarms: &mut TopicAlarms<'
     }
     let mut previous = news.previous;
     for next in in_order.iter().copied().map(Some).chain([None]) {
-        let since =
+        let last_value =
             previous.map_or(news.from.max(news.expected_since), |previous| previous.time.max(news.from));
+        let before_next = overloads.iter().copied().filter(|time| next.is_none_or(|next| *time < next.time));
+        let since = before_next.fold(last_value, Timestamp::max);
         let due = alarms.due(since, delay);
         let has_lasted = next.map_or(news.follows_clock && due < news.now, |next| due < next.time);
         if has_lasted && !alarms.was_judged(due) {

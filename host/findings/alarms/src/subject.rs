@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_decision::requirements::{CourseEnd, Sample, SideLimits, SubjectCourse};
+use inquisitor_decision::requirements::{CourseEnd, Limits, Sample, SideLimits, SubjectCourse};
 use inquisitor_decision::{INTERVALS_SEEN, freshness};
+use inquisitor_manifest::spec;
 use inquisitor_model::alarm::{AlarmCause, Standing, Transition};
 use inquisitor_model::finding::{Present, State};
 use inquisitor_model::subject::Instruments as _;
@@ -14,11 +15,13 @@ use super::context::{Context, Purpose};
 use super::excursions::Excursions;
 use super::limit::Limit;
 use super::news::News;
+use super::overload::Overload;
 use super::severity::Severity;
-use super::silence;
 use super::status::SubjectStatus;
 use super::topic::TopicAlarms;
+use super::totals::Totals;
 use super::window::Novelty;
+use super::{kinetic, silence};
 
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -32,6 +35,10 @@ pub(super) struct Subject {
     above: Excursions,
     #[serde(skip_serializing_if = "Excursions::is_empty")]
     below: Excursions,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    overload: Option<Overload>,
+    #[serde(skip_serializing_if = "Totals::is_empty")]
+    totals: Totals,
     /// The last value that arrived, if no fresh value came with it or after it.
     #[serde(skip_serializing_if = "Option::is_none")]
     stale: Option<Stale>,
@@ -71,6 +78,8 @@ pub(super) struct Judged {
     pub(super) transitions: Vec<Transition>,
     /// The state and the value to show, if the subject's course lacks that value.
     shown: Option<(Present, Sample)>,
+    /// When the present overload began, if the latest reading is one.
+    overloaded_since: Option<Timestamp>,
     /// The calendar time at which each open alarm was raised.
     open: BTreeMap<AlarmCause, Timestamp>,
     /// How old the subject's values get, if values arrive but none is fresh.
@@ -120,7 +129,9 @@ impl Subject {
         let mut judged = Judged { has_late_values, ..Judged::default() };
 
         let mut alarms = self.alarms(context, name, AlarmCause::NoData);
-        silence::judge(&news, delay.unwrap_or(TimeSpan::ZERO).max(news.max_age), &mut alarms);
+        let last_overload = self.overload.map(|overload| overload.last);
+        let overloads = Vec::from_iter(last_overload.iter().chain(&news.overloads).map(|sample| sample.time));
+        silence::judge(&news, &overloads, delay.unwrap_or(TimeSpan::ZERO).max(news.max_age), &mut alarms);
         self.record(AlarmCause::NoData, alarms, &mut judged);
         if let Some(limits) = context.limits() {
             for side in &limits.sides {
@@ -137,6 +148,8 @@ impl Subject {
                 }
                 self.record(cause_of(side), alarms, &mut judged);
             }
+            self.judge_overloads(context, name, &news, &mut judged);
+            self.judge_usage(context, limits, course, &news, &mut judged);
         }
 
         self.has_new_limits &= context.limits().is_none();
@@ -160,6 +173,52 @@ impl Subject {
         judged
     }
 
+    fn judge_overloads(&mut self, context: &Context<'_>, name: &str, news: &News<'_>, judged: &mut Judged) {
+        let mut alarms = self.alarms(context, name, AlarmCause::Overload);
+        self.overload = Overload::follow(self.overload, context, news, &mut alarms);
+        if let Some(overload) = self.overload
+            && overload.end(news).is_none()
+        {
+            judged.has_running_delay |= news.follows_clock && !alarms.is_open();
+            if news.now.since(overload.last.time) <= news.max_age {
+                judged.overloaded_since = Some(overload.since);
+            }
+        }
+        self.record(AlarmCause::Overload, alarms, judged);
+    }
+
+    /// Judges what no single value shows. Most requirements have neither totals nor means, and skip this.
+    fn judge_usage(
+        &mut self,
+        context: &Context<'_>,
+        limits: &Limits,
+        course: &SubjectCourse,
+        news: &News<'_>,
+        judged: &mut Judged,
+    ) {
+        let SubjectCourse { name, usage, .. } = course;
+        if usage.totals.is_empty() {
+            self.totals = Totals::default();
+        } else {
+            let has_excursion_alarm =
+                limits.sides.iter().any(|side| judged.open.contains_key(&cause_of(side)));
+            let mut alarms = self.alarms(context, name, AlarmCause::AllowanceUsedUp);
+            self.totals.judge(&usage.totals, has_excursion_alarm, context, news, &mut alarms);
+            self.record(AlarmCause::AllowanceUsedUp, alarms, judged);
+        }
+        if !usage.kinetic.is_empty() {
+            let mut alarms = self.alarms(context, name, AlarmCause::MeanKineticTemperature);
+            kinetic::judge(&usage.kinetic, limits, news, &mut alarms);
+            self.record(AlarmCause::MeanKineticTemperature, alarms, judged);
+        }
+        if context.asked.of == Some(spec::Subject::Consensus) {
+            // Only a finding opens this alarm.
+            let mut alarms = self.alarms(context, name, AlarmCause::InstrumentsFail);
+            alarms.close_if_back(news);
+            self.record(AlarmCause::InstrumentsFail, alarms, judged);
+        }
+    }
+
     fn news<'a>(&mut self, context: &Context<'a>, course: &'a SubjectCourse) -> News<'a> {
         let SubjectCourse { name, values, .. } = course;
         let interval = freshness::probe_interval(context.plan, name);
@@ -167,6 +226,7 @@ impl Subject {
             values,
             window: context.window,
             samples: Vec::new(),
+            overloads: Vec::new(),
             previous: self.latest,
             inherited: self.latest.filter(|_| self.has_inherited_value),
             stale: self.stale.map(|stale| stale.sample),
@@ -214,7 +274,20 @@ impl Subject {
             // Until a reading has settled, an axiom may still accept it.
             None => news.is_in_order(sample) && Some(sample.time) > context.settled,
         };
+        let is_new_overload = |sample: &&Sample| {
+            // A first backlog from before the watch raises no alarm.
+            let is_backlog = !self.has_caught_up && sample.time < answers_from;
+            match context.window.novelty(&values.instruments, sample.time) {
+                _ if context.asked.until.is_some_and(|until| until < sample.time) => false,
+                Some(Novelty::Standing) => true,
+                Some(Novelty::New) => !is_backlog,
+                Some(Novelty::FirstDelivery) => !is_backlog && is_new(sample),
+                None => false,
+            }
+        };
+        let overloads = values.overloads.iter().filter(is_new_overload).copied().collect();
         news.samples = values.samples.iter().filter(is_new).copied().collect();
+        news.overloads = overloads;
         let stands = news.samples.iter().any(|sample| {
             context.window.novelty(&values.instruments, sample.time) == Some(Novelty::Standing)
         });
@@ -278,9 +351,14 @@ fn from_before_edit(
 impl Judged {
     /// Completes the state that a subject has according to its course, and converts its times to the calendar.
     pub(super) fn status(&self, course: &SubjectCourse, context: &Context<'_>) -> SubjectStatus {
-        let (mut present, latest) = match self.shown {
-            Some((present, sample)) => (present, Some(sample)),
-            None => (course.present, course.latest),
+        let (mut present, latest) = match (self.overloaded_since, self.shown) {
+            // The last usable value does not show the present.
+            (Some(since), _) => {
+                let is_told = self.open.contains_key(&AlarmCause::Overload);
+                (Present { state: if is_told { State::Alarm } else { State::Warning }, since }, None)
+            }
+            (None, Some((present, sample))) => (present, Some(sample)),
+            (None, None) => (course.present, course.latest),
         };
         let skew = context.timeline.skew;
         present.since = skew.to_calendar(present.since);
@@ -292,6 +370,12 @@ impl Judged {
             && context.delay().is_none()
             && let Some(side) = latest.and_then(|latest| context.limits()?.beyond(latest.value))
             && let Some(raised) = self.open.get(&cause_of(side))
+        {
+            present = Present { state: State::Alarm, since: *raised };
+        }
+        // A mean may be too high although each value is within the limits.
+        if matches!(present.state, State::Ok | State::Warning)
+            && let Some(raised) = self.open.get(&AlarmCause::MeanKineticTemperature)
         {
             present = Present { state: State::Alarm, since: *raised };
         }

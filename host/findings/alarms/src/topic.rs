@@ -8,6 +8,7 @@ use inquisitor_model::alarm::{
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::context::Context;
+use super::news::News;
 use super::timeline::{Skew, Timeline};
 
 /// The maximum number of alarms that one call of the judge opens for one topic. Any further incidents are merged
@@ -159,6 +160,15 @@ impl<'a> TopicAlarms<'a> {
         self.standing = Standing { is_open: false, at: until };
         let closing = Closing { until, value: Some(self.context.as_written(sample.value)) };
         self.transitions.push(Transition::Close(self.topic.clone(), closing));
+    }
+
+    /// Closes the open alarm if a fresh value is back within all limits.
+    pub(super) fn close_if_back(&mut self, news: &News<'_>) {
+        let Some((limits, latest)) = self.context.limits().zip(news.latest()) else { return };
+        if self.is_open() && news.is_fresh() && limits.sides.iter().all(|side| limits.is_back(side, &latest))
+        {
+            self.close(latest);
+        }
     }
 
     /// Adds a transition that updates the latest and the peak value of the open alarm, unless the journal

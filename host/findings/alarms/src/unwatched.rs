@@ -10,9 +10,17 @@ use super::context::Context;
 
 /// Closes the alarms whose requirement, limit or subject no longer exists, or whose requirement's period has ended.
 /// `until` is the time of the calendar.
-pub(super) fn close(requirements: &[Context<'_>], watch: &Watch, until: Timestamp) -> Vec<Transition> {
+pub(super) fn close(
+    plan: &Plan,
+    requirements: &[Context<'_>],
+    watch: &Watch,
+    until: Timestamp,
+) -> Vec<Transition> {
     let mut transitions = Vec::new();
     for (topic, _) in watch.standings.iter().filter(|(_, standing)| standing.is_open) {
+        if topic.cause == AlarmCause::Belief && plan.belief.is_some() {
+            continue;
+        }
         let value = match requirements.iter().find(|context| context.asked.id == topic.requirement) {
             Some(context) if context.is_watched() && exists(context, topic) => continue,
             Some(context) => first_of_channels(context, topic),
@@ -29,7 +37,15 @@ fn exists(context: &Context<'_>, topic: &Topic) -> bool {
     match topic.cause {
         AlarmCause::Above => is_subject && context.limits().map_or(asked.max, |limits| limits.max).is_some(),
         AlarmCause::Below => is_subject && context.limits().map_or(asked.min, |limits| limits.min).is_some(),
-        AlarmCause::NoData => is_subject,
+        AlarmCause::NoData | AlarmCause::Overload | AlarmCause::InstrumentsFail => is_subject,
+        AlarmCause::AllowanceUsedUp => {
+            is_subject && asked.allow.iter().any(|allowance| allowance.in_total.is_some())
+        }
+        AlarmCause::MeanKineticTemperature => {
+            let has_window = asked.allow.iter().any(|allowance| allowance.kinetic.is_some());
+            is_subject && (asked.max_mkt.is_some() || has_window)
+        }
+        AlarmCause::Belief => false,
         AlarmCause::Disagrees => courses.peers.contains(&topic.subject),
     }
 }

@@ -30,6 +30,16 @@ pub enum AlarmCause {
     NoData,
     /// An instrument's readings are far from those of the others.
     Disagrees,
+    /// An instrument says that the value is beyond its measuring range.
+    Overload,
+    /// The excursions together have lasted longer than the `in_total` of an allowance.
+    AllowanceUsedUp,
+    /// A mean kinetic temperature is above its limit.
+    MeanKineticTemperature,
+    /// So many instruments of a consensus have failed, each at its own time, that the consensus fails.
+    InstrumentsFail,
+    /// The belief has decided on another state than the asserted one.
+    Belief,
 }
 
 impl AlarmCause {
@@ -40,14 +50,24 @@ impl AlarmCause {
             Self::Below => "below",
             Self::NoData => "no_data",
             Self::Disagrees => "disagrees",
+            Self::Overload => "overload",
+            Self::AllowanceUsedUp => "allowance_used_up",
+            Self::MeanKineticTemperature => "mean_kinetic_temperature",
+            Self::InstrumentsFail => "instruments_fail",
+            Self::Belief => "belief",
         }
+    }
+
+    /// Returns whether the values break what the manifest asks for. The other causes are about the instruments.
+    pub fn is_breach(self) -> bool {
+        !matches!(self, Self::NoData | Self::Disagrees)
     }
 }
 
 /// The requirement, subject and cause that an alarm is about. A topic has at most one open alarm.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Topic {
-    /// Id of the requirement.
+    /// Id of the requirement, or `belief`.
     pub requirement: String,
     /// Id of the instrument, `consensus`, or the name of a derived quantity.
     pub subject: SubjectName,
@@ -64,9 +84,9 @@ pub struct Incident {
     pub quantity: String,
     /// UCUM code of the values.
     pub unit: String,
-    /// The limit that was crossed; `None` for a silence or a disagreement.
+    /// The limit that a reading or a mean kinetic temperature has crossed; `None` for the other causes.
     pub limit: Option<f64>,
-    /// The reading that raised the alarm, or the last one before a silence.
+    /// The reading or the mean kinetic temperature that raised the alarm, or the last reading before a silence.
     pub value: Option<f64>,
     /// When the excursion or the silence began.
     pub since: Timestamp,
@@ -324,7 +344,7 @@ impl Alarm {
         true
     }
 
-    /// The latest reading and the peak; `None` for a silence.
+    /// The latest reading and the peak; `None` if the incident has no limit, as a silence has none.
     pub fn readings(&self) -> Option<Progress> {
         let first = self.incident.limit.and(self.incident.value)?;
         Some(self.progress.unwrap_or(Progress { latest: first, peak: first }))

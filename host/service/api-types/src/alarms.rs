@@ -23,14 +23,15 @@ pub struct Alarm {
     pub watch_name: Option<String>,
     /// Id of the inquiry that opened it.
     pub inquiry: String,
-    /// Id of the requirement.
+    /// Id of the requirement, or `belief`.
     pub requirement: String,
     /// Id of the instrument, `consensus`, or the name of a derived quantity.
     pub subject: String,
     /// The instrument's `name`, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject_name: Option<String>,
-    /// `above`, `below` or `no_data`.
+    /// `above`, `below`, `no_data`, `disagrees`, `overload`, `allowance_used_up`, `mean_kinetic_temperature`,
+    /// `instruments_fail` or `belief`.
     #[schema(value_type = String, example = "above")]
     pub cause: AlarmCause,
     /// A readable description of the cause.
@@ -40,14 +41,15 @@ pub struct Alarm {
     pub quantity: String,
     /// UCUM code of the values.
     pub unit: String,
-    /// The limit that was crossed; `null` if the alarm's cause is `no_data`.
+    /// The limit that was crossed; `null` unless the cause is `above`, `below` or `mean_kinetic_temperature`.
     pub limit: Option<f64>,
-    /// The reading that raised the alarm. For a `no_data` alarm, the last reading before the data stopped.
+    /// The reading that raised the alarm. For a `no_data` alarm, the last reading before the data stopped. An
+    /// overload is ±9.9E37.
     pub value: Option<f64>,
-    /// The present value; `null` for a `no_data` alarm, and once the alarm has closed.
+    /// The present value; `null` without a `limit`, and once the alarm has closed.
     #[serde(default)]
     pub latest: Option<f64>,
-    /// The reading that was farthest beyond the limit; `null` for a `no_data` alarm.
+    /// The reading that was farthest beyond the limit; `null` without a `limit`.
     #[serde(default)]
     pub peak: Option<f64>,
     /// When the readings went beyond the limit or, for a `no_data` alarm, when the data stopped.

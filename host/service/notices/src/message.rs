@@ -131,7 +131,7 @@ pub(super) fn by_urgency(items: &[Item]) -> Vec<&Item> {
             !item.ends_out_of_limits(),
             item.renewal().is_none() && item.notices.first() != Some(&Notice::Opened),
             item.notices.first(),
-            item.alarm().incident.limit.is_none(),
+            !item.alarm().incident.topic.cause.is_breach(),
         )
     });
     items

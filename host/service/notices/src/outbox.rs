@@ -351,7 +351,8 @@ fn is_still_out(inquiry: &Inquiry, one: &Unsettled) -> bool {
     let Some((asked, readings)) = asked.zip(one.stored.alarm.readings()) else { return true };
     match incident.topic.cause {
         AlarmCause::Below => asked.min.is_none_or(|min| readings.latest < min),
-        _ => asked.max.is_none_or(|max| readings.latest > max),
+        AlarmCause::Above => asked.max.is_none_or(|max| readings.latest > max),
+        _ => incident.limit.is_none_or(|limit| readings.latest > limit),
     }
 }
 

@@ -103,7 +103,7 @@ pub(super) async fn list(Caller(app, principal): Caller, frame: Frame, form: For
         stored = alarms::in_scope(&app, &principal, &scope, Listing::Unsettled, before, usize::MAX).await?;
     }
     stored.sort_by_key(|StoredAlarm { alarm, .. }| {
-        (alarm.closing.is_some(), alarm.acknowledgement.is_some(), alarm.incident.limit.is_none())
+        (alarm.closing.is_some(), alarm.acknowledgement.is_some(), !alarm.incident.topic.cause.is_breach())
     });
     let left_out = stored.len().saturating_sub(MAX_UNSETTLED);
     stored.truncate(MAX_UNSETTLED);

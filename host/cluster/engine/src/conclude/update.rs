@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use inquisitor_alarms::Failures;
 use inquisitor_decision::Refill;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Inquiry, JournalError, Present};
@@ -178,6 +179,7 @@ impl Concluder {
         // inquiry replays only the readings after the summary, so it would not find these transitions again.
         self.commit_alarms(&inquiry.id, &mut history).await?;
         let Some(finding) = finding else { return unchanged(Some(history), took) };
+        self.cover_failures(&inquiry.id, &inquiry.plan, &finding, false).await?;
         let at = self.clock.now();
         let present = json.map(|json| Present { json: json.into(), at });
         let key = UpdateKey::of(&finding);
@@ -256,6 +258,29 @@ impl Concluder {
         if !rounds.is_empty() {
             let command = Command::KeepRounds { inquiry: id.clone(), rounds, at: self.clock.now() };
             commit(self.journal.as_ref(), "keeping the rounds of alarms", command).await?;
+        }
+        Ok(())
+    }
+
+    /// Opens an alarm for each failure in a finding that has had none. `is_of_period` is false for the finding of a running
+    /// inquiry.
+    pub(crate) async fn cover_failures(
+        &self,
+        id: &InquiryId,
+        plan: &Plan,
+        finding: &Finding,
+        is_of_period: bool,
+    ) -> Result<(), EngineError> {
+        // A belief may take its decision back, and its alarm must then close.
+        if finding.verdict != Verdict::Falsified && plan.belief.is_none() {
+            return Ok(());
+        }
+        let now = self.clock.now();
+        // A belief remembers its departures for ever, so the pauses that they lay in count for ever.
+        let pauses_since = if plan.belief.is_some() { Timestamp::EPOCH } else { now };
+        let watch = self.journal.watch(id, pauses_since).await?;
+        for transition in (Failures { plan, finding, is_of_period, watch: &watch, now }).transitions() {
+            self.change(id, "changing an alarm", LineageChange::Alarm(transition)).await?;
         }
         Ok(())
     }

@@ -39,8 +39,10 @@ pub(super) async fn close(
     let (rendered, reports) = mpsc::channel(1);
     let (drawn, kept) =
         tokio::join!(draw(concluder, id, drawing, |_| true, rendered), reports::store(journal, reports));
-    let (DrawnPeriod { period, finding, readings, damaged, .. }, KeptReports { artifacts, inline, bytes }) =
-        (drawn?, kept?);
+    let DrawnPeriod { period, finding, plan, readings, damaged, .. } = drawn?;
+    let KeptReports { artifacts, inline, bytes } = kept?;
+    // This comes first, because nothing looks at a closed period again.
+    concluder.cover_failures(id, &plan, &finding, true).await?;
     let encode = move || {
         let own = Encoded::of(&readings.filtered(|time| !later.contains(&time)))?;
         let rest = Encoded::of(&readings.filtered(|time| later.contains(&time)))?;

@@ -8,6 +8,7 @@
 )]
 #![allow(clippy::disallowed_methods, reason = "tests make up readings and compare within a tolerance")]
 
+mod breaches;
 mod channels;
 #[path = "../../../decision/tests/decision/common/mod.rs"]
 mod common;

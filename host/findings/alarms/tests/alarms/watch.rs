@@ -2,7 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_alarms::{Conditions, Round, RoundsByStep, Status, Summary};
+use inquisitor_alarms::{Conditions, Failures, Round, RoundsByStep, Status, Summary};
 use inquisitor_decision::{Carryover, Clock, Draft, conclude_running};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{AlarmRule, Allowance, Requirement, Substrate};
@@ -114,13 +114,16 @@ impl Fridge {
             &self.memory,
         );
         judged.status.show_in(&mut finding);
-        self.finding = Some(finding);
         self.status = judged.status;
         self.clock_steps += usize::from(judged.clock_set.is_some());
         self.has_running_delay = judged.has_running_delay;
         self.has_late_values = judged.has_late_values;
         self.judge = serde_json::from_str(&serde_json::to_string(&self.judge).unwrap()).unwrap();
         judged.transitions.iter().for_each(|transition| self.apply(transition));
+        let failures =
+            Failures { plan: &self.plan, finding: &finding, is_of_period: false, watch: &self.watch, now };
+        failures.transitions().iter().for_each(|transition| self.apply(transition));
+        self.finding = Some(finding);
         self.memory = serde_json::from_str(&serde_json::to_string(&next).unwrap()).unwrap();
     }
 

@@ -9,6 +9,7 @@ use super::comparison::Comparison;
 use super::episode::Episode;
 use super::limits::Limits;
 use super::sample::Sample;
+use super::usage::Usage;
 
 /// The subjects of one requirement.
 pub struct Courses {
@@ -36,6 +37,8 @@ pub struct SubjectCourse {
     pub present: Present,
     /// The latest value, whether it is new or not.
     pub latest: Option<Sample>,
+    /// The totals and means so far. Like the decision, they lack the values that arrived after later ones.
+    pub usage: Usage,
     /// The values of the rounds. A subject that cannot be judged has none.
     pub values: Values,
 }
@@ -45,6 +48,8 @@ pub struct SubjectCourse {
 pub struct Values {
     /// All values in the order of their times, including those before the period and those that were judged before.
     pub samples: Vec<Sample>,
+    /// The overloads that may lie beyond a limit and that nothing has outvoted, in the order of their times.
+    pub overloads: Vec<Sample>,
     /// The longest time between two values that is no gap.
     pub max_gap: TimeSpan,
     /// Whether each value holds until the next one. Otherwise the course between two values is straight.

@@ -14,6 +14,7 @@ use super::evidence::Evidence;
 use super::limits::Limits;
 use super::subject::Judge;
 use super::tally::{Period, Tally};
+use super::usage::Usage;
 use super::{CONSENSUS, all_subjects};
 
 /// Returns the subjects of each requirement, and the next carryover. `tallies` were taken out of `carryover`, so that
@@ -50,6 +51,7 @@ fn follow_requirement<'t>(
         decision: Decision::Undecided,
         present: no_data,
         latest: None,
+        usage: Usage::default(),
         values: Values::default(),
     };
     let mut courses = Courses {
@@ -83,6 +85,7 @@ fn follow_requirement<'t>(
             decision: decide(&judged.causes),
             present: judged.tally.present.unwrap_or(no_data),
             latest: judged.tally.latest(&limits),
+            usage: Usage::of(&judged.tally, &limits, &courses.unit),
             values: judged.values.unwrap_or_default(),
         });
     }

@@ -114,6 +114,12 @@ impl Kinetic {
         [sum(BETTER) / seen.max(whole), sum(MEASURED) / seen, sum(WORSE) / seen]
     }
 
+    /// Returns the mean activity of the latest window, as measured. Time without readings counts as infinitely cold, so
+    /// that a few warm readings do not stand for a whole window.
+    pub(super) fn present(&self, window: TimeSpan) -> f64 {
+        self.buckets.iter().map(|bucket| bucket.sums[MEASURED]).sum::<f64>() / window.as_secs_f64()
+    }
+
     /// The largest mean activity over a window, or over the whole record if that is shorter; `None` without samples.
     pub(super) fn highest(&self, window: TimeSpan) -> Option<[f64; 3]> {
         if self.buckets.is_empty() {

@@ -169,15 +169,24 @@ impl Limits {
     }
 
     /// Returns how long an excursion to `value` may last. This is the `per_excursion` of the allowance that
-    /// covers the value and whose range ends nearest to the limit.
+    /// covers the value and whose range ends nearest to the limit, unless a milder tier runs out before it.
     pub fn permitted_time(&self, side: &SideLimits, value: f64) -> TimeSpan {
         let begun = || side.spells.iter().filter(|spell| spell.beyond < side.turned(value));
         let level =
             begun().map(|spell| spell.beyond).reduce(f64::max).filter(|_| side.turned(value) <= side.ceiling);
-        let covering = begun()
-            .filter(|spell| Some(spell.beyond) == level)
-            .map(|spell| &self.allowances[spell.allowance]);
-        covering.filter_map(|one| one.per_excursion.or(one.either)).min().unwrap_or(TimeSpan::ZERO)
+        let longest = |spell: &SpellLimit| {
+            let allowance = &self.allowances[spell.allowance];
+            allowance.per_excursion.or(allowance.either)
+        };
+        let covering = begun().filter(|spell| Some(spell.beyond) == level).filter_map(longest).min();
+        begun().filter_map(longest).fold(covering.unwrap_or(TimeSpan::ZERO), TimeSpan::min)
+    }
+
+    /// Returns whether the time at `value` counts against the allowance at this position.
+    pub fn counts_against(&self, allowance: usize, value: f64) -> bool {
+        self.sides.iter().any(|side| {
+            side.spells.iter().any(|spell| spell.allowance == allowance && spell.beyond < side.turned(value))
+        })
     }
 
     /// Whether a sample is far enough within a limit to close an alarm.

@@ -11,7 +11,7 @@
 //! | `lost` | which losses count against a requirement |
 //! | `tally`, `side`, `sums`, `kinetic` | summarize a course in bounded memory |
 //! | `decision` | the rule |
-//! | `follow`, `courses`, `episode`, `comparison` | the values, excursions and disagreements that the judge of a watch needs |
+//! | `follow`, `courses`, `episode`, `usage`, `comparison` | the values, excursions, totals and disagreements that the judge of a watch needs |
 //! | `figures`, `reasons`, `advice`, `remarks`, `answer` | put the result into the finding |
 //! | `carryover`, `untimely` | what a running inquiry remembers, and readings that come too late or too early for it |
 //!
@@ -47,6 +47,7 @@ mod summary;
 mod sums;
 mod tally;
 mod untimely;
+mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -79,6 +80,7 @@ use self::remarks::RecordNotes;
 pub use self::sample::Sample;
 use self::subject::{Judge, Judged};
 use self::tally::{Period, Tally};
+pub use self::usage::{KineticMean, Total, Usage};
 use crate::channels::times_of_channels;
 use crate::formula::Formula;
 use crate::table::Table;

@@ -2,6 +2,7 @@
 
 use inquisitor_manifest::spec::{Axiom, Requirement, Substrate};
 use inquisitor_model::contact::ContactWords;
+use inquisitor_model::reading::is_overload;
 use inquisitor_model::reserved::Reserved;
 use inquisitor_model::units::Converter;
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -108,7 +109,12 @@ impl Excluded {
         let table = evidence.table;
         let unit = evidence.units[table.quantity[row as usize] as usize].unwrap_or("1");
         let value = Some(table.value[row as usize]).filter(|value| !value.is_nan())?;
-        let side = limits.map(|limits| limits.beyond(value).ok_or(())).transpose().ok()?;
+        let side = limits.and_then(|limits| limits.beyond(value));
+        // An overload may raise the mean kinetic temperature by any amount, also if there is no `max`.
+        let may_be_too_warm = |limits: &Limits| limits.max_mkt.is_some() && value > 0.0 && is_overload(value);
+        if side.is_none() && !limits.is_none_or(may_be_too_warm) {
+            return None;
+        }
         let is_refuted = match axiom.and_then(|axiom| evidence.plan.falsification.axioms.get(axiom)) {
             Some(Axiom::Rate { .. }) => true,
             Some(Axiom::Bounds { unit: written, min, max, .. }) => side.is_none_or(|side| {

@@ -355,6 +355,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         if earliest_unseen.is_some() {
             tallies.watched = Some(Values {
                 samples: Vec::new(),
+                overloads: Vec::new(),
                 max_gap,
                 holds: matches!(records, [only] if only.holds),
                 instruments: records.iter().map(|record| record.id.to_owned()).collect(),
@@ -491,6 +492,13 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
                 tally.possibly_true += usize::from(one.may_be_true);
                 tally.has_overload |= one.may_be_true && is_overload(one.value);
             });
+        }
+        if let Some(watched) = &mut tallies.watched {
+            for reading in excluded.iter().filter(|reading| reading.may_be_true && is_overload(reading.value))
+            {
+                watched.overloads.push(Sample { time: reading.time, value: reading.value, uncertainty: 0.0 });
+            }
+            watched.overloads.sort_by_key(|overload| overload.time);
         }
         let is_edited = self.carryover.stints.contains_key(&self.asked.id);
         let used = is_edited.then(|| tallies.all.handed_over(self.limits, self.limits, false));

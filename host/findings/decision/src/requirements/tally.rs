@@ -22,7 +22,7 @@ use super::episode::Episode;
 use super::kinetic::Kinetic;
 use super::limits::{Limits, SideLimits};
 use super::sample::{MEASURED, Sample};
-use super::side::{Side, Worst};
+use super::side::{Side, Spell, Worst};
 use super::sums::Sums;
 use crate::dissent::Dissenters;
 
@@ -454,19 +454,25 @@ impl Tally {
     /// Returns whether the excursion in progress has lasted longer than an allowance permits. Uses the values
     /// as measured, without a guard band.
     fn is_overdue(&self, limits: &Limits) -> bool {
-        let spells = || {
-            let sides = self.sides.iter().zip(&limits.sides);
-            sides
-                .flat_map(|(side, of)| side.spells.iter().zip(&of.spells))
-                .map(|(spell, of)| (spell[MEASURED], of.allowance))
-        };
-        spells().filter(|(spell, _)| spell.current > TimeSpan::ZERO).any(|(spell, allowance)| {
+        self.spells(limits).filter(|(spell, _)| spell.current > TimeSpan::ZERO).any(|(spell, allowance)| {
             let permitted = &limits.allowances[allowance];
-            let total: TimeSpan =
-                spells().filter(|(_, of)| *of == allowance).map(|(spell, _)| spell.total).sum();
+            let total = self.total(limits, allowance);
             permitted.per_excursion.is_some_and(|longest| spell.current > longest)
                 || permitted.in_total.or(permitted.either).is_some_and(|longest| total > longest)
         })
+    }
+
+    /// Returns the measured time beyond each threshold, with the position of its allowance.
+    fn spells(&self, limits: &Limits) -> impl Iterator<Item = (Spell, usize)> {
+        let sides = self.sides.iter().zip(&limits.sides);
+        sides
+            .flat_map(|(side, of)| side.spells.iter().zip(&of.spells))
+            .map(|(spell, of)| (spell[MEASURED], of.allowance))
+    }
+
+    /// Returns the measured time of all excursions that count against an allowance.
+    pub(super) fn total(&self, limits: &Limits, allowance: usize) -> TimeSpan {
+        self.spells(limits).filter(|(_, of)| *of == allowance).map(|(spell, _)| spell.total).sum()
     }
 
     fn enter(&mut self, state: State, since: Timestamp) {

@@ -30,26 +30,52 @@ pub fn renewal(cause: &RenewalCause) -> String {
 
 fn incident(incident: &Incident) -> String {
     let quantity = &incident.quantity;
-    match incident.value.zip(incident.limit) {
-        Some((reading, limit)) => {
-            format!("{quantity} {}", reading_in(incident, reading, &beyond(incident, limit)))
+    let state = state(incident);
+    match (incident.topic.cause, incident.value) {
+        (AlarmCause::NoData, _) => format!("no reading of {quantity}"),
+        (AlarmCause::Disagrees, Some(reading)) => {
+            format!("{quantity} {}, which disagrees with the other instruments", value(incident, reading))
         }
-        None => match incident.value {
-            Some(reading) if incident.topic.cause == AlarmCause::Disagrees => {
-                format!("{quantity} {}, which disagrees with the other instruments", value(incident, reading))
-            }
-            _ => format!("no reading of {quantity}"),
-        },
+        (AlarmCause::Above | AlarmCause::Below, Some(reading)) => {
+            format!("{quantity} {}", reading_in(incident, reading, &state))
+        }
+        (AlarmCause::MeanKineticTemperature, Some(mean)) => {
+            format!("mean kinetic temperature {}", reading_in(incident, mean, &state))
+        }
+        (AlarmCause::AllowanceUsedUp | AlarmCause::Belief, Some(reading)) => {
+            format!("{quantity} {}, {state}", value(incident, reading))
+        }
+        _ => format!("{quantity} {state}"),
     }
 }
 
-/// Describes the values that raise the alarm, such as `above 8 °C` or `open`.
-pub fn beyond(incident: &Incident, limit: f64) -> String {
-    match (ContactWords::of_unit(&incident.unit), incident.topic.cause) {
-        (Some(words), AlarmCause::Below) => words.zero.to_owned(),
-        (Some(words), _) => words.one.to_owned(),
-        (None, cause) => format!("{} {}", cause.name(), value(incident, limit)),
+/// Describes what raises the alarm, such as `above 8 °C`, `open` or `no reading`.
+pub fn state(incident: &Incident) -> String {
+    let words = match incident.topic.cause {
+        AlarmCause::Above | AlarmCause::Below | AlarmCause::MeanKineticTemperature => {
+            return beyond(incident);
+        }
+        AlarmCause::NoData => "no reading",
+        AlarmCause::Disagrees => "disagreement with the other instruments",
+        AlarmCause::Overload if incident.value.is_some_and(|value| value < 0.0) => {
+            "below the measuring range"
+        }
+        // Some meters give each overload a positive sign.
+        AlarmCause::Overload => "beyond the measuring range",
+        AlarmCause::AllowanceUsedUp => "over the total time allowed for excursions",
+        AlarmCause::InstrumentsFail => "out of limits at too many instruments",
+        AlarmCause::Belief => "out of the expected state",
+    };
+    words.to_owned()
+}
+
+fn beyond(incident: &Incident) -> String {
+    let is_below = incident.topic.cause == AlarmCause::Below;
+    if let Some(words) = ContactWords::of_unit(&incident.unit) {
+        return if is_below { words.zero } else { words.one }.to_owned();
     }
+    let limit = incident.limit.map_or_else(|| "its limit".to_owned(), |limit| value(incident, limit));
+    format!("{} {limit}", if is_below { "below" } else { "above" })
 }
 
 /// Puts a reading before its state, as in `9.4 °C, above 8 °C`. The state of a contact already names the reading.

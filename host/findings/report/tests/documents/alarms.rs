@@ -109,4 +109,19 @@ fn an_alarm_has_the_digits_that_tell_its_reading_from_the_limit() {
         "temperature 9 °C, above 8 °C; now 10 °C, peak 12.5 °C"
     );
     assert_eq!(summary(AlarmCause::NoData, None, None), "no reading of temperature");
+    let breaches = [
+        (AlarmCause::Overload, Some(9.9e37), "temperature beyond the measuring range"),
+        (AlarmCause::Overload, Some(-9.9e37), "temperature below the measuring range"),
+        (
+            AlarmCause::AllowanceUsedUp,
+            Some(9.0),
+            "temperature 9 °C, over the total time allowed for excursions",
+        ),
+        (AlarmCause::MeanKineticTemperature, Some(8.5), "mean kinetic temperature 8.5 °C, above 8 °C"),
+        (AlarmCause::InstrumentsFail, None, "temperature out of limits at too many instruments"),
+        (AlarmCause::Belief, Some(9.0), "temperature 9 °C, out of the expected state"),
+    ];
+    for (cause, value, words) in breaches {
+        assert_eq!(summary(cause, value, None), words);
+    }
 }

@@ -161,7 +161,9 @@ pub async fn unsettled(app: &App, principal: &Principal, inquiry: Option<&str>) 
             break;
         }
     }
-    all.sort_by_key(|alarm| (alarm.until.is_some(), alarm.acknowledgement.is_some(), alarm.limit.is_none()));
+    all.sort_by_key(|alarm| {
+        (alarm.until.is_some(), alarm.acknowledgement.is_some(), !alarm.cause.is_breach())
+    });
     Ok(all)
 }
 

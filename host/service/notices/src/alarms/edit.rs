@@ -38,9 +38,17 @@ impl Setting {
         let asked = plan.requirements.iter().find(|asked| asked.id == topic.requirement)?;
         let limit = match topic.cause {
             AlarmCause::Above => asked.max,
+            AlarmCause::MeanKineticTemperature => {
+                let of_windows = asked.allow.iter().filter_map(|allowance| Some(allowance.kinetic?.max));
+                of_windows.chain(asked.max_mkt).reduce(f64::min)
+            }
             AlarmCause::Below => asked.min,
             AlarmCause::Disagrees => asked.agree_within(),
-            AlarmCause::NoData => None,
+            AlarmCause::NoData
+            | AlarmCause::Overload
+            | AlarmCause::AllowanceUsedUp
+            | AlarmCause::InstrumentsFail
+            | AlarmCause::Belief => None,
         };
         let id = plan.instrument_of(&topic.subject);
         let instrument = plan.instruments.get(id);
@@ -70,9 +78,9 @@ fn has_ended(alarm: &Alarm, before: &Plan, after: &Plan) -> bool {
         return value.is_none() && before != after;
     };
     let is_still_beyond = |limit: f64| match alarm.incident.topic.cause {
-        AlarmCause::Above => value > limit,
+        AlarmCause::Above | AlarmCause::MeanKineticTemperature => value > limit,
         AlarmCause::Below => value < limit,
-        AlarmCause::Disagrees | AlarmCause::NoData => true,
+        _ => true,
     };
     let Some(limit) = before.limit else { return false };
     (before.limit != after.limit && is_still_beyond(limit))

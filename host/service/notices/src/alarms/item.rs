@@ -8,7 +8,7 @@ use inquisitor_journal::lineage::Notice;
 use inquisitor_manifest::spec::Requirement;
 use inquisitor_model::alarm::{Alarm, AlarmCause, Closing, Incident, RenewalCause, TimeBeyond};
 use inquisitor_model::contact::ContactWords;
-use inquisitor_model::format::{elapsed, plain, with_unit};
+use inquisitor_model::format::{duration, elapsed, plain, with_unit};
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_report::{printable, wording};
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -62,7 +62,7 @@ impl Item {
     /// over, and the first notice of such an excursion must not read as an all-clear.
     pub(crate) fn is_bad_news(&self) -> bool {
         let is_first = self.notices.contains(&Notice::Opened) || self.renewal().is_some();
-        self.is_open() || (is_first && (self.alarm().incident.limit.is_some() || self.chatters))
+        self.is_open() || (is_first && (self.alarm().incident.topic.cause.is_breach() || self.chatters))
     }
 
     /// Returns why the alarm was renewed, if the item tells the recipient of that.
@@ -146,11 +146,7 @@ impl Item {
         let incident = &self.alarm().incident;
         let cause = incident.topic.cause;
         let since = self.clock(incident.since, now);
-        let state = match incident.limit {
-            Some(limit) => wording::alarm::beyond(incident, limit),
-            None if cause == AlarmCause::Disagrees => "disagreement with the other instruments".to_owned(),
-            None => "no reading".to_owned(),
-        };
+        let state = wording::alarm::state(incident);
         let what = match (alarm.closing, alarm.readings()) {
             (None, None) => match self.age {
                 Some(age) => format!(
@@ -159,11 +155,18 @@ impl Item {
                 ),
                 None => format!("{state} since {since}"),
             },
-            (None, Some(seen)) if (Some(seen.latest) > incident.limit) == (cause == AlarmCause::Above) => {
+            (None, Some(seen)) if (Some(seen.latest) > incident.limit) == (cause != AlarmCause::Below) => {
                 format!("{} since {since}", wording::alarm::reading_in(incident, seen.latest, &state))
             }
             (None, Some(seen)) => {
                 format!("{}, near or {state} since {since}", wording::alarm::value(incident, seen.latest))
+            }
+            // A total or a count has no duration.
+            (Some(closing), _)
+                if matches!(cause, AlarmCause::AllowanceUsedUp | AlarmCause::InstrumentsFail) =>
+            {
+                let end = self.ending(closing);
+                if self.is_bad_news() { format!("{state}; {end}") } else { format!("{end}; was {state}") }
             }
             (Some(closing), _) => {
                 let end = self.ending(closing);
@@ -184,7 +187,9 @@ impl Item {
             }
         };
         // Omit the quantity for a temperature or a contact, because the value makes it obvious.
-        let quantity = if incident.quantity == "temperature" || self.is_of_contact() {
+        let quantity = if cause == AlarmCause::MeanKineticTemperature {
+            " (mean kinetic temperature)".to_owned()
+        } else if incident.quantity == "temperature" || self.is_of_contact() {
             String::new()
         } else {
             format!(" ({})", printable(&incident.quantity))
@@ -208,10 +213,10 @@ impl Item {
             (None, None) => "no longer watched".to_owned(),
             (None, Some(value)) => {
                 let recovery = match incident.topic.cause {
-                    AlarmCause::Above | AlarmCause::Below if self.is_of_contact() => "now",
-                    AlarmCause::Above | AlarmCause::Below => "back at",
-                    AlarmCause::NoData => "reads again, at",
+                    AlarmCause::NoData | AlarmCause::Overload => "reads again, at",
                     AlarmCause::Disagrees => "agrees again, at",
+                    _ if self.is_of_contact() => "now",
+                    _ => "back at",
                 };
                 let breach = if self.ends_out_of_limits() { ", which is out of limits" } else { "" };
                 format!("{recovery} {}{breach}", shown(value))
@@ -230,6 +235,9 @@ impl Item {
     /// Returns whether the reading that has ended the alarm is out of limits. It may end a silence, or violate the
     /// opposite limit.
     pub(crate) fn ends_out_of_limits(&self) -> bool {
+        if self.alarm().incident.topic.cause == AlarmCause::MeanKineticTemperature {
+            return false;
+        }
         let value = self.alarm().closing.and_then(|closing| closing.value);
         let Some((asked, value)) = self.requirement().zip(value) else { return false };
         asked.min.is_some_and(|min| value < min) || asked.max.is_some_and(|max| value > max)
@@ -269,10 +277,19 @@ impl Item {
         Some(with_unit(&range, asked.unit.as_ref().unwrap_or(&incident.unit)))
     }
 
+    /// Returns the `in_total` of the requirement's allowances, if the alarm is about those.
+    fn totals(&self) -> Option<String> {
+        if self.alarm().incident.topic.cause != AlarmCause::AllowanceUsedUp {
+            return None;
+        }
+        let totals = self.requirement()?.allow.iter().filter_map(|allowance| allowance.in_total);
+        Some(Vec::from_iter(totals.map(duration)).join(", "))
+    }
+
     pub(crate) fn paragraph(&self, pages: &str, now: Timestamp) -> String {
         let alarm = self.alarm();
         let incident = &self.alarm().incident;
-        let last_before = if alarm.readings().is_none() { incident.value } else { None };
+        let last_before = if incident.topic.cause.is_breach() { None } else { incident.value };
         let lines = [
             Some(self.headline(now)),
             self.reason_to_repeat(),
@@ -280,6 +297,7 @@ impl Item {
             self.site.clone(),
             self.failure.as_ref().map(|failure| format!("Last error: {}", printable(failure))),
             self.limits().map(|limits| format!("Limits: {limits}")),
+            self.totals().map(|totals| format!("Allowed in total: {totals}")),
             self.peak().map(|peak| format!("Peak: {peak}")),
             last_before
                 .map(|value| format!("Last reading before: {}", wording::alarm::value(incident, value))),

@@ -53,6 +53,28 @@ fn the_first_message_about_a_past_excursion_is_no_all_clear() {
 }
 
 #[test]
+fn an_overload_is_told_in_words_and_ends_with_the_next_value() {
+    play(async |site| {
+        site.save_receiver("person", ReceiverKind::Ntfy).await;
+        site.watch(&manifest("Fridge", &[("shelf", "1h")], &["receiver: person"])).await;
+        site.set(&["shelf"], Sensor::Reads(9.9e37));
+        let message = site.until("the message", async |site| site.bodies("person").pop()).await;
+        assert!(
+            text(&message["title"]).starts_with("Fridge, shelf: beyond the measuring range since "),
+            "{message}"
+        );
+        assert!(!message.to_string().contains("e37"), "{message}");
+
+        site.set(&["shelf"], FINE);
+        let end = site.until("the end", async |site| site.bodies("person").get(1).cloned()).await;
+        assert!(
+            text(&end["title"]).contains("reads again, at 5 °C; beyond the measuring range for "),
+            "{end}"
+        );
+    });
+}
+
+#[test]
 fn a_replaced_sensor_gives_no_all_clear() {
     play(async |site| {
         let before = manifest("Fridge", &[("shelf", "1h")], &[PHONE]);

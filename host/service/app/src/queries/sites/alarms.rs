@@ -26,6 +26,11 @@ pub(crate) async fn recent(app: &App, watches: &[Summary]) -> Result<PeerAlarms>
         let filter = AlarmFilter { inquiry: Some(watch.id.clone()), all: true, ..AlarmFilter::default() };
         stored.extend(app.conductor.alarms(filter, u64::MAX, LOOKED_AT).await?.items);
     }
+    // The other end may be one release older, and could not read a message with any other cause.
+    stored.retain(|stored| {
+        use AlarmCause::{Above, Below, Disagrees, NoData};
+        matches!(stored.alarm.incident.topic.cause, Above | Below | NoData | Disagrees)
+    });
     stored.sort_by_key(|one| (one.alarm.incident.topic.cause == AlarmCause::NoData, Reverse(one.alarm.id)));
     let mut alarms = Vec::new();
     let mut bytes = 0;
