@@ -11,6 +11,7 @@
 //! shape as JSON Schema. Every mistake is a [`Diagnostic`] with its location. Every stage continues after a
 //! mistake, so that an author sees all mistakes at once.
 
+mod as_planned;
 mod catalogue;
 mod certificate;
 mod changes;
@@ -33,7 +34,6 @@ pub mod placeholder;
 pub mod plan;
 mod problem;
 mod procedure;
-mod released_plugins;
 mod render;
 mod rules;
 mod schema;
@@ -50,6 +50,7 @@ mod units;
 mod visa;
 mod yaml;
 
+pub use as_planned::parse_as_planned;
 pub use catalogue::{
     Catalogue, ParameterOwner, PluginInfo, PluginReference, Quantity, ReferenceError, ResolveError, Selector,
     WantedCapability, resolve_among,

@@ -11,7 +11,6 @@ use serde_json::Value;
 
 use crate::earlier::EarlierVersions;
 use crate::named_device::NamedDevice;
-use crate::released_plugins;
 use crate::spec::{
     Analysis, Arbitration, Axiom, Belief, Calendar, Calibration, Capabilities, Derived, Execution,
     Expectation, Falsification, Input, InputValue, Limits, Monitoring, Notice, Parameters, Point,
@@ -180,10 +179,7 @@ impl Plan {
     /// needs only the rows that its `where` selects, and needs no round while it has no rows.
     pub fn only_reads_pushed_rows(&self, step: &PlannedStep) -> bool {
         let instrument = step.action.instrument().and_then(|id| self.instruments.get(id));
-        let only_reads_rows = |one: &PlannedInstrument| {
-            one.only_reads_pushed_rows || released_plugins::only_reads_rows(&one.plugin)
-        };
-        (self.site.is_some() || instrument.is_some_and(only_reads_rows))
+        (self.site.is_some() || instrument.is_some_and(|instrument| instrument.only_reads_pushed_rows))
             && self.probe_interval(step).is_some()
             && matches!(self.source_of_step(step), Some(Substrate::Push { .. }))
     }
@@ -213,11 +209,7 @@ impl Plan {
     /// Returns the device at which a step takes turns because its plugin asks for that.
     pub fn named_device(&self, step: &PlannedStep) -> Option<NamedDevice> {
         let instrument = self.instruments.get(step.action.instrument()?).filter(|_| self.site.is_none())?;
-        if instrument.named_device.is_some() {
-            return instrument.named_device.clone();
-        }
-        let schema = released_plugins::turns(&instrument.plugin)?;
-        NamedDevice::find(schema, &instrument.parameters, &self.capabilities_of_step(step))
+        instrument.named_device.clone()
     }
 
     /// Returns the SHA-256 digests of the blobs that are needed to run the plan, in ascending order. These

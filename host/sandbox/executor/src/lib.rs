@@ -25,8 +25,8 @@ mod recording;
 mod replay;
 mod request;
 mod sandbox;
-mod secret_url;
 mod secrets;
+mod state_secrets;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]

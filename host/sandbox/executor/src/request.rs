@@ -24,7 +24,7 @@ use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 use crate::attempt::Attempt;
 use crate::limits::HostLimits;
 use crate::named_secrets::NamedSecrets;
-use crate::secret_url::SecretUrl;
+use crate::state_secrets::StateSecrets;
 
 /// The call of an instrument that an attempt makes.
 pub(crate) struct Call<'a> {
@@ -47,7 +47,7 @@ pub(crate) struct Setup {
     pub(crate) grants: Grants,
     /// A redactor that knows all secrets of the inquiry.
     redactor: Redactor,
-    pub(crate) secret_url: Option<SecretUrl>,
+    pub(crate) state_secrets: StateSecrets,
 }
 
 /// A call that is ready to be made.
@@ -97,8 +97,8 @@ impl RequestBuilder {
             Some(setup) if setup.secret_values == secret_values => setup,
             _ => Arc::new(self.setup(call, &mut resolver, secret_values)?),
         };
-        if let (Some(url), Some(state)) = (&setup.secret_url, &mut state) {
-            url.restore(state);
+        if let Some(state) = &mut state {
+            setup.state_secrets.restore(state);
         }
         let step_parameters = call.parameters.map(|parameters| resolver.parameters(parameters)).transpose();
         let step_parameters = step_parameters.map_err(invalid("/parameters"))?;
@@ -148,7 +148,7 @@ impl RequestBuilder {
         let grants = self.grants(call, resolver)?;
         Ok(Setup {
             secret_values,
-            secret_url: SecretUrl::of(call.instrument, &parameters),
+            state_secrets: StateSecrets::of(&call.instrument.parameters, &parameters),
             parameters,
             grants,
             redactor: self.secrets.redactor(resolver, call.attempt.inquiry),

@@ -6,14 +6,15 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use serde_json::{Map, Value, json};
 
 use super::compiler::MAX_PARAMETERS_MIB;
 use crate::catalogue::{Catalogue, PluginInfo, PluginReference};
-use crate::column_parameters::{Column, ColumnType};
+use crate::column_parameters::{Column, ColumnParameters, ColumnType};
+use crate::edition::Edition;
 use crate::plan::memory_of;
-use crate::released_plugins;
 use crate::spec::{Instrument, Manifest, Parameters, Substrate};
 
 /// The columns that every stream has, even if the manifest does not declare them.
@@ -31,6 +32,7 @@ pub(super) struct TooManyColumns;
 pub(super) fn with_columns<'m>(
     manifest: &'m Manifest,
     catalogue: &dyn Catalogue,
+    edition: Edition,
 ) -> Result<Cow<'m, Manifest>, TooManyColumns> {
     if !manifest.sources().any(Substrate::is_read_once) {
         return Ok(Cow::Borrowed(manifest));
@@ -52,7 +54,7 @@ pub(super) fn with_columns<'m>(
         // The compiler reports a plugin that cannot be resolved.
         let Ok(reference) = instrument.kind.parse::<PluginReference>() else { continue };
         let Ok(plugin) = catalogue.resolve(&reference) else { continue };
-        for Column { name, kind } in columns_of(instrument, &plugin, source) {
+        for Column { name, kind } in columns_of(instrument, &plugin, source, edition) {
             let known = named.entry(group).or_default().entry(name.to_owned()).or_insert(kind);
             *known = kind.max(*known);
         }
@@ -117,13 +119,26 @@ fn undeclared(
 }
 
 /// Returns the columns that an instrument reads from a source, as far as its plugin declares them.
-fn columns_of<'a>(instrument: &'a Instrument, plugin: &'a PluginInfo, source: &Substrate) -> Vec<Column<'a>> {
+fn columns_of<'a>(
+    instrument: &'a Instrument,
+    plugin: &'a PluginInfo,
+    source: &Substrate,
+    edition: Edition,
+) -> Vec<Column<'a>> {
     let has_types = declared(source).is_some();
     let own = plugin.parameters_schema.column_parameters();
-    let Some(parameters) = own.or_else(|| released_plugins::column_parameters(&plugin.name, has_types))
-    else {
+    let Some(parameters) = own.or_else(|| undeclared_columns(&plugin.name, has_types, edition)) else {
         return Vec::new();
     };
     let quantity = plugin.quantities.first().map(|quantity| quantity.name.as_str());
     parameters.columns(&instrument.parameters, quantity, has_types)
+}
+
+/// The first builds of the built-in plugins do not declare their columns. Their bundles must compile as they always did, so
+/// this table never changes. Only `table` added columns to a source that declares some.
+fn undeclared_columns(plugin: &str, has_types: bool, edition: Edition) -> Option<&'static ColumnParameters> {
+    static COLUMNS: LazyLock<BTreeMap<&str, ColumnParameters>> = LazyLock::new(|| {
+        serde_json::from_str(include_str!("undeclared_columns.json")).expect("the tests read this file")
+    });
+    if edition == Edition::First && (!has_types || plugin == "table") { COLUMNS.get(plugin) } else { None }
 }

@@ -56,7 +56,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
         certificates::fill(written.to_mut(), parsed);
     }
     let written = written.as_ref();
-    let with_columns = columns::with_columns(written, catalogue);
+    let with_columns = columns::with_columns(written, catalogue, parsed.edition());
     let manifest = with_columns.as_deref().unwrap_or(written);
     let mut compiler = Compiler {
         parsed,

@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 
-use inquisitor_manifest::{Code, Quantity, Validated, validate};
+use inquisitor_manifest::{Code, Edition, Quantity, Validated, parse_stored, validate, validate_parsed};
 use serde_json::{Value, json};
 
 use crate::common::{Installed, plugin};
 
+/// Validates a stored manifest, whose plugins need not declare their columns.
 fn validated(text: &str) -> Validated {
     let mut installed = Installed::new();
     let mut humidity = plugin("humidity-sensor", "1.0.0", '7');
     humidity.aliases = vec!["humidity".into()];
     installed.0.extend([humidity, plugin("rfid-reader", "1.0.0", '6')].map(Arc::new));
-    validate("inquiry.yaml", text, &installed)
+    validate_parsed(parse_stored("inquiry.yaml", text.as_bytes(), Edition::First), &installed)
 }
 
 /// Returns the `types` that are derived for `source` when it is read by instruments with these types and
@@ -60,6 +61,13 @@ fn released_builds_of_other_built_in_plugins_name_theirs() {
     assert_eq!(of("echo", json!({})), json!({ "message": "text" }));
     assert_eq!(of("humidity", json!({ "source": "simulated" })), Value::Null);
     assert_eq!(of("python", json!({ "value": "t" })), Value::Null);
+}
+
+#[test]
+fn the_name_of_a_plugin_gives_a_new_manifest_no_columns() {
+    let text = json!({ "instruments": [{ "type": "echo", "probeInterval": "1s", "source": push() }] });
+    let plan = validate("inquiry.yaml", &text.to_string(), &Installed::new()).plan.unwrap();
+    assert_eq!(plan.pushed_source().unwrap().parameters().get("types"), None);
 }
 
 #[test]

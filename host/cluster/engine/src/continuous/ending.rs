@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::StreamExt as _;
-use inquisitor_executor::{LONGEST_IDLE, Work};
+use inquisitor_executor::Work;
 use inquisitor_journal::Command;
-use inquisitor_manifest::plan::{Plan, PlannedStep};
+use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::cause::SkipReason;
 use inquisitor_sources::{Leaving, keeps_listening};
@@ -41,10 +41,7 @@ pub(super) async fn end(
     let plan = &run.inquiry.plan;
     run.executor.sources().leave(&run.inquiry.id, Leaving::ForGood);
     let listeners = run.listeners.positions();
-    last_rounds(run, progress, |at| {
-        listeners.contains(&at) || (!passed.contains(&at) && has_waiting_messages(plan, &plan.steps[at]))
-    })
-    .await?;
+    last_rounds(run, progress, |position| listeners.contains(&position)).await?;
     let is_read_once = plan.site.is_some() || plan.sources().any(Substrate::is_read_once);
     let read = tokio::select! {
         read = read_last_rows(run, progress, passed) => Some(read),
@@ -63,16 +60,6 @@ pub(super) async fn end(
             ),
         })),
     }
-}
-
-/// Returns whether messages queue up between rounds in a connection that the step's instrument holds itself.
-/// This is the case for stored plans whose version of the `mqtt` plugin connects to the broker directly,
-/// instead of reading from a source of the host.
-pub(super) fn has_waiting_messages(plan: &Plan, step: &PlannedStep) -> bool {
-    let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
-    instrument.is_some_and(|instrument| instrument.plugin == "mqtt")
-        && !plan.source_of_step(step).is_some_and(Substrate::is_of_instrument)
-        && plan.probe_interval(step).is_some_and(|interval| interval <= LONGEST_IDLE)
 }
 
 /// Gives the steps at the chosen positions one more round, in which they read their messages or report them as lost.

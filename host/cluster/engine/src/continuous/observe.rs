@@ -11,7 +11,6 @@ use inquisitor_journal::rounds::{Due, missed};
 use inquisitor_model::cause::SkipReason;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use super::ending::has_waiting_messages;
 use super::schedule::Schedule;
 use super::updates::Updates;
 use crate::archiver::Archiver;
@@ -256,8 +255,7 @@ impl Observing<'_> {
         let plan = &self.run.inquiry.plan;
         let stopped = tokio::time::Instant::now();
         while !self.running.is_empty() && matches!(stop, Stop::HandedBack | Stop::Asked | Stop::TimedOut) {
-            let has_messages = !self.busy.is_disjoint(&self.run.listeners.positions())
-                || self.busy.iter().any(|position| has_waiting_messages(plan, &plan.steps[*position]));
+            let has_messages = !self.busy.is_disjoint(&self.run.listeners.positions());
             let grace = if has_messages { LONGEST_IDLE.into() } else { GRACE };
             let end = if *stop == Stop::HandedBack { None } else { Some(stopped + grace) };
             let recorded = tokio::select! {

@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use super::ending::{has_waiting_messages, last_rounds};
+use super::ending::last_rounds;
 use crate::error::EngineError;
 use crate::placement::Home;
 use crate::plugin_state;
@@ -121,9 +121,6 @@ pub(super) async fn pass_on(
         return Ok(BTreeSet::new());
     };
     let mut unchanged = unchanged(run.inquiry, &successor);
-    unchanged.retain(|own, _| {
-        !(has_waiting_messages(plan, &plan.steps[*own]) && is_tested(&successor.plan, &plan.steps[*own]))
-    });
     // The successor may have to open these sessions again, so their input is read first.
     let listeners = run.listeners.positions();
     last_rounds(run, progress, |position| listeners.contains(&position)).await?;
@@ -144,7 +141,7 @@ pub(super) async fn pass_on(
         // block a new one.
         if unchanged.contains_key(&own) && !is_tested(&successor.plan, step) {
             run.executor.pass_session(id, &successor.id, &step.name);
-        } else if !has_waiting_messages(plan, step) {
+        } else {
             closed.push(step.name.as_str());
         }
     }
@@ -186,9 +183,7 @@ fn unchanged(before: &Inquiry, after: &Inquiry) -> HashMap<usize, usize> {
             ..instrument
         };
         // A new version keeps the step's host and its messages. The executor closes the session of the old version.
-        if !has_waiting_messages(plan, step)
-            && let Some(new) = after.plan.instruments.get(step.action.instrument()?)
-        {
+        if let Some(new) = after.plan.instruments.get(step.action.instrument()?) {
             instrument.version.clone_from(&new.version);
             instrument.digest.clone_from(&new.digest);
             instrument.quantities.clone_from(&new.quantities);

@@ -296,8 +296,8 @@ impl Sandbox {
         }
         running.taped = Some(taped);
         redact_report(&mut report, &prepared.redactor);
-        if let (Some(url), Some(state)) = (&prepared.setup.secret_url, &mut report.state) {
-            url.hide(state);
+        if let Some(state) = &mut report.state {
+            prepared.setup.state_secrets.hide(state);
         }
         report
     }

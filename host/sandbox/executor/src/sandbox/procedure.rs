@@ -29,11 +29,10 @@ pub(super) struct LastStep {
 }
 
 /// Returns whether a plugin's parameters keep their meaning in a session of several steps. A plugin that knows
-/// nothing of such sessions relies on sending its setup in each step. Released builds do not declare their setup.
+/// nothing of such sessions relies on sending its setup in each step.
 pub(super) fn suits(plugin: &Plugin, attempt: &Attempt<'_>) -> bool {
-    let description = plugin.description();
     let has_setup = attempt.inquiry.plan.named_device(attempt.step).is_some_and(|named| named.has_setup);
-    description.knows_procedures() || !(has_setup || matches!(description.name.as_str(), "scpi" | "line"))
+    plugin.description().knows_procedures() || !has_setup
 }
 
 impl LastStep {

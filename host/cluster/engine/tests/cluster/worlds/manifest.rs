@@ -56,7 +56,7 @@ pub(super) fn plan(world: &World, blob: &Digest, edits: usize) -> Plan {
         match world.delivery {
             Delivery::Polled => {}
             Delivery::Pushed => {
-                instrument.plugin = "table".to_owned();
+                instrument.only_reads_pushed_rows = true;
                 instrument.parameters.insert("where".to_owned(), serde_json::json!({ "sensor": id }));
                 instrument.source = Some(Substrate::Push { parameters: Default::default() });
             }
