@@ -13,7 +13,7 @@ use crate::proof::support::{export, verify};
 const NEWEST: u16 = 13;
 
 /// A folder with `data`, `backup.tar` and `expected.json`.
-fn unpack(format: u16) -> TempDir {
+pub(crate) fn unpack(format: u16) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     let file = std::fs::File::open(fixture(&format!("formats/format-{format}.tar.zst"))).unwrap();
     tar::Archive::new(zstd::Decoder::new(file).unwrap()).unpack(folder.path()).unwrap();
@@ -89,6 +89,22 @@ fn assert_remembers_swap(server: &Server, swap: &Value) {
     assert_eq!(alarm["subject"], "top", "{alarm}");
 }
 
+/// Waits until no running watch has an older build of a built-in plugin.
+fn assert_on_own_plugins(server: &Server) {
+    let plugins = document(server, "/v1/plugins?limit=100")["items"].as_array().unwrap().clone();
+    let is_installed =
+        |instrument: &Value| plugins.iter().any(|plugin| plugin["digest"] == instrument["digest"]);
+    server.until("the move of each watch", || {
+        let running = document(server, "/v1/inquiries?state=running&limit=100");
+        let has_moved = |inquiry: &Value| {
+            let shown = document(server, &format!("/v1/inquiries/{}", inquiry["id"].as_str().unwrap()));
+            shown["instruments"].as_object().unwrap().values().all(is_installed)
+        };
+        running["items"].as_array().unwrap().iter().all(has_moved).then_some(())
+    });
+    assert!(!server.log().contains("stays on an older build"), "{}", server.log());
+}
+
 /// Checks the format in the host's status and in its data directory.
 fn assert_format(server: &Server, format: u16) {
     assert_eq!(document(server, "/raft/status")["data_format"], format);
@@ -146,7 +162,10 @@ fn assert_whole(folder: TempDir, format: u16) {
         assert_remembers_swap(&server, &expected["swap"]);
     }
 
-    let running = text("running");
+    assert_on_own_plugins(&server);
+    let id = text("running").rsplit('/').next().unwrap();
+    let watch = document(&server, &format!("/v1/inquiries/{id}"))["manifest_id"].clone();
+    let running = &format!("/v1/inquiries/{}", watch.as_str().unwrap());
     let drawn = document(&server, &format!("{running}/findings"))["at"].clone();
     server.until("a new finding of the continuous inquiry", || {
         (document(&server, &format!("{running}/findings"))["at"] != drawn).then_some(())

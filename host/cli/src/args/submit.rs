@@ -18,7 +18,7 @@ Examples:
   inquisitor submit inquiry.yaml --watch                     # until it has ended, with its finding
   inquisitor submit supply.yaml --set serial=SN13 --watch --junit result.xml
   inquisitor submit nightly.yaml --idempotency-key nightly-2026-11-24
-  inquisitor submit fridge.yaml --replace                    # a changed limit, or a newer plugin
+  inquisitor submit fridge.yaml --replace                    # a changed limit, or another sensor
   inquisitor submit inquiry.yaml --dry-run                   # would the host take it?
 
 Exit codes: 0 accepted, or verified with --watch; 1 error or failed cleanup, 2 usage, 3 inconclusive, 4 falsified.")]

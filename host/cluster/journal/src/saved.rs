@@ -63,6 +63,8 @@ pub enum SavedKind {
     PeerAlarms,
     /// See [`Seals`](crate::sites::Seals).
     Seals,
+    /// A watch that the host could not move to its own builds of the built-in plugins. This exists since data format 13.
+    OutdatedWatch,
 }
 
 impl SavedKind {
@@ -71,7 +73,7 @@ impl SavedKind {
         match self {
             Self::Session => MAX_SAVED * MAX_SESSIONS,
             // These belong to watches and their readings, which the tenant's quota limits.
-            Self::LastDelivery | Self::Seals => usize::MAX,
+            Self::LastDelivery | Self::Seals | Self::Trial | Self::OutdatedWatch => usize::MAX,
             _ => MAX_SAVED,
         }
     }
@@ -97,6 +99,7 @@ impl SavedKind {
             Self::Signing => "pending signatures",
             Self::Trial => "trials of plugins",
             Self::WithdrawnVersion => "withdrawn versions",
+            Self::OutdatedWatch => "outdated watches",
             Self::Bar => "barred people",
             Self::Layout => "layouts",
             Self::Site => "sites",

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use inquisitor_executor::offers::ListRequest;
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_journal::sign_off::SignedReport;
+use inquisitor_notices::NewBuild;
 use inquisitor_substrate::layout::FileLayout;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -108,13 +109,23 @@ impl Savable for Signing {
     const KIND: SavedKind = SavedKind::Signing;
 }
 
-/// A watch that a rollout moves to another version. Its name is the id of the inquiry before the move.
+/// A watch that a rollout, an edit or an upgrade moves to another version. Its name is the id of the inquiry before the move.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Trial {
-    /// The component on trial.
+    /// A component on trial.
     pub(crate) digest: Digest,
     /// Whether a failure withdraws the version for the whole tenant.
     pub(crate) withdraws: bool,
+    /// Set if the host has begun the move by itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) upgrade: Option<Upgrade>,
+}
+
+/// The move of a watch to the host's builds of the built-in plugins.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Upgrade {
+    pub(crate) lineage: InquiryId,
+    pub(crate) builds: BTreeSet<NewBuild>,
 }
 
 impl Savable for Trial {

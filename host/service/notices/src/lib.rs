@@ -32,6 +32,6 @@ pub use self::batch::send_test;
 pub use self::bulletins::{CALIBRATION_NOTICE, Member, MemberMemory, calibration_words};
 pub use self::outages::{Outage, OutageCause, OutagePart, Outages, SensorState, SilentSensor};
 pub use self::recipient::{Recipient, in_words};
-pub use self::saved::{Failure, NamedReceiver};
+pub use self::saved::{Failure, NamedReceiver, NewBuild, OutdatedWatch};
 pub use self::scheduler::{LeaderNotices, MemberNotices, send_verdicts};
 pub use self::sender::{PagesAddress, Sender};

@@ -10,6 +10,7 @@ use tokio::sync::OnceCell;
 use tokio::time::Instant;
 
 use crate::recipient::Recipient;
+use crate::saved::OutdatedWatch;
 
 /// A continuous inquiry that has alarms.
 pub(super) struct Watch {
@@ -21,6 +22,7 @@ pub(super) struct Watch {
     pub(super) name: String,
     pub(super) instruments: Vec<InstrumentId>,
     pub(super) calibrations_due: Vec<(String, Timestamp)>,
+    pub(super) outdated: Option<OutdatedWatch>,
     pub(super) first_seen: Instant,
     /// The whole plan is large, so it is kept only once a bulletin has needed its receivers.
     definition: OnceCell<Option<Arc<Inquiry>>>,
@@ -46,6 +48,8 @@ pub(super) struct Watches(HashMap<InquiryId, Option<Watch>>);
 impl Watches {
     /// Reads from this member's state which watches run. That needs no leader.
     pub(super) async fn refresh(&mut self, conductor: &Conductor) -> Result<(), JournalError> {
+        let records = conductor.all_saved::<OutdatedWatch>(None)?.into_iter();
+        let mut outdated: HashMap<_, _> = records.map(|record| (record.name, record.value)).collect();
         let mut running = HashMap::new();
         for id in conductor.unfinished().await? {
             let watch = match self.0.remove(&id) {
@@ -58,6 +62,9 @@ impl Watches {
         let replaced = Vec::from_iter(running.values().flatten().filter_map(|one| one.predecessor.clone()));
         for id in replaced {
             running.entry(id).and_modify(|watch| *watch = None);
+        }
+        for watch in running.values_mut().flatten() {
+            watch.outdated = outdated.remove(watch.lineage.as_str());
         }
         self.0 = running;
         Ok(())
@@ -93,6 +100,7 @@ pub(super) async fn describe(conductor: &Conductor, id: &InquiryId) -> Result<Op
         instruments: inquiry.plan.instruments.into_keys().collect(),
         identity: WatchId { tenant: inquiry.bounds.tenant, id: inquiry.plan.manifest_id },
         name: inquiry.plan.name,
+        outdated: None,
         first_seen: Instant::now(),
         definition: OnceCell::new(),
     }))

@@ -2,6 +2,7 @@
 
 mod behaviours;
 mod binary;
+mod built_in;
 mod c;
 mod captures;
 mod libraries;

@@ -5,17 +5,18 @@ use inquisitor_tests::server::{API_KEY, Server};
 use inquisitor_tests::{Need, needs};
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::captures::host;
 use crate::desk::Desk;
-use crate::fridge::{read, submit};
+use crate::fridge::{document, read, submit};
 use crate::series::column;
 
 /// Starts the watches `north` and `south` on `bench-thermal` 1.0.0, and uploads a good 1.1.0 and a broken 1.2.0.
 fn two_watches(policy: &str) -> (Desk, Server) {
     let mut desk = Desk::new();
-    let server = Server::start();
+    std::fs::create_dir(desk.path("declared")).unwrap();
+    let server = Server::with(&["--manifest-dir", desk.path("declared").to_str().unwrap()]);
     desk.use_host(&server);
     for version in ["1.0.0", "1.1.0", "1.2.0"] {
         desk.component(version);
@@ -66,6 +67,93 @@ fn a_replay_stops_a_broken_version_and_an_edit_stays_on_the_version_that_was_rol
     }
     desk.says("inquisitor plugin rollout bench-thermal --force 2>&1", "bench-thermal 1.2.0 is withdrawn");
     assert_all_on(&desk, "1.2.0");
+}
+
+fn shown(server: &Server, watch: &str) -> Value {
+    document(server, &format!("/v1/inquiries/{watch}"))
+}
+
+/// A manifest whose name tells its edits apart.
+fn edited(id: &str, name: &str, version: &str) -> String {
+    format!(
+        "id: {id}\nname: {name}\ninstruments: [{{ type: bench-thermal{version}, id: a, probeInterval: 1s }}]"
+    )
+}
+
+fn until_runs(server: &Server, watch: &str, name: &str, version: &str) {
+    server.until(&format!("{name} on {version}"), || {
+        let inquiry: Value =
+            serde_json::from_slice(&server.ask("GET", &format!("/v1/inquiries/{watch}"), b"")?).ok()?;
+        let has_round = inquiry["step_details"][0]["outcome"] == "completed";
+        (inquiry["name"] == name && inquiry["instruments"]["a"]["version"] == version && has_round)
+            .then_some(())
+    });
+}
+
+#[test]
+fn an_edit_keeps_its_version_and_one_that_names_a_broken_version_goes_back() {
+    let (desk, server) = two_watches("whole");
+    desk.write("north", edited("north", "renamed", ""));
+    desk.ok("inquisitor submit north --replace");
+    until_runs(&server, "north", "renamed", "1.0.0");
+
+    desk.write("north", edited("north", "bold", "@1.2.0"));
+    desk.ok("inquisitor submit north --replace");
+    until_runs(&server, "north", "renamed", "1.0.0");
+    desk.fails("inquisitor submit north --replace", "has gone back from this manifest");
+
+    desk.write("north", edited("north", "careful", "@1.1.0"));
+    desk.ok("inquisitor submit north --replace");
+    until_runs(&server, "north", "careful", "1.1.0");
+}
+
+#[test]
+fn a_declared_watch_keeps_its_version_follows_a_rollout_and_does_not_repeat_a_failed_edit() {
+    let (desk, server) = two_watches("whole");
+    let declare = |name: &str, version: &str| desk.write("declared/west.yaml", edited("west", name, version));
+    declare("first", "@1.0.0");
+    until_runs(&server, "west", "first", "1.0.0");
+    declare("second", "");
+    until_runs(&server, "west", "second", "1.0.0");
+    desk.says("inquisitor plugin rollout bench-thermal@1.1.0", "second has moved");
+    declare("third", "");
+    until_runs(&server, "west", "third", "1.1.0");
+
+    declare("bold", "@1.2.0");
+    let file = server.until("the refusal of the file", || {
+        Some(document(&server, "/v1/manifests")["items"][0].clone()).filter(|file| file["state"] == "broken")
+    });
+    assert!(file["message"].as_str().unwrap().contains("has gone back"), "{file}");
+    until_runs(&server, "west", "third", "1.1.0");
+}
+
+#[test]
+fn an_edit_keeps_the_inputs_and_the_layouts_that_it_does_not_name() {
+    let (desk, server) = host();
+    let save_layout = |order: &str| {
+        let layout = format!("name: logger\nheader: Time,Temp\nparameters: {{ date_order: {order} }}\n");
+        desk.write("layouts/logger.yaml", layout);
+        desk.ok("inquisitor layout push logger --layout-dir layouts");
+    };
+    let edit = |name: &str, options: &str| {
+        let source = json!({ "type": "file", "path": "logger.csv", "parameters": { "layout": "logger" } });
+        let instrument = json!({ "type": "thermal", "id": "a", "probeInterval": "1h", "source": source });
+        let inputs = json!({ "room": { "type": "string", "default": "cellar" } });
+        desk.write(
+            "watch.json",
+            json!({ "id": "w", "name": name, "inputs": inputs, "instruments": [instrument] }).to_string(),
+        );
+        desk.ok(&format!("inquisitor submit watch.json {options}"));
+        shown(&server, "w")["predecessor"]["changes"].clone()
+    };
+    desk.write("logger.csv", "Time,Temp\n01/02/2026 10:00,4\n");
+    save_layout("dmy");
+    edit("first", "--input room=attic");
+    save_layout("mdy");
+    assert_eq!(edit("second", "--replace"), json!(["name: first → second"]));
+    let changes = edit("second", "--replace").to_string();
+    assert!(changes.contains("layout") && !changes.contains("inputs"), "{changes}");
+    assert!(edit("second", "--replace --input room=hall").to_string().contains("inputs"));
 }
 
 #[test]

@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use inquisitor_executor::catalogue::Catalogue;
-use inquisitor_manifest::pattern::{folder_of, name_of};
+use inquisitor_executor::catalogue::{Catalogue, VersionChoice};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_manifest::{CertificateError, Edition, Parsed, parse_stored, validate_parsed};
+use inquisitor_manifest::{Edition, parse_as_planned, validate_parsed};
 use inquisitor_runtime::{Plugin, Runtime};
 use inquisitor_values::Digest;
 
@@ -76,38 +75,23 @@ pub(super) async fn check(
     let catalogue = Catalogue::of_all(
         plugins.iter().map(|(digest, plugin)| (plugin.clone(), PathBuf::from(layout::plugin(digest)))),
     );
-    let mismatch_in =
-        |edition| match validate_parsed(as_submitted(&manifest, &plan, edition), &catalogue).plan {
+    let mismatch_in = |edition| {
+        // The verification prints what the plan gives to the manifest here.
+        let parsed = parse_as_planned(MANIFEST, &manifest, edition, &plan);
+        // An instrument that names no version may have kept an older one than another instrument names.
+        let preferred = parsed.manifest.iter().flat_map(|written| plan.unnamed_components(written)).collect();
+        let view = catalogue.everything().choosing(VersionChoice { preferred, ..VersionChoice::default() });
+        match validate_parsed(parsed, &view).plan {
             Some(compiled) => first_difference(&unsent(plan.clone()), &unsent(compiled), "the manifest"),
             None => Some(format!("{MANIFEST} is not a valid manifest")),
-        };
+        }
+    };
     // A finding does not tell its manifest's edition, because a watch can be older than the rules that judge it.
     let mut mismatch = mismatch_in(Edition::Current);
     if mismatch.is_some() && mismatch_in(Edition::First).is_none() {
         mismatch = None;
     }
     Ok(Some(Question { plan, plugins, mismatch }))
-}
-
-/// Parses the manifest, and gives it what the submission gave it: the names of its files, the values of its
-/// inputs, its layouts and the data of its certificates. All of these come from the plan, and the verification prints them.
-fn as_submitted(manifest: &[u8], plan: &Plan, edition: Edition) -> Parsed {
-    let paths: BTreeSet<String> = plan.sources().flat_map(Substrate::files).map(|file| file.path).collect();
-    let names_in = |folder: &str| {
-        paths.iter().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
-    };
-    let certificate = |path: &str| {
-        let found = plan.calibrations_from_files().find(|(file, one)| *file == path && one.origin.is_some());
-        found.map(|(_, calibration)| calibration.clone()).ok_or(CertificateError::Foreign)
-    };
-    let inputs = plan.inputs.iter().map(|input| (input.name.clone(), input.text())).collect();
-    let layout =
-        |name: &str| plan.sources().filter_map(Substrate::layout).find(|one| one["name"] == name).cloned();
-    parse_stored(MANIFEST, manifest, edition)
-        .with_files(names_in)
-        .with_certificates(certificate)
-        .with_layouts(layout)
-        .with_inputs(inputs)
 }
 
 /// Removes the parts of a plan that cannot be derived from its manifest. These are the digests of the files

@@ -12,7 +12,7 @@ use inquisitor_decision::revisions::Edits;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::finding::Finding;
 
-pub use self::plugins::{parameters_in_words, plugin_in_words, release_of};
+pub use self::plugins::{parameters_in_words, plugin_in_words, release_of, release_order};
 pub use self::runs::ranges;
 use crate::{StepOutcome, Times};
 

@@ -23,6 +23,11 @@ pub fn release_of(digest: &str) -> Option<&'static str> {
     RELEASED.lines().skip(1).find(|line| line.split(' ').next() == Some(digest))?.rsplit(' ').next()
 }
 
+/// Returns the position of a component among the builds of all releases up to this one. A later build has a higher position.
+pub fn release_order(digest: &str) -> Option<usize> {
+    RELEASED.lines().skip(1).position(|line| line.split(' ').next() == Some(digest))
+}
+
 /// Describes a plugin by its name, its origin and its digest.
 pub fn plugin_in_words(
     PlannedInstrument { plugin, version, digest, signer, .. }: &PlannedInstrument,

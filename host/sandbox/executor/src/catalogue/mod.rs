@@ -164,6 +164,16 @@ impl Catalogue {
         built_in.chain(now.unloaded_names()).map(str::to_owned).collect()
     }
 
+    /// Returns the built-in plugin with this name, whether it is loaded or not. A file that was named in its place hides it.
+    pub fn built_in(&self, name: &str) -> Option<&'static BuiltIn> {
+        let now = self.now();
+        let loaded = now.files.iter().filter_map(|installed| match installed.source {
+            Source::BuiltIn(built_in) => Some(built_in),
+            Source::File(_) | Source::Uploaded { .. } => None,
+        });
+        loaded.chain(now.deferred.iter().copied()).find(|built_in| built_in.name == name)
+    }
+
     /// A catalogue of one plugin.
     pub fn of(plugin: Plugin, path: PathBuf) -> Self {
         Self::of_all([(plugin, path)])

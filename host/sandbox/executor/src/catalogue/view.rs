@@ -36,16 +36,20 @@ pub struct View {
 /// Steers which version a manifest gets if it names none.
 #[derive(Debug, Default)]
 pub struct VersionChoice {
-    /// These components win over all other versions.
+    /// These components win over all others that go by their names.
     pub preferred: BTreeSet<Digest>,
     /// These components are taken only if the plugin has no other version.
     pub withdrawn: BTreeSet<Digest>,
 }
 
 impl VersionChoice {
+    fn prefers(&self, plugin: &Installed) -> bool {
+        self.preferred.contains(&plugin.info.digest)
+    }
+
     /// A higher rank wins.
-    fn rank(&self, plugin: &Installed) -> (bool, bool) {
-        (self.preferred.contains(&plugin.info.digest), !self.withdrawn.contains(&plugin.info.digest))
+    fn rank(&self, plugin: &Installed) -> bool {
+        !self.withdrawn.contains(&plugin.info.digest)
     }
 }
 
@@ -90,6 +94,10 @@ impl View {
     fn candidates(&self, reference: &PluginReference) -> Vec<Arc<PluginInfo>> {
         let mut found: Vec<&Installed> =
             self.plugins.called(&reference.name).filter(|installed| self.sees(&installed.source)).collect();
+        if reference.selector == Selector::Newest && found.iter().any(|plugin| self.versions.prefers(plugin))
+        {
+            found.retain(|plugin| self.versions.prefers(plugin));
+        }
         // A digest selects exactly one component, even a hidden one.
         let by_digest = matches!(reference.selector, Selector::Digest(_));
         if !by_digest && found.iter().any(|one| !one.source.is_driver()) {

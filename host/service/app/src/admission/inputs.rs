@@ -9,8 +9,6 @@ use inquisitor_manifest::Parsed;
 pub enum Inputs {
     /// The values that a client gave. An input that has neither a value nor a default is a mistake.
     Given(BTreeMap<String, String>),
-    /// The values of the inquiry whose manifest is being edited. Values of removed inputs are dropped.
-    Inherited(BTreeMap<String, String>),
     /// No values are known yet, because the manifest is only checked. Its plan cannot be submitted if an input
     /// has no default.
     Unknown,
@@ -31,12 +29,6 @@ impl Inputs {
     pub(super) fn give_to(&self, parsed: Parsed) -> Parsed {
         match self {
             Self::Given(given) => parsed.with_inputs(given.clone()),
-            Self::Inherited(before) => {
-                let declared = parsed.manifest.iter().flat_map(|manifest| &manifest.inputs);
-                let kept = declared.filter_map(|(name, _)| Some((name.clone(), before.get(name)?.clone())));
-                let kept = kept.collect();
-                parsed.with_inputs(kept)
-            }
             Self::Unknown => parsed.allow_missing_inputs(),
         }
     }

@@ -8,6 +8,7 @@ pub mod alarms;
 mod authorize;
 pub mod backup;
 pub mod cluster;
+pub mod edit;
 mod files;
 pub mod forms;
 pub mod imports;

@@ -6,15 +6,17 @@ use inquisitor_access::error::{AppError, Result};
 use inquisitor_conductor::SummaryStage;
 use inquisitor_decision::revisions::reads_alike;
 use inquisitor_engine::plugin_state::lost_states;
-use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::{Succession, Takeover};
+use inquisitor_journal::{AttemptStore as _, Command, Inquiry, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
-use inquisitor_values::{InquiryId, WatchId};
+use inquisitor_report::changes::release_of;
+use inquisitor_values::{Digest, InquiryId, WatchId};
 
 use super::sites::until_caught_up;
 use crate::queries::inquiries::missing;
 use crate::queries::plan::from_plan;
+use crate::saved::Trial;
 use crate::state::App;
 
 /// How long a submission waits for the end of its watch's cancelled inquiry.
@@ -59,16 +61,56 @@ pub(super) async fn succession(
             running
         }
     };
-    let mut takeover = changes_since(app, predecessor, plan).await?;
-    if let Some(before) = app.conductor.definition(&takeover.predecessor).await? {
-        if before.plan.instruments.keys().any(|id| !reads_alike(&before.plan, plan, id)) {
-            until_caught_up(app, &watch.tenant, before.plan.site.as_deref()).await?;
-        }
-        for (id, why) in lost_states(app.conductor.as_ref(), &before, plan).await? {
-            takeover.changes.push(format!("instruments.{id}.state: dropped, because {why}"));
-        }
+    let before = app.conductor.definition(&predecessor).await?.ok_or_else(|| missing(&predecessor))?;
+    refuse_undone_edit(app, &before, plan).await?;
+    let takeover = takeover(app, &before, plan).await?;
+    // The trial is saved first, so that no watch ever runs the version without it.
+    if let Some(digest) = untried_component(app, &before.plan, plan) {
+        let trial = Trial { digest, withdraws: false, upgrade: None };
+        app.gate.propose(Command::save(&watch.tenant, &before.id, &trial)).await?;
     }
     Ok(Some(Succession::Takeover(takeover)))
+}
+
+/// Lists what changes if `plan` takes over from the inquiry `before`.
+pub(super) async fn takeover(app: &App, before: &Inquiry, plan: &Plan) -> Result<Takeover> {
+    let mut takeover = changes_since(app, before.id.clone(), plan).await?;
+    if before.plan.instruments.keys().any(|id| !reads_alike(&before.plan, plan, id)) {
+        until_caught_up(app, &before.bounds.tenant, before.plan.site.as_deref()).await?;
+    }
+    for (id, why) in lost_states(app.conductor.as_ref(), before, plan).await? {
+        takeover.changes.push(format!("instruments.{id}.state: dropped, because {why}"));
+    }
+    Ok(takeover)
+}
+
+/// Returns one of the components to which an edit moves an instrument from another version of the same plugin.
+fn untried_component(app: &App, before: &Plan, after: &Plan) -> Option<Digest> {
+    for (id, new) in &after.instruments {
+        let Some(old) = before.instruments.get(id) else { continue };
+        // The centre judges the plugins that it gives to a site.
+        let is_from_centre = app.config.site.is_some() && release_of(&new.digest).is_none();
+        if old.plugin == new.plugin && old.digest != new.digest && !is_from_centre {
+            return Some(new.digest.clone());
+        }
+    }
+    None
+}
+
+/// Refuses the manifest that the host has just taken back. A declared file or a controller would submit it for ever.
+async fn refuse_undone_edit(app: &App, before: &Inquiry, plan: &Plan) -> Result<()> {
+    if before.plan.manifest_digest != plan.manifest_digest
+        && let Some(Succession::Reversal(reversal)) = app.conductor.lineage(&before.id).await?.0.succession()
+        && let Some(undone) = app.conductor.summary(&reversal.predecessor).await?
+        && undone.manifest_digest == plan.manifest_digest
+    {
+        return Err(AppError::invalid(format!(
+            "the watch has gone back from this manifest, because an instrument failed with its version of a plugin; \
+             `inquisitor inquiry logs {} --failed` shows how. To try again, change the manifest",
+            undone.id
+        )));
+    }
+    Ok(())
 }
 
 async fn changes_since(app: &App, predecessor: InquiryId, plan: &Plan) -> Result<Takeover> {

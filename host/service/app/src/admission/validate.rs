@@ -45,6 +45,8 @@ pub struct Draft {
     pub certificates: BTreeMap<String, Calibration>,
     /// The components that an instrument gets if it names no version, in place of the newest.
     pub preferred: BTreeSet<Digest>,
+    /// The layouts that an earlier inquiry of this manifest has copied, by name. They stand in for the saved ones.
+    pub layouts: BTreeMap<String, serde_json::Value>,
 }
 
 impl Draft {
@@ -57,6 +59,7 @@ impl Draft {
             inputs: Inputs::default(),
             certificates: BTreeMap::new(),
             preferred: BTreeSet::new(),
+            layouts: BTreeMap::new(),
         }
     }
 }
@@ -173,7 +176,8 @@ fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(TenantNam
         None => draft.files.certificate(path, app.config.base_dir(), allowed),
     });
     let layouts = if parsed.names_layout() { layouts::usable(app, &name)? } else { Layouts::default() };
-    let parsed = parsed.with_layouts(|name| layouts.parameter(name));
+    let parsed =
+        parsed.with_layouts(|name| draft.layouts.get(name).cloned().or_else(|| layouts.parameter(name)));
     let parsed = parsed.with_serial_ports(app.execution.executor.serial_ports().settings());
     let versions =
         VersionChoice { preferred: draft.preferred.clone(), withdrawn: withdrawn(app, Some(&name))? };

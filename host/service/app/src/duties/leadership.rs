@@ -8,6 +8,7 @@ use inquisitor_notices::LeaderNotices;
 use inquisitor_values::InquiryId;
 use serde::Deserialize;
 
+use super::upgrades::Upgrades;
 use crate::state::App;
 
 /// The maximum number of ledger entries that are read at once.
@@ -17,7 +18,13 @@ const RETRY: Duration = Duration::from_secs(1);
 
 /// Runs inquiries while this member is the leader, and pauses them while it is not. Continues until the host
 /// stops.
-pub(crate) async fn follow(app: Arc<App>) {
+pub(crate) fn follow(app: Arc<App>) -> impl Future<Output = ()> {
+    // This is not part of the future, because the data format may have changed by its first poll.
+    let upgrades = Upgrades::new(&app);
+    lead(app, upgrades)
+}
+
+async fn lead(app: Arc<App>, mut upgrades: Upgrades) {
     app.conductor.until_writable_format().await;
     let mut leads = app.conductor.leads();
     let mut leading = false;
@@ -30,6 +37,7 @@ pub(crate) async fn follow(app: Arc<App>) {
         }
         leading = *leads.borrow_and_update();
         if leading {
+            upgrades.before_first_rounds(&app).await;
             // Starting the dispatcher a second time has no effect. Paused inquiries continue from their state
             // in the journal.
             app.execution.dispatcher.start();
@@ -43,6 +51,7 @@ pub(crate) async fn follow(app: Arc<App>) {
             () = app.conductor.follow_executors(app.execution.engine.pool().as_ref()), if leading => {}
             () = app.execution.workers.lead(), if leading => {}
             () = super::declared::plugins::follow(&app), if leading => {}
+            () = upgrades.follow(&app), if leading => {}
             () = send_notices(&app), if leading => {}
         }
     }

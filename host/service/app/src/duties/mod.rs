@@ -11,5 +11,6 @@ mod readiness;
 mod retention;
 mod runner;
 mod site;
+mod upgrades;
 
 pub use self::runner::{CLOSING, Duties, member_notices};

@@ -117,7 +117,7 @@ pub fn is_older(version: &str, other: &str) -> bool {
 /// A running watch that uses some version of a plugin.
 pub(crate) struct User {
     pub(crate) tenant: TenantName,
-    /// `None` if all of its instruments have the version that was asked about.
+    /// `None` if all of its instruments have the component that was asked about.
     pub(crate) outdated: Option<Outdated>,
 }
 
@@ -137,7 +137,7 @@ pub(crate) async fn users(app: &App, principal: &Principal, plugin: &Plugin) -> 
         if used.is_empty() {
             continue;
         }
-        let other = used.into_values().find(|one| one.version != plugin.version);
+        let other = used.into_values().find(|instrument| instrument.digest != plugin.digest.as_str());
         let outdated = other.map(|one| Outdated {
             inquiry: id.to_string(),
             name,

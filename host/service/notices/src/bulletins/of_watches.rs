@@ -1,4 +1,5 @@
-//! The conditions of watches: they are not being judged, an instrument is not being read, or a calibration is due.
+//! The conditions of watches: they are not being judged, an instrument is not being read, a plugin is outdated, or a
+//! calibration is due.
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
@@ -49,6 +50,9 @@ pub(crate) fn conditions<'w>(
     for watch in watches.iter() {
         let mut bulletins = troubles(watch, &vitals.health(&watch.id), !told.is_empty());
         bulletins.extend(calibrations(watch, now));
+        if watch.outdated.is_some() || !told.is_empty() {
+            bulletins.push(outdated_plugins(watch));
+        }
         if !told.is_empty() {
             possible.insert(id(watch, "stalled"));
             possible.extend(watch.instruments.iter().map(|instrument| id(watch, &held_back(instrument))));
@@ -128,6 +132,20 @@ fn troubles(watch: &Watch, health: &Health, with_ends: bool) -> Vec<Bulletin> {
         });
     }
     bulletins
+}
+
+fn outdated_plugins(watch: &Watch) -> Bulletin {
+    let id = id(watch, "outdated");
+    let name = printable(&watch.name);
+    let Some(outdated) = &watch.outdated else {
+        return Bulletin::over(id, Urgency::Warning, format!("{name} runs the host's plugins now"));
+    };
+    let advice = format!(
+        "The watch goes on, without the fixes of the host's newer build. Mend the cause, and run `inquisitor plugin rollout NAME`.\nCause: {}",
+        cut(&printable(&outdated.problem), MAX_PROBLEM)
+    );
+    let subject = format!("{name} stays on an older build of {}", outdated.plugins());
+    Bulletin::begun(id, Urgency::Warning, subject, advice)
 }
 
 fn calibrations(watch: &Watch, now: Timestamp) -> impl Iterator<Item = Bulletin> {

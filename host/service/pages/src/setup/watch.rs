@@ -1,15 +1,13 @@
 //! Reads the manifest of a watch, and submits its next version.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::Principal;
 use inquisitor_app::App;
-use inquisitor_app::admission::{Draft, Inputs, Replaces, Validation, forms};
+use inquisitor_app::admission::{Draft, Replaces, Validation, edit, forms};
 use inquisitor_app::queries::{inquiries, watches};
 use inquisitor_conductor::Summary;
-use inquisitor_manifest::spec::{Input, InputKind};
 use inquisitor_policy::Origin;
 use inquisitor_values::{InquiryId, TenantName, WatchId};
 
@@ -38,21 +36,6 @@ impl Watch {
         Ok(Self { inquiry, text: String::from_utf8_lossy(&manifest).into_owned() })
     }
 
-    /// Returns the values of the inputs that differ from their defaults, so that an edit can change a default.
-    fn given_inputs(&self) -> BTreeMap<String, String> {
-        let mut given = self.inquiry.inputs.clone();
-        if !given.is_empty()
-            && let Some(manifest) = inquisitor_manifest::parse("manifest", &self.text).manifest
-        {
-            for (name, input) in &manifest.inputs {
-                if given.get(name).is_some_and(|value| is_default(input, value)) {
-                    given.remove(name);
-                }
-            }
-        }
-        given
-    }
-
     pub(crate) fn check_editable(&self) -> Result<()> {
         match &self.inquiry.origin {
             Origin::Declared { file } => Err(AppError::conflict(format!(
@@ -74,16 +57,8 @@ impl Watch {
     }
 }
 
-fn is_default(input: &Input, value: &str) -> bool {
-    let Some(default) = &input.default else { return false };
-    match input.kind {
-        InputKind::Number | InputKind::Integer => default.parse::<f64>() == value.parse::<f64>(),
-        InputKind::String | InputKind::Boolean => default == value,
-    }
-}
-
 /// Validates a manifest for `tenant`, whether or not the manifest names a tenant. If the manifest is an edit of
-/// `before`, it keeps the certificates of that watch, and the values that were given to its inputs.
+/// `before`, it keeps what that watch has taken from elsewhere, such as the versions of its plugins.
 pub(crate) async fn validate(
     app: &Arc<App>,
     principal: &Principal,
@@ -93,7 +68,8 @@ pub(crate) async fn validate(
 ) -> Result<Validation> {
     let mut draft = Draft::new(text.into());
     if let Some(before) = before {
-        draft.inputs = Inputs::Inherited(before.given_inputs());
+        draft = edit::of(app, principal, draft, &before.inquiry.id).await?;
+        // A form cannot send a certificate, so it also keeps those of an unchanged text.
         draft.certificates = inquisitor_app::queries::plan::certificates(app, &before.inquiry.id).await?;
     }
     forms::validate(app, principal, tenant, draft).await

@@ -87,8 +87,12 @@ pub(super) async fn validate(
     text: Bytes,
 ) -> Result<Validation> {
     let certificates = app.uplink.certificates.read().get(file).cloned().unwrap_or_default();
-    let draft =
+    let mut draft =
         Draft { declared: Some(file.to_owned()), inputs: Inputs::Unknown, certificates, ..Draft::new(text) };
+    // The centre of a site has already decided what an edit keeps.
+    if app.config.site.is_none() {
+        draft = admission::edit::of_running(app, principal, draft).await?;
+    }
     admission::validate(app, principal, draft).await
 }
 

@@ -12,7 +12,7 @@ use inquisitor_api_types::manifests::State;
 use inquisitor_journal::sites::SiteProblem;
 use inquisitor_manifest::Severity;
 use inquisitor_manifest::spec::ReceiverKind;
-use inquisitor_notices::NamedReceiver;
+use inquisitor_notices::{NamedReceiver, OutdatedWatch};
 use inquisitor_policy::{DEFAULT_TENANT, Role, default_tenant_name};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_site::protocol::{AssignedPlugin, Assignment};
@@ -108,6 +108,10 @@ impl Watches {
             {
                 messages.entry(assignment.watch.clone()).or_insert_with(|| message.clone());
             }
+        }
+        for outdated in app.conductor.all_saved::<OutdatedWatch>(None).unwrap_or_default() {
+            let message = format!("it {}", outdated.value.in_words());
+            messages.entry(outdated.value.watch).or_insert(message);
         }
         messages.into_iter().map(|(watch, message)| SiteProblem { watch, message }).collect()
     }

@@ -99,7 +99,11 @@ pub(super) async fn submit(
     app.gate.require(&principal, Action::InquirySubmit).await?;
     let idempotency_key = idempotency_key(&headers)?;
     let inputs = if query.dry_run == Some(true) { Inputs::for_check(given) } else { Inputs::Given(given) };
-    let validation = receive(&app, &principal, &headers, body, inputs).await?;
+    let mut draft = receive(&app, &headers, body, inputs).await?;
+    if query.replace == Some(true) {
+        draft = admission::edit::of_running(&app, &principal, draft).await?;
+    }
+    let validation = validate_and_count(&app, &principal, draft).await?;
     if query.dry_run == Some(true) && validation.validated.plan.is_some() {
         return Ok(Json(admission::report(&app, &principal, validation).await?).into_response());
     }
@@ -174,18 +178,13 @@ async fn validate(
     body: Body,
 ) -> Result<Json<ValidationReport>> {
     app.gate.require(&principal, Action::InquiryValidate).await?;
-    let validation = receive(&app, &principal, &headers, body, Inputs::for_check(given)).await?;
+    let draft = receive(&app, &headers, body, Inputs::for_check(given)).await?;
+    let validation = validate_and_count(&app, &principal, draft).await?;
     Ok(Json(admission::report(&app, &principal, validation).await?))
 }
 
-/// Reads the manifest and its files from a request, and validates them.
-async fn receive(
-    app: &Arc<App>,
-    principal: &Principal,
-    headers: &HeaderMap,
-    body: Body,
-    inputs: Inputs,
-) -> Result<Validation> {
+/// Reads the manifest and its files from a request.
+async fn receive(app: &App, headers: &HeaderMap, body: Body, inputs: Inputs) -> Result<Draft> {
     expect_type(headers, &MANIFEST_TYPES)?;
     let bytes = extract::body(body, app.config.max_body_bytes).await.map_err(|mut error| {
         if let HttpError::App(AppError::TooLarge(detail)) = &mut error {
@@ -194,7 +193,10 @@ async fn receive(
         }
         error
     })?;
-    let draft = Draft { inputs, ..form::read(headers, bytes).await? };
+    Ok(Draft { inputs, ..form::read(headers, bytes).await? })
+}
+
+async fn validate_and_count(app: &Arc<App>, principal: &Principal, draft: Draft) -> Result<Validation> {
     let validation = admission::validate(app, principal, draft).await?;
     app.metrics.validation(validation.validated.plan.is_some());
     Ok(validation)

@@ -1,13 +1,15 @@
-//! Moves running watches to another version of a plugin. Each watch's manifest is submitted again, and the new inquiry
-//! takes over from the old one.
+//! Moves running watches to another version of a plugin. Each watch's manifest is compiled again (`recompile`), and the
+//! new inquiry takes over from the old one.
 //!
 //! A rollout first replays recent rounds (`replay`). It then moves one watch, and the others once that one works
 //! (`watch`). Each move is a stored `trial`, so the leader takes a failing watch back even if this member has died.
-//! `withdrawal` keeps later edits away from a version that was taken back.
+//! `withdrawal` keeps new watches away from a version that was taken back. `upgrade` is the move that the host makes by itself.
 
 mod evidence;
+mod recompile;
 mod replay;
 pub(crate) mod trial;
+pub(crate) mod upgrade;
 mod watch;
 mod withdrawal;
 

@@ -3,21 +3,21 @@
 use std::sync::Arc;
 
 use inquisitor_access::error::{AppError, Result};
-use inquisitor_access::gate::Principal;
+use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::plugins::Plugin;
 use inquisitor_api_types::rollouts::Outdated;
 use inquisitor_engine::plugin_state::lost_states;
+use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::{AttemptStore as _, Command, Inquiry, LineageStore as _};
+use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_values::{Digest, InquiryId};
 
+use super::recompile::{Components, has_all, recompile, submission};
 use super::trial::{Move, Progress};
-use crate::admission::inputs::Inputs;
-use crate::admission::submit::{invalid, submit};
-use crate::admission::succession::Replaces;
-use crate::admission::validate::{Draft, Validation, validate};
+use crate::admission::authorize::admit;
+use crate::admission::succession::takeover;
 use crate::queries::inquiries;
-use crate::queries::plan::certificates;
 use crate::queries::plugin_use::is_older;
 use crate::saved::Trial;
 use crate::state::App;
@@ -42,29 +42,13 @@ impl Watch {
         let Target { app, principal, plugin } = target;
         let id = InquiryId::new(&item.inquiry);
         let before = app.conductor.definition(&id).await?.ok_or_else(|| inquiries::missing(&id))?;
-        let line = format!("`type: {}@{}`", plugin.name, plugin.version);
-        if let Origin::Declared { file } = &before.origin {
-            return Err(AppError::conflict(format!("it is declared in `{file}`; write {line} there")));
-        }
-        if !before.plan.sent_files().is_empty() {
-            return Err(AppError::conflict("files came with its manifest; submit both again with --replace"));
-        }
         if principal.is_limited() && is_older(&plugin.version, &item.version) {
+            let line = format!("`type: {}@{}`", plugin.name, plugin.version);
             return Err(AppError::conflict(format!(
                 "going back needs a key for all watches; or write {line}, and submit it with --replace"
             )));
         }
-        let validated = validation(target, &before).await?.validated;
-        let Some(plan) = validated.plan else { return Err(invalid(&validated.diagnostics)) };
-        if plan
-            .instruments
-            .values()
-            .any(|one| one.plugin == plugin.name && one.digest != plugin.digest.as_str())
-        {
-            return Err(AppError::conflict(format!(
-                "its manifest asks for another version; write {line}, and submit it with --replace"
-            )));
-        }
+        let plan = plan_with(target, &before).await?;
         let lost = lost_states(app.conductor.as_ref(), &before, &plan).await?;
         item.dropped_states = lost.keys().map(ToString::to_string).collect();
         Ok(Self { item, before: Arc::new(before), progress: None })
@@ -119,35 +103,49 @@ impl Watch {
 }
 
 /// Compiles the watch's manifest with the target. Its other plugins keep their versions.
-async fn validation(target: &Target, before: &Inquiry) -> Result<Validation> {
-    let Target { app, principal, plugin } = target;
-    let summary = inquiries::readable(app, principal, &before.id).await?;
-    let mut draft = Draft {
-        inputs: Inputs::Given(summary.inputs),
-        certificates: certificates(app, &before.id).await?,
-        ..Draft::new(app.conductor.blob(&before.manifest).await?.into())
-    };
-    draft.preferred.insert(Digest::from_hex(&plugin.digest));
-    draft.preferred.extend(
-        before
-            .plan
-            .instruments
-            .values()
-            .filter(|one| one.plugin != plugin.name)
-            .map(|one| one.digest.clone()),
-    );
-    validate(app, &principal.within(Some(summary.tenant)), draft).await
+async fn plan_with(target: &Target, before: &Inquiry) -> Result<Plan> {
+    let Target { app, plugin, .. } = target;
+    let mut wanted = Components::new();
+    for (id, instrument) in &before.plan.instruments {
+        if instrument.plugin == plugin.name {
+            wanted.insert(id.clone(), Digest::from_hex(&plugin.digest));
+        }
+    }
+    let plan = recompile(app, before, &wanted).await?;
+    if !has_all(&plan, &wanted) {
+        let place = match &before.origin {
+            Origin::Declared { file } => format!(" in `{file}`"),
+            Origin::Local | Origin::Key { .. } => ", and submit it with --replace".to_owned(),
+        };
+        return Err(AppError::conflict(format!(
+            "its manifest asks for another version; write `type: {}@{}`{place}",
+            plugin.name, plugin.version
+        )));
+    }
+    Ok(plan)
 }
 
 async fn take_over(target: &Target, before: &Inquiry, is_trial: bool) -> Result<InquiryId> {
     let Target { app, principal, plugin } = target;
-    let validation = validation(target, before).await?;
+    let tenant = &before.bounds.tenant;
+    let plan = plan_with(target, before).await?;
+    let principal = principal.because("Another version of a plugin was rolled out.")?;
+    app.gate.require_watch(&principal, Action::InquirySubmit, &plan.manifest_id).await?;
+    // The manifest and its files are stored already.
+    let (permit, bounds) = admit(app, &principal, tenant, &plan, 0).await?;
+    let succession = Succession::Takeover(takeover(app, before, &plan).await?);
     // The trial is saved first, so that no watch ever runs the version without it.
     if is_trial {
-        let trial = Trial { digest: Digest::from_hex(&plugin.digest), withdraws: !principal.is_limited() };
-        app.gate.propose(Command::save(&before.bounds.tenant, &before.id, &trial)).await?;
+        let digest = Digest::from_hex(&plugin.digest);
+        let trial = Trial { digest, withdraws: !principal.is_limited(), upgrade: None };
+        app.gate.propose(Command::save(tenant, &before.id, &trial)).await?;
     }
-    let origin = Origin::Key { key: principal.key.clone() };
-    let principal = principal.because("Another version of a plugin was rolled out.")?;
-    Ok(submit(app, &principal, validation, origin, None, Replaces::Inquiry(before.id.clone())).await?.id())
+    let mut submission = submission(app, before, plan, succession).await?;
+    submission.bounds = bounds;
+    submission.access = Some(permit.into_access());
+    // A declared watch goes on following its file.
+    if !matches!(before.origin, Origin::Declared { .. }) {
+        submission.origin = Origin::Key { key: principal.key.clone() };
+    }
+    Ok(app.execution.engine.submit(submission).await?.inquiry)
 }

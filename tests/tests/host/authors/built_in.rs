@@ -1,0 +1,124 @@
+//! A host moves running watches to its own builds of the built-in plugins.
+
+use inquisitor_tests::server::Server;
+use serde_json::{Value, json};
+
+use crate::devices::json_of;
+use crate::formats::unpack;
+use crate::fridge::{document, json, submit, succeeded};
+use crate::hook::{DOWN, Hook, OK, OPTIONS};
+use crate::proof::support::{assert_agrees, export, text};
+
+/// The build of `json` in the fixture of format 11.
+const OLD_JSON: &str = "1bfb928a7da6281df9bf3b1567ea7d6eeb8c3780224fcba1411176d6f933f480";
+
+/// Starts a host that has the old build in place of its own, and may reach the `peers`.
+fn old_host(peers: &[&Hook], options: &[&str]) -> Server {
+    let folder = tempfile::tempdir().unwrap();
+    let old = folder.path().join("json.wasm");
+    let (prefix, rest) = OLD_JSON.split_at(2);
+    std::fs::copy(unpack(11).path().join("data/blobs").join(prefix).join(rest), &old).unwrap();
+    let server = Server::on(folder, &[&OPTIONS, options, &["--plugin", text(&old)]].concat());
+    for peer in peers {
+        succeeded(server.run(["tenant", "set", "default", "--add", "--allow-http", &peer.address]));
+    }
+    server
+}
+
+/// A watch of a tank whose level must stay below 3 m.
+fn tank(id: &str, device: &Hook, receiver: &Hook, interval: &str) -> Value {
+    let mut instrument = json_of(&device.address);
+    instrument["id"] = json!("gauge");
+    instrument["probeInterval"] = json!(interval);
+    instrument["capabilities"] = json!({ "http": [device.address] });
+    instrument["parameters"]["values"][0]["accuracy"] = json!(0.1);
+    json!({
+        "id": id,
+        "instruments": [instrument],
+        "requirements": [{ "quantity": "level", "unit": "m", "max": 3, "max_gap": "3h" }],
+        "alarms": { "notify": [{ "url": format!("http://{}/", receiver.address), "events": ["trouble"] }] },
+    })
+}
+
+fn shown(server: &Server, watch: &str) -> Value {
+    document(server, &format!("/v1/inquiries/{watch}"))
+}
+
+fn runs_old_build(server: &Server, watch: &str) -> bool {
+    shown(server, watch)["instruments"]["gauge"]["digest"] == OLD_JSON
+}
+
+fn until_level(server: &Server, watch: &str, level: f64) {
+    server.until("the level", || (shown(server, watch)["states"][0]["value"] == level).then_some(()));
+}
+
+fn until_told(server: &Server, receiver: &Hook, kind: &str, words: &str) {
+    server.until(words, || {
+        receiver.of_type(kind).into_iter().find(|notice| notice.to_string().contains(words))
+    });
+}
+
+#[test]
+fn submitted_and_declared_watches_move_with_their_open_alarms() {
+    let device = Hook::start(("200 OK", r#"{"level":4}"#));
+    let receiver = Hook::start(OK);
+    let manifests = tempfile::tempdir().unwrap();
+    let declared = ["--manifest-dir", text(manifests.path())];
+    let server = old_host(&[&device, &receiver], &declared);
+    let file = manifests.path().join("tank.json");
+    std::fs::write(file, tank("declared", &device, &receiver, "200ms").to_string()).unwrap();
+    submit(&server, &tank("submitted", &device, &receiver, "200ms").to_string(), &[]);
+    let open_alarms = |server: &Server| {
+        Vec::from_iter(json(server, "alarm list").as_array().unwrap().iter().map(|alarm| alarm["id"].clone()))
+    };
+    let alarms =
+        server.until("both alarms", || Some(open_alarms(&server)).filter(|alarms| alarms.len() == 2));
+
+    let server = Server::on(server.stop("TERM"), &[&OPTIONS[..], &declared].concat());
+    for watch in ["declared", "submitted"] {
+        server.until("the move", || (!runs_old_build(&server, watch)).then_some(()));
+    }
+    device.answer(("200 OK", r#"{"level":5}"#));
+    for watch in ["declared", "submitted"] {
+        until_level(&server, watch, 5.0);
+        let changes = &shown(&server, watch)["predecessor"]["changes"];
+        assert_eq!(*changes, json!(["instruments.gauge.digest: changed to another build of the plugin"]));
+    }
+    assert_eq!(open_alarms(&server), alarms);
+    let moved = shown(&server, "declared")["id"].clone();
+    server.until("the file's new inquiry", || {
+        let file = &document(&server, "/v1/manifests")["items"][0];
+        (file["state"] == "running" && file["inquiry"] == moved).then_some(())
+    });
+
+    let moved = shown(&server, "submitted")["id"].as_str().unwrap().to_owned();
+    succeeded(server.run(["inquiry", "cancel", &moved]));
+    server.until("its end", || (shown(&server, &moved)["status"] == "concluded").then_some(()));
+    assert_agrees(&export(&server, &moved, &[]));
+}
+
+#[test]
+fn receivers_hear_of_a_watch_that_has_gone_back_or_cannot_move() {
+    let device = Hook::start(("200 OK", r#"{"level":1}"#));
+    let receiver = Hook::start(OK);
+    let server = old_host(&[&device, &receiver], &[]);
+    // The old build has no second round, so only the new one finds the device broken.
+    submit(&server, &tank("unlucky", &device, &receiver, "1h").to_string(), &[]);
+    let mut pinned = tank("pinned", &device, &receiver, "1h");
+    pinned["instruments"][0]["type"] = json!(format!("json@sha256:{OLD_JSON}"));
+    submit(&server, &pinned.to_string(), &[]);
+    until_level(&server, "unlucky", 1.0);
+    until_level(&server, "pinned", 1.0);
+    let folder = server.stop("TERM");
+    device.answer(DOWN);
+
+    let server = Server::on(folder, &OPTIONS);
+    until_told(&server, &receiver, "trouble.began", "its manifest names the older build");
+    until_told(&server, &receiver, "trouble.began", "`gauge` failed with the new build");
+    server.until("the way back", || runs_old_build(&server, "unlucky").then_some(()));
+
+    device.answer(("200 OK", r#"{"level":2}"#));
+    let rollout = server.run(["plugin", "rollout", "json"]);
+    assert!(rollout.stdout.contains("unlucky has moved"), "{rollout:?}");
+    until_told(&server, &receiver, "trouble.ended", "unlucky runs the host's plugins now");
+}
