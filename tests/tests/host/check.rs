@@ -101,8 +101,9 @@ fn shipment() -> Desk {
 #[test]
 fn three_exports_and_their_limits_give_a_verdict_and_a_report() {
     let desk = shipment();
-    let ended =
-        desk.run(&format!("check logger-a.csv logger-b.csv logger-c.csv {FRIDGE} -v --report shipment.html"));
+    let ended = desk.run(&format!(
+        "check logger-a.csv logger-b.csv logger-c.csv {FRIDGE} --period recorded -v --report shipment.html"
+    ));
     assert_eq!(ended.code, 4, "{}", ended.stderr);
     insta::assert_snapshot!(stable(&ended));
     let report = desk.read("shipment.html");
@@ -119,11 +120,13 @@ fn limits_without_a_unit_do_not_pass_over_a_column_without_one() {
 }
 
 #[test]
-fn each_logger_is_judged_over_its_own_record_unless_a_period_is_given() {
+fn a_logger_that_lacks_half_of_the_time_passes_only_over_its_own_record() {
     let (desk, both) = (shipment(), format!("check logger-a.csv logger-c.csv {FRIDGE}"));
-    let own = desk.requirement(&both);
+    assert_eq!(desk.followed(&both), [("--period whole".to_owned(), 3), ("--period recorded".to_owned(), 0)]);
+    let recorded = format!("{both} --period recorded");
+    let own = desk.requirement(&recorded);
     assert_eq!(decisions(&own), [("logger-a", "conforms"), ("logger-c", "conforms")]);
-    assert!(desk.run(&both).stdout.contains("! the record of logger-c starts 1 h late"));
+    assert!(desk.run(&recorded).stdout.contains("! the record of logger-c starts 1 h late"));
     let given = desk.requirement(&format!("{both} --from 2026-03-02T08:00"));
     assert_eq!(decisions(&given), [("logger-a", "conforms"), ("logger-c", "undecided")]);
 }
@@ -137,7 +140,7 @@ fn a_consensus_is_judged_over_the_time_that_all_loggers_recorded() {
         &[5.1, 5.3, 5.0],
     );
     assert_eq!(
-        decisions(&desk.requirement(&format!("check a.csv b.csv {FRIDGE} --consensus"))),
+        decisions(&desk.requirement(&format!("check a.csv b.csv {FRIDGE} --consensus --period recorded"))),
         [("consensus", "conforms")]
     );
 }

@@ -13,7 +13,7 @@ use inquisitor_substrate::layout::ColumnUse;
 use serde_json::Value;
 
 use crate::asked::{Asked, HUMIDITY};
-use crate::cells::Sensor;
+use crate::cells::{Cell, Sensor, each_cell};
 use crate::columns::{Columns, is_numeric};
 use crate::far_values::Readings;
 use crate::files::Input;
@@ -50,7 +50,7 @@ pub struct Export {
     /// Notes that tell the user about the choices made while reading the file.
     pub notes: Vec<String>,
     is_workbook: bool,
-    audience: Audience,
+    pub(crate) audience: Audience,
     source: Arc<dyn Source>,
     /// The result of [`Self::read_through`].
     whole: OnceLock<Description>,
@@ -390,6 +390,15 @@ impl Export {
             question.first_lines.clone_from(&self.description.first_lines);
         }
         Question { text: format!("{}: {}", self.shown, question.text), ..question }
+    }
+
+    /// Calls `visit` with each cell of a record. This function blocks.
+    pub(crate) fn each_cell(&self, record: &Record, mut visit: impl FnMut(Cell)) -> Result<(), SourceError> {
+        let time = self.description.time_column.as_deref();
+        each_cell(self.source.as_ref(), time, &record.column, &record.sensor, |cell| {
+            visit(cell);
+            true
+        })
     }
 
     /// Reads the chosen columns to their end, and returns the file's description with the number of rows and

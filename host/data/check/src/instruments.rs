@@ -87,7 +87,7 @@ pub(crate) struct Feed {
 
 /// A logger with the id of its instrument.
 pub(crate) struct Named<'e> {
-    id: String,
+    pub(crate) id: String,
     pub(crate) logger: Logger<'e>,
 }
 

@@ -3,7 +3,7 @@
 //!
 //! `reading` filters the files (module `files`) and opens each export (`export`, `reader`). It chooses the
 //! columns and sensors (`columns`, `sensors`) for each quantity that has limits (`asked`). It then groups the
-//! files by logger (`loggers`). Whatever a file leaves open becomes a question (`guesses`, `far_values`).
+//! files by logger (`loggers`). Whatever a file leaves open becomes a question (`guesses`, `far_values`, `coverage`).
 //!
 //! Before that, [`proposals`] shows how each new kind of file would be read, so that the user can confirm it as a layout.
 //!
@@ -14,6 +14,7 @@ mod allowance;
 mod asked;
 mod cells;
 mod columns;
+mod coverage;
 mod export;
 mod far_values;
 mod files;
@@ -39,7 +40,7 @@ pub use self::export::{Export, Files, Record};
 pub use self::files::{Input, is_lock_file, is_report};
 pub use self::manifest::{Written, write};
 pub use self::named::NamedLimits;
-pub use self::options::{Each, Loggers, Options, Purpose, Reading, Unit, accuracy};
+pub use self::options::{Each, Loggers, Options, Period, Purpose, Reading, Unit, accuracy};
 pub use self::preview::preview;
 pub use self::proposal::{Change, Proposal, Review, ShownColumn, ShownRole, proposals};
 pub use self::question::{Choice, Question};

@@ -16,7 +16,7 @@ use crate::asked::{Asked, quantity_of};
 use crate::export::{Export, Files, Record};
 use crate::instruments::{Feed, Instrument, Named, as_name};
 use crate::loggers;
-use crate::options::Purpose;
+use crate::options::{Period, Purpose};
 use crate::period::moment;
 
 /// The maximum number of unread files and sensors that the report lists by name. Any further ones are only
@@ -109,6 +109,7 @@ pub(crate) fn compose(purpose: Purpose, files: &Files) -> anyhow::Result<(Writte
             bail!("{} 0s accepts nothing; leave it out, or write a time such as 1h", options.name(option));
         }
     }
+    let is_recorded = options.period != Some(Period::Whole) && (from.is_none() || until.is_none());
     let mut instruments = Vec::new();
     let mut feeds = Vec::new();
     let mut requirements = Vec::new();
@@ -135,7 +136,7 @@ pub(crate) fn compose(purpose: Purpose, files: &Files) -> anyhow::Result<(Writte
             max_mkt: asked.max_mkt,
             of: if options.consensus { "consensus" } else { "each_instrument" },
             instruments: instruments[first..].iter().map(|instrument| instrument.id.clone()).collect(),
-            period: (from.is_none() || until.is_none()).then_some("recorded"),
+            period: is_recorded.then_some("recorded"),
             from,
             until,
             max_gap: options.max_gap.map(show_duration),

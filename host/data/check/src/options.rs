@@ -86,6 +86,11 @@ pub struct Options {
     #[arg(long, value_name = "TIME", help_heading = PERIOD)]
     pub until: Option<String>,
 
+    /// The time that each logger must cover where --from or --until is missing. [default: the time that it has
+    /// recorded, but a logger that lacks much of another one's time is a question]
+    #[arg(long, value_name = "WHICH", help_heading = PERIOD)]
+    pub period: Option<Period>,
+
     /// The longest time between two readings that does not count as a gap, such as `30min`. [default: three
     /// times the logger's interval]
     #[arg(long, value_parser = duration, value_name = "DURATION", help_heading = PERIOD)]
@@ -251,6 +256,7 @@ impl Options {
                 "skip" => reading.skip.push(value),
                 "sensor" => options.sensor.push(value),
                 "loggers" => options.loggers = Some(Loggers::from_str(&value, false).ok()?),
+                "period" => options.period = Some(Period::from_str(&value, false).ok()?),
                 "null-value" => reading.null_value.push(value),
                 "read" => reading.read.push(parameter(&value).ok()?),
                 "min" => options.min = Some(finite(&value).ok()?),
@@ -296,6 +302,15 @@ pub enum Loggers {
     One,
     /// Each file is judged by itself.
     Separate,
+}
+
+/// The time that each logger must cover.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum Period {
+    /// The time from the first reading of any logger to the last of any.
+    Whole,
+    /// The time from its own first reading to its own last.
+    Recorded,
 }
 
 /// An option's value, which applies either to all loggers or to the loggers that a name or a pattern selects.

@@ -8,7 +8,7 @@ use crate::export::{Export, Files};
 use crate::files::Input;
 use crate::options::{Options, Purpose, selects};
 use crate::question::{Choice, Question};
-use crate::{columns, loggers};
+use crate::{columns, coverage, loggers};
 
 /// The opened files, before their records are found.
 pub(crate) struct Opened {
@@ -103,6 +103,9 @@ pub(crate) async fn read(
         return Err(mistake(format!("{} changes nothing: {why}", options.name("file-unit"))));
     }
     loggers::check(&exports, &asked, options).map_err(|question| vec![question])?;
+    if purpose.wants_verdict && options.has_limits() {
+        coverage::check(&exports, options).map_err(|question| vec![question])?;
+    }
     Ok(Files { exports, not_read, assumed: Vec::new(), options: options.clone() })
 }
 

@@ -33,7 +33,7 @@ const LABELS: &[(&str, &str)] = &[
     ("humidity-column", "Humidity headings"),
     ("allow-per-excursion", "Longest excursion"), ("allow-in-total", "All excursions together"),
     ("allow-up-to", "Permitted up to"), ("allow-down-to", "Permitted down to"),
-    ("from", "From"), ("until", "Until"), ("max-gap", "Longest gap"), ("max-loss", "Longest loss"),
+    ("from", "From"), ("until", "Until"), ("period", "Time to cover"), ("max-gap", "Longest gap"), ("max-loss", "Longest loss"),
     ("loggers", "Loggers"), ("sensor", "Sensors"), ("offset", "Calibration offset"), ("calibrated", "Calibration date"),
     ("stuck", "Stuck after"), ("on-change", "Changes only"), ("consensus", "Consensus"), ("max-faulty", "Faulty loggers"),
     ("column", "Columns"), ("ignore-column", "Ignored columns"), ("file-unit", "Scale of the files"), ("time-column", "Time column"),

@@ -6,6 +6,7 @@
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a panic is how a test fails")]
 
+mod coverage;
 mod export;
 mod layouts;
 mod makers;

@@ -31,6 +31,8 @@ const NAMED_LIMITS: [(&str, &str); 4] = [
 ];
 const LOGGERS: [(&str, &str); 3] =
     [("", ""), ("one", "All files are of one logger"), ("separate", "Each file is a logger")];
+const PERIODS: [(&str, &str); 3] =
+    [("", ""), ("whole", "The whole time of all loggers"), ("recorded", "The time that each has recorded")];
 
 pub(super) fn groups() -> [Group; 7] {
     [
@@ -68,6 +70,7 @@ pub(super) fn groups() -> [Group; 7] {
             [
                 text("from", "On the loggers’ clock, such as 2026-03-02 08:00. Empty: the first reading"),
                 text("until", "On the loggers’ clock. Empty: the last reading"),
+                text("period", "Empty: asks if one logger lacks much of another one’s time").choice(PERIODS),
                 text("max-gap", "Such as 30min. Empty: three intervals"),
                 text("max-loss", "Accepts unreadable rows, such as 20min. Empty: none is accepted"),
             ],
