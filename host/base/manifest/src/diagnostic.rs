@@ -175,6 +175,8 @@ codes! {
     AmbiguousFormula = "ambiguous-formula", Warning;
     /// The file of a calibration is missing or damaged, or is not the certificate of this instrument.
     InvalidCertificate = "invalid-certificate", Error;
+    /// The address of a database has an option that the host would not follow.
+    UnsupportedOption = "unsupported-option", Error;
     /// A unit that is not a UCUM code.
     InvalidUnit = "invalid-unit", Error;
     /// An expression that cannot be compiled.
@@ -187,7 +189,7 @@ impl Code {
     /// Returns whether a manifest of this edition is valid in spite of this mistake.
     fn is_accepted_in(self, edition: Edition) -> bool {
         edition == Edition::First
-            && matches!(self, Self::UnknownStepType | Self::UnknownPhase | Self::UnaskedSimulation)
+            && matches!(self, Self::UnknownStepType | Self::UnknownPhase | Self::UnaskedSimulation | Self::UnsupportedOption)
     }
 }
 

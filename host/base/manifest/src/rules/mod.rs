@@ -3,6 +3,7 @@
 mod access;
 mod belief;
 mod certificates;
+mod databases;
 mod execution;
 mod monitoring;
 mod procedure;
@@ -52,6 +53,7 @@ impl<'m> Rules<'m> {
             self.arbitration(at, &path.field(Manifest::ARBITRATION));
         }
         self.pushed(body, path);
+        self.database_options(body, path);
         self.execution(body, path);
         self.site(body, path);
         self.reports(body, path);
