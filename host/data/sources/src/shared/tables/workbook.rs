@@ -1,7 +1,7 @@
 //! Converts one sheet of a workbook to CSV. Each row becomes one line, so that the line numbers in messages
 //! equal the row numbers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read, Seek, Write};
 
 use calamine::{Data, ExcelDateTime, Reader as _, SheetType, Sheets, Style};
@@ -54,32 +54,85 @@ struct Outline {
     numbers: u64,
     /// The sheet's header: the last row that consists of several text cells and is above a row with a number.
     header: Option<Vec<String>>,
+    /// Whether the sheet has rows of readings, however few.
+    has_record: bool,
+}
+
+/// What a cell seems to hold.
+enum Content {
+    Label(String),
+    Time,
+    Number,
+}
+
+impl Content {
+    fn of(value: &Data) -> Self {
+        match value {
+            Data::DateTime(_) | Data::DateTimeIso(_) | Data::DurationIso(_) => Self::Time,
+            Data::String(text) => {
+                let unsigned = text.trim_start_matches([' ', '-', '+']);
+                if !unsigned.starts_with(|letter: char| letter.is_ascii_digit()) {
+                    Self::Label(text.clone())
+                } else if unsigned.contains(':') || unsigned.matches(['-', '.', '/']).count() > 1 {
+                    Self::Time
+                } else {
+                    Self::Number
+                }
+            }
+            Data::Error(_) => Self::Label(value.to_string()),
+            _ => Self::Number,
+        }
+    }
+
+    fn label(&self) -> Option<String> {
+        match self {
+            Self::Label(text) => Some(text.clone()),
+            Self::Time | Self::Number => None,
+        }
+    }
+}
+
+/// Returns whether these rows hold readings. Each row of a summary begins with a label of its own, such as `Max`, and a
+/// list of events has no numbers after its times.
+fn has_record(rows: &BTreeMap<u32, Vec<Content>>) -> bool {
+    let mut sensors = BTreeSet::new();
+    let mut rows_of_numbers = 0;
+    for row in rows.values() {
+        let Some(time) = row.iter().position(|cell| matches!(cell, Content::Time)) else {
+            rows_of_numbers += usize::from(matches!(row.first(), Some(Content::Number)));
+            continue;
+        };
+        if row[time..].iter().any(|cell| matches!(cell, Content::Number)) {
+            let labels = Vec::from_iter(row[..time].iter().filter_map(Content::label));
+            if labels.is_empty() || !sensors.insert(labels) {
+                return true;
+            }
+        }
+    }
+    // A single row of numbers may be a summary that has its labels above it.
+    rows_of_numbers > 1
 }
 
 impl Outline {
     fn of<F: Read + Seek>(workbook: &mut Sheets<F>, sheet: &str) -> Result<Self, String> {
-        let (mut numbers, mut cells, mut head) = (0, 0, BTreeMap::<u32, Vec<Option<String>>>::new());
+        let (mut numbers, mut cells, mut head) = (0, 0, BTreeMap::<u32, Vec<Content>>::new());
         each_cell(workbook, sheet, |(row, _), value| {
-            let is_number = match value {
-                Data::String(text) => text
-                    .trim_start_matches([' ', '-', '+'])
-                    .starts_with(|letter: char| letter.is_ascii_digit()),
-                value => !matches!(value, Data::Error(_)),
-            };
-            numbers += u64::from(is_number);
+            let content = Content::of(value);
+            numbers += u64::from(!matches!(content, Content::Label(_)));
             cells += 1;
             if cells <= HEAD_CELLS {
-                head.entry(row).or_default().push((!is_number).then(|| value.to_string()));
+                head.entry(row).or_default().push(content);
             }
             Ok(())
         })?;
-        let rows = head.into_values().rev().map(Option::<Vec<String>>::from_iter);
-        Ok(Self { numbers, header: rows.skip_while(Option::is_some).flatten().find(|texts| texts.len() > 1) })
+        let rows = head.values().rev().map(|row| row.iter().map(Content::label).collect::<Option<Vec<_>>>());
+        let header = rows.skip_while(Option::is_some).flatten().find(|texts| texts.len() > 1);
+        Ok(Self { numbers, header, has_record: has_record(&head) })
     }
 }
 
 /// Chooses the named sheet, or otherwise all sheets except the summaries. A summary is a small sheet that has
-/// at most half as many numbers as the largest sheet, and a different header.
+/// at most half as many numbers as the largest sheet, a different header, and no rows of readings.
 fn choose<F: Read + Seek>(workbook: &mut Sheets<F>, wanted: Option<&str>) -> Result<SheetChoice, String> {
     let sheets = workbook.sheets_metadata().iter().filter(|sheet| sheet.typ == SheetType::WorkSheet);
     let names: Vec<String> = sheets.map(|sheet| sheet.name.clone()).collect();
@@ -102,9 +155,11 @@ fn choose<F: Read + Seek>(workbook: &mut Sheets<F>, wanted: Option<&str>) -> Res
         return names.first().map(only).ok_or_else(|| "the workbook has no sheet".to_owned());
     };
     let mut choice = SheetChoice { chosen: Vec::new(), left_out: Vec::new() };
-    for (name, Outline { numbers, header }) in names.iter().zip(&outlines).filter(|(_, one)| one.numbers > 0)
+    for (name, Outline { numbers, header, has_record }) in
+        names.iter().zip(&outlines).filter(|(_, one)| one.numbers > 0)
     {
-        let has_readings = *numbers > SUMMARY_NUMBERS.min(largest.numbers / 2)
+        let has_readings = *has_record
+            || *numbers > SUMMARY_NUMBERS.min(largest.numbers / 2)
             || (header.is_some() && *header == largest.header);
         (if has_readings { &mut choice.chosen } else { &mut choice.left_out }).push(name.clone());
     }
@@ -197,6 +252,23 @@ mod tests {
     use calamine::ExcelDateTimeType;
 
     use super::*;
+
+    #[test]
+    fn a_few_readings_are_a_record_but_a_summary_or_a_list_of_events_is_none() {
+        for (sheet, expected) in [
+            ("Time|Door probe\n2026-03-02 08:00|12.4", true),
+            ("#|Time|Temp\n1|02.03.2026|-12,4 °C", true),
+            ("door|08:00|12.4\nback|08:00|4.1\ndoor|08:10|12.6", true),
+            ("Door probe\n12.4\n12.6", true),
+            ("Serial|21729340\nStart|2026-03-02 08:00\nInterval|10 min\nMax|6.1", false),
+            ("Max|2026-03-02 08:00|6.1\nMin|2026-03-02 09:00|3.9", false),
+            ("Min|Max|Mean\n3.9|6.1|5.0", false),
+            ("#|Time|Event\n1|2026-03-02 08:00|Started\n2|2026-03-05 08:00|Stopped", false),
+        ] {
+            let cells = |line: &str| line.split('|').map(|text| Content::of(&Data::from(text))).collect();
+            assert_eq!(has_record(&(0..).zip(sheet.lines().map(cells)).collect()), expected, "{sheet}");
+        }
+    }
 
     #[test]
     fn only_a_bare_percent_sign_scales_a_number() {
