@@ -139,6 +139,7 @@ impl Compiler<'_> {
         for requirement in &mut requirements {
             self.expand_ids(&mut requirement.instruments);
         }
+        self.note_offsets(&mut requirements);
         let mut analysis = analysis.clone();
         for test in &mut analysis.statistical {
             self.expand_ids(&mut test.groups);

@@ -1,13 +1,18 @@
-//! Expands the patterns in sources: each file that a pattern matches becomes an instrument.
+//! Expands the patterns in sources: each file that a pattern matches becomes an instrument. Also notes which
+//! requirements need the zone of their files.
 
 use std::collections::BTreeSet;
 
+use jiff::fmt::temporal::Pieces;
+
 use super::compiler::{Compiler, MAX_PARAMETERS_MIB, Member};
 use crate::diagnostic::{Code, quote};
+use crate::edition::Edition;
 use crate::pattern::{self, MAX_PATTERNS, unique};
 use crate::plan::memory_of;
 use crate::spec::{
-    FileSource, Instrument, MAX_FILES, MAX_INSTRUMENTS, Manifest, NamedFile, Substrate, WrittenSubstrate,
+    FileSource, Instrument, MAX_FILES, MAX_INSTRUMENTS, Manifest, NamedFile, Requirement, Substrate,
+    WrittenSubstrate,
 };
 
 const PATTERN_HELP: &str =
@@ -83,6 +88,20 @@ impl Compiler<'_> {
     /// Replaces each id of a declared instrument in `ids` with the ids of the instruments that it expands to.
     pub(super) fn expand_ids(&self, ids: &mut Vec<String>) {
         *ids = ids.iter().flat_map(|id| self.members_of(id)).map(str::to_owned).collect();
+    }
+
+    /// Sets [`Requirement::has_offset`]. Only the step that opens a file can tell whether its times have a zone.
+    pub(super) fn note_offsets(&self, requirements: &mut [Requirement]) {
+        let reads_files = self.manifest.sources().any(|source| !source.files().is_empty());
+        if self.parsed.edition() != Edition::Current || !reads_files {
+            return;
+        }
+        for (requirement, at) in requirements.iter_mut().zip(self.items(&[Manifest::REQUIREMENTS])) {
+            let ends =
+                [Requirement::FROM, Requirement::UNTIL].into_iter().filter_map(|key| at.get(key)?.text());
+            let mut offsets = ends.filter_map(|text| Pieces::parse(text).ok()?.to_numeric_offset());
+            requirement.has_offset = offsets.any(|offset| offset.seconds() != 0);
+        }
     }
 
     /// Expands the patterns of a source. `owner` is the index of the source's instrument. Returns `None` if

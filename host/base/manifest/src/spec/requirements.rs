@@ -66,6 +66,11 @@ pub struct Requirement {
     /// The end of the period. The default is the time of the last reading, or now.
     #[field(value = date())]
     pub until: Option<Timestamp>,
+    /// Whether `from` or `until` was written with an offset from UTC, so that the times of files need a zone. The
+    /// compiler sets this field.
+    #[field(skip)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_offset: bool,
     /// How the period is chosen if `from` or `until` is missing. `whole` spans the readings of all
     /// instruments, and `recorded` judges each instrument from its own first reading to its own last.
     #[field(default)]
@@ -109,6 +114,7 @@ impl Requirement {
             instruments: Vec::new(),
             from: None,
             until: None,
+            has_offset: false,
             period: Extent::Whole,
             max_gap: None,
             max_loss: None,

@@ -2,7 +2,7 @@
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_manifest::{Code, Validated, parse, validate_parsed};
+use inquisitor_manifest::{Code, Edition, Validated, parse, parse_stored, validate_parsed};
 
 use crate::common::Installed;
 
@@ -29,6 +29,46 @@ fn paths(plan: &Plan) -> Vec<(&str, Vec<String>)> {
 fn mistake(names: &[&str], text: &str) -> (String, String) {
     let found = beside(names, text).diagnostics.iter().next().cloned().unwrap();
     (found.path, found.message)
+}
+
+#[test]
+fn a_new_plan_notes_that_a_period_has_an_offset() {
+    for (period, expected) in [
+        ("from: 2026-03-02T08:00:00+02:00", true),
+        ("from: 2026-03-02, until: 2026-03-03T08:00:00-05:00", true),
+        ("from: 2026-03-02, until: 2026-03-03T08:00:00Z", false),
+    ] {
+        let text = format!(
+            "instruments: [{{ type: thermal, source: a.csv, parameters: {{ channel: 1 }} }}]
+requirements: [{{ quantity: temperature, max: 8, {period} }}]"
+        );
+        assert_eq!(plan(&text).requirements[0].has_offset, expected, "{period}");
+        let stored = validate_parsed(parse_stored("old", text.as_bytes(), Edition::First), &Installed::new());
+        assert!(!stored.plan.unwrap().requirements[0].has_offset);
+    }
+}
+
+#[test]
+fn an_option_of_a_database_that_would_be_lost_is_refused() {
+    for (options, tls, is_refused) in [
+        ("sslmode=require&application_name=qa", true, false),
+        ("sslmode=disable&charset=utf8mb4", false, false),
+        ("sslmode=require", false, true),
+        ("sslmode=require&options=-csearch_path%3Darchive", true, true),
+        ("dbname=other", true, true),
+        ("charset=latin1", true, true),
+    ] {
+        let source = format!(
+            "{{ type: database, url: 'postgres://db/plant?{options}', parameters: {{ query: SELECT 1, tls: {tls} }} }}"
+        );
+        for text in [
+            format!("instruments: [{{ type: thermal, source: {source} }}]"),
+            format!("substrate: {{ source: {source} }}\ninstruments: [{{ type: thermal }}]"),
+        ] {
+            assert_eq!(parse("new", &text).diagnostics.has(Code::UnsupportedOption), is_refused, "{text}");
+            assert!(parse_stored("old", text.as_bytes(), Edition::First).valid().is_some(), "{text}");
+        }
+    }
 }
 
 #[test]

@@ -164,3 +164,27 @@ async fn a_column_that_rises_evenly_is_not_judged_as_a_reading_without_a_questio
     let found = ways(&text, "--min 20 --max 230 --unit °C").await;
     assert!(found.iter().all(|way| way.ends_with("VERIFIED")), "{found:?}");
 }
+
+#[tokio::test]
+async fn a_probe_that_begins_after_the_first_rows_is_judged() {
+    let late = |row: usize| near(20.0, 0.5, row);
+    let mut json = String::new();
+    for row in 0..1300 {
+        let second = if row < 1200 { String::new() } else { format!(r#","temp2":{}"#, late(row)) };
+        json += &format!(
+            "{{\"time\":{},\"temp1\":{}{second}}}\n",
+            1_772_442_000 + 600 * row,
+            near(5.0, 0.5, row)
+        );
+    }
+    let csv = |absent: &str| {
+        table("Time,Temp 1,Temp 2", 1300, |row| {
+            format!("{},{}", near(5.0, 0.5, row), if row < 1200 { absent.to_owned() } else { late(row) })
+        })
+    };
+    for text in [json, csv(""), csv("NaN")] {
+        let found = ways(&text, "--min 2 --max 8 --unit °C").await;
+        assert!(!found.contains(&"VERIFIED".to_owned()), "{found:?}");
+        assert!(found.iter().any(|way| way.ends_with("FALSIFIED")), "{found:?}");
+    }
+}

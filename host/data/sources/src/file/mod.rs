@@ -1,30 +1,36 @@
 //! Reads files on the host, and files that came with a submission. Several files are read one after another
 //! as one table.
 
-use std::collections::BTreeSet;
+mod last_line;
+
+use std::collections::{BTreeSet, HashSet};
 use std::fs::File;
 use std::path::Path;
 
 use async_trait::async_trait;
+use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{NamedFile, Parameters, Substrate};
 use inquisitor_manifest::{ParameterProblem, secret};
+use inquisitor_substrate::description::Zone;
 use inquisitor_substrate::file::Origin;
 use inquisitor_substrate::file::declare_nested_times;
 use inquisitor_substrate::table::Table;
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{InquiryId, Timestamp};
+use parking_lot::Mutex;
 
+use self::last_line::origin_in_watch;
 use crate::connector::{Connector, Kind, Output, Registration};
-use crate::context::Context;
+use crate::context::{Context, Leaving};
 use crate::data::{Data, DataFile, Original};
-use crate::failure::{ReadError, invalid_at, unavailable};
+use crate::failure::{ReadError, failed, invalid_at, unavailable};
 use crate::shared::parse::{Input, one_table, parse, table_problems};
 use crate::shared::spool::spool_parts;
 
-/// A continuous inquiry treats a file as still growing if it was written within this time.
-const GROWS: TimeSpan = TimeSpan::DAY;
-
 #[derive(Default)]
-struct Files;
+struct Files {
+    /// The inquiries whose next round is their last.
+    ending: Mutex<HashSet<InquiryId>>,
+}
 
 inventory::submit!(Registration::of::<Files>());
 
@@ -59,6 +65,7 @@ impl Connector for Files {
         let mut written = None;
         let mut bytes = 0_u64;
         let parameters = context.parameters()?;
+        let is_last_round = self.ending.lock().contains(&context.request.inquiry.id);
         for file in named {
             let mut parameters = parameters.clone();
             declare_nested_times(
@@ -66,7 +73,7 @@ impl Connector for Files {
                 &mut parameters,
                 context.request.inquiry.plan.nested_times_in(source),
             );
-            let data = read_one(context, file, parameters).await?;
+            let data = read_one(context, file, parameters, is_last_round).await?;
             files.extend(data.files);
             stops.extend(data.stops);
             written = written.max(data.written);
@@ -85,12 +92,23 @@ impl Connector for Files {
     fn needs_disk(&self, source: &Substrate) -> bool {
         source.files().iter().any(|file| matches!(Table::of(&file.path, source.parameters()), Ok(Some(_))))
     }
+
+    fn leave(&self, inquiry: &InquiryId, leaving: Leaving) {
+        if leaving == Leaving::ForGood {
+            self.ending.lock().insert(inquiry.clone());
+        }
+    }
+
+    fn forget(&self, inquiry: &InquiryId) {
+        self.ending.lock().remove(inquiry);
+    }
 }
 
 async fn read_one(
     context: &mut Context<'_>,
     NamedFile { path, sent }: NamedFile,
     parameters: Parameters,
+    is_last_round: bool,
 ) -> Result<Data, ReadError> {
     let host = context.host;
     let inquiry = context.request.inquiry;
@@ -110,15 +128,48 @@ async fn read_one(
             let file = host.open_file(inquiry, &name, format)?;
             let written = modified(&file);
             let original = Original::of(inquiry, &name, &file);
-            let is_growing = inquiry.plan.is_continuous()
-                && written.is_some_and(|written| Timestamp::now().since(written) < GROWS);
-            (file, written, original, if is_growing { Origin::Growing } else { Origin::Finished })
+            let origin = match written {
+                Some(written) if inquiry.plan.is_continuous() => {
+                    origin_in_watch(&file, Timestamp::now().since(written), is_last_round)
+                }
+                _ => Origin::Finished,
+            };
+            (file, written, original, origin)
         }
     };
     let table = Table::of_content(&name, &parameters, &file).map_err(table_problems)?;
     let data = parse(context, Input { file, name, parameters, origin, table }).await?;
+    if let Some(requirement) = requirement_with_offset(&inquiry.plan, context.request.source)
+        && data.rows.description().is_some_and(|description| description.zone == Zone::AsWritten)
+    {
+        return Err(failed(format!(
+            "{path}: the period of the requirement `{requirement}` has an offset, and nothing says in which zone the times \
+             of the file are; add `time_zone` to the parameters of the source, or write `from` and `until` as the \
+             file's clock shows them, with `Z` in place of the offset"
+        ))
+        .into());
+    }
     let files = vec![DataFile { path, rows: data.rows.clone(), blob, original }];
     Ok(Data { written, files, ..data })
+}
+
+/// Returns the id of a requirement that judges readings of `source`, and whose period was written with an offset. Times
+/// without a zone count as UTC, so that period would select other hours of the file than its author has meant.
+fn requirement_with_offset<'a>(plan: &'a Plan, source: &Substrate) -> Option<&'a str> {
+    for requirement in plan.requirements.iter().filter(|requirement| requirement.has_offset) {
+        let is_derived = plan.derived.iter().any(|derived| derived.quantity == requirement.quantity);
+        for (id, instrument) in &plan.instruments {
+            let is_judged = if requirement.instruments.is_empty() {
+                is_derived || instrument.measures_anything() || instrument.declares(&requirement.quantity)
+            } else {
+                requirement.instruments.iter().any(|listed| listed == id.as_str())
+            };
+            if is_judged && plan.source_of(instrument) == Some(source) {
+                return Some(&requirement.id);
+            }
+        }
+    }
+    None
 }
 
 /// Returns the time at which a file was last modified.

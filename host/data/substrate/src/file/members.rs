@@ -29,8 +29,8 @@ pub(super) struct Members {
     positions: HashMap<String, usize>,
     /// The paths of the objects and lists that may hold a column.
     parents: HashSet<String>,
-    /// Whether each new name becomes a column. This is true for the first rows of a file that has no
-    /// `columns` parameter.
+    /// Whether each new name becomes a column. This is true while the columns of a file without a
+    /// `columns` parameter are detected.
     pub(super) is_open: bool,
     /// Whether the rows are only shown, so that they may have more columns than a table.
     is_preview: bool,
@@ -45,7 +45,7 @@ pub(super) struct Members {
 }
 
 impl Members {
-    /// Creates the columns. Without `names`, the column names are taken from the first rows. `mark` is the
+    /// Creates the columns. Without `names`, the column names are taken from the rows. `mark` is the
     /// decimal mark of numbers in quotes.
     pub(super) fn new(names: Option<&[String]>, mark: Option<u8>) -> Arc<Self> {
         let mut members = Self { is_open: names.is_none(), has_comma: mark == Some(b','), ..Self::default() };

@@ -8,6 +8,8 @@ pub enum Origin {
     Finished,
     /// A file that is still being appended to.
     Growing,
+    /// Like [`Self::Growing`], but the writer has finished with the last line, even if that has no line ending.
+    Rested,
     /// Pushed rows, an API, a database or a broker.
     Live,
 }

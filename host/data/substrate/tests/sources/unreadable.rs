@@ -1,9 +1,11 @@
 //! A cell or row that cannot be read gets a marker with its time, and does not cause any other row to be
 //! lost.
 
+use std::io::Write as _;
+
 use inquisitor_model::legacy::losses::sentence;
 use inquisitor_substrate::batch::{Scalar, Selection, Source};
-use inquisitor_substrate::file::MAX_LINE_BYTES;
+use inquisitor_substrate::file::{MAX_LINE_BYTES, Opened, Origin, SAMPLE_ROWS};
 use serde_json::{Value, json};
 
 use crate::common::{log_of, open_text};
@@ -31,6 +33,38 @@ fn read(text: &str, parameters: &Value, sensor: Option<&str>) -> (String, Vec<St
     let values: Vec<&str> =
         log.rows.iter().filter_map(|row| row.rsplit(' ').next()).filter(|value| *value != "-").collect();
     (values.join(" "), markers(&*source))
+}
+
+#[test]
+fn a_name_that_first_occurs_after_the_sample_is_a_column() {
+    for (early, late) in [
+        ("{\"a\":1.5}\n", "{\"a\":1.5,\"v\":20}\n{\"v\":20.5}\n"),
+        ("{\"a\":1.5,\"v\":null}\n", "{\"v\":20}\n{\"v\":20.5}\n"),
+        ("room a=1.5 1772442000\n", "room v=20 1772442001\nroom v=20.5 1772442002\n"),
+    ] {
+        let text = early.repeat(SAMPLE_ROWS + 200) + late;
+        assert_eq!(read(&text, &json!({}), None), ("20 20.5".to_owned(), vec![]), "{late}");
+    }
+}
+
+#[test]
+fn the_last_row_of_a_rested_file_is_read_or_lost() {
+    for (text, growing, rested) in [
+        ("v\n4.5\n4.6\n20.5", (2, 0), (3, 0)),
+        ("{\"v\":4.5}\n{\"v\":20", (1, 0), (1, 1)),
+        ("[{\"v\":4.5},{\"v\":4.6},", (2, 0), (2, 0)),
+    ] {
+        let rows_and_losses = |origin| {
+            let mut file = tempfile::tempfile().unwrap();
+            file.write_all(text.as_bytes()).unwrap();
+            let source =
+                inquisitor_substrate::read(Opened::new(file, "log", origin), &Default::default(), None)
+                    .unwrap();
+            let rows = log_of(&*source, "v", Selection::default()).unwrap().rows;
+            (rows.iter().filter(|row| *row != "-").count(), source.lost(WRITTEN).len())
+        };
+        assert_eq!([Origin::Growing, Origin::Rested].map(rows_and_losses), [growing, rested], "{text}");
+    }
 }
 
 #[test]

@@ -131,10 +131,14 @@ fn start(content: &Content, options: &Options) -> Result<Vec<u8>, Refusal> {
     Ok(start)
 }
 
-/// Returns the syntax of a format whose rows name their values, or `None` for delimited text.
-fn named_syntax(format: TextFormat, options: &Options, origin: Origin) -> Option<Syntax> {
+/// Returns the syntax of a format whose rows name their values, or `None` for delimited text. `start` holds the first
+/// bytes of the rows.
+fn named_syntax(format: TextFormat, start: &[u8], options: &Options, origin: Origin) -> Option<Syntax> {
+    // The writer of a list closes it only after its last row, however long it rests between two rows.
+    let is_list = start.trim_ascii_start().starts_with(b"[");
+    let is_growing = origin == Origin::Growing || (origin == Origin::Rested && is_list);
     let notation = match format {
-        TextFormat::Json => Notation::Json { is_growing: origin == Origin::Growing },
+        TextFormat::Json => Notation::Json { is_growing },
         TextFormat::LineProtocol => Notation::Points { unit: None },
         TextFormat::Delimited => return None,
     };
@@ -162,7 +166,7 @@ fn of_rows(
         content.range.end = whole_lines(&content.store).map_err(|error| unreadable(&error))?;
     }
     let mut settings = Settings::default();
-    let mut syntax = match named_syntax(format, options, origin) {
+    let mut syntax = match named_syntax(format, &start, options, origin) {
         Some(syntax) => syntax,
         None => {
             let head = head(content, options.skip_rows.unwrap_or(0))?;

@@ -70,7 +70,7 @@ pub(super) fn signature(head: &Head, table: &Layout) -> Signature {
     }
 }
 
-/// In JSON and line protocol, the names in the first rows stand for the header.
+/// In JSON and line protocol, the names in the rows stand for the header.
 pub(super) fn header_of_names(names: &[String]) -> String {
     names.join(",")
 }
@@ -96,10 +96,11 @@ impl<'a> Start<'a> {
         options: &'a Options,
         origin: Origin,
     ) -> Result<Self, Refusal> {
-        let format = format::of_file(&super::start(content, options)?, options, &mut given.clone())?;
+        let first_bytes = super::start(content, options)?;
+        let format = format::of_file(&first_bytes, options, &mut given.clone())?;
         let mut start =
             Self { head: Vec::new(), lines: Vec::new(), is_delimited: false, given, options, origin };
-        if let Some(mut syntax) = named_syntax(format, options, origin) {
+        if let Some(mut syntax) = named_syntax(format, &first_bytes, options, origin) {
             Sample::read(content, &mut syntax)?;
             start.lines.extend(syntax.names().map(header_of_names));
         } else {

@@ -55,7 +55,10 @@ impl Evidence<'_> {
             Value::Number(number, _) => number,
             _ => f64::NAN,
         };
-        self.sample.rows.iter().map(|row| value(row.trimmed(column))).collect()
+        match self.sample.late_cells(column) {
+            [] => self.sample.rows.iter().map(|row| value(row.trimmed(column))).collect(),
+            late => late.iter().map(|text| value(text.as_slice())).collect(),
+        }
     }
 
     fn role(&self, column: usize, caption: &str, movement: Movement) -> Role {

@@ -176,6 +176,7 @@ pub fn storage(of: Subject) -> Requirement {
         instruments: Vec::new(),
         from: None,
         until: None,
+        has_offset: false,
         period: Default::default(),
         max_gap: None,
         allow: vec![Allowance {

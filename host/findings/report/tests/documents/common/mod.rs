@@ -247,6 +247,7 @@ fn shipment_plan() -> Plan {
         instruments: Vec::new(),
         from: None,
         until: None,
+        has_offset: false,
         period: Default::default(),
         max_gap: Some(120 * MINUTE),
         allow: Vec::new(),
