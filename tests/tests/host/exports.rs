@@ -5,6 +5,8 @@ use inquisitor_tests::{fixture, run, run_manifest};
 use inquisitor_values::Timestamp;
 use serde_json::{Value, json};
 
+use crate::fridge::{self, submit, succeeded};
+
 /// The verdict, the least and greatest value, and the number of readings.
 fn outcome(document: &Value) -> (&str, f64, f64, u64) {
     let finding = &document["finding"];
@@ -143,6 +145,73 @@ fn a_pattern_on_a_host_matches_only_what_the_tenant_may_read() {
     let document = ended.json();
     let instruments = document["finding"]["instruments"].as_array().unwrap_or_else(|| panic!("{document:#}"));
     assert_eq!(instruments.iter().map(|one| &one["instrument"]).collect::<Vec<_>>(), ["ours"]);
+}
+
+/// A host that may read this folder, and the id of its watch of `source`.
+fn watch_of(data: &tempfile::TempDir, source: &str) -> (Server, String) {
+    let host = Server::with(&["--substrate-dir", data.path().to_str().unwrap()]);
+    succeeded(host.run(["tenant", "set", "default", "--substrate-files", "."]));
+    let manifest = format!(
+        "id: fridges
+instruments: [{{ type: thermal, source: '{source}', probeInterval: 200ms, parameters: {{ accuracy: 0.3 }} }}]
+requirements: [{{ quantity: temperature, unit: Cel, min: 2, max: 8, max_gap: 1h }}]
+alarms: {{}}"
+    );
+    let id = submit(&host, &manifest, &["--no-file"]);
+    (host, id)
+}
+
+#[test]
+fn a_watch_reads_each_new_file_of_its_pattern_and_misses_one_that_has_gone() {
+    let rows = |value: f64| format!("time,temperature\n{},{value}\n", jiff::Timestamp::now());
+    let data = folder_with(&[("a.csv", &rows(4.5)), ("b.csv", &rows(4.6))]);
+    let (host, first) = watch_of(&data, "*.csv");
+    std::fs::remove_file(data.path().join("b.csv")).unwrap();
+    std::fs::write(data.path().join("c.csv"), rows(20.0)).unwrap();
+    let alarm = host.until("the alarm of the new file", || fridge::json(&host, "alarm list").get(0).cloned());
+    assert_eq!(alarm["subject"], "c", "{alarm:#}");
+    let second = alarm["inquiry"].as_str().unwrap();
+    assert_ne!(second, first);
+    let shown = fridge::json(&host, &format!("inquiry show {second}"));
+    assert_eq!(shown["step_details"].as_array().unwrap().len(), 3, "{shown:#}");
+
+    // The new file sorts first, and would get the id of the old one.
+    std::fs::write(data.path().join("a.CSV"), rows(4.7)).unwrap();
+    host.until("the refusal", || {
+        host.log().contains("it would take the id of the instrument `a`").then_some(())
+    });
+}
+
+#[test]
+fn the_final_finding_has_a_last_row_without_a_line_ending() {
+    let data = folder_with(&[("a.csv", "time,temperature\n2026-03-02T08:00:00Z,4.5\n")]);
+    let (host, id) = watch_of(&data, "a.csv");
+    let rows = format!("time,temperature\n2026-03-02T08:00:00Z,4.5\n{},20.5", jiff::Timestamp::now());
+    std::fs::write(data.path().join("a.csv"), rows).unwrap();
+    succeeded(host.run(["inquiry", "cancel", &id]));
+    let verdict = host.until("the end", || {
+        let inquiry = fridge::document(&host, &format!("/v1/inquiries/{id}"));
+        (inquiry["status"] != "running").then(|| inquiry["verdict"].clone())
+    });
+    assert_eq!(verdict, "FALSIFIED");
+}
+
+#[test]
+fn a_period_with_an_offset_needs_the_zone_of_its_file() {
+    let rows = "time,temperature\n2026-03-02 07:00,20\n2026-03-02 08:00,4.5\n2026-03-02 09:00,4.6\n";
+    let folder = folder_with(&[("a.csv", rows)]);
+    let run = |parameters: &str, from: &str| {
+        let manifest = format!(
+            "instruments: [{{ type: thermal, source: {{ type: file, path: a.csv, parameters: {parameters} }}, parameters: {{ accuracy: 0.3 }} }}]
+requirements: [{{ quantity: temperature, unit: Cel, min: 2, max: 8, from: '2026-03-02T{from}' }}]"
+        );
+        run_manifest(folder.path(), &manifest, &[]).json()
+    };
+    let refused = run("{}", "07:00:00-01:00");
+    assert_eq!(refused["finding"]["verdict"], "INCONCLUSIVE");
+    assert!(refused["steps"][0]["message"].as_str().unwrap().contains("add `time_zone`"), "{refused:#}");
+    assert_eq!(run("{ time_zone: '-01:00' }", "07:00:00-01:00")["finding"]["verdict"], "FALSIFIED");
+    assert_eq!(run("{}", "08:00:00Z")["finding"]["verdict"], "VERIFIED");
 }
 
 #[test]

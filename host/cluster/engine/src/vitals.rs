@@ -58,6 +58,8 @@ struct Vital {
     instruments: BTreeMap<String, InstrumentHealth>,
     /// Since when the host has failed in each round of an instrument.
     host_fails_since: HashMap<String, Instant>,
+    /// See [`Vitals::note_unread_file`].
+    unread_file: Option<(String, InstrumentHealth)>,
 }
 
 /// The health of the watches that this host drives.
@@ -81,10 +83,20 @@ impl Vitals {
                 Health::Stalled { problem: None }
             }
             None if vital.is_judged || vital.began.is_some_and(|began| began.elapsed() >= SETTLED_AFTER) => {
-                Health::Working { instruments: vital.instruments.clone() }
+                let mut instruments = vital.instruments.clone();
+                instruments.extend(vital.unread_file.clone());
+                Health::Working { instruments }
             }
             None => Health::Uncertain,
         }
+    }
+
+    /// Notes the path of a file that a pattern of the watch matches, and why the host cannot add it to the watch. The
+    /// file then counts as an instrument that the host fails to read. `None` says that there is no such file.
+    pub fn note_unread_file(&self, id: &InquiryId, unread: Option<(String, String)>) {
+        self.change(id, |vital| {
+            vital.unread_file = unread.map(|(path, problem)| (path, InstrumentHealth::HostFails { problem }));
+        });
     }
 
     pub(crate) fn begin(&self, id: &InquiryId) -> Driven<'_> {
@@ -208,6 +220,22 @@ mod tests {
             );
             advance(STALLED_AFTER).await;
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_file_that_cannot_be_added_is_an_instrument_that_is_not_read() {
+        let vitals = Vitals::default();
+        let id = InquiryId::new("watch");
+        let _driven = vitals.begin(&id);
+        vitals.note_judged(&id);
+        vitals.note_unread_file(&id, Some(("b.csv".to_owned(), "too many".to_owned())));
+        let health = InstrumentHealth::HostFails { problem: "too many".to_owned() };
+        assert_eq!(
+            vitals.health(&id),
+            Health::Working { instruments: [("b.csv".to_owned(), health)].into() }
+        );
+        vitals.note_unread_file(&id, None);
+        assert_eq!(vitals.health(&id), Health::Working { instruments: BTreeMap::new() });
     }
 
     #[tokio::test(start_paused = true)]

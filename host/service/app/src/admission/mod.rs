@@ -14,6 +14,7 @@ pub mod forms;
 pub mod imports;
 mod inputs;
 pub mod layouts;
+pub(crate) mod new_files;
 pub mod plugins;
 pub mod procedures;
 pub mod receivers;

@@ -13,6 +13,7 @@ use tokio_util::task::TaskTracker;
 
 use super::plugins::{follow_uploads, lacks_plugins, load_missing, load_plugins, sync_plugins};
 use super::{addresses, declared, expiry, leadership, readiness, retention, site};
+use crate::admission::new_files;
 use crate::admission::plugins::rollout::trial;
 use crate::quota;
 use crate::start::StartError;
@@ -81,6 +82,7 @@ impl Duties {
             app.readiness.serving();
             // Start this after `serving`, because manifests cannot be validated before then.
             self.spawn(declared::follow(app.clone()));
+            self.spawn(new_files::follow(app.clone()));
             self.spawn(every(TRIALS_EVERY, app.clone(), async |app| trial::settle_all(app).await));
             // A release that cannot start must not rule out the rollback.
             let conductor = app.conductor.clone();
