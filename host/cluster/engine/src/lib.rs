@@ -56,6 +56,7 @@ pub use self::engine::Engine;
 pub use self::error::EngineError;
 pub use self::files::FileProblem;
 pub use self::history::load::outcome as observed_in;
+pub use self::history::readings::{join_attempts, readings_in};
 pub use self::periods::{DrawnPeriod, PeriodWithReport, Purpose, SeriesRange};
 pub use self::run::{Holder, device_holder, next_attempt};
 pub use self::series::{

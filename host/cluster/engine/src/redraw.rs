@@ -28,7 +28,7 @@ static NEVER: AtomicBool = AtomicBool::new(false);
 pub struct FinalRecord {
     /// The record.
     pub record: StepRecord,
-    /// Its readings, if it has any.
+    /// Its readings, [joined](crate::join_attempts) with the salvaged ones.
     pub readings: Option<Observation>,
 }
 
@@ -87,7 +87,7 @@ pub fn once(plan: &Plan, mut records: FinalRecords) -> Result<Option<Redrawn>, R
     }
     for (position, step) in plan.steps.iter().enumerate().filter(|(_, step)| only_sets(plan, step)) {
         let one = records.remove(&(position, 0)).ok_or_else(|| not_kept(plan, position, 0))?;
-        history.push_setting(plan, position, observed(step, &one.record, one.readings));
+        history.push_setting(plan, position, &one.record, observed(step, &one.record, one.readings));
     }
     let finding = history.conclude(plan, Occasion::default(), &NEVER);
     Ok(finding.map(|finding| Redrawn {
@@ -114,6 +114,9 @@ pub fn with_other_sent_readings(plan: &Plan, records: &FinalRecords) -> Vec<usiz
             found.push(position);
         }
         judge.add(position, observed(step, record, readings.clone()).ok().map(Cow::Owned));
+        if !record.result.is_completed() {
+            judge.note_failure(position);
+        }
     }
     found
 }

@@ -20,8 +20,8 @@ mod traits;
 
 pub use inquisitor_attempts::{
     Abort, Attached, AttemptStore, Attempted, Inquiry, Interim, JournalError, KeptState, Listening,
-    MAX_ATTACHED_BYTES, Outline, Route, SiteRound, Status, StepRecord, StepResult, StepState, Token, events,
-    execution, recording, rounds,
+    MAX_ATTACHED_BYTES, Outline, Route, Salvaged, SiteRound, Status, StepRecord, StepResult, StepState,
+    Token, events, execution, recording, rounds,
 };
 
 pub use self::command::{Applied, Command, FinishedRound, Refusal};

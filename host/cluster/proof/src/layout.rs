@@ -103,7 +103,7 @@ pub(crate) fn readings(digest: &str) -> String {
 /// instrument's saved state is not included, because it was not searched for secrets.
 pub(crate) fn blobs(record: &StepRecord) -> Vec<(String, &str)> {
     let mut blobs = Vec::new();
-    if let StepResult::Blob { digest, .. } = &record.result {
+    for digest in record.results().filter_map(StepResult::blob) {
         blobs.push((readings(digest), digest.as_str()));
     }
     if let Some(Attached::Blob(digest)) = &record.logs {

@@ -17,7 +17,7 @@ mod store;
 
 pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
 pub use self::record::{
-    Attached, Attempted, KeptState, Listening, MAX_ATTACHED_BYTES, Shortage, SiteRound, StepRecord,
+    Attached, Attempted, KeptState, Listening, MAX_ATTACHED_BYTES, Salvaged, Shortage, SiteRound, StepRecord,
     StepResult,
 };
 pub use self::route::Route;

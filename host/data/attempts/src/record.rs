@@ -71,6 +71,10 @@ pub struct StepRecord {
     /// The earlier readings that were written into the step's parameters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sent_readings: Vec<InputValue>,
+    /// The readings of this round's failed attempts, oldest first. The last may be those of this attempt. They count
+    /// beside those of `result`, however the round ends.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub salvaged: Vec<Salvaged>,
     /// When the attempt began.
     pub started: Timestamp,
     /// When the attempt ended.
@@ -78,6 +82,17 @@ pub struct StepRecord {
 }
 
 impl_json!(StepRecord);
+
+/// The readings that an attempt had taken when it failed.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Salvaged {
+    /// The number of the attempt.
+    pub attempt: u32,
+    /// When the attempt began. This is the time of the readings that have none of their own.
+    pub started: Timestamp,
+    /// The readings, inline or in a blob.
+    pub readings: StepResult,
+}
 
 /// The last round that a site has forwarded for a step.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -158,6 +173,7 @@ impl StepRecord {
             shortage: None,
             at_site: None,
             sent_readings: Vec::new(),
+            salvaged: Vec::new(),
             files: Vec::new(),
             losses: Vec::new(),
             started,
@@ -167,17 +183,32 @@ impl StepRecord {
 
     /// Returns the digests of the blobs that the record refers to.
     pub fn blobs(&self) -> impl Iterator<Item = &Digest> {
-        let readings = match &self.result {
-            StepResult::Blob { digest, .. } => Some(digest),
-            StepResult::Inline(_) | StepResult::Failed(_) | StepResult::Skipped { .. } => None,
-        };
+        let readings = self.results().filter_map(StepResult::blob);
         let transcript = self.transcript.as_ref().and_then(Attached::blob);
         let logs = self.logs.as_ref().and_then(Attached::blob);
         let recording = self.recording.iter().flat_map(Recording::blobs);
-        [readings, transcript, logs, self.state.as_ref().and_then(KeptState::blob)]
-            .into_iter()
-            .flatten()
-            .chain(recording)
+        let state = self.state.as_ref().and_then(KeptState::blob);
+        readings.chain(transcript).chain(logs).chain(state).chain(recording)
+    }
+
+    /// Returns the salvaged readings, and then the attempt's own result.
+    pub fn results(&self) -> impl Iterator<Item = &StepResult> {
+        self.salvaged.iter().map(|salvaged| &salvaged.readings).chain([&self.result])
+    }
+
+    /// Returns whether the round has an observation, although it may have failed.
+    pub fn has_observation(&self) -> bool {
+        self.results().any(StepResult::is_completed)
+    }
+
+    /// Returns the number of readings, including the salvaged ones.
+    pub fn readings(&self) -> usize {
+        self.results().map(StepResult::readings).sum()
+    }
+
+    /// Like [`StepResult::memory`], including the salvaged readings.
+    pub fn readings_memory(&self) -> usize {
+        self.results().map(StepResult::memory).sum()
     }
 
     /// Removes the instrument's state from the record, if no bundle may show that state.
@@ -333,6 +364,11 @@ impl StepResult {
     /// Whether the attempt gave an observation, which may be empty.
     pub fn is_completed(&self) -> bool {
         matches!(self, Self::Inline(_) | Self::Blob { .. })
+    }
+
+    /// Returns the digest of the blob that holds the readings, if they are in one.
+    pub fn blob(&self) -> Option<&Digest> {
+        if let Self::Blob { digest, .. } = self { Some(digest) } else { None }
     }
 
     /// How many readings there are.

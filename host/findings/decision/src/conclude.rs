@@ -180,7 +180,7 @@ fn draw(
             || estimate_each(evidence, Meaning::Record, present(clock), |_| true),
             || (Inventory::of(evidence, &exclusions), requirements::judge(evidence, carryover)),
         );
-        let checks = checks::judge_all(plan, observed, evidence.losses);
+        let checks = checks::judge_all(plan, observed, failures, evidence.losses);
         let figures = Figures { estimated, undetermined, inventory, answers, checks };
         (assemble(evidence, figures, failures, carryover, &mut next, answered), next)
     })

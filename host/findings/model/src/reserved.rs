@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_values::Timestamp;
+use inquisitor_values::{Failure, TimeSpan, Timestamp};
 
 use crate::reading::Value;
 
@@ -117,6 +117,26 @@ impl<'a> Reserved<'a> {
         let until = self.time("inquisitor:lost-until")?;
         let is_row = from == until || self.is_true("inquisitor:lost-row");
         Some(ReportedLoss { from: from.min(until), until: from.max(until), is_row })
+    }
+
+    /// Returns the error that the reading reports, after which its plugin took no more readings. `message` is the reading's text.
+    pub fn failure(self, message: &str) -> Option<Failure> {
+        let kind = self.text("inquisitor:error")?;
+        let message = message.to_owned();
+        Some(match kind {
+            "unavailable" => {
+                let wait = self.number("inquisitor:retry-after");
+                Failure::Unavailable {
+                    message,
+                    retry_after: wait.map(|wait| TimeSpan::from_nanos(wait as u64)),
+                }
+            }
+            "invalid-parameters" => {
+                let pointer = self.text("inquisitor:pointer").unwrap_or_default().to_owned();
+                Failure::InvalidParameters { pointer, message }
+            }
+            _ => Failure::Failed { message },
+        })
     }
 
     /// Returns the value that the reading offers.

@@ -19,6 +19,8 @@ use crate::rows::PlayedSource;
 pub struct Played {
     /// The result of the call, or the failure of a round before it.
     pub result: Result<Observation, Failure>,
+    /// The readings that a failed call had taken.
+    salvaged: Option<Observation>,
     /// The times that the plugin's calendar showed during the session.
     pub during: RangeInclusive<Timestamp>,
     /// Where the plugin's requests first differed from the recorded ones.
@@ -72,6 +74,7 @@ pub fn play<'a>(
             if round.is_none() || report.result.is_err() {
                 return Played {
                     result: report.result,
+                    salvaged: report.salvaged,
                     during: opened..=started + TimeSpan::from(began.elapsed()),
                     other_traffic: other_rows.get().cloned().or_else(|| player.difference()),
                     has_departed: player.has_departed() || other_rows.get().is_some(),
@@ -109,7 +112,9 @@ impl Played {
         let mut found = Vec::from_iter(self.other_traffic.clone());
         let outcome = outcome_of(&self.result);
         if outcome == recording.outcome {
-            let readings = self.result.as_ref().map(Expected::all).unwrap_or_default();
+            // The recording of a failure need not say which readings came before it.
+            let salvaged = if recording.readings.is_empty() { None } else { self.salvaged.as_ref() };
+            let readings = self.result.as_ref().ok().or(salvaged).map(Expected::all).unwrap_or_default();
             found.extend(differing_readings(&recording.readings, &readings));
         } else {
             let now = self.result.as_ref().map_or_else(ToString::to_string, |_| outcome.to_owned());

@@ -363,7 +363,7 @@ impl LocalExecutor {
                 report,
                 progress.recording,
                 progress.state_place,
-                progress.started.unwrap_or(started),
+                (attempt.number, progress.started.unwrap_or(started)),
             )
             .await?;
             Ok(StepRecord {
@@ -445,9 +445,7 @@ impl LocalExecutor {
         progress.losses = prepared.data.as_ref().map(Data::losses).unwrap_or_default();
         progress.losses.append(&mut report.losses);
         inquisitor_sources::redact_losses(&mut progress.losses, &prepared.redactor);
-        if let Ok(observation) = &mut report.result {
-            progress.losses.extend(losses::take_reported(observation));
-        }
+        progress.losses.extend(losses::take_from(&mut report, attempt.step));
         if let (Ok(observation), Some(data)) = (&report.result, &prepared.data) {
             progress.files = self.sources.files_read(inquiry, data, observation).await;
         }

@@ -1,12 +1,22 @@
 //! Collects the losses of an attempt for its record.
 
+use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_model::cause::Cause;
 use inquisitor_model::loss::{Loss, Part};
 use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_model::reserved::{ReportedLoss, Reserved};
+use inquisitor_runtime::request::Report;
+
+/// Leaves in a report only the readings that count, and returns the losses that the instrument has reported among them.
+pub(crate) fn take_from(report: &mut Report, step: &PlannedStep) -> Vec<Loss> {
+    let losses = report.readings_mut().map(take_reported).unwrap_or_default();
+    // A step with `stable` has only its last reading, and that of a failed attempt is not known to have settled.
+    report.salvaged.take_if(|readings| readings.is_empty() || step.stable.is_some());
+    losses
+}
 
 /// Removes the readings that report a loss, and returns those losses.
-pub(crate) fn take_reported(observation: &mut Observation) -> Vec<Loss> {
+fn take_reported(observation: &mut Observation) -> Vec<Loss> {
     let mut losses = Vec::new();
     observation
         .readings

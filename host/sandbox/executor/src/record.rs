@@ -2,7 +2,7 @@
 //! large data in blobs.
 
 use inquisitor_attempts::{
-    Attached, AttemptStore, Inquiry, KeptState, MAX_ATTACHED_BYTES, StepRecord, StepResult,
+    Attached, AttemptStore, Inquiry, KeptState, MAX_ATTACHED_BYTES, Salvaged, StepRecord, StepResult,
 };
 use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, encode_readings, is_surely_inline};
 use inquisitor_model::reading::Observation;
@@ -34,20 +34,20 @@ pub(crate) async fn record(
     report: Report,
     captured: Option<Captured>,
     state_place: StatePlace,
-    started: Timestamp,
+    (attempt, started): (u32, Timestamp),
 ) -> Result<StepRecord, AttemptError> {
-    let Report { result, usage, logs, transcript, state, denials, .. } = report;
+    let Report { result, salvaged, usage, logs, transcript, state, denials, .. } = report;
     // If the readings cannot be stored, nothing else is stored either. The log lines and the transcript are
     // useless without the readings.
     let not_kept = |failure| {
         let record = StepRecord::without_call(StepResult::Failed(failure), started, Timestamp::now());
         Ok(StepRecord { usage, denials: denials.clone(), ..record })
     };
-    let count = result.as_ref().map_or(0, Observation::len);
-    let encoding = Encoding::of(count);
     // The readings of a poll are encoded only once, as a part of their record.
-    let readings = match &result {
-        Ok(observation) if !is_surely_inline(observation) => encode_readings(observation, encoding),
+    let readings = match result.as_ref().ok().or(salvaged.as_ref()) {
+        Some(observation) if !is_surely_inline(observation) => {
+            encode_readings(observation, Encoding::of(observation.len()))
+        }
         _ => Some(Vec::new()),
     };
     let Some(readings) = readings else {
@@ -64,21 +64,19 @@ pub(crate) async fn record(
     if let Err(no_room) = disk.admit(&inquiry.bounds.tenant, bytes as u64, work) {
         return not_kept(Failure::Unavailable { message: no_room.to_string(), retry_after: None });
     }
+    let mut kept = Vec::new();
     let result = match result {
+        Ok(observation) => keep_readings(store, inquiry, observation, readings).await?,
         Err(mut failure) => {
+            if let Some(observation) = salvaged {
+                let readings = keep_readings(store, inquiry, observation, readings).await?;
+                kept.push(Salvaged { attempt, started, readings });
+            }
             // Limit the length of each text, because it may contain a server's response of any size.
             for text in failure.texts() {
                 *text = bounded(std::mem::take(text));
             }
             StepResult::Failed(failure)
-        }
-        Ok(observation) if encoding == Encoding::Json && readings.len() <= MAX_INLINE_READINGS_BYTES => {
-            StepResult::Inline(observation)
-        }
-        Ok(observation) => {
-            let memory = observation.memory_under(&inquiry.plan);
-            drop(observation);
-            StepResult::Blob { digest: store.put_blob(readings).await?, readings: count, memory }
         }
     };
     Ok(StepRecord {
@@ -102,12 +100,29 @@ pub(crate) async fn record(
         shortage: None,
         at_site: None,
         sent_readings: Vec::new(),
+        salvaged: kept,
         files: Vec::new(),
         losses: Vec::new(),
         denials,
         started,
         ended: Timestamp::now(),
     })
+}
+
+/// `encoded` is the stored form of the observation. It is empty if the observation is surely small enough for its record.
+async fn keep_readings(
+    store: &dyn AttemptStore,
+    inquiry: &Inquiry,
+    observation: Observation,
+    encoded: Vec<u8>,
+) -> Result<StepResult, AttemptError> {
+    let readings = observation.len();
+    if Encoding::of(readings) == Encoding::Json && encoded.len() <= MAX_INLINE_READINGS_BYTES {
+        return Ok(StepResult::Inline(observation));
+    }
+    let memory = observation.memory_under(&inquiry.plan);
+    drop(observation);
+    Ok(StepResult::Blob { digest: store.put_blob(encoded).await?, readings, memory })
 }
 
 async fn keep_state(
@@ -153,10 +168,11 @@ mod tests {
         observation.series[0].values = vec![4.5; 2_000];
         let report = Report { result: Ok(observation.clone()), ..Report::failed(Failure::Cancelled) };
 
-        let kept = record(&journal, &Disk(None), &inquiry, report, None, StatePlace::Blob, Timestamp::EPOCH)
-            .await
-            .unwrap()
-            .result;
+        let kept =
+            record(&journal, &Disk(None), &inquiry, report, None, StatePlace::Blob, (1, Timestamp::EPOCH))
+                .await
+                .unwrap()
+                .result;
         let StepResult::Blob { digest, .. } = kept else { panic!("{kept:?}") };
         assert!(decode_readings(&journal.blob(&digest).await.unwrap()).unwrap() == observation);
     }

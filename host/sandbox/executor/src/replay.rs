@@ -56,6 +56,8 @@ pub struct Replay<'a> {
 pub struct Replayed {
     /// The readings, or why there are none.
     pub result: Result<Observation, Failure>,
+    /// The readings that the instrument had taken when it failed.
+    pub salvaged: Option<Observation>,
     /// The losses that the instrument reported.
     pub losses: Vec<Loss>,
     /// The digest of the rows, in the same form as in the transcript.
@@ -152,8 +154,9 @@ impl<'a> Replay<'a> {
             _ => plugin.self_test(request).await,
         };
         Ok(Replayed {
-            losses: report.result.as_mut().map(losses::take_reported).unwrap_or_default(),
+            losses: losses::take_from(&mut report, self.step),
             result: report.result,
+            salvaged: report.salvaged,
             rows_digest: report.transcript.substrate_digest,
             divergence: tape.divergence(),
             secrets,

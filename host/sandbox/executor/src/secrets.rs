@@ -80,9 +80,11 @@ pub(crate) fn redact_report(report: &mut Report, secrets: &Redactor) {
     for denial in &mut report.denials {
         redact(denial);
     }
-    match &mut report.result {
-        Ok(observation) => redact_observation(observation, secrets),
-        Err(failure) => secrets.redact_failure(failure),
+    if let Some(observation) = report.readings_mut() {
+        redact_observation(observation, secrets);
+    }
+    if let Err(failure) = &mut report.result {
+        secrets.redact_failure(failure);
     }
 }
 
@@ -134,6 +136,7 @@ mod tests {
         };
         Report {
             result,
+            salvaged: None,
             logs: vec![line],
             usage: Usage::default(),
             transcript: Transcript::default(),

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use inquisitor_model::loss::Loss;
+use inquisitor_model::reading::Observation;
 use inquisitor_substrate::batch::Source;
 use inquisitor_values::{Failure, TimeSpan};
 use rand_chacha::ChaCha20Rng;
@@ -59,6 +60,8 @@ pub(crate) struct Guest {
     pub(crate) lines: Option<Arc<[u8]>>,
     /// The input that the latest observation did not get.
     pub(crate) losses: Vec<Loss>,
+    /// The readings that the latest observation had taken when it failed.
+    pub(crate) salvaged: Option<Observation>,
     pub(crate) facts: Facts,
     pub(crate) limits: Limits,
     pub(crate) cancel: CancellationToken,
@@ -138,6 +141,7 @@ impl Guest {
             checkpoint: None,
             packed: None,
             losses: Vec::new(),
+            salvaged: None,
         }
     }
 
@@ -201,6 +205,19 @@ impl Guest {
         if left.is_zero() {
             self.callers_cancel = Some(std::mem::take(&mut self.cancel));
             self.cancel.cancel();
+        }
+    }
+
+    /// Returns whether the running call has passed its time limit, and goes on only because of its grace period.
+    pub(crate) fn is_overdue(&self) -> bool {
+        !self.meter.grace.is_zero() && self.now() >= self.meter.time_limit
+    }
+
+    /// Keeps the readings of an observation that has failed. Those of an instrument that has read rows are dropped, because
+    /// the next attempt reads the rows again, or they count as lost.
+    pub(crate) fn salvage(&mut self, observation: Observation) {
+        if self.meter.rows == 0 {
+            self.salvaged = Some(observation);
         }
     }
 

@@ -298,10 +298,10 @@ fn restore_state(request: &mut SessionRequest) -> Result<(), Report> {
 }
 
 fn report(result: Result<Observation, Failure>, end: SessionEnd) -> Report {
-    let SessionEnd { logs, usage, transcript, state, denials, losses } = end;
+    let SessionEnd { logs, usage, transcript, state, denials, losses, salvaged } = end;
     // A step that failed must change nothing, so its state is not kept.
     let state = if result.is_ok() { state } else { None };
-    Report { result, logs, usage, transcript, state, denials, losses }
+    Report { result, salvaged, logs, usage, transcript, state, denials, losses }
 }
 
 // Steps run as tasks that can move between threads. These assertions fail to compile if one of the types is

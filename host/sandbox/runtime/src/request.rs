@@ -250,6 +250,8 @@ pub trait Listener: Send + Sync {
 pub struct Report {
     /// The observation, or why there is none.
     pub result: Result<Observation, Failure>,
+    /// The readings that the instrument had taken when it failed.
+    pub salvaged: Option<Observation>,
     /// Log lines, in order.
     pub logs: Vec<LogLine>,
     /// Resources used.
@@ -265,10 +267,21 @@ pub struct Report {
 }
 
 impl Report {
+    /// Returns the readings of the call, whether or not it has failed.
+    pub fn readings(&self) -> Option<&Observation> {
+        self.result.as_ref().ok().or(self.salvaged.as_ref())
+    }
+
+    /// Like [`Self::readings`], for changing them.
+    pub fn readings_mut(&mut self) -> Option<&mut Observation> {
+        self.result.as_mut().ok().or(self.salvaged.as_mut())
+    }
+
     /// The report of a call that never reached the instrument.
     pub fn failed(failure: Failure) -> Self {
         Self {
             result: Err(failure),
+            salvaged: None,
             logs: Vec::new(),
             usage: Usage::default(),
             transcript: Transcript::default(),

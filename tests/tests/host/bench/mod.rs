@@ -8,6 +8,7 @@ mod devices;
 mod endings;
 mod findings;
 mod report;
+mod salvage;
 pub(crate) mod sessions;
 pub(crate) mod simulator;
 pub(crate) mod sweep;

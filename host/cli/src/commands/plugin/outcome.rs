@@ -43,7 +43,7 @@ pub(super) fn show(global: &Global, report: &Report) -> anyhow::Result<()> {
     let document = Document {
         outcome,
         error,
-        observation: report.result.as_ref().ok(),
+        observation: report.readings(),
         offers: report.result.as_ref().map(offers::among).unwrap_or_default(),
         logs: &report.logs,
         denials: &report.denials,
@@ -89,21 +89,17 @@ fn text(report: &Report, offers: &[Offer]) -> anyhow::Result<String> {
         Ok(_) if !offers.is_empty() => writeln!(out, "{}", offers_table(offers).trim_end())?,
         Ok(observation) => {
             writeln!(out, "completed with {} reading(s)", observation.len())?;
-            for reading in observation.readings.iter().take(MAX_SHOWN) {
-                writeln!(out, "  {}", reading_line(reading))?;
-            }
-            if observation.readings.len() > MAX_SHOWN {
-                writeln!(out, "  … and {} more", observation.readings.len() - MAX_SHOWN)?;
-            }
-            for series in observation.series.iter().take(MAX_SHOWN) {
-                writeln!(out, "  {}", series_line(series))?;
-            }
+            write_readings(&mut out, observation)?;
         }
         Err(failure) => {
             writeln!(out, "{}", with_flag(failure))?;
             if let Failure::Unavailable { retry_after: Some(wait), .. } = failure {
                 let wait = Duration::from(*wait).as_secs_f64();
                 writeln!(out, "  worth another try after {wait} s")?;
+            }
+            if let Some(observation) = &report.salvaged {
+                writeln!(out, "\n{} reading(s) from before the failure", observation.len())?;
+                write_readings(&mut out, observation)?;
             }
         }
     }
@@ -135,6 +131,19 @@ fn text(report: &Report, offers: &[Offer]) -> anyhow::Result<String> {
         writeln!(out, "  log lines dropped over the limit  {}", usage.dropped_log_lines)?;
     }
     Ok(out)
+}
+
+fn write_readings(out: &mut String, observation: &Observation) -> std::fmt::Result {
+    for reading in observation.readings.iter().take(MAX_SHOWN) {
+        writeln!(out, "  {}", reading_line(reading))?;
+    }
+    if observation.readings.len() > MAX_SHOWN {
+        writeln!(out, "  … and {} more", observation.readings.len() - MAX_SHOWN)?;
+    }
+    for series in observation.series.iter().take(MAX_SHOWN) {
+        writeln!(out, "  {}", series_line(series))?;
+    }
+    Ok(())
 }
 
 fn offers_table(offers: &[Offer]) -> String {
@@ -190,6 +199,7 @@ mod tests {
     fn report(result: Result<Observation, Failure>) -> Report {
         Report {
             result,
+            salvaged: None,
             logs: Vec::new(),
             usage: Usage::default(),
             transcript: Transcript::default(),

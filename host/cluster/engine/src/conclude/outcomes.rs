@@ -32,7 +32,7 @@ fn outcome(state: &StepState) -> (StepStatus, Option<String>, usize) {
     let rounds: Vec<&StepRecord> =
         state.history.iter().map(|(_, record)| record).chain(&state.record).collect();
     let Some(last) = rounds.last() else { return (StepStatus::NotRun, None, 0) };
-    let readings = rounds.iter().map(|record| record.result.readings()).sum();
+    let readings = rounds.iter().map(|record| record.readings()).sum();
     let (outcome, message) = match &last.result {
         StepResult::Inline(_) | StepResult::Blob { .. } => (StepStatus::Completed, None),
         StepResult::Failed(failure) => {
@@ -46,7 +46,7 @@ fn outcome(state: &StepState) -> (StepStatus, Option<String>, usize) {
     let failed = rounds.iter().filter(|record| !record.result.is_completed()).count();
     let mut notes = Vec::new();
     if failed > 0 {
-        notes.push(format!("{failed} of the last {} rounds brought no readings", rounds.len()));
+        notes.push(format!("{failed} of the last {} rounds did not complete", rounds.len()));
     }
     if state.missed > 0 {
         notes.push(match state.missed {

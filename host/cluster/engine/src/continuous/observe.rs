@@ -14,8 +14,9 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use super::schedule::Schedule;
 use super::updates::Updates;
 use crate::archiver::Archiver;
+use crate::commit::load;
 use crate::error::EngineError;
-use crate::history::Added;
+use crate::history::{Added, HistoryLocation};
 use crate::run::{Progress, ReadySteps, Recorded, Run, RunningSteps, broken, skip_reason};
 use crate::signals::{Stop, past};
 
@@ -225,7 +226,7 @@ impl Observing<'_> {
         let step = &self.run.inquiry.plan.steps[position];
         self.busy.remove(&position);
         self.first_rounds.finish(position);
-        self.readings_since_entry += recorded.record.result.readings();
+        self.readings_since_entry += recorded.record.readings();
         if let Some(instrument) = step.action.instrument() {
             self.updates.concluder.vitals.note_round(
                 &self.run.inquiry.id,
@@ -269,6 +270,27 @@ impl Observing<'_> {
             }
         }
         drop(self.running);
+        if *stop != Stop::HandedBack {
+            record_salvaged_rounds(self.run, self.progress).await?;
+        }
         self.updates.finish(self.progress, *stop != Stop::HandedBack).await
     }
+}
+
+/// Ends the rounds that were cut off after a failed attempt with readings, so that those readings count.
+async fn record_salvaged_rounds(run: &Run<'_>, progress: &mut Progress) -> Result<(), EngineError> {
+    let rounds = run.salvage.unfinished_rounds();
+    if rounds.is_empty() {
+        return Ok(());
+    }
+    // Only the journal knows how far the dropped rounds have come.
+    let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
+    for (position, round) in rounds {
+        let so_far = stored.of_step(position);
+        if so_far.is_unrecorded {
+            let mut recorded = run.skip(position, round, so_far, SkipReason::InquiryStopped).await?;
+            progress.note(&run.inquiry.plan.steps[position], &mut recorded);
+        }
+    }
+    Ok(())
 }

@@ -24,7 +24,7 @@ use crate::continuous;
 use crate::error::EngineError;
 use crate::history::HistoryLocation;
 use crate::placement::{Pool, Suspects};
-use crate::run::{FailedSettings, Holder, Holds, Listeners, LogLines, Progress, Run, Safeguards};
+use crate::run::{FailedSettings, Holder, Holds, Listeners, LogLines, Progress, Run, Safeguards, Salvage};
 use crate::signals::{Signals, Stop};
 
 /// How an inquiry is driven, and the tokens that stop it.
@@ -186,6 +186,7 @@ impl Driver {
             suspects: Suspects::new(&inquiry),
             failed_settings,
             safeguards: Safeguards::new(&inquiry.plan),
+            salvage: Salvage::new(&inquiry),
             leases: Default::default(),
             block: Default::default(),
             listeners: Listeners::default(),

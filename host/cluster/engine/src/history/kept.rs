@@ -25,6 +25,8 @@ pub(super) struct StepRounds {
     numbers: VecDeque<u32>,
     /// The number and the message of each round that brought no readings.
     pub(super) failed: VecDeque<(u32, String)>,
+    /// The same for each round in `completed` that failed after it had taken readings.
+    pub(super) cut_short: VecDeque<(u32, String)>,
     /// The time of the latest forgotten round that had readings.
     pub(super) forgotten: Option<Timestamp>,
 }
@@ -94,6 +96,11 @@ impl KeptRounds {
         self.limit_depth(position);
     }
 
+    /// Notes that the round that was pushed last has failed after its readings.
+    pub(super) fn note_cut_short(&mut self, position: usize, round: u32, message: String) {
+        self.steps.entry(position).or_default().cut_short.push_back((round, message));
+    }
+
     /// Returns the step and the index of a round with the same instrument, time and readings.
     fn find(&self, wanted: &Observed) -> Option<(usize, usize)> {
         if !self.times.contains_key(&wanted.time) {
@@ -147,7 +154,8 @@ impl KeptRounds {
     fn forget(&mut self, position: usize, index: usize) {
         let step = self.steps.entry(position).or_default();
         let Some(Round { observed: forgotten, .. }) = step.completed.remove(index) else { return };
-        step.numbers.remove(index);
+        let number = step.numbers.remove(index);
+        step.cut_short.retain(|(round, _)| Some(*round) != number);
         if !forgotten.observation.is_empty() {
             step.forgotten = Some(forgotten.time);
         }

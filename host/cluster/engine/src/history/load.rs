@@ -1,7 +1,6 @@
 //! Converts the journal's records into the rounds of a history, and decides whether the history stays in
 //! memory.
 
-use inquisitor_codec::decode_readings;
 use inquisitor_journal::{Inquiry, Journal, JournalError, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
@@ -14,6 +13,7 @@ use inquisitor_sources::Sources;
 use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 
 use super::losses::Reported;
+use super::readings::readings_in;
 use super::short::can_be_short;
 use super::{Added, History, HistoryLocation, MAX_HELD, Round, counts, only_sets};
 use crate::error::EngineError;
@@ -134,7 +134,7 @@ pub(crate) fn readings_memory(inquiry: &Inquiry) -> usize {
         .steps
         .values()
         .flat_map(|state| state.history.iter().map(|(_, record)| record).chain(&state.record));
-    records.map(|record| record.result.memory()).sum()
+    records.map(StepRecord::readings_memory).sum()
 }
 
 /// Builds a history from the inquiry's own records, without inheriting from a predecessor.
@@ -175,7 +175,7 @@ pub(crate) async fn add_rounds(
                 } else {
                     observed(step, record, None)
                 };
-                history.push_setting(&inquiry.plan, *position, outcome);
+                history.push_setting(&inquiry.plan, *position, record, outcome);
             }
         }
     }
@@ -195,7 +195,7 @@ pub(crate) async fn added(
     }
     // Compare with four times `MAX_HELD`, because `memory()` overestimates the memory that the rows of a
     // series take between findings. `HistoryLocation::add` counts them more exactly.
-    if record.result.memory() > 4 * MAX_HELD {
+    if record.readings_memory() > 4 * MAX_HELD {
         return Ok(Added::InJournal);
     }
     Ok(Added::Round(Box::new(round(journal, plan, position, number, record).await?)))
@@ -230,13 +230,14 @@ pub(crate) fn round_of(
         position,
         number,
         outcome,
+        failure: failure_of(record),
         broken_at: failed_on_rows(plan, step, record).then_some(record.started),
         ended: record.ended,
         reported: reported(plan, step, record, number),
     }
 }
 
-/// Returns the readings of a record, or the reason why it has none.
+/// Returns the readings of a record, or the reason why it has none. A round may have readings although it has failed.
 ///
 /// # Errors
 /// If the readings are in a blob that is missing or damaged.
@@ -245,19 +246,7 @@ pub async fn outcome(
     step: &PlannedStep,
     record: &StepRecord,
 ) -> Result<Result<Observed, String>, EngineError> {
-    let readings = match &record.result {
-        StepResult::Failed(_) | StepResult::Skipped { .. } => None,
-        StepResult::Inline(observation) => Some(observation.clone()),
-        StepResult::Blob { digest, .. } => {
-            let bytes = journal.blob(digest).await?;
-            Some(decode_readings(&bytes).map_err(|error| EngineError::Corrupt {
-                digest: digest.to_string(),
-                step: step.name.clone(),
-                message: error.to_string(),
-            })?)
-        }
-    };
-    Ok(observed(step, record, readings))
+    Ok(observed(step, record, readings_in(journal, &step.name, record).await?))
 }
 
 /// Like [`outcome`], for a caller that has already loaded the record's readings.
@@ -266,14 +255,22 @@ pub(crate) fn observed(
     record: &StepRecord,
     readings: Option<Observation>,
 ) -> Result<Observed, String> {
+    if let (None, Some(failure)) = (&readings, failure_of(record)) {
+        return Err(failure);
+    }
+    Ok(Observed {
+        instrument: step.action.instrument().unwrap_or_default().into(),
+        step: step.name.clone(),
+        time: record.data_written.map_or(record.started, |written| written.min(record.started)),
+        observation: readings.unwrap_or_default(),
+    })
+}
+
+/// Returns why a round did not complete.
+pub(crate) fn failure_of(record: &StepRecord) -> Option<String> {
     match &record.result {
-        StepResult::Failed(failure) => Err(failure.to_string()),
-        StepResult::Skipped { reason } => Err(format!("skipped: {reason}")),
-        StepResult::Inline(_) | StepResult::Blob { .. } => Ok(Observed {
-            instrument: step.action.instrument().unwrap_or_default().into(),
-            step: step.name.clone(),
-            time: record.data_written.map_or(record.started, |written| written.min(record.started)),
-            observation: readings.unwrap_or_default(),
-        }),
+        StepResult::Failed(failure) => Some(failure.to_string()),
+        StepResult::Skipped { reason } => Some(format!("skipped: {reason}")),
+        StepResult::Inline(_) | StepResult::Blob { .. } => None,
     }
 }

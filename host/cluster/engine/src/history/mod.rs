@@ -5,6 +5,7 @@ mod inheritance;
 mod kept;
 pub(crate) mod load;
 mod losses;
+pub(crate) mod readings;
 mod reread;
 mod short;
 mod summaries;
@@ -45,6 +46,8 @@ pub(crate) struct Round {
     number: u32,
     /// The readings, or why there are none.
     outcome: Result<Observed, String>,
+    /// Why the round did not complete. It may have readings all the same.
+    failure: Option<String>,
     /// The start time of the round if the round is broken, or else `None`. A round is broken if it failed on
     /// rows that had reached the host, and a retry would fail on the same rows.
     broken_at: Option<Timestamp>,
@@ -217,7 +220,7 @@ impl History {
     }
 
     pub(crate) fn push(&mut self, round: Round) {
-        let Round { position, number, outcome, broken_at, ended, reported } = round;
+        let Round { position, number, outcome, failure, broken_at, ended, reported } = round;
         self.next.insert(position, number.saturating_add(1));
         let observation = outcome.as_ref().ok().map(|observed| &observed.observation);
         let lost = self.losses.entry(position).or_default().next(&reported, observation, self.kept.depth);
@@ -259,6 +262,9 @@ impl History {
                 });
                 let round = inquisitor_alarms::Round { observed, started: reported.started, ended };
                 self.kept.push(position, number, round);
+                if let Some(message) = failure {
+                    self.kept.note_cut_short(position, number, message);
+                }
             }
             Err(message) => self.kept.push_failure(position, number, message),
         }
@@ -283,13 +289,18 @@ impl History {
     }
 
     /// Notes how a step ended for which [`only_sets`] holds.
-    pub(crate) fn push_setting(&mut self, plan: &Plan, position: usize, outcome: Result<Observed, String>) {
-        match outcome {
-            Ok(observed) if plan.has_checks() => self.uncounted.push(observed),
-            Ok(_) => {}
-            Err(message) => {
-                self.failed_settings.insert(position, message);
-            }
+    pub(crate) fn push_setting(
+        &mut self,
+        plan: &Plan,
+        position: usize,
+        record: &StepRecord,
+        outcome: Result<Observed, String>,
+    ) {
+        if let Some(message) = load::failure_of(record) {
+            self.failed_settings.insert(position, message);
+        }
+        if plan.has_checks() {
+            self.uncounted.extend(outcome);
         }
     }
 
@@ -376,11 +387,11 @@ impl History {
     fn failures(&self, plan: &Plan) -> Vec<StepFailure> {
         let failure = |(position, rounds): (&usize, &StepRounds)| {
             let step = plan.steps.get(*position)?;
-            let (_, last) = rounds.failed.back()?;
-            let failed = rounds.failed.len();
-            let message = match failed + rounds.completed.len() {
+            let (_, last) = rounds.failed.back().max(rounds.cut_short.back())?;
+            let failed = rounds.failed.len() + rounds.cut_short.len();
+            let message = match rounds.failed.len() + rounds.completed.len() {
                 1 => last.clone(),
-                all => format!("{failed} of {all} rounds brought no readings; of the last of them: {last}"),
+                all => format!("{failed} of {all} rounds did not complete; of the last of them: {last}"),
             };
             let instrument = step.action.instrument()?.into();
             Some(StepFailure { instrument, step: step.name.clone(), message })

@@ -67,7 +67,7 @@ impl Census {
         if readings.failures().next().is_some() {
             for (step, rounds, last) in readings.filtered(|time| self.span.contains(&time)).failures() {
                 let sentence =
-                    format!("{} brought no readings; the last: {last}", counted(rounds as u64, "round"));
+                    format!("{} did not complete; the last: {last}", counted(rounds as u64, "round"));
                 self.failures.insert(step.to_owned(), sentence);
             }
         }

@@ -17,6 +17,7 @@ use super::leases::Leases;
 use super::listeners::Listeners;
 use super::log_lines::LogLines;
 use super::safeguards::Safeguards;
+use super::salvage::Salvage;
 use super::settings::FailedSettings;
 use crate::clock::Clock;
 use crate::history::Summaries;
@@ -48,6 +49,7 @@ pub(crate) struct Run<'a> {
     pub(crate) listeners: Listeners,
     pub(crate) suspects: Suspects,
     pub(crate) safeguards: Safeguards,
+    pub(crate) salvage: Salvage,
     /// `None` if the inquiry runs once, because its finding reads the failed settings from the records.
     pub(crate) failed_settings: Option<FailedSettings>,
     /// The home executor of each continuous step, by position.

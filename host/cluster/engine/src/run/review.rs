@@ -80,11 +80,15 @@ impl Run<'_> {
         let observed = outcome(self.journal, step, record).await?.ok();
         let losses = record.losses.clone();
         let may_break = step.break_on_failure;
+        let has_failed = !record.result.is_completed();
         let judging = self.safeguards.with_judge(move |judge| {
             if let Some(observed) = &observed {
                 judge.losses.add_all(&observed.instrument, losses);
             }
             judge.add(position, observed.map(Cow::Owned));
+            if has_failed {
+                judge.note_failure(position);
+            }
             judge.checks(position).iter().all(|check| check.decision == Decision::Conforms)
                 && !(may_break && judge.broken_requirement(position).is_some())
         });

@@ -174,6 +174,7 @@ impl Run<'_> {
                 return Ok(None);
             }
             self.listeners.note(position, &mut record);
+            self.salvage.add_to(position, round, &mut record);
             losses.carry(&mut record, round == 0 && number > failed + 1);
             if has_lost_state {
                 let since = so_far.ended.max(self.inquiry.submitted);
@@ -206,6 +207,7 @@ impl Run<'_> {
                 }
                 self.record(position, round, token, stored, wait.is_none()).await?;
             }
+            self.salvage.note(position, round, &record, wait.is_none());
             let may_work_later =
                 matches!(&record.result, StepResult::Failed(failure) if failure.is_transient());
             if keeps_listening(&self.inquiry.plan, step) && !may_work_later {
@@ -375,8 +377,10 @@ impl Run<'_> {
         let executor = suspected.unwrap_or_else(|| self.executor.name().to_owned());
         let token = self.lease(position, round, number, executor).await?;
         let at = self.clock.now();
-        let record = StepRecord::without_call(result, at, at);
+        let mut record = StepRecord::without_call(result, at, at);
+        self.salvage.add_to(position, round, &mut record);
         self.record(position, round, token, record.clone(), true).await?;
+        self.salvage.note(position, round, &record, true);
         self.recorded(position, round, number, record).await
     }
 
@@ -492,7 +496,7 @@ fn not_repeated(cause: &str) -> Failure {
 
 fn recorded_event(step: &PlannedStep, round: u32, record: &StepRecord) -> Event {
     let (readings, failure) = match &record.result {
-        result @ (StepResult::Inline(_) | StepResult::Blob { .. }) => (Some(result.readings()), None),
+        StepResult::Inline(_) | StepResult::Blob { .. } => (Some(record.readings()), None),
         StepResult::Failed(failure) => (None, Some(failure.to_string())),
         StepResult::Skipped { reason } => (None, Some(format!("skipped: {reason}"))),
     };

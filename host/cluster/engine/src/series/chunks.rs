@@ -17,7 +17,7 @@ use super::predecessors::{EarlierPlace, Predecessors};
 use super::rounds::RecordedRounds;
 use crate::error::EngineError;
 use crate::history::counts;
-use crate::history::load::outcome;
+use crate::history::load::{failure_of, outcome};
 
 /// The largest chunk, in bytes, that is stored inline. A larger chunk is stored as a blob. Small chunks are
 /// not stored as blobs, because each would waste much of a file system block.
@@ -122,6 +122,7 @@ impl StepRounds<'_> {
                 }
                 read => read?,
             };
+            let failure = read.as_ref().err().cloned().or_else(|| failure_of(&record));
             match read {
                 Ok(observed) if is_read_again => {
                     round.add_round(observed, provenance, true);
@@ -146,15 +147,13 @@ impl StepRounds<'_> {
                     round = by_place(observed, places, provenance);
                 }
                 Ok(observed) => round.add_round(observed, provenance, false),
-                Err(_)
-                    if matches!(
-                        &record.result,
-                        StepResult::Skipped { reason: SkipReason::InquiryStopped }
-                    ) => {}
-                Err(message) => {
-                    let instrument = step.action.instrument().unwrap_or_default();
-                    round.add_failure(instrument, &step.name, record.started, bounded(message));
-                }
+                Err(_) => {}
+            }
+            if let Some(message) = failure
+                && !matches!(&record.result, StepResult::Skipped { reason: SkipReason::InquiryStopped })
+            {
+                let instrument = step.action.instrument().unwrap_or_default();
+                round.add_failure(instrument, &step.name, record.started, bounded(message));
             }
             if Some(number) > done {
                 readings += round.readings();

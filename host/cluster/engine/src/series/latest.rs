@@ -58,8 +58,8 @@ impl LatestReadings {
             }
             let first = records.len();
             let mut readings = 0;
-            for record in latest.into_iter().filter(|record| record.result.is_completed()) {
-                readings += record.result.readings();
+            for record in latest.into_iter().filter(StepRecord::has_observation) {
+                readings += record.readings();
                 if readings > depth.readings / steps.len() && records.len() > first {
                     break;
                 }
@@ -73,7 +73,7 @@ impl LatestReadings {
     /// Returns the number of readings.
     pub fn count(&self) -> usize {
         let in_series: usize = self.before_edit.iter().map(|one| one.observation.len()).sum();
-        let in_records: usize = self.records.iter().map(|(_, record)| record.result.readings()).sum();
+        let in_records: usize = self.records.iter().map(|(_, record)| record.readings()).sum();
         in_series + in_records
     }
 

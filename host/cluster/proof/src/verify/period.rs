@@ -60,7 +60,7 @@ pub(super) async fn draw(
         .map(|values| format!("{values} came with times outside the period, and was not judged"));
     let failed = own
         .failures()
-        .map(|(step, rounds, _)| format!("{step}: {} brought no readings", counted(rounds, "round")));
+        .map(|(step, rounds, _)| format!("{step}: {} did not complete", counted(rounds, "round")));
     audit.found.changes = Some(strays.chain(failed).chain(describe::edits(&replaced, &plan)).collect());
     seals::check(audit, &plan, own.filtered(|time| (basis.from..basis.until).contains(&time))).await?;
     steps.finals.retain(|round, _| steps.replayed.contains(round));

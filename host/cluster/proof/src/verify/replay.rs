@@ -50,6 +50,8 @@ pub(super) struct Attempted<'a> {
     pub(super) step: &'a PlannedStep,
     pub(super) record: &'a StepRecord,
     pub(super) readings: Option<&'a Observation>,
+    /// The readings that this attempt had taken when it failed.
+    pub(super) salvaged: Option<&'a Observation>,
 }
 
 /// Replays an attempt. On entry, `open` has the session that the previous attempt left open. On return, it
@@ -61,24 +63,31 @@ pub(super) async fn replay(
     attempted: &Attempted<'_>,
     open: &mut Option<Session>,
 ) -> Result<Shown> {
-    let Attempted { attempt, step, record, readings } = *attempted;
+    let Attempted { attempt, step, record, readings, salvaged } = *attempted;
     // The record of a question has the operator's confirmation, which is no part of the finding.
     if matches!(step.action, Action::Ask { .. }) {
         return Ok(Shown::NoCall);
     }
     let instrument = step.action.instrument().and_then(|id| question.plan.instruments.get(id));
     let Some(plugin) = instrument.and_then(|instrument| question.plugins.get(&instrument.digest)) else {
-        let is_empty = readings.is_none_or(Observation::is_empty);
+        let is_empty = readings.or(salvaged).is_none_or(Observation::is_empty);
         return Ok(if is_empty {
             Shown::NoCall
         } else {
             Shown::Differs("it has readings, and no instrument".to_owned())
         });
     };
+    let is_ended_by_host = matches!(
+        record.result,
+        StepResult::Failed(Failure::WallLimit { .. } | Failure::Cancelled | Failure::Host { .. })
+    );
     let (stored, session, earlier, files) = match (&record.result, &record.recording) {
-        (StepResult::Skipped { .. }, _) => return Ok(Shown::NoCall),
-        (StepResult::Failed(Failure::WallLimit { .. } | Failure::Cancelled | Failure::Host { .. }), _)
-        | (StepResult::Failed(_), None) => return Ok(Shown::EndedByHost),
+        (StepResult::Skipped { .. }, _) if salvaged.is_none() => return Ok(Shown::NoCall),
+        (StepResult::Failed(_), recording)
+            if salvaged.is_none() && (is_ended_by_host || recording.is_none()) =>
+        {
+            return Ok(Shown::EndedByHost);
+        }
         (_, None) => return Ok(Shown::NotReplayed("the host that ran it did not record yet".to_owned())),
         (_, Some(Recording::Missing { why, .. })) => return Ok(Shown::NotReplayed(why.clone())),
         (_, Some(Recording::Kept { tape, session, earlier, files })) => (tape, *session, *earlier, files),
@@ -153,6 +162,9 @@ pub(super) async fn replay(
         });
     };
     *open = None;
+    if is_ended_by_host {
+        return Ok(Shown::NotReplayed("the host ended the call after its first readings".to_owned()));
+    }
     if let (Err(failure @ (Failure::WallLimit { .. } | Failure::Host { .. })), None) =
         (&replayed.result, &replayed.divergence)
     {
@@ -200,7 +212,10 @@ async fn rows(
 fn difference(attempted: &Attempted<'_>, replayed: &Replayed) -> Option<String> {
     match (attempted.readings, &replayed.result) {
         // The messages of failures are not compared, because they may come from the host.
-        (None, Err(_)) => None,
+        (None, Err(_)) if attempted.salvaged == replayed.salvaged.as_ref() => None,
+        // The host salvages nothing from rows, but a replay from the tape does not count them.
+        (None, Err(_)) if attempted.salvaged.is_none() && attempted.record.usage.rows > 0 => None,
+        (None, Err(_)) => Some("the replay takes other readings before it fails".to_owned()),
         (None, Ok(_)) => Some("the record says that it failed, and the replay succeeds".to_owned()),
         (Some(_), Err(failure)) => Some(match &replayed.divergence {
             Some(place) => format!("the replay leaves the recording: {place}"),

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_codec::decode_readings;
+use inquisitor_engine::join_attempts;
 use inquisitor_engine::redraw::{FinalRecord, FinalRecords};
 use inquisitor_journal::recording::Recording;
-use inquisitor_journal::{StepRecord, StepResult};
+use inquisitor_journal::{Salvaged, StepRecord, StepResult};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::format::counted;
@@ -37,6 +38,8 @@ struct Tally {
     agreed: u64,
     ended_by_host: u64,
     without_entry: u64,
+    /// The failed attempts that the bundle lacks, although a final record has their readings.
+    salvaged_without_record: u64,
     /// For each reason, the first attempt that was not replayed and the number of such attempts.
     not_replayed: BTreeMap<String, (String, u64)>,
 }
@@ -60,6 +63,7 @@ pub(super) async fn check(
     let mut open = None;
     let mut position = 0;
     let mut files = Files::default();
+    let mut salvaged_by_attempt = BTreeMap::new();
     for attempt in in_order_of_sessions(audit, &question.plan, &attempts) {
         let path = attempt.path();
         let step = question
@@ -81,8 +85,20 @@ pub(super) async fn check(
         if std::mem::replace(&mut position, attempt.step) != continued_step {
             open = None;
         }
-        let readings = take_readings(audit, &mut record)?;
-        let attempted = Attempted { attempt, step, record: &record, readings: readings.as_ref() };
+        let readings = take_readings(audit, &mut record.result)?;
+        let mut salvaged = Vec::new();
+        for Salvaged { started, mut readings, .. } in record.salvaged.clone() {
+            salvaged.push((started, take_readings(audit, &mut readings)?.unwrap_or_default()));
+        }
+        let own = record.salvaged.last().filter(|last| last.attempt == attempt.attempt);
+        salvaged_by_attempt.extend(own.map(|own| (attempt, own.clone())));
+        let attempted = Attempted {
+            attempt,
+            step,
+            record: &record,
+            readings: readings.as_ref(),
+            salvaged: own.and(salvaged.last()).map(|(_, readings)| readings),
+        };
         let shown = replay(audit, &entries.inquiry, question, &attempted, &mut open).await?;
         let agrees = matches!(shown, Shown::Agrees(_));
         if readings.as_ref().is_some_and(|all| !all.is_empty())
@@ -120,12 +136,12 @@ pub(super) async fn check(
             let round = (attempt.step, attempt.round);
             let outcome = StepOutcome {
                 instrument: step.action.instrument().map(str::to_owned),
-                readings: record.result.readings(),
+                readings: record.readings(),
                 files: record.files.clone(),
                 ..StepOutcome::default()
             };
             steps.outcomes.insert(attempt.step, outcome);
-            steps.finals.insert(round, FinalRecord { record, readings });
+            steps.finals.insert(round, FinalRecord { record, readings: join_attempts(salvaged, readings) });
             if agrees {
                 steps.replayed.insert(round)
             } else {
@@ -142,9 +158,38 @@ pub(super) async fn check(
             );
         }
     }
+    tally.salvaged_without_record = check_salvaged(audit, &attempts, &salvaged_by_attempt, &steps.finals);
     inputs::tell(&mut audit.found, &question.plan, files);
     tally.tell(audit);
     Ok(steps)
+}
+
+/// Checks that each final record has exactly the readings that its round's failed attempts have salvaged. Returns how many
+/// of those attempts the bundle lacks.
+fn check_salvaged(
+    audit: &mut Audit,
+    attempts: &BTreeSet<Attempt>,
+    by_attempt: &BTreeMap<Attempt, Salvaged>,
+    finals: &FinalRecords,
+) -> u64 {
+    for (attempt, salvaged) in by_attempt {
+        let last = finals.get(&(attempt.step, attempt.round));
+        if last.is_some_and(|last| !last.record.salvaged.contains(salvaged)) {
+            audit.differs(&attempt.path(), "the last record of its round leaves out its readings");
+        }
+    }
+    let mut lacking = 0;
+    for (&(step, round), last) in finals {
+        for salvaged in &last.record.salvaged {
+            let attempt = Attempt { step, round, attempt: salvaged.attempt };
+            if !attempts.contains(&attempt) {
+                lacking += 1;
+            } else if by_attempt.get(&attempt) != Some(salvaged) {
+                audit.differs(&attempt.path(), "the last record of its round states other readings for it");
+            }
+        }
+    }
+    lacking
 }
 
 /// Puts each attempt of a procedure directly after the one whose session it continues.
@@ -188,8 +233,8 @@ fn check_parts(audit: &mut Audit, path: &str, record: &StepRecord) -> Result<()>
     Ok(())
 }
 
-fn take_readings(audit: &mut Audit, record: &mut StepRecord) -> Result<Option<Observation>> {
-    match &mut record.result {
+fn take_readings(audit: &mut Audit, result: &mut StepResult) -> Result<Option<Observation>> {
+    match result {
         StepResult::Inline(observation) => Ok(Some(std::mem::take(observation))),
         StepResult::Blob { digest, .. } => {
             let path = layout::readings(digest);
@@ -222,6 +267,12 @@ impl Tally {
             found.not_proved.push(format!(
                 "Why {} gave no readings. The host ended the call, or could not make it.",
                 attempts(self.ended_by_host)
+            ));
+        }
+        if self.salvaged_without_record > 0 {
+            found.not_proved.push(format!(
+                "That the plugins gave the readings of {} that failed. Only the last record of each round has them.",
+                attempts(self.salvaged_without_record)
             ));
         }
         if self.without_entry > 0 {

@@ -184,6 +184,9 @@ impl StepJudge<'_> {
         };
         let source =
             backwards(plan, position).skip(1).find(|earlier| plan.steps[*earlier].written_name() == step)?;
+        if !self.results.is_completed(source) {
+            return None;
+        }
         if self.is_text(source, quantity) {
             let mut texts = self.texts(source, quantity).ok()?;
             texts.dedup();

@@ -23,7 +23,7 @@ use inquisitor_manifest::spec::InputValue;
 use inquisitor_manifest::{InputError, check_sendable};
 use inquisitor_model::finding::CheckFinding;
 use inquisitor_model::loss::Losses;
-use inquisitor_model::reading::Observed;
+use inquisitor_model::reading::{Observed, StepFailure};
 
 use self::excerpt::Excerpts;
 use self::results::Results;
@@ -54,9 +54,14 @@ impl<'a> StepJudge<'a> {
         Self { excerpts: Excerpts::new(&plan), plan, results: Results::default(), losses: Losses::default() }
     }
 
-    /// Notes how a step has ended, after all steps that it waits for. It has no readings if it failed or was skipped.
+    /// Notes how a step has ended, after all steps that it waits for. Without readings, it has failed or was skipped.
     pub fn add(&mut self, position: usize, observed: Option<Cow<'a, Observed>>) {
         self.results.add(&self.plan, position, observed);
+    }
+
+    /// Notes that the step that was added last has failed after its readings. They are judged, but no later step relies on it.
+    pub fn note_failure(&mut self, position: usize) {
+        self.results.note_failure(&self.plan, position);
     }
 
     /// Decides the checks of the step that was added last.
@@ -82,16 +87,25 @@ impl<'a> StepJudge<'a> {
 }
 
 /// Decides the checks of all steps. `observed` must also have the steps whose readings do not count.
-pub(crate) fn judge_all(plan: &Plan, observed: &[Observed], losses: &Losses) -> Vec<CheckFinding> {
+pub(crate) fn judge_all(
+    plan: &Plan,
+    observed: &[Observed],
+    failures: &[StepFailure],
+    losses: &Losses,
+) -> Vec<CheckFinding> {
     let mut checks = Vec::new();
     if !plan.has_checks() {
         return checks;
     }
     let by_step = BTreeMap::from_iter(observed.iter().map(|one| (&one.step, one)));
+    let failed = BTreeSet::from_iter(failures.iter().map(|failure| &failure.step));
     let mut judge = StepJudge::new(Cow::Borrowed(plan));
     judge.losses = losses.clone();
     for (position, step) in plan.steps.iter().enumerate() {
         judge.add(position, by_step.get(&step.name).map(|one| Cow::Borrowed(*one)));
+        if failed.contains(&step.name) {
+            judge.note_failure(position);
+        }
         checks.extend(judge.checks(position));
     }
     checks

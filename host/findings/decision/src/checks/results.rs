@@ -12,19 +12,31 @@ use crate::pairing::Unset;
 #[derive(Default)]
 pub(super) struct Results<'a> {
     pub(super) observed: BTreeMap<usize, Cow<'a, Observed>>,
+    /// The steps that failed or were skipped. Some may have readings from before their failure.
+    failed: BTreeSet<usize>,
     /// The steps that should have set a device, and failed or were skipped.
     failed_settings: BTreeSet<usize>,
 }
 
 impl<'a> Results<'a> {
     pub(super) fn add(&mut self, plan: &Plan, position: usize, observed: Option<Cow<'a, Observed>>) {
-        let step = &plan.steps[position];
         self.observed.retain(|earlier, _| is_in_scope(plan, *earlier, position));
         if let Some(observed) = observed {
             self.observed.insert(position, observed);
-        } else if plan.sets_device(step) {
+        } else {
+            self.note_failure(plan, position);
+        }
+    }
+
+    pub(super) fn note_failure(&mut self, plan: &Plan, position: usize) {
+        self.failed.insert(position);
+        if plan.sets_device(&plan.steps[position]) {
             self.failed_settings.insert(position);
         }
+    }
+
+    pub(super) fn is_completed(&self, position: usize) -> bool {
+        self.observed.contains_key(&position) && !self.failed.contains(&position)
     }
 
     /// Returns the single readings of a quantity at a step.
@@ -45,7 +57,7 @@ impl<'a> Results<'a> {
         let may_measure = matches!(step.action, Action::Observe { counts: true, .. }) && asked.is_empty();
         self.has(position, quantity)
             || asked.contains(quantity)
-            || (may_measure && !self.observed.contains_key(&position))
+            || (may_measure && !self.is_completed(position))
     }
 
     /// Checks that a step has read a quantity, with the bench in the state that the manifest describes.
@@ -59,7 +71,11 @@ impl<'a> Results<'a> {
         if self.has(position, quantity) {
             return Ok(());
         }
-        Err(Unjudged::NotMeasured { step: plan.steps[position].name.clone(), quantity: quantity.to_owned() })
+        let step = plan.steps[position].name.clone();
+        if self.failed.contains(&position) {
+            return Err(Unjudged::StepFailed { step });
+        }
+        Err(Unjudged::NotMeasured { step, quantity: quantity.to_owned() })
     }
 
     pub(super) fn check_completed(&self, plan: &Plan, position: usize) -> Result<(), Unjudged> {

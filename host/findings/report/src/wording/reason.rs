@@ -102,7 +102,7 @@ pub(super) fn sentence(finding: &Finding, reason: &Reason, reader: Reader<'_>) -
         Reason::StepFailed { step, instrument, message } => {
             // The message may come from a plugin, so it is plain text without structured details.
             format!(
-                "step {step} of instrument {instrument} brought no readings: {}",
+                "step {step} of instrument {instrument} did not complete: {}",
                 reader.stored_sentence(message)
             )
         }
@@ -212,6 +212,6 @@ fn more(list: ShortenedList, count: usize) -> String {
         ShortenedList::Undetermined => format!("{count} more quantities could not be determined"),
         ShortenedList::Estimates => format!("{count} more quantities were determined"),
         ShortenedList::Rules => format!("{count} more rules excluded readings"),
-        ShortenedList::FailedSteps => format!("{count} more steps brought no readings"),
+        ShortenedList::FailedSteps => format!("{count} more steps did not complete"),
     }
 }

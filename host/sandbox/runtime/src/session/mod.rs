@@ -42,6 +42,8 @@ pub struct SessionEnd {
     pub denials: Vec<String>,
     /// What devices sent, and the guest did not get.
     pub losses: Vec<Loss>,
+    /// The readings that the last observation had taken when it failed.
+    pub salvaged: Option<Observation>,
 }
 
 /// An open instrument. Its calls run one after another. A call that traps or hits a limit ends the session,
@@ -143,6 +145,7 @@ impl Session {
         let (Some(instance), Some(session)) = (&self.instance, self.session) else { return Err(not_open()) };
         step.clone_into(&mut self.store.data_mut().facts.step);
         self.store.data_mut().wasi.inputs.begin_observation();
+        self.store.data_mut().salvaged = None;
         let description = &self.plugin.description;
         let observed =
             call.drive(instance.observe(&mut self.store, session, step, parameters, description)).await;
@@ -193,12 +196,17 @@ impl Session {
         let packed = self.store.data_mut().packed.take();
         let plugin = self.plugin.clone();
         let limit = self.store.data().limits.readings;
-        let end = self.finish().await;
-        if let (Ok(observation), Some(packed)) = (&mut result, packed) {
+        let mut end = self.finish().await;
+        if let Some(packed) = packed
+            && let Some(observation) = result.as_mut().ok().or(end.salvaged.as_mut())
+        {
             unpack_series(&mut observation.series, &packed);
-            result = check_limit("readings", observation.len() as u64, limit)
-                .and_then(|()| check_observation(observation, &plugin.description))
-                .and(result);
+            let checked = check_limit("readings", observation.len() as u64, limit)
+                .and_then(|()| check_observation(observation, &plugin.description));
+            if let Err(failure) = checked {
+                result = Err(failure);
+                end.salvaged = None;
+            }
         }
         (result, end)
     }
@@ -405,6 +413,7 @@ fn brought(guest: &mut Guest, wall: TimeSpan, fuel: u64) -> SessionEnd {
         },
         denials: guest.wasi.denials(),
         losses: std::mem::take(&mut guest.losses),
+        salvaged: guest.salvaged.take(),
     }
 }
 

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_model::reading::{Observation, Reading, Series, Value};
+use inquisitor_model::reserved::Reserved;
 use inquisitor_values::text::escape;
 use inquisitor_values::{Failure, TimeSpan, Timestamp};
 
@@ -34,6 +35,19 @@ pub(super) fn error(error: types::Error) -> Failure {
         },
         types::Error::Failed(message) => Failure::Failed { message: text(&message) },
     }
+}
+
+/// Removes the last single reading if it reports an error, and returns that error. Contract 1.0 has no result with both
+/// readings and an error.
+pub(super) fn take_failure(observation: &mut Observation) -> Option<Failure> {
+    let last = observation.readings.last()?;
+    let Value::Text(message) = &last.value else { return None };
+    let mut failure = Reserved(&last.attributes).failure(message)?;
+    for text in failure.texts() {
+        *text = escape(text, MAX_MESSAGE);
+    }
+    observation.readings.pop();
+    Some(failure)
 }
 
 fn value(value: types::Value) -> Value {

@@ -138,16 +138,22 @@ impl Instance {
             None => calls.call_observe(&mut *store, session, &step).await?,
         };
         let readings = store.data().limits.readings;
-        Ok(match observed {
-            Ok(observation) => convert::observation(observation, readings).and_then(|observation| {
-                // A packed observation is checked later, after its series have been unpacked.
-                if store.data().packed.is_none() {
-                    contract::check_observation(&observation, description)?;
-                }
-                Ok(observation)
-            }),
-            Err(error) => Err(convert::error(error)),
-        })
+        let observed = observed.map_err(convert::error);
+        Ok(observed.and_then(|observation| {
+            let mut observation = convert::observation(observation, readings)?;
+            let guest = store.data_mut();
+            let mut failure = convert::take_failure(&mut observation);
+            if guest.is_overdue() {
+                failure = Some(guest.limits.out_of_time());
+            }
+            // A packed observation is checked later, after its series have been unpacked.
+            if guest.packed.is_none() {
+                contract::check_observation(&observation, description)?;
+            }
+            let Some(failure) = failure else { return Ok(observation) };
+            guest.salvage(observation);
+            Err(failure)
+        }))
     }
 
     pub(crate) async fn checkpoint(

@@ -319,6 +319,10 @@ impl Contact<'_> {
         let mut observations = Vec::new();
         for (position, step) in steps.iter().enumerate() {
             if let Some(attempt) = app.conductor.attempts(&id, position, 0..=u32::MAX, 1, true).await?.pop() {
+                // A step may fail after its first readings, and a new sensor must be read whole.
+                if let Some(failure) = attempt.record.failure() {
+                    return Err(unreachable(failure.to_string()));
+                }
                 let observed = observed_in(app.conductor.as_ref(), step, &attempt.record).await?;
                 observations.push(observed.map_err(unreachable)?.observation);
             }

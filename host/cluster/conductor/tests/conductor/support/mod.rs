@@ -320,6 +320,7 @@ pub fn with_result(result: StepResult) -> StepRecord {
         shortage: None,
         at_site: None,
         sent_readings: Vec::new(),
+        salvaged: Vec::new(),
         files: Vec::new(),
         losses: Vec::new(),
     }

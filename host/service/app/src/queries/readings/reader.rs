@@ -8,7 +8,7 @@ use inquisitor_api_types::readings::{ReadingExclusion, ReadingItem, ReadingUse, 
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_codec::decode_readings;
 use inquisitor_conductor::StoredFinding;
-use inquisitor_engine::RecordedRounds;
+use inquisitor_engine::{RecordedRounds, readings_in};
 use inquisitor_journal::{AttemptStore as _, StepResult};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::finding::{Exclusion, Finding};
@@ -115,6 +115,10 @@ impl Observed {
     async fn next_part(&mut self, app: &App) -> Result<Option<Part>> {
         while let Some((round, record)) = self.rounds.next(app.conductor.as_ref()).await? {
             let content = match record.result {
+                _ if !record.salvaged.is_empty() => {
+                    let readings = readings_in(app.conductor.as_ref(), &self.step, &record).await?;
+                    Content::Here(readings.unwrap_or_default())
+                }
                 StepResult::Inline(observation) => Content::Here(observation),
                 StepResult::Blob { digest, readings, .. } => Content::Blob(digest, readings),
                 StepResult::Failed(_) | StepResult::Skipped { .. } => continue,
