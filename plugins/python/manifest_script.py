@@ -15,7 +15,7 @@ from typing import Any
 import pymodbus.client
 import pyvisa
 import staged_project
-from inquisitor import InvalidParameter, Step, Unavailable, script
+from inquisitor import InvalidParameter, Reading, Step, Unavailable, script
 from pymodbus.exceptions import ModbusException
 from pyvisa.errors import VisaIOError
 
@@ -62,7 +62,7 @@ def calibrate() -> Any:
         return _script.calibrate() if "calibrate" in vars(_script) else None
 
 
-def observe(step: Step) -> Any:
+def observe(step: Step) -> Iterator[Reading]:
     if step.parameters.pop("script") != _text:
         advice = "let the instrument's script choose by `step.name` or `step.parameters`, or declare another instrument"
         raise InvalidParameter("script", f"a step cannot have a script of its own; {advice}")
@@ -71,7 +71,7 @@ def observe(step: Step) -> Any:
         observed = _script.observe(step)
         if observed is None:
             logging.warning('`observe` gave nothing; it yields readings, as `yield "voltage", 5.0, "V"`')
-        return list(script.readings(observed))
+        yield from script.readings(observed)
 
 
 @contextmanager

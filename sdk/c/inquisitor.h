@@ -3,8 +3,8 @@
 // Memory: you free nothing that a function here returns. What you get in `inq_observe` lasts until that function returns.
 // What you get in `inq_open` lasts for the whole session. The SDK copies what you pass to it.
 //
-// Errors: the first error of a call is kept, and the host gets it in place of the readings. From then on, the functions
-// here do nothing, and return zero or an empty text. Only a loop needs to ask `inq_error`.
+// Errors: the first error of a call is kept, and the host gets it with the readings from before it. From then on, the
+// functions here do nothing, and return zero or an empty text. Only a loop needs to ask `inq_error`.
 
 #ifndef INQUISITOR_H
 #define INQUISITOR_H

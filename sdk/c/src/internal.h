@@ -98,6 +98,8 @@ int inq_json_count(const char *array);
 extern const char *inq_session_parameters;
 extern const char *inq_step_parameters;
 
+// Adds the call's error as a last reading, so that the host gets the readings from before it. Returns false if there are none.
+bool inq_add_error(const wit_types_error_t *error);
 // Returns the readings that were added, and forgets them.
 wit_types_observation_t inq_take_readings(void);
 void inq_close_rows(void);

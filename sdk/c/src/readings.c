@@ -12,6 +12,8 @@ struct inq_reading {
     // A waveform has samples, and the seconds between two of them.
     wit_list_f64_t samples;
     double interval;
+    // Whether a field was set after an error. It may then hold the zero of the function that has failed.
+    bool is_spoiled;
 };
 
 static inq_reading *first;
@@ -66,7 +68,12 @@ static inq_reading *add(const char *quantity, wit_types_value_t value, const cha
     return reading;
 }
 
+static void note_change(inq_reading *reading) {
+    reading->is_spoiled |= inq_error() != NULL;
+}
+
 static void set_attribute(inq_reading *reading, const char *name, wit_types_value_t value) {
+    note_change(reading);
     wit_types_list_attribute_t *attributes = &reading->fields.attributes;
     for (size_t index = 0; index < attributes->len; index++) {
         if (strcmp((const char *)attributes->ptr[index].name.ptr, name) == 0) {
@@ -116,19 +123,53 @@ inq_reading *inq_add_loss(const char *quantity, int64_t from, int64_t until, con
     return reading;
 }
 
+// Contract 1.0 has no result with both readings and an error, so the error travels as a reading of text.
+bool inq_add_error(const wit_types_error_t *error) {
+    end = &first;
+    while (*end) {
+        if ((*end)->is_spoiled) {
+            *end = (*end)->next;
+            count--;
+        } else {
+            end = &(*end)->next;
+        }
+    }
+    if (!first) {
+        return false;
+    }
+    inq_reading *reading = inq_add_text((const char *)first->fields.quantity.ptr, "");
+    wit_string_t *message = &reading->fields.value.val.text;
+    if (error->tag == WIT_TYPES_ERROR_INVALID_PARAMETERS) {
+        *message = error->val.invalid_parameters.message;
+        set_attribute(reading, "inquisitor:error", text("invalid-parameters"));
+        set_attribute(reading, "inquisitor:pointer", text((const char *)error->val.invalid_parameters.pointer.ptr));
+    } else if (error->tag == WIT_TYPES_ERROR_UNAVAILABLE) {
+        *message = error->val.unavailable.message;
+        set_attribute(reading, "inquisitor:error", text("unavailable"));
+    } else {
+        *message = error->val.failed;
+        set_attribute(reading, "inquisitor:error", text("failed"));
+    }
+    return true;
+}
+
 void inq_set_uncertainty(inq_reading *reading, double uncertainty) {
+    note_change(reading);
     reading->fields.uncertainty = (wit_option_f64_t){true, uncertainty};
 }
 
 void inq_set_unit(inq_reading *reading, const char *unit) {
+    note_change(reading);
     reading->fields.unit = inq_string(unit);
 }
 
 void inq_set_time(inq_reading *reading, int64_t time) {
+    note_change(reading);
     reading->fields.time = (wit_types_option_timestamp_t){true, time};
 }
 
 void inq_set_confidence(inq_reading *reading, double confidence) {
+    note_change(reading);
     reading->fields.confidence = confidence;
 }
 
@@ -138,6 +179,7 @@ void inq_set_channel(inq_reading *reading, const char *name, int channels) {
 }
 
 void inq_set_changed(inq_reading *reading, double gain, double offset) {
+    note_change(reading);
     if (gain != 1) {
         set_attribute(reading, "inquisitor:gain", number(gain));
     }

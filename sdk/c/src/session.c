@@ -81,9 +81,13 @@ bool exports_wit_instrument_method_session_observe(
     inq_step_parameters = inq_copy(step->parameters.ptr, step->parameters.len);
     exports_wit_instrument_step_free(step);
     inq_observe();
+    bool has_failed = inq_take_error(error);
+    bool is_error_in_readings = has_failed && inq_add_error(error);
     *observation = inq_take_readings();
     end_call();
-    return !inq_take_error(error);
+    // Closing a connection reports nothing to the next call.
+    inq_forget_error();
+    return !has_failed || is_error_in_readings;
 }
 
 void exports_wit_instrument_session_destructor(exports_wit_instrument_session_t *self) {

@@ -29,6 +29,7 @@ pub const SDK: &[(&str, &str)] = files!("../../../":
     "sdk/rust/src/logging.rs"
     "sdk/rust/src/meaning.rs"
     "sdk/rust/src/observation.rs"
+    "sdk/rust/src/observation/salvage.rs"
     "sdk/rust/src/parameters.rs"
     "sdk/rust/src/poll.rs"
     "sdk/rust/src/profile.rs"

@@ -32,6 +32,8 @@ class Session:
         self._module = module
         self._parameters = parameters
         self._host = host
+        self.taken: list[Reading] = []
+        """The readings of the latest `observe`. After an error, they are those from before it."""
         with self._traced():
             self._call("open", parameters)
 
@@ -42,15 +44,17 @@ class Session:
 
     def observe(self, name: str, parameters: dict[str, Any]) -> list[Reading]:
         """Take readings, and keep the state where it changed."""
+        self.taken = []
         kept = self._host.load_state()
         step = Step(self._host, name, {**self._parameters, **parameters}, json.loads(kept) if kept else {})
         with self._traced():
-            observed = list(readings(self._module.observe(step)))
+            # Unlike `list`, this keeps what a generator has yielded before it raises.
+            self.taken.extend(readings(self._module.observe(step)))
         state = json.dumps(step.state, separators=(",", ":")).encode()
         _check_keys(step.state, "step.state")
         if state != (kept or b"{}"):
             self._host.store_state(state)
-        return observed
+        return self.taken
 
     def _call(self, function: str, *arguments: Any) -> Any:
         called = getattr(self._module, function, None)

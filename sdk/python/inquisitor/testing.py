@@ -57,6 +57,11 @@ class Bench:
         """What the next step would find in `step.state`."""
         return json.loads(self._state) if self._state else {}
 
+    @property
+    def taken(self) -> list[Reading]:
+        """The readings of the latest `observe`, even if it has raised an error after them. A host keeps them too."""
+        return [self._declared(reading) for reading in self._session.taken] if self._session else []
+
     def open(self) -> dict[str, Any]:
         """Open and calibrate, and say what the calibration gave."""
         self._session = Session(self._module, self._parameters, self)

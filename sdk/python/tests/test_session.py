@@ -138,3 +138,14 @@ def test_an_error_of_a_module_ends_with_its_line() -> None:
     with pytest.raises(ZeroDivisionError) as caught:
         Bench(instrument(lambda step: 1 / 0)).observe()
     assert explain(caught.value).startswith("ZeroDivisionError: division by zero (test_session.py, line ")
+
+
+def test_a_reading_outlives_a_later_error() -> None:
+    def observe(step: Step) -> Any:
+        yield "voltage", 9.2, "V"
+        raise TimeoutError
+
+    bench = Bench(instrument(observe))
+    with pytest.raises(TimeoutError):
+        bench.observe()
+    assert [(reading.quantity, reading.value) for reading in bench.taken] == [("voltage", 9.2)]

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::error::Error;
 use crate::host::{Facts, Host};
-use crate::observation::Observation;
+use crate::observation::{Observation, Salvage};
 use crate::random::Random;
 use crate::reading::Quantity;
 use crate::rows::Substrate;
@@ -17,6 +17,7 @@ use crate::rows::Substrate;
 pub struct Context {
     host: Rc<dyn Host>,
     quantities: Rc<[Quantity]>,
+    salvage: Salvage,
 }
 
 impl std::fmt::Debug for Context {
@@ -27,7 +28,19 @@ impl std::fmt::Debug for Context {
 
 impl Context {
     pub(crate) fn new(host: Rc<dyn Host>, quantities: Rc<[Quantity]>) -> Self {
-        Self { host, quantities }
+        Self { host, quantities, salvage: Salvage::new() }
+    }
+
+    /// Runs an instrument's `observe`. An error comes with the readings and the losses from before it, if there are any.
+    pub(crate) fn observe(
+        &self,
+        observe: impl FnOnce() -> Result<Observation, Error>,
+    ) -> Result<Observation, (Error, Option<Box<Observation>>)> {
+        // What `open`, `calibrate` or a test has dropped belongs to no step.
+        self.salvage.take();
+        let result = observe();
+        let salvaged = self.salvage.take();
+        result.map_err(|error| (error, salvaged))
     }
 
     pub(crate) fn host(&self) -> Rc<dyn Host> {
@@ -36,7 +49,7 @@ impl Context {
 
     /// An empty observation, to push readings into. It knows the quantities that `about()` declares.
     pub fn observation(&self) -> Observation {
-        Observation::new(Rc::clone(&self.quantities))
+        Observation::salvaged_by(Rc::clone(&self.quantities), self.salvage.share())
     }
 
     /// Facts about the running step.

@@ -60,7 +60,8 @@ struct Fields {
 /// The names of all [`Fields`].
 #[rustfmt::skip]
 const NAMES: &[&str] = &[
-    "accuracy", "exponent_at", "invalid", "offset", "quantity", "scale", "status", "unit", "unit_at", "units", "where",
+    "accuracy", "exponent_at", "full_range", "invalid", "offset", "quantity", "scale", "status", "unit", "unit_at", "units",
+    "where",
 ];
 
 /// serde does not tell an outer `deny_unknown_fields` which fields a nested `flatten` takes, so this names them.

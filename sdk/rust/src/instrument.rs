@@ -46,7 +46,8 @@ pub trait Instrument: Sized + 'static {
     /// Take readings.
     ///
     /// # Errors
-    /// If there is no reading; [`Error`] explains which error to use.
+    /// If the readings cannot all be taken; [`Error`] explains which error to use. The host keeps those that were already
+    /// added to an [`Observation`].
     fn observe(&mut self, step: Self::Step, context: &Context) -> Result<Observation, Error>;
 
     /// Save the session's state, so that [`Instrument::restore`] in a fresh instance can continue from it. At most

@@ -25,6 +25,8 @@ pub enum Raw {
         /// The size of a step.
         step: f64,
     },
+    /// A whole number at an end of its type, such as 0xFFFF in 16 bits. See [`Raw::integer`].
+    EndOfType(f64),
     /// A floating-point number of 32 bits.
     Single(f32),
     /// A floating-point number of 64 bits.
@@ -37,6 +39,17 @@ impl Raw {
         Self::Stepped { value, step: 1.0 }
     }
 
+    /// A whole number of a type that has the range `lowest..=highest`. Devices send the ends of a type for a value that does
+    /// not fit, or that they do not have. Zero is an ordinary value.
+    pub fn integer<T: Into<i128>>(value: T, lowest: T, highest: T) -> Self {
+        let value = value.into();
+        if value != 0 && (value == lowest.into() || value == highest.into()) {
+            Self::EndOfType(value as f64)
+        } else {
+            Self::whole(value as f64)
+        }
+    }
+
     /// The number `digits` × 10^`exponent`, without a binary rounding error of the multiplication.
     pub fn decimal(digits: i64, exponent: i32) -> Self {
         let times_power = |digits: i64| format!("{digits}e{exponent}").parse().unwrap_or(f64::NAN);
@@ -46,7 +59,7 @@ impl Raw {
     pub(crate) fn number(self) -> f64 {
         match self {
             Self::Boolean(is_on) => f64::from(is_on),
-            Self::Stepped { value, .. } | Self::Double(value) => value,
+            Self::Stepped { value, .. } | Self::EndOfType(value) | Self::Double(value) => value,
             // The shortest decimal that gives the same 32 bits. Widening would turn 8.1 into 8.100000381469727.
             Self::Single(value) => value.to_string().parse().unwrap_or(f64::NAN),
         }
@@ -123,6 +136,9 @@ pub struct Meaning {
     #[serde(default)]
     #[schemars(length(max = 16))]
     pub invalid: Vec<f64>,
+    /// Whether each number of the value's type is real, as in a bit field or a counter. Otherwise its ends are overloads.
+    #[serde(default)]
+    pub full_range: bool,
     /// The accuracy in the data sheet, after scaling, as `accuracy: 0.3`.
     pub accuracy: Option<Accuracy>,
 }
@@ -154,7 +170,7 @@ impl Meaning {
         accuracy.check().map_err(|problem| Error::invalid(format!("{pointer}/accuracy"), problem))
     }
 
-    /// The reading of a value. Infinity becomes an overload, which the host never counts as within limits.
+    /// The reading of a value. Infinity and the ends of a type become overloads, which the host never counts as within limits.
     ///
     /// # Errors
     /// If the value is NaN or one of the `invalid` numbers, or its unit is in doubt. The message continues a sentence
@@ -169,6 +185,7 @@ impl Meaning {
             return Ok(Reading::of(self.quantity.as_str(), is_on).unit(unit));
         }
         let is_marked = self.invalid.iter().any(|mark| raw.equals(*mark));
+        let (raw, is_at_end) = self.with_ends_as_infinity(raw);
         let raw = raw.times_power_of_ten(exponent);
         let scaled = self.scaled(raw.number());
         if scaled.is_nan() || is_marked {
@@ -180,12 +197,28 @@ impl Meaning {
             .changed(Change::Gain(self.scale))
             .changed(Change::Offset(self.offset));
         reading.uncertainty = self.uncertainty(raw, value);
+        // The end of a type may stand for no value at all, so it does not show that the range was exceeded.
         if value.abs() >= OVERLOAD
+            && !is_at_end
             && let Some(range) = self.accuracy.and_then(|accuracy| accuracy.range())
         {
             reading = reading.beyond_range(range);
         }
         Ok(reading)
+    }
+
+    /// Returns the number to scale, and whether it stands for an end of its type.
+    fn with_ends_as_infinity(&self, raw: Raw) -> (Raw, bool) {
+        let end = match raw {
+            Raw::EndOfType(value) if self.full_range => return (Raw::whole(value), false),
+            _ if self.full_range => return (raw, false),
+            Raw::EndOfType(value) => value,
+            Raw::Single(value) if value.abs() == f32::MAX => value.into(),
+            // A gateway may have widened the number.
+            Raw::Double(value) if value.abs() == f64::MAX || value.abs() == f64::from(f32::MAX) => value,
+            _ => return (raw, false),
+        };
+        (Raw::Double(f64::INFINITY.copysign(end)), true)
     }
 
     pub(crate) fn unit_of<'a>(&'a self, device_unit: &'a DeviceUnit) -> Result<&'a str, String> {
@@ -259,6 +292,29 @@ mod tests {
         for raw in [Raw::Single(-999.9), Raw::whole(-32768.0), Raw::Double(f64::NAN)] {
             assert_eq!(marked.reading(raw, &DeviceUnit::Unstated).unwrap_err(), "holds no value");
         }
+    }
+
+    #[test]
+    fn an_end_of_a_type_is_an_overload_unless_the_manifest_knows_better() {
+        let unsigned = |value| Raw::integer(value, 0, u16::MAX);
+        let signed = |value| Raw::integer(value, i16::MIN, i16::MAX);
+        for (raw, fields, expected) in [
+            (unsigned(0xffff), json!({ "scale": 0.1 }), Some(OVERLOAD)),
+            (signed(i16::MIN), json!({}), Some(-OVERLOAD)),
+            (signed(i16::MAX), json!({ "scale": -1 }), Some(-OVERLOAD)),
+            (Raw::Single(f32::MIN), json!({ "scale": 0.001 }), Some(-OVERLOAD)),
+            (Raw::Double(f64::MAX), json!({}), Some(OVERLOAD)),
+            (unsigned(0), json!({}), Some(0.0)),
+            (unsigned(0x8000), json!({}), Some(32768.0)),
+            (signed(-1), json!({}), Some(-1.0)),
+            (unsigned(0xffff), json!({ "full_range": true, "scale": 0.1 }), Some(6553.5)),
+            (unsigned(0xffff), json!({ "invalid": [65535] }), None),
+        ] {
+            let reading = meaning(fields.clone()).reading(raw, &DeviceUnit::Unstated).ok();
+            assert_eq!(reading.and_then(|reading| reading.value.as_f64()), expected, "{raw:?} {fields}");
+        }
+        let with_range = meaning(json!({ "accuracy": { "absolute": 1, "range": 100 } }));
+        assert_eq!(with_range.reading(unsigned(0xffff), &DeviceUnit::Unstated).unwrap().attributes, []);
     }
 
     #[test]

@@ -3,8 +3,13 @@
 //! [`Observation::push`] checks every reading against the contract. So a mistake is reported where it is made, not by
 //! the host after the call.
 
+mod salvage;
+
 use std::rc::Rc;
 
+pub(crate) use self::salvage::Salvage;
+#[cfg(any(target_arch = "wasm32", test))]
+use crate::error::Error;
 use crate::reading::{
     ANY_QUANTITY, InvalidReading, Quantity, Reading, Series, Value, check_attributes, is_quantity_name,
 };
@@ -34,17 +39,55 @@ impl Loss {
 }
 
 /// The readings of one call. [`crate::Context::observation`] creates an empty one that knows the declared quantities.
+///
+/// If the call ends with an error, the host still gets the readings and the losses that were added before it.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Observation {
     quantities: Rc<[Quantity]>,
     readings: Vec<Reading>,
     series: Vec<Series>,
     losses: Vec<Loss>,
+    salvage: Salvage,
+}
+
+impl Drop for Observation {
+    fn drop(&mut self) {
+        let salvage = std::mem::take(&mut self.salvage);
+        if salvage.is_wanted() && !(self.is_empty() && self.losses.is_empty()) {
+            let empty = Self::new(Rc::clone(&self.quantities));
+            salvage.add(std::mem::replace(self, empty));
+        }
+    }
 }
 
 impl Observation {
     pub(crate) fn new(quantities: Rc<[Quantity]>) -> Self {
-        Self { quantities, readings: Vec::new(), series: Vec::new(), losses: Vec::new() }
+        Self {
+            quantities,
+            readings: Vec::new(),
+            series: Vec::new(),
+            losses: Vec::new(),
+            salvage: Salvage::default(),
+        }
+    }
+
+    /// Like [`Self::new`], for an observation whose content outlives an error.
+    pub(crate) fn salvaged_by(quantities: Rc<[Quantity]>, salvage: Salvage) -> Self {
+        let mut observation = Self::new(quantities);
+        observation.salvage = salvage;
+        observation
+    }
+
+    fn append(&mut self, mut other: Self) {
+        self.readings.append(&mut other.readings);
+        self.series.append(&mut other.series);
+        self.losses.append(&mut other.losses);
+    }
+
+    /// Removes the readings and the series, and returns them. Use it before you return an error which shows that they are
+    /// wrong, as when an answer belonged to another request.
+    pub fn take_readings(&mut self) -> (Vec<Reading>, Vec<Series>) {
+        (std::mem::take(&mut self.readings), std::mem::take(&mut self.series))
     }
 
     /// Add a reading. If it has no unit, it gets the one declared for its quantity.
@@ -88,8 +131,7 @@ impl Observation {
     /// times are nanoseconds since the Unix epoch. An `until` before `from`, as after a step of the clock, counts as `from`.
     ///
     /// The host counts the span as unseen, so the remaining readings cannot confirm a requirement alone. An observation
-    /// may consist of losses alone. Return the observation and not an error: an error discards the loss, and the retry
-    /// observes a later time.
+    /// may consist of losses alone.
     ///
     /// ```
     /// # use inquisitor_sdk::{Context, Error, Observation};
@@ -182,8 +224,31 @@ impl Observation {
 
     #[cfg(any(target_arch = "wasm32", test))]
     pub(crate) fn into_parts(mut self) -> (Vec<Reading>, Vec<Series>) {
-        self.readings.extend(self.losses.into_iter().map(Loss::into_reading));
-        (self.readings, self.series)
+        self.readings.extend(self.losses.drain(..).map(Loss::into_reading));
+        self.take_readings()
+    }
+
+    /// Like [`Self::into_parts`], for a call that has failed. Contract 1.0 has no result with both readings and an error, so the
+    /// error travels as a last reading of text with reserved attributes.
+    #[cfg(any(target_arch = "wasm32", test))]
+    pub(crate) fn into_parts_with(self, error: Error) -> (Vec<Reading>, Vec<Series>) {
+        const KIND: &str = "inquisitor:error";
+        let (mut readings, series) = self.into_parts();
+        let quantity =
+            readings.first().map(|first| &first.quantity).or(series.first().map(|first| &first.quantity));
+        let text = Reading::of(quantity.cloned().unwrap_or_default(), error.message()).unit("1");
+        readings.push(match error {
+            Error::InvalidParameters { pointer, .. } => {
+                text.attribute(KIND, "invalid-parameters").attribute("inquisitor:pointer", pointer)
+            }
+            Error::Unavailable { retry_after: Some(wait), .. } => {
+                let nanoseconds = i64::try_from(wait.as_nanos()).unwrap_or(i64::MAX);
+                text.attribute(KIND, "unavailable").attribute("inquisitor:retry-after", nanoseconds)
+            }
+            Error::Unavailable { .. } => text.attribute(KIND, "unavailable"),
+            Error::Failed { .. } => text.attribute(KIND, "failed"),
+        });
+        (readings, series)
     }
 
     fn declared(&self, name: &str) -> Result<&Quantity, String> {
@@ -280,6 +345,23 @@ mod tests {
             .attribute("inquisitor:lost-until", 20);
         let (readings, _) = observation.into_parts();
         assert_eq!((readings.len(), &readings[0]), (2, &expected));
+    }
+
+    #[test]
+    fn a_dropped_observation_travels_with_the_error_and_its_copy_does_not() {
+        let salvage = Salvage::new();
+        let mut observation = Observation::salvaged_by(Rc::clone(&empty().quantities), salvage.share());
+        observation.push(Reading::of("temperature", 9.2)).unwrap();
+        drop(observation.clone());
+        drop(observation);
+        let error = Error::unavailable("no answer").retry_after(std::time::Duration::from_nanos(7));
+        let expected = Reading::of("temperature", "no answer")
+            .unit("1")
+            .attribute("inquisitor:error", "unavailable")
+            .attribute("inquisitor:retry-after", 7);
+        let (readings, _) = salvage.take().unwrap().into_parts_with(error);
+        assert_eq!(readings, [Reading::of("temperature", 9.2).unit("Cel"), expected]);
+        assert_eq!(salvage.take(), None);
     }
 
     #[test]

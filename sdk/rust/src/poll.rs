@@ -57,6 +57,11 @@ impl Poll {
         &self.observation
     }
 
+    /// The readings so far, for changing them.
+    pub fn observation_mut(&mut self) -> &mut Observation {
+        &mut self.observation
+    }
+
     /// The result of the step. Each missing value is logged.
     ///
     /// # Errors

@@ -49,6 +49,9 @@ pub struct Profile {
     /// How to recognise the model. Without this, the profile fits each device that has its values.
     #[serde(default)]
     pub when: Conditions,
+    /// For a Modbus map: whether the registers between its values can be read without any effect.
+    #[serde(default)]
+    pub read_gaps: bool,
     /// The values to offer.
     #[schemars(length(min = 1, max = 1000))]
     pub values: Vec<ProfileValue>,

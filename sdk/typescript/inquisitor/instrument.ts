@@ -69,6 +69,7 @@ export interface Instrument<S extends Schemas = Schemas, Quantity extends string
   parameters?: S;
   /** The access that it would like, as `host:port`, or `*` if a parameter decides. Only a manifest grants it. */
   capabilities?: { tcp?: string[]; http?: string[] };
+  /** If it is a generator, the host keeps the readings that it has yielded before an error. */
   observe(step: Step<S>): Iterable<Reading<NoInfer<Quantity>>>;
 }
 
@@ -88,13 +89,14 @@ export function instrument<S extends Schemas, Quantity extends string, Given ext
   return definition as Instrument<S, Quantity>;
 }
 
-/** `listeners` holds the session's listeners by their addresses. */
+/** `listeners` holds the session's listeners by their addresses. After an error, `taken` has the readings from before it. */
 export function observe<S extends Schemas>(
   own: Instrument<S>,
   given: object,
   state: Step["state"],
   host: Host,
   listeners = new Map<string, Listener>(),
+  taken: Reading[] = [],
 ): Reading[] {
   const defaults = Object.fromEntries(Object.entries(own.parameters ?? {}).map(([name, schema]) => [name, schema.default]));
   const opened: { close(): void }[] = [];
@@ -119,7 +121,8 @@ export function observe<S extends Schemas>(
   try {
     const readings = own.observe(step);
     if (!readings?.[Symbol.iterator]) throw new Error("observe must return an array of readings, and must not be async");
-    return Array.from(readings, (reading) => ({ ...reading, unit: reading.unit ?? own.quantities[reading.quantity]?.unit }));
+    for (const reading of readings) taken.push({ ...reading, unit: reading.unit ?? own.quantities[reading.quantity]?.unit });
+    return taken;
   } finally {
     for (const socket of opened) socket.close();
   }

@@ -5,7 +5,7 @@ import logging
 import random
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from datetime import timedelta
 from typing import Any, Self
 
@@ -56,7 +56,20 @@ class Session(instrument.Session):
         return answered(calibration)
 
     def observe(self, step: instrument.Step) -> types.Observation:
-        return answered(lambda: observation(self.work.observe(step.name, json.loads(step.parameters))))
+        try:
+            return answered(
+                lambda: observation(self.work.observe(step.name, json.loads(step.parameters))),
+                has_readings=lambda: bool(self.work.taken),
+            )
+        except Err as error:
+            if not self.work.taken:
+                raise
+            try:
+                return with_error(self.work.taken, error.value)
+            except Exception:  # The readings themselves may be the cause of the error.
+                raise error from None
+        finally:
+            self.work.taken = []
 
     def checkpoint(self) -> bytes:
         raise Err(types.Error_Failed("state is kept between steps; there is no checkpoint"))
@@ -65,9 +78,9 @@ class Session(instrument.Session):
         self.checkpoint()
 
 
-def answered(function: Any, *arguments: Any) -> Any:
+def answered(function: Any, *arguments: Any, has_readings: Callable[[], bool] = bool) -> Any:
     """Call the author's code, and make of what it raises what the contract has."""
-    interrupts.arm(context.cancelled, context.current().deadline)
+    interrupts.arm(context.cancelled, context.current().deadline, has_readings)
     try:
         return function(*arguments)
     except interrupts.Interrupted:
@@ -155,6 +168,24 @@ def observation(readings: list[Reading]) -> types.Observation:
     # All waveforms end at the same time, so that the samples of two channels have the same times.
     now = time.time_ns()
     return types.Observation(single, [series(one, float(one.sample_interval), now) for one in readings if one.sample_interval])
+
+
+def with_error(readings: list[Reading], error: Any) -> types.Observation:
+    """Contract 1.0 has no result with both readings and an error, so the error travels as a last reading of text."""
+    marks: dict[str, Any]
+    match error:
+        case types.Error_InvalidParameters(wrong):
+            message = wrong.message
+            marks = {"inquisitor:error": "invalid-parameters", "inquisitor:pointer": wrong.pointer}
+        case types.Error_Unavailable(absence):
+            message = absence.message
+            marks = {"inquisitor:error": "unavailable"}
+            if absence.retry_after is not None:
+                marks["inquisitor:retry-after"] = absence.retry_after
+        case _:
+            message = error.value
+            marks = {"inquisitor:error": "failed"}
+    return observation([*readings, Reading(quantity=readings[0].quantity, value=message, unit="1", attributes=marks)])
 
 
 def series(given: Reading, interval: float, now: int) -> types.Series:

@@ -36,6 +36,7 @@ class Interrupted(SystemExit):
 class _Call:
     is_cancelled: Callable[[], bool]
     time_limit_ns: int | None
+    has_readings: Callable[[], bool]
     noticed_at: float | None = None
     jumps: int = 1
     counted_since: float = 0.0
@@ -49,10 +50,10 @@ _finally_lines: dict[str, set[int]] = {}
 """The author's files that have `finally` or `with`."""
 
 
-def arm(is_cancelled: Callable[[], bool], time_limit_ns: int | None) -> None:
+def arm(is_cancelled: Callable[[], bool], time_limit_ns: int | None, has_readings: Callable[[], bool] = bool) -> None:
     """Allows one interruption of the call that begins."""
     global _call, _jumps_left
-    _call = _Call(is_cancelled, time_limit_ns)
+    _call = _Call(is_cancelled, time_limit_ns, has_readings)
     _jumps_left = 0
 
 
@@ -63,8 +64,8 @@ def disarm() -> None:
 
 
 def are_wanted() -> bool:
-    """Code without `finally` or `with` gains nothing from an interruption."""
-    return _call is not None and bool(_finally_lines)
+    """Code without `finally` or `with` gains nothing from an interruption, unless it has readings to hand over."""
+    return _call is not None and (bool(_finally_lines) or _call.has_readings())
 
 
 def ask_host() -> None:

@@ -2,7 +2,6 @@
 
 use super::bindings::inquisitor::instrument::{substrate as wire_substrate, types as wire};
 use crate::error::Error;
-use crate::observation::Observation;
 use crate::reading::{Reading, Series, Value};
 use crate::substrate::{Column, ColumnInfo, ColumnType, ColumnValues, Selection, SubstrateError};
 
@@ -65,8 +64,7 @@ pub(super) fn attributes(attributes: Vec<(String, Value)>) -> Vec<wire::Attribut
     attributes.into_iter().map(|(name, v)| wire::Attribute { name, value: value(v) }).collect()
 }
 
-pub(super) fn observation(observation: Observation) -> wire::Observation {
-    let (readings, series) = observation.into_parts();
+pub(super) fn observation((readings, series): (Vec<Reading>, Vec<Series>)) -> wire::Observation {
     wire::Observation {
         readings: readings.into_iter().map(reading).collect(),
         series: series.into_iter().map(one_series).collect(),

@@ -103,10 +103,12 @@ impl<I: Instrument> wire::GuestSession for Session<I> {
     }
 
     fn observe(&self, step: wire::Step) -> Result<wire::Observation, wire::Error> {
-        parameters::parse(&step.parameters)
-            .and_then(|step| self.instrument.borrow_mut().observe(step, &self.context))
-            .map(convert::observation)
-            .map_err(convert::error)
+        let step = parameters::parse(&step.parameters).map_err(convert::error)?;
+        match self.context.observe(|| self.instrument.borrow_mut().observe(step, &self.context)) {
+            Ok(observation) => Ok(convert::observation(observation.into_parts())),
+            Err((error, Some(salvaged))) => Ok(convert::observation(salvaged.into_parts_with(error))),
+            Err((error, None)) => Err(convert::error(error)),
+        }
     }
 
     fn checkpoint(&self) -> Result<Vec<u8>, wire::Error> {

@@ -15,6 +15,7 @@ use super::network::Network;
 use crate::error::Error;
 use crate::host::{BatchSource, Facts, Host, Stream};
 use crate::http::{Request, Response};
+use crate::observation::Observation;
 use crate::substrate::{ColumnInfo, Selection, SubstrateError};
 
 /// 2026-01-01T00:00:00Z.
@@ -28,6 +29,7 @@ pub(super) struct Fake {
     pub(super) clock: Rc<Clock>,
     pub(super) cancelled: Cell<bool>,
     pub(super) state: RefCell<Option<Vec<u8>>>,
+    pub(super) salvaged: RefCell<Option<Observation>>,
     pub(super) substrate: RefCell<Option<Columns>>,
     pub(super) logs: Lines,
     pub(super) progress: RefCell<Vec<(f64, String)>>,
@@ -51,6 +53,7 @@ impl Fake {
             clock: Rc::new(Clock { wall: Cell::new(START), passed: Cell::new(0) }),
             cancelled: Cell::new(false),
             state: RefCell::new(None),
+            salvaged: RefCell::new(None),
             substrate: RefCell::new(None),
             logs: Rc::default(),
             progress: RefCell::default(),

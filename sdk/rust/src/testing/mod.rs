@@ -247,6 +247,11 @@ impl<I: Instrument> Bench<I> {
         session.observe(step)
     }
 
+    /// The readings and the losses that the latest observation had taken when it failed. A host keeps them.
+    pub fn salvaged(&self) -> Option<Observation> {
+        self.fake.salvaged.borrow().clone()
+    }
+
     /// All log lines so far.
     pub fn logs(&self) -> Vec<LogLine> {
         self.fake.logs.borrow().clone()
@@ -299,7 +304,13 @@ impl<I: Instrument> Session<I> {
     pub fn observe(&mut self, step: Json) -> Result<Observation, Error> {
         self.capture();
         let step = parameters::parse(&step.to_string())?;
-        self.fake.in_step(|| self.instrument.observe(step, &self.context))
+        self.fake.salvaged.take();
+        let result =
+            self.fake.in_step(|| self.context.observe(|| self.instrument.observe(step, &self.context)));
+        result.map_err(|(error, salvaged)| {
+            self.fake.salvaged.replace(salvaged.map(|salvaged| *salvaged));
+            error
+        })
     }
 
     /// Let time pass, as between two rounds. This takes no real time.

@@ -110,6 +110,24 @@ function failure(error: unknown): Variant {
   return error instanceof Unavailable ? { tag: "unavailable", val: { message } } : { tag: "failed", val: message };
 }
 
+/**
+ * Contract 1.0 has no result with both readings and an error, so the error travels as a last reading of text. Returns nothing
+ * if there are no readings to keep.
+ */
+function withError(taken: Reading[], error: unknown): object | undefined {
+  if (taken.length === 0) return undefined;
+  const { tag, val } = failure(error);
+  const { message, pointer } = (typeof val === "string" ? { message: val } : val) as { message: string; pointer?: string };
+  const attributes: Record<string, Value> = { "inquisitor:error": tag };
+  if (pointer !== undefined) attributes["inquisitor:pointer"] = pointer;
+  try {
+    return observation([...taken, { quantity: taken[0].quantity, value: message, attributes }]);
+  } catch {
+    // The readings themselves are wrong.
+    return undefined;
+  }
+}
+
 function schema(properties: Instrument["parameters"] = {}): string {
   const required = Object.keys(properties).filter((name) => !("default" in properties[name]));
   return JSON.stringify({ type: "object", properties, required, additionalProperties: false });
@@ -127,13 +145,16 @@ export function exportsOf(own: Instrument, about: { name: string; version: strin
     }
 
     observe(): object {
+      const taken: Reading[] = [];
       try {
         const before = decode(kept.load() ?? encode("{}"));
         const state = JSON.parse(before);
-        const observed = observation(observe(own, this.parameters, state, { connect, openUdp, request, rows, now, sleep }, listeners));
+        const observed = observation(observe(own, this.parameters, state, { connect, openUdp, request, rows, now, sleep }, listeners, taken));
         if (JSON.stringify(state) !== before) kept.store(encode(JSON.stringify(state)));
         return observed;
       } catch (error) {
+        const observed = withError(taken, error);
+        if (observed) return observed;
         throw failure(error);
       }
     }
