@@ -260,6 +260,10 @@ impl Field {
                 format!("`{address}` is no JSON Pointer; write `/{address}`"),
             ));
         }
+        if self.value.meaning().full_range {
+            let problem = "does not apply, because a number in a document has no type; leave it out";
+            return Err(Error::invalid(format!("{pointer}/full_range"), problem));
+        }
         self.value.check(pointer)
     }
 

@@ -12,9 +12,7 @@ mod stream;
 #[cfg(test)]
 mod tests;
 
-use inquisitor_sdk::{
-    ANY_QUANTITY, About, Capability, Channel, Context, Error, Instrument, Observation, log,
-};
+use inquisitor_sdk::{ANY_QUANTITY, About, Capability, Channel, Context, Error, Instrument, Observation};
 
 use device::Device;
 use parameters::{Parameters, Query, Step, check_queries, is_stream};
@@ -128,23 +126,10 @@ impl Line {
         for command in &step.commands {
             device.command(command, &self.parameters, context)?;
         }
-        let (mut observation, mut overloads) = (context.observation(), context.observation());
+        let mut observation = context.observation();
         for (query, channel) in queries.iter().zip(channels(queries)) {
-            let value = match device.read(query, queries, &self.parameters, context) {
-                Ok(value) => value,
-                Err(error) if overloads.is_empty() => return Err(error),
-                // A retry must not make the host forget an overload.
-                Err(error) => {
-                    log::warn!("only the overloads are kept: {error}");
-                    overloads.note_unread(&query.quantity, &error.to_string())?;
-                    return Ok(overloads);
-                }
-            };
-            let reading = channel.mark(answer::reading(value, query).at(context.now()));
-            if answer::is_overload(&reading.value) {
-                overloads.push(reading.clone())?;
-            }
-            observation.push(reading)?;
+            let value = device.read(query, queries, &self.parameters, context)?;
+            observation.push(channel.mark(answer::reading(value, query).at(context.now())))?;
         }
         // A step of a procedure must not read the lines from before it.
         let is_stream = step.commands.is_empty() && is_stream(queries) && !self.parameters.is_procedure;

@@ -82,19 +82,22 @@ fn an_overload_is_a_reading_without_any_setting() {
 }
 
 #[test]
-fn an_overload_outlives_a_later_error() {
+fn a_reading_outlives_a_later_error() {
     let mut parameters = balance(&json!({}), &json!({}));
     let tare = json!({ "ask": "TA", "pattern": r"^TA A +(?<value>\S+)", "quantity": "tare", "unit": "g" });
     parameters["queries"].as_array_mut().unwrap().push(tare);
     let device = |weight: &'static str| {
         move |sent: &[u8]| if sent == b"S\r\n" { weight.into() } else { Answer::silence() }
     };
-    assert_eq!(values(parameters.clone(), device("S +\r\n")), Ok(vec![OVERLOAD]));
-    let error = values(parameters, device("S S 1 g\r\n")).unwrap_err();
-    assert!(
-        error.starts_with("unavailable: `TA`: balance did not answer within 5 s; check the baud rate"),
-        "{error}"
-    );
+    for (weight, expected) in [("S +\r\n", OVERLOAD), ("S S 1 g\r\n", 1.0)] {
+        let bench = Bench::<Line>::new().parameters(parameters.clone()).tcp("balance:1", device(weight));
+        let error = bench.observe(json!({})).unwrap_err().to_string();
+        assert!(
+            error.starts_with("unavailable: `TA`: balance did not answer within 5 s; check the baud rate"),
+            "{error}"
+        );
+        assert_eq!(bench.salvaged().unwrap().readings()[0].value.as_f64(), Some(expected));
+    }
 }
 
 #[test]

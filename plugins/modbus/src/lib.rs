@@ -31,6 +31,7 @@ use parameters::{Parameters, Step};
 use protocol::Device;
 use reader::Reader;
 use rows::Row;
+use snapshot::Snapshot;
 
 struct Modbus {
     parameters: Parameters,
@@ -94,9 +95,8 @@ impl Instrument for Modbus {
         let rows = Vec::from_iter(self.rows.iter().flatten());
         let mut reader = Reader::new(device, &self.parameters, context);
         reader.recall();
-        let snapshot = snapshot::take(&rows, &mut reader)?;
-        reader.remember(snapshot::places(&rows));
-        self.device = reader.device;
+        let mut snapshot = Snapshot::default();
+        let taken = snapshot::take_into(&mut snapshot, &rows, &mut reader);
 
         // The readings come in the order of their requests, and so of their times.
         let registers = &self.parameters.registers;
@@ -106,6 +106,10 @@ impl Instrument for Modbus {
         for index in order {
             poll.add(&self.channels[index], snapshot.reading(&registers[index].value, &self.rows[index]))?;
         }
+        // The poll now has the readings from before a failed request, so the host gets those with the error.
+        taken?;
+        reader.remember(snapshot::places(&rows));
+        self.device = reader.device;
         poll.finish()
     }
 

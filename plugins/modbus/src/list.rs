@@ -21,6 +21,11 @@ pub(crate) fn offers(
     let mut listing = Listing::new(context).search(search);
     let mut reader = Reader::new(Device::connect(parameters, context)?, parameters, context);
     recognise(parameters, profile, &mut reader)?;
+    // Only now is it known that the device is one whose gaps are harmless.
+    if profile.read_gaps {
+        reader.reads_gaps = true;
+        listing.needs_parameter("read_gaps", true);
+    }
     for (index, offered) in profile.values.iter().enumerate() {
         if listing.is_full() {
             break;

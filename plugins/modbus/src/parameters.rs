@@ -44,8 +44,8 @@ pub(crate) struct Parameters {
     #[schemars(range(min = 1, max = 2000))]
     #[schemars(extend("x-inquisitor-turns" = "request"))]
     pub(crate) max_registers: Option<u16>,
-    /// Whether a request may also read the registers between the wanted ones. Write `false` if reading one of those has an effect.
-    #[serde(default = "yes")]
+    /// Whether a request may also read the registers between the wanted ones. That is faster, but reading may clear an alarm.
+    #[serde(default)]
     #[schemars(extend("x-inquisitor-turns" = "request"))]
     pub(crate) read_gaps: bool,
     /// The host sets this for a cleanup step, because the schema has `x-inquisitor-cleanup`.
@@ -81,7 +81,10 @@ pub(crate) struct Command {
     pub(crate) kind: Kind,
     /// Of numbers in several registers: `big` where the first register has the highest digits, else `little`.
     #[serde(default)]
-    pub(crate) word_order: WordOrder,
+    pub(crate) word_order: Order,
+    /// Within each register: `big` where the first byte has the highest digits, as the standard says, else `little`.
+    #[serde(default)]
+    pub(crate) byte_order: Order,
     /// As for reading: the register gets (`value` − `offset`) / `scale`.
     pub(crate) scale: Option<f64>,
     /// Subtracted from the value before `scale`.
@@ -123,7 +126,10 @@ pub(crate) struct Register {
     pub(crate) kind: Kind,
     /// Of numbers in several registers: `big` where the first register has the highest digits, else `little`.
     #[serde(default)]
-    pub(crate) word_order: WordOrder,
+    pub(crate) word_order: Order,
+    /// Within each register: `big` where the first byte has the highest digits, as the standard says, else `little`.
+    #[serde(default)]
+    pub(crate) byte_order: Order,
     /// Reads only this bit of the number, as 0 or 1. The lowest bit is `bit: 0`.
     pub(crate) bit: Option<u8>,
     /// For a table of probes, as `rows: { count: 8, step: 4 }`. `at` is in the first row, and `where` selects the row.
@@ -174,9 +180,10 @@ pub(crate) enum Kind {
     Float64,
 }
 
+/// Whether the part with the highest digits comes first (`big`) or last (`little`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum WordOrder {
+pub(crate) enum Order {
     #[default]
     Big,
     Little,
@@ -194,10 +201,6 @@ impl Kind {
 
 fn first() -> u8 {
     1
-}
-
-fn yes() -> bool {
-    true
 }
 
 fn five() -> f64 {

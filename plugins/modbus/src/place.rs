@@ -6,7 +6,7 @@ use inquisitor_sdk::{Held, Raw};
 use serde::de::DeserializeOwned;
 use serde::de::value::{Error as NameError, StrDeserializer};
 
-use crate::parameters::{Kind, Table, WordOrder};
+use crate::parameters::{Kind, Order, Table};
 
 /// The place of a value, or of one of its neighbours.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -14,7 +14,8 @@ pub(crate) struct Place {
     pub(crate) table: Table,
     pub(crate) at: u16,
     pub(crate) kind: Kind,
-    pub(crate) word_order: WordOrder,
+    pub(crate) word_order: Order,
+    pub(crate) byte_order: Order,
     pub(crate) bit: Option<u8>,
 }
 
@@ -87,7 +88,7 @@ impl Place {
         } else {
             number.parse().ok()?
         };
-        Some(Self { table, at, kind, word_order: self.word_order, bit })
+        Some(Self { table, at, kind, bit, ..self })
     }
 
     /// The bits of the number, in the answer to a request that began at `first`.
@@ -96,26 +97,32 @@ impl Place {
         if self.table.is_of_bits() {
             return Some(u64::from(data.get(at / 8)? >> (at % 8) & 1));
         }
-        let registers = data.get(2 * at..2 * (at + usize::from(self.words())))?.chunks(2);
-        // Within a register, the highest byte always comes first. Only the order of the registers varies.
-        let add = |bits: u64, register: &[u8]| {
-            register.iter().fold(bits, |bits, &byte| bits << 8 | u64::from(byte))
-        };
-        let bits = match self.word_order {
-            WordOrder::Big => registers.fold(0, add),
-            WordOrder::Little => registers.rev().fold(0, add),
-        };
-        Some(bits)
+        let mut bytes = data.get(2 * at..2 * (at + usize::from(self.words())))?.to_vec();
+        self.reorder(&mut bytes);
+        Some(bytes.into_iter().fold(0, |bits, byte| bits << 8 | u64::from(byte)))
+    }
+
+    /// Converts the bytes of the number from the device's order to the one with the highest byte first, or back.
+    pub(crate) fn reorder(self, bytes: &mut [u8]) {
+        let (registers, _) = bytes.as_chunks_mut::<2>();
+        if self.word_order == Order::Little {
+            registers.reverse();
+        }
+        if self.byte_order == Order::Little {
+            registers.iter_mut().for_each(|register| register.reverse());
+        }
     }
 
     /// The whole number, without regard to `bit`.
     fn number(self, bits: u64) -> Raw {
         match self.kind {
             _ if self.table.is_of_bits() => Raw::Boolean(bits == 1),
-            Kind::Uint16 | Kind::Uint32 | Kind::Uint64 => Raw::whole(bits as f64),
-            Kind::Int16 => Raw::whole(f64::from(bits as i16)),
-            Kind::Int32 => Raw::whole(f64::from(bits as i32)),
-            Kind::Int64 => Raw::whole((bits as i64) as f64),
+            Kind::Uint16 => Raw::integer(bits as u16, 0, u16::MAX),
+            Kind::Uint32 => Raw::integer(bits as u32, 0, u32::MAX),
+            Kind::Uint64 => Raw::integer(bits, 0, u64::MAX),
+            Kind::Int16 => Raw::integer(bits as i16, i16::MIN, i16::MAX),
+            Kind::Int32 => Raw::integer(bits as i32, i32::MIN, i32::MAX),
+            Kind::Int64 => Raw::integer(bits as i64, i64::MIN, i64::MAX),
             Kind::Float32 => Raw::Single(f32::from_bits(bits as u32)),
             Kind::Float64 => Raw::Double(f64::from_bits(bits)),
         }

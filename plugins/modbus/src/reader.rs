@@ -1,6 +1,6 @@
 //! Reads places in as few requests as their device takes.
 //!
-//! A request also reads the gaps between its places. If the device refuses it, the reader splits it until the registers
+//! With `read_gaps`, a request also reads the gaps between its places. If the device refuses a request, the reader splits it until the registers
 //! that cause that are left out, or are alone. Some devices do not answer such a request at all, and then get none with gaps.
 
 use std::collections::BTreeSet;
@@ -32,7 +32,7 @@ pub(crate) struct Reader<'a> {
     answered: BTreeSet<Block>,
     /// Whether places that were read apart stay apart.
     keeps_splits: bool,
-    reads_gaps: bool,
+    pub(crate) reads_gaps: bool,
     /// Whether the device has answered a request of this reader.
     has_answered: bool,
     /// After this time, the reader no longer searches for the cause of a refusal, so that the poll ends in time.
@@ -73,7 +73,9 @@ impl<'a> Reader<'a> {
     pub(crate) fn remember(&self, places: Vec<Place>) {
         let memory = Memory::load(self.context);
         let now = self.context.now();
-        let plain = blocks::of(places, self.parameters.max_registers, |_, _| true);
+        let plain = blocks::of(places, self.parameters.max_registers, |block, place| {
+            self.parameters.read_gaps || block.touches(place)
+        });
         let is_plain = plain.iter().all(|group| !group.has_gaps() && self.answered.contains(&group.block));
         let blocks = if is_plain { BTreeSet::new() } else { self.answered.clone() };
         if blocks != memory.blocks || (!is_plain && now.abs_diff(memory.learned) >= REMEMBERED) {
@@ -94,9 +96,8 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Reads the groups, or the parts into which they must be split.
-    pub(crate) fn read(&mut self, groups: &[&Group]) -> Result<Vec<Answer>, Error> {
-        let mut answers = Vec::new();
+    /// Reads the groups, or the parts into which they must be split. After an error, `answers` has those from before it.
+    pub(crate) fn read(&mut self, groups: &[&Group], answers: &mut Vec<Answer>) -> Result<(), Error> {
         let mut left = Vec::from_iter(groups.iter().rev().map(|group| (*group).clone()));
         while let Some(group) = left.pop() {
             let is_untried = group.has_gaps() && !self.answered.contains(&group.block);
@@ -116,7 +117,7 @@ impl<'a> Reader<'a> {
             self.splits += 1;
             left.extend(parts.into_iter().rev());
         }
-        Ok(answers)
+        Ok(())
     }
 
     fn ask(&mut self, block: &Block) -> Result<Result<Vec<u8>, Exception>, Error> {

@@ -24,7 +24,7 @@ pub(crate) fn find(
     pointer: &str,
 ) -> Result<Vec<Row>, Error> {
     let invalid = |field: &str, problem: &str| Error::invalid(format!("{pointer}/{field}"), problem);
-    let Register { table, at, kind, word_order, bit, rows, ref value } = *register;
+    let Register { table, at, kind, word_order, byte_order, bit, rows, ref value } = *register;
     value.check_with_unit(pointer)?;
     if table.is_of_bits() && value.meaning().accuracy.is_some() {
         return Err(invalid("table", "holds single bits, which have no `accuracy`"));
@@ -40,7 +40,7 @@ pub(crate) fn find(
     for row in 0..u32::from(count) {
         let at = u16::try_from(u32::from(at) + row * u32::from(step))
             .map_err(|_| invalid("rows", "reaches beyond 65535, the last register"))?;
-        let place = Place { table, at, kind, word_order, bit };
+        let place = Place { table, at, kind, word_order, byte_order, bit };
         place.check(max_registers).map_err(|Mistake { field, problem }| invalid(field, problem))?;
         let mut neighbours = BTreeMap::new();
         for address in value.neighbours().chain(further.iter().copied()) {

@@ -3,7 +3,7 @@
 //! A probe may be unplugged, or a scale factor may change, between two requests. So a neighbour that is not in its value's
 //! request is read before and after that request, and counts only if it has stayed the same.
 
-use inquisitor_sdk::{DeviceUnit, DeviceValue, Error, Held, Reading};
+use inquisitor_sdk::{DeviceUnit, DeviceValue, Error, Held, Raw, Reading};
 
 use crate::blocks::Group;
 use crate::place::Place;
@@ -17,6 +17,17 @@ pub(crate) fn places(rows: &[&Row]) -> Vec<Place> {
 
 /// Reads the rows.
 pub(crate) fn take(rows: &[&Row], reader: &mut Reader<'_>) -> Result<Snapshot, Error> {
+    let mut snapshot = Snapshot::default();
+    take_into(&mut snapshot, rows, reader)?;
+    Ok(snapshot)
+}
+
+/// Like [`take`]. After an error, the snapshot has the answers from before it.
+pub(crate) fn take_into(
+    snapshot: &mut Snapshot,
+    rows: &[&Row],
+    reader: &mut Reader<'_>,
+) -> Result<(), Error> {
     loop {
         let groups = reader.groups(places(rows));
         let position_of = |place: Place| groups.iter().position(|group| group.reads(place));
@@ -32,21 +43,21 @@ pub(crate) fn take(rows: &[&Row], reader: &mut Reader<'_>) -> Result<Snapshot, E
             groups.iter().zip(marks).filter(|(_, is_marked)| **is_marked).map(|(group, _)| group).collect()
         };
         let splits_before = reader.splits;
-        let snapshot = Snapshot {
-            before: Answers(reader.read(&chosen(&has_distant_neighbour))?),
-            values: Answers(reader.read(&chosen(&has_value))?),
-            after: Answers(reader.read(&chosen(&has_distant_neighbour))?),
-        };
+        *snapshot = Snapshot::default();
+        reader.read(&chosen(&has_distant_neighbour), &mut snapshot.before.0)?;
+        reader.read(&chosen(&has_value), &mut snapshot.values.0)?;
+        reader.read(&chosen(&has_distant_neighbour), &mut snapshot.after.0)?;
         reader.note_answered(
             snapshot.values.0.iter().chain(&snapshot.after.0).map(|one| one.group.block).collect(),
         );
         // A split may have taken a neighbour out of its value's request.
         if reader.splits == splits_before || rows.iter().all(|row| row.neighbours.is_empty()) {
-            return Ok(snapshot);
+            return Ok(());
         }
     }
 }
 
+#[derive(Default)]
 struct Answers(Vec<Answer>);
 
 impl Answers {
@@ -70,6 +81,7 @@ impl Answers {
 }
 
 /// The answers to the requests of one poll.
+#[derive(Default)]
 pub(crate) struct Snapshot {
     before: Answers,
     values: Answers,
@@ -109,6 +121,22 @@ impl Snapshot {
         let raw = row.value.raw(self.values.bits(row.value)?);
         let reading = value.reading(raw, &DeviceUnit::Unstated, |address| self.neighbour(row, address));
         let answer = self.values.find(row.value)?;
-        Ok(reading.map_err(failed)?.at(answer.time))
+        let reading = reading.map_err(failed)?;
+        if is_subnormal(raw) && !value.meaning().full_range {
+            return Err(failed(
+                "holds a number that is too tiny to be measured; check `at`, `word_order` and `byte_order`"
+                    .to_owned(),
+            ));
+        }
+        Ok(reading.at(answer.time))
+    }
+}
+
+/// A round number has zeros in its lowest bytes. In a wrong order, those take the place of the exponent.
+fn is_subnormal(raw: Raw) -> bool {
+    match raw {
+        Raw::Single(number) => number.is_subnormal(),
+        Raw::Double(number) => number.is_subnormal(),
+        _ => false,
     }
 }

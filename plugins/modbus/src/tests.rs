@@ -1,6 +1,7 @@
 mod gaps;
 mod gateways;
 mod neighbours;
+mod numbers;
 mod writes;
 
 use std::cell::RefCell;
@@ -32,7 +33,7 @@ fn temperature() -> Json {
 }
 
 #[test]
-fn without_gaps_only_adjacent_registers_are_read_in_one_request() {
+fn by_default_only_adjacent_registers_are_read_in_one_request() {
     let requests = Rc::new(RefCell::new(Vec::new()));
     let seen = Rc::clone(&requests);
     let registers = json!([
@@ -44,7 +45,7 @@ fn without_gaps_only_adjacent_registers_are_read_in_one_request() {
         { "at": 9, "table": "coil", "quantity": "valve", "unit": "1" },
         { "at": 8, "table": "coil", "quantity": "door", "unit": "1" },
     ]);
-    let parameters = json!({ "address": ADDRESS, "registers": registers, "read_gaps": false });
+    let parameters = json!({ "address": ADDRESS, "registers": registers });
     let bench = Bench::<Modbus>::new().parameters(parameters).tcp(ADDRESS, move |request| {
         seen.borrow_mut().push(request[7..].to_vec());
         match request[9] {
@@ -100,7 +101,27 @@ fn an_exception_has_its_name_and_leaves_the_others() {
     let all = bench(registers, move |request| refuse(request, 6)).observe(json!({})).unwrap_err();
     assert_eq!(
         all.to_string(),
-        "unavailable: 10 holding registers at 0 of 10.0.0.5:502: SERVER DEVICE BUSY (exception 6)"
+        "unavailable: 1 holding register at 0 of 10.0.0.5:502: SERVER DEVICE BUSY (exception 6)"
+    );
+}
+
+#[test]
+fn a_reading_outlives_a_later_request_that_fails() {
+    let registers = json!([
+        { "at": 0, "quantity": "level", "unit": "m" },
+        { "at": 1, "status": { "50": [0] }, "quantity": "unconfirmed", "unit": "m" },
+        { "at": 9, "quantity": "flow", "unit": "m3/h" },
+    ]);
+    let bench = bench(registers, |request| match request[9] {
+        0 => answer(request, &[0, 92, 0, 5]).into(),
+        50 => answer(request, &[0, 0]).into(),
+        _ => Answer::silence(),
+    });
+    assert!(matches!(bench.observe(json!({})), Err(Error::Unavailable { .. })));
+    let salvaged = bench.salvaged().unwrap();
+    assert_eq!(
+        Vec::from_iter(salvaged.readings().iter().map(|reading| reading.value.as_f64())),
+        [Some(92.0)]
     );
 }
 

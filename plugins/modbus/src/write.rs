@@ -2,7 +2,7 @@
 
 use inquisitor_sdk::{Context, Error};
 
-use crate::parameters::{Command, Kind, Parameters, Setting, Table, WordOrder};
+use crate::parameters::{Command, Kind, Parameters, Setting, Table};
 use crate::place::Place;
 use crate::protocol::{Device, Write};
 
@@ -38,9 +38,9 @@ pub(crate) fn clean_up(
 }
 
 fn encode(command: &Command, index: usize, parameters: &Parameters) -> Result<Write, Error> {
-    let Command { at, table, kind, word_order, scale, offset, value, multiple } = *command;
+    let Command { at, table, kind, word_order, byte_order, scale, offset, value, multiple } = *command;
     let invalid = |field: &str, problem: &str| Error::invalid(format!("/commands/{index}/{field}"), problem);
-    let place = Place { table, at, kind, word_order, bit: None };
+    let place = Place { table, at, kind, word_order, byte_order, bit: None };
     place.check(parameters.max_registers).map_err(|mistake| invalid(mistake.field, mistake.problem))?;
     if scale == Some(0.0) {
         return Err(invalid("scale", "must not be 0"));
@@ -71,15 +71,12 @@ fn encode(command: &Command, index: usize, parameters: &Parameters) -> Result<Wr
                 )
             })?;
             let count = kind.words() as u8;
-            let mut words =
-                Vec::from_iter((0..count).map(|word| ((bits >> (16 * word)) as u16).to_be_bytes()));
-            if word_order == WordOrder::Big {
-                words.reverse();
-            }
+            let mut bytes = bits.to_be_bytes()[8 - 2 * usize::from(count)..].to_vec();
+            place.reorder(&mut bytes);
             if count == 1 && !multiple {
-                (6, words.concat())
+                (6, bytes)
             } else {
-                (16, [&[0, count, 2 * count], words.as_flattened()].concat())
+                (16, [&[0, count, 2 * count], &bytes[..]].concat())
             }
         }
     };

@@ -1,7 +1,7 @@
 //! Collects the readings of one step.
 
 use inquisitor_payload::OVERLOAD;
-use inquisitor_sdk::{Channel, Context, Error, Observation, Poll, Reading, log};
+use inquisitor_sdk::{Channel, Context, Error, Observation, Poll, Reading, Series};
 
 use crate::meter::Meter;
 use crate::parameters::{Parameters, Query};
@@ -44,39 +44,65 @@ impl<'a> Collector<'a> {
         answer::readings(query, &self.parameters.units, &answer, &neighbours, time)?.try_for_each(add)
     }
 
-    /// The observation of a step in which the device reported no error.
+    /// The observation of a step whose queries were all answered.
     ///
     /// # Errors
-    /// If the queries were answered, but with no value.
+    /// If the answers have no value.
     pub(crate) fn finish(self) -> Result<Observation, Error> {
         self.poll.finish()
     }
 
-    /// The overloads of a step that ends with an error. Many meters report an error with each overload.
-    ///
-    /// # Errors
-    /// That error, if there is no overload.
-    pub(crate) fn overloads(self, error: Error) -> Result<Observation, Error> {
-        let is_overload = |value: f64| value.abs() == OVERLOAD;
-        let mut overloads = self.context.observation();
-        for reading in self.poll.observation().readings() {
-            if reading.value.as_f64().is_some_and(is_overload) {
-                overloads.push(reading.clone())?;
-            }
-        }
-        for series in self.poll.observation().series() {
-            if let Some(index) = series.values.iter().copied().position(is_overload) {
-                let mut reading = Reading::of(series.quantity.as_str(), series.values[index]);
-                // The sample keeps its channel, but is no waveform.
-                reading.attributes.clone_from(&series.attributes);
-                reading.attributes.retain(|(name, _)| name != "sample_interval");
-                overloads.push(reading.unit(series.unit.as_str()).at(series.times[index]))?;
-            }
-        }
-        if overloads.is_empty() {
-            return Err(error);
-        }
-        log::warn!("only the overloads are kept: {error}");
-        Ok(overloads)
+    pub(crate) fn has_readings(&self) -> bool {
+        !self.poll.observation().is_empty()
     }
+
+    pub(crate) fn has_overload(&self) -> bool {
+        let observation = self.poll.observation();
+        observation.readings().iter().any(is_overload)
+            || observation.series().iter().any(|series| first_overload(series).is_some())
+    }
+
+    /// Takes the confidence from all readings but overloads, because the device may have had the wrong settings. Such a
+    /// reading confirms nothing, but the host still notices if it is beyond a limit.
+    pub(crate) fn distrust(&mut self) -> Result<(), Error> {
+        let observation = self.poll.observation_mut();
+        let (readings, series) = observation.take_readings();
+        for reading in readings {
+            observation.push(if is_overload(&reading) { reading } else { reading.confidence(0.0) })?;
+        }
+        for series in series {
+            if let Some(overload) = first_overload(&series) {
+                observation.push(overload)?;
+            } else {
+                observation.push_series(series.confidence(0.0))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Drops all readings but overloads, which are bad news whichever query they answer.
+    pub(crate) fn keep_only_overloads(&mut self) -> Result<(), Error> {
+        let observation = self.poll.observation_mut();
+        let (readings, series) = observation.take_readings();
+        for overload in
+            readings.into_iter().filter(is_overload).chain(series.iter().filter_map(first_overload))
+        {
+            observation.push(overload)?;
+        }
+        Ok(())
+    }
+}
+
+fn is_overload(reading: &Reading) -> bool {
+    reading.value.as_f64().is_some_and(|value| value.abs() == OVERLOAD)
+}
+
+/// Returns the first sample that is an overload, as a single reading.
+fn first_overload(series: &Series) -> Option<Reading> {
+    let index = series.values.iter().position(|value| value.abs() == OVERLOAD)?;
+    let mut reading = Reading::of(series.quantity.as_str(), series.values[index]);
+    // The sample keeps its channel, but is no waveform.
+    reading.attributes.clone_from(&series.attributes);
+    reading.attributes.retain(|(name, _)| name != "sample_interval");
+    Some(reading.unit(series.unit.as_str()).at(series.times[index]))
 }

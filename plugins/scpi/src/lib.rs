@@ -21,7 +21,7 @@ mod tests;
 mod waveform;
 
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, Calibration, Capability, Channel, Context, Error, Instrument, Observation,
+    ANY_QUANTITY, About, Calibration, Capability, Channel, Context, Error, Instrument, Observation, log,
 };
 
 use collect::Collector;
@@ -81,6 +81,10 @@ impl Instrument for Scpi {
         let mut meter = Meter::ready(self.meter.take(), &self.parameters, context)?;
         meter.needs_setup = self.parameters.is_procedure;
         meter.command(&step.commands, &self.parameters, context)?;
+        // The readings are kept even if the last check is never answered, so a rejected command must be known before them.
+        if !self.parameters.is_procedure && !step.commands.is_empty() && !queries.is_empty() {
+            meter.check_errors(context)?;
+        }
         let (observation, meter) = self.read(meter, queries, context)?;
         self.meter = meter;
         Ok(observation)
@@ -101,6 +105,8 @@ impl Instrument for Scpi {
 
 impl Scpi {
     /// Ask the queries and check the error queue. Returns the meter too, if it can be used again.
+    ///
+    /// After an error, the host gets the readings that the collector still has.
     fn read(
         &self,
         mut meter: Meter,
@@ -113,9 +119,29 @@ impl Scpi {
             .iter()
             .zip(&channels)
             .try_for_each(|(query, channel)| collector.ask(query, channel, &mut meter));
-        match asked.and_then(|()| meter.check_errors(context)) {
-            Ok(()) => Ok((collector.finish()?, Some(meter))),
-            Err(error) => Ok((collector.overloads(error)?, None)),
+        let failure = match asked {
+            Ok(()) => None,
+            // An answer that cannot be used casts doubt on those before it, so the checks below still apply to them.
+            Err(error @ Error::Failed { .. }) if collector.has_readings() => Some(error),
+            Err(error) => return Err(error),
+        };
+        match (meter.reported_errors(context), failure) {
+            (Ok(None), None) => Ok((collector.finish()?, Some(meter))),
+            (Ok(Some(error)), failure) => {
+                collector.distrust()?;
+                // Many meters report an error with each overload, which is then the result of the step.
+                if failure.is_none() && collector.has_overload() {
+                    log::warn!("only the overloads are trusted: {error}");
+                    return Ok((collector.finish()?, None));
+                }
+                Err(failure.unwrap_or(error))
+            }
+            (Err(error @ Error::Unavailable { .. }), None) | (Ok(None), Some(error)) => Err(error),
+            (Err(error), failure) => {
+                // The answers may belong to other queries.
+                collector.keep_only_overloads()?;
+                Err(failure.unwrap_or(error))
+            }
         }
     }
 }

@@ -316,16 +316,21 @@ impl Meter {
     }
 
     /// Fail if the device reports an error. After a refused command, it is not in the state that the manifest
-    /// describes, so its values cannot be used. The question also shows whether each answer belonged to its query.
+    /// describes. The question also shows whether each answer belonged to its query.
     pub(crate) fn check_errors(&mut self, context: &Context) -> Result<(), Error> {
+        self.reported_errors(context)?.map_or(Ok(()), Err)
+    }
+
+    /// Like [`Self::check_errors`], but it fails only if the device does not answer, or answers out of order.
+    pub(crate) fn reported_errors(&mut self, context: &Context) -> Result<Option<Error>, Error> {
         if self.error_query.is_empty() {
-            return self.check_order(context);
+            return self.check_order(context).map(|()| None);
         }
         let errors = self.errors(context)?;
         if errors.is_empty() {
-            return Ok(());
+            return Ok(None);
         }
-        Err(Error::failed(format!("the device reports {}", errors.join("; "))))
+        Ok(Some(Error::failed(format!("the device reports {}", errors.join("; ")))))
     }
 
     /// Fail unless the next answer belongs to the next query.

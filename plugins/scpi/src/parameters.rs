@@ -210,6 +210,12 @@ pub(crate) fn check_queries(queries: &[Query]) -> Result<(), Error> {
         } else {
             query.value.check_with_unit(&pointer)?;
         }
+        if query.value.meaning().full_range
+            && query.waveform.as_ref().is_none_or(|own| own.clipped_at.is_some())
+        {
+            let message = "applies only to a `waveform` without `clipped_at`; leave it out";
+            return Err(Error::invalid(format!("{pointer}/full_range"), message));
+        }
         if query.range.is_some() && query.range_of_accuracy().is_some() {
             return Err(Error::invalid(
                 format!("{pointer}/range"),
@@ -228,7 +234,7 @@ pub(crate) fn check_queries(queries: &[Query]) -> Result<(), Error> {
                 return Err(Error::invalid(pointer, "reads all samples; leave out `all` and `field`"));
             }
             if query.is_scaled() || query.value.neighbours().next().is_some() {
-                let message = "has its own `scale` and `offset`, so its query takes only `quantity`, `unit` and `accuracy`";
+                let message = "has its own `scale` and `offset`, so its query takes only `quantity`, `unit`, `accuracy`, `range` and `full_range`";
                 return Err(Error::invalid(pointer, message));
             }
             waveform.check(&pointer)?;

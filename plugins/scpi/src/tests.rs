@@ -164,13 +164,15 @@ fn what_is_no_number_is_no_reading() {
 }
 
 #[test]
-fn a_device_that_reports_an_error_gives_no_reading() {
+fn a_reading_of_a_device_that_reports_an_error_has_no_confidence() {
     let errors = RefCell::new(vec!["0\n", "-222,\"Data out of range\"\n", "0\n", "0\n"]);
     let bench = Bench::<Scpi>::new().parameters(voltage()).tcp(ADDRESS, move |sent| match sent {
         b"SYST:ERR?\n" => errors.borrow_mut().pop().unwrap().into(),
         _ => "1\n".into(),
     });
     assert_eq!(message(&bench), "failed: the device reports -222,\"Data out of range\"");
+    let salvaged = bench.salvaged().unwrap();
+    assert_eq!((salvaged.readings()[0].value.as_f64(), salvaged.readings()[0].confidence), (Some(1.0), 0.0));
 }
 
 #[test]
@@ -362,10 +364,24 @@ fn a_serial_meter_has_its_line_ending_and_may_answer_an_earlier_connection() {
 }
 
 #[test]
-fn an_overload_outlives_a_later_timeout() {
+fn a_reading_outlives_a_later_failure_unless_it_may_answer_another_query() {
     let query = |ask: &str| json!({ "ask": ask, "quantity": "voltage", "unit": "V" });
-    let observed = bench(&[("A?", "9.9E37\n")]).observe(json!({ "queries": [query("A?"), query("B?")] }));
-    assert_eq!(observed.unwrap().readings()[0].value.as_f64(), Some(OVERLOAD));
+    let cases: [(&[_], _, &[f64]); 6] = [
+        (&[("A?", "9.2\n")], "unavailable: `B?`", &[9.2]),
+        (&[("A?", "9.9E37\n")], "unavailable: `B?`", &[OVERLOAD]),
+        (&[("A?", "9.2\n"), ("B?", "1,2\n")], "failed: `B?` was answered with 2 values", &[9.2]),
+        (&[("A?", "0.1\n9.2\n"), ("B?", "0.5\n")], "failed: `SYST:ERR?` was answered with `0.5`", &[]),
+        (&[("A?", "0.1\n1,2\n"), ("B?", "0.5\n")], "failed: `B?` was answered with 2 values", &[]),
+        (&[("A?", "0.1\n9.9E37\n"), ("B?", "0.5\n")], "failed: `SYST:ERR?`", &[OVERLOAD]),
+    ];
+    for (answers, failure, expected) in cases {
+        let bench = bench(answers);
+        let error = bench.observe(json!({ "queries": [query("A?"), query("B?")] })).unwrap_err().to_string();
+        assert!(error.starts_with(failure), "{error}");
+        let (readings, _) = bench.salvaged().map(|mut kept| kept.take_readings()).unwrap_or_default();
+        assert_eq!(Vec::from_iter(readings.iter().filter_map(|reading| reading.value.as_f64())), expected);
+        assert!(readings.iter().all(|reading| reading.confidence == 1.0));
+    }
 }
 
 #[test]

@@ -47,13 +47,16 @@ impl Waveform {
             return Err(unusable("a waveform whose scale is 0, so its samples say nothing".to_owned()));
         }
 
-        let [lowest, highest] = self.clipped_at.unwrap_or([-LEAST_OVERLOAD, LEAST_OVERLOAD]);
+        let is_full_range = query.value.meaning().full_range;
+        let ends = if is_full_range { [-LEAST_OVERLOAD, LEAST_OVERLOAD] } else { self.format.ends() };
+        let [lowest, highest] = self.clipped_at.unwrap_or(ends);
         let mut values = Vec::with_capacity(data.len() / size);
         let mut largest = 0.0_f64;
         for bytes in data.chunks_exact(size) {
             let sample = self.format.decode(bytes, self.byte_order);
             // Leaving the sample out would move all later ones in time.
-            if sample.is_nan() || NOT_A_NUMBER.contains(&sample.abs()) {
+            let is_garbled = !is_full_range && self.format.is_subnormal(sample);
+            if sample.is_nan() || NOT_A_NUMBER.contains(&sample.abs()) || is_garbled {
                 let position = values.len() + 1;
                 return Err(unusable(format!(
                     "a block whose sample {position} is no number; check `format` and `byte_order`"
@@ -118,6 +121,24 @@ impl Format {
             Self::U32 | Self::I32 | Self::F32 => 4,
             Self::F64 => 8,
         }
+    }
+
+    /// The lowest and the highest sample. A converter gives these for any signal beyond its range.
+    fn ends(self) -> [f64; 2] {
+        match self {
+            Self::U8 => [0.0, u8::MAX.into()],
+            Self::I8 => [i8::MIN.into(), i8::MAX.into()],
+            Self::U16 => [0.0, u16::MAX.into()],
+            Self::I16 => [i16::MIN.into(), i16::MAX.into()],
+            Self::U32 => [0.0, u32::MAX.into()],
+            Self::I32 => [i32::MIN.into(), i32::MAX.into()],
+            Self::F32 | Self::F64 => [-LEAST_OVERLOAD, LEAST_OVERLOAD],
+        }
+    }
+
+    /// No converter gives such a tiny number, but a wrong order of bytes does.
+    fn is_subnormal(self, sample: f64) -> bool {
+        if matches!(self, Self::F32) { (sample as f32).is_subnormal() } else { sample.is_subnormal() }
     }
 
     fn decode(self, bytes: &[u8], order: ByteOrder) -> f64 {

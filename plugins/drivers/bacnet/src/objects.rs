@@ -70,7 +70,10 @@ pub(crate) fn addresses(object: ObjectIdentifier) -> Vec<Address> {
 pub(crate) fn state(object: ObjectIdentifier, properties: &Properties) -> State {
     let unit = engineering_unit(object, properties.first(object, Id::UNITS));
     let value = number(object, properties.first(object, Id::PRESENT_VALUE)).and_then(|raw| {
-        check_status(object, properties)?;
+        let raw = match overload(object, properties) {
+            Some(overload) => overload,
+            None => check_status(object, properties).map(|()| raw)?,
+        };
         unit.clone()?;
         Ok(raw)
     });
@@ -97,11 +100,34 @@ fn number(object: ObjectIdentifier, value: &Property) -> Result<Raw, String> {
         }
         Ok(PropertyValue::Real(value)) => Ok(Raw::Single(value)),
         Ok(PropertyValue::Double(value)) => Ok(Raw::Double(value)),
-        Ok(PropertyValue::Unsigned(value)) => Ok(Raw::whole(value as f64)),
-        Ok(PropertyValue::Signed(value)) => Ok(Raw::whole(value.into())),
+        // An accumulator wraps around, so its largest value is an ordinary one.
+        Ok(PropertyValue::Unsigned(value)) if object.object_type() == ObjectType::ACCUMULATOR => {
+            Ok(Raw::whole(value as f64))
+        }
+        // The encoding does not tell the size of a type. Most devices have 32 bits.
+        Ok(PropertyValue::Unsigned(value)) => Ok(match u32::try_from(value) {
+            Ok(value) => Raw::integer(value, 0, u32::MAX),
+            Err(_) => Raw::integer(value, 0, u64::MAX),
+        }),
+        Ok(PropertyValue::Signed(value)) => Ok(Raw::integer(value, i32::MIN, i32::MAX)),
         Ok(_) => Err("has a present value that is not a number".to_owned()),
         Err(refusal) => Err(unread(refusal)),
     }
+}
+
+/// The overload that a value stands for, if its reliability says that the sensor is beyond its range.
+fn overload(object: ObjectIdentifier, properties: &Properties) -> Option<Raw> {
+    // An operator may set the reliability of an object that is out of service, as a test.
+    if let Ok(out_of_service) = properties.first(object, Id::OUT_OF_SERVICE) {
+        check_sign(Id::OUT_OF_SERVICE, out_of_service).ok()?;
+    }
+    properties.all(object, Id::RELIABILITY).flatten().filter_map(constant).find_map(|fault| {
+        match Reliability::from_raw(fault) {
+            Reliability::OVER_RANGE => Some(Raw::Double(f64::INFINITY)),
+            Reliability::UNDER_RANGE => Some(Raw::Double(f64::NEG_INFINITY)),
+            _ => None,
+        }
+    })
 }
 
 /// The flags should mirror the reliability and `out-of-service`, but some devices set only one of them, or lack some.

@@ -111,7 +111,8 @@ impl Opcua {
     fn poll(&mut self, context: &Context) -> Result<Observation, Error> {
         let mut poll = Poll::new(context);
         let mut latest = Latest::load(self.variables.len(), context);
-        let samples = self.read(context)?;
+        let mut samples = Vec::new();
+        let read = self.read(&mut samples, context);
         let now = context.now();
         for (index, sample) in samples.into_iter().enumerate() {
             let variable = &self.variables[index];
@@ -140,27 +141,30 @@ impl Opcua {
             reading.time.get_or_insert(now);
             poll.add(&self.channels[index], Ok(reading))?;
         }
+        // The poll now has the readings from before a failed request, so the host gets those with the error.
+        read?;
         latest.store(context)?;
         poll.finish()
     }
 
-    /// Reads all nodes. If the kept session has expired or its connection is lost, a new one takes its place.
-    fn read(&mut self, context: &Context) -> Result<Vec<Option<Sample>>, Error> {
+    /// Reads all nodes. If the kept session has expired or its connection is lost, a new one takes its place. After an error,
+    /// `samples` has those of the first variables.
+    fn read(&mut self, samples: &mut Vec<Option<Sample>>, context: &Context) -> Result<(), Error> {
         if let Some(mut connection) = self.connection.take()
             && connection.session.resume(context)
         {
-            match connection.read(&self.variables) {
-                Ok(samples) => {
+            match connection.read(&self.variables, samples) {
+                Ok(()) => {
                     self.connection = Some(connection);
-                    return Ok(samples);
+                    return Ok(());
                 }
                 Err(error) => log::info!("opening a new session: {error}"),
             }
         }
         let mut connection = Connection::new(Session::open(&self.parameters.server()?, context)?);
-        let samples = connection.read(&self.variables)?;
+        connection.read(&self.variables, samples)?;
         self.connection = Some(connection);
-        Ok(samples)
+        Ok(())
     }
 }
 
@@ -169,16 +173,24 @@ impl Connection {
         Self { session, wanted: Vec::new() }
     }
 
-    fn read(&mut self, variables: &[Variable]) -> Result<Vec<Option<Sample>>, Error> {
+    /// Adds the samples of the variables that `samples` lacks. One that an earlier session has read is not replaced.
+    fn read(&mut self, variables: &[Variable], samples: &mut Vec<Option<Sample>>) -> Result<(), Error> {
         // A server may add a namespace after its start, so each poll looks for a missing one.
         if self.wanted.iter().flatten().count() < variables.len() {
             let has_uris = variables.iter().flat_map(Variable::nodes).any(Node::has_uri);
             let namespaces = if has_uris { nodes::namespaces(&mut self.session)? } else { Vec::new() };
             self.wanted = variables.iter().map(|variable| variable.wanted(&namespaces)).collect();
         }
-        let mut known = Vec::from_iter(self.wanted.iter_mut().flatten());
-        let mut samples = reader::read(&mut self.session, &mut known)?.into_iter();
-        Ok(self.wanted.iter().map(|wanted| if wanted.is_some() { samples.next() } else { None }).collect())
+        let lacking = &mut self.wanted[samples.len()..];
+        let mut answered = Vec::new();
+        let mut known = Vec::from_iter(lacking.iter_mut().flatten());
+        let result = reader::read_into(&mut answered, &mut self.session, &mut known);
+        let mut answered = answered.into_iter();
+        samples.extend(lacking.iter().map_while(|wanted| match wanted {
+            Some(_) => answered.next().map(Some),
+            None => Some(None),
+        }));
+        result
     }
 }
 

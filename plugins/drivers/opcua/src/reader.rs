@@ -64,8 +64,18 @@ impl Wanted {
 
 /// Reads each variable. Its unit is read too each time, because an operator may change it.
 pub(crate) fn read(session: &mut Session, variables: &mut [&mut Wanted]) -> Result<Vec<Sample>, Error> {
-    find_units(session, variables)?;
     let mut samples = Vec::new();
+    read_into(&mut samples, session, variables)?;
+    Ok(samples)
+}
+
+/// Like [`read`]. `samples` is empty at first. After an error, it has the samples of the first variables.
+pub(crate) fn read_into(
+    samples: &mut Vec<Sample>,
+    session: &mut Session,
+    variables: &mut [&mut Wanted],
+) -> Result<(), Error> {
+    find_units(session, variables)?;
     while samples.len() < variables.len() {
         let max_nodes = session.max_nodes;
         let mut batch = Vec::new();
@@ -87,7 +97,7 @@ pub(crate) fn read(session: &mut Session, variables: &mut [&mut Wanted]) -> Resu
         let answers = ids.into_iter().zip(values.into_iter().map(Rc::new)).collect();
         samples.extend(batch.iter().map(|variable| variable.sample(&answers)));
     }
-    Ok(samples)
+    Ok(())
 }
 
 fn find_units(session: &mut Session, variables: &mut [&mut Wanted]) -> Result<(), Error> {

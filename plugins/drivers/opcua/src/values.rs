@@ -42,17 +42,32 @@ pub(crate) fn content(data: &DataValue) -> Result<&Variant, String> {
     }
 }
 
+/// The overload that a single number stands for, if the server says that it is held at an end of its range.
+pub(crate) fn overload(data: &DataValue) -> Option<Raw> {
+    let status = data.status?;
+    if status.is_bad() || status.sub_code() == SubStatusCode::GoodLocalOverride {
+        return None;
+    }
+    number(data.value.as_ref()?)?;
+    match status.limit() {
+        StatusCodeLimit::Low => Some(Raw::Double(f64::NEG_INFINITY)),
+        StatusCodeLimit::High => Some(Raw::Double(f64::INFINITY)),
+        _ => None,
+    }
+}
+
 pub(crate) fn number(value: &Variant) -> Option<Raw> {
     Some(match *value {
         Variant::Boolean(value) => Raw::whole(value.into()),
+        // Single bytes hold states and bits, whose ends are ordinary values.
         Variant::SByte(value) => Raw::whole(value.into()),
         Variant::Byte(value) => Raw::whole(value.into()),
-        Variant::Int16(value) => Raw::whole(value.into()),
-        Variant::UInt16(value) => Raw::whole(value.into()),
-        Variant::Int32(value) => Raw::whole(value.into()),
-        Variant::UInt32(value) => Raw::whole(value.into()),
-        Variant::Int64(value) => Raw::whole(value as f64),
-        Variant::UInt64(value) => Raw::whole(value as f64),
+        Variant::Int16(value) => Raw::integer(value, i16::MIN, i16::MAX),
+        Variant::UInt16(value) => Raw::integer(value, 0, u16::MAX),
+        Variant::Int32(value) => Raw::integer(value, i32::MIN, i32::MAX),
+        Variant::UInt32(value) => Raw::integer(value, 0, u32::MAX),
+        Variant::Int64(value) => Raw::integer(value, i64::MIN, i64::MAX),
+        Variant::UInt64(value) => Raw::integer(value, 0, u64::MAX),
         Variant::Float(value) => Raw::Single(value),
         Variant::Double(value) => Raw::Double(value),
         // An array of mixed types wraps each element.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_sdk::{DeviceUnit, DeviceValue, Held, Reading};
+use inquisitor_sdk::{DeviceUnit, DeviceValue, Held, Raw, Reading};
 use opcua_types::Variant;
 
 use crate::nodes::Node;
@@ -49,6 +49,21 @@ impl Variable {
 
     /// The reading, with the server's time stamp if it has one. The error continues a sentence about the variable.
     pub(crate) fn reading(&self, sample: &Sample) -> Result<Reading, String> {
+        let (raw, element) = match values::overload(&sample.data) {
+            Some(overload) => (overload, None),
+            None => self.number(sample)?,
+        };
+        let unit = match self.value.unit_at() {
+            Some(_) => DeviceUnit::Unstated,
+            None => values::unit(&sample.unit, self.value.meaning().unit.is_some())?,
+        };
+        let mut reading = self.value.reading(raw, &unit, |address| neighbour(sample, address, element))?;
+        reading.time = self.clock.time_of(&sample.data);
+        Ok(reading)
+    }
+
+    /// The variable's number, and its place if it is in an array.
+    fn number(&self, sample: &Sample) -> Result<(Raw, Option<Element>), String> {
         let mut content = values::content(&sample.data)?;
         let mut element = None;
         if let Variant::Array(array) = content {
@@ -58,14 +73,7 @@ impl Variable {
         } else if self.index.is_some() {
             return Err("holds no array; leave `index` out".to_owned());
         }
-        let raw = values::number(content).ok_or("holds no single number")?;
-        let unit = match self.value.unit_at() {
-            Some(_) => DeviceUnit::Unstated,
-            None => values::unit(&sample.unit, self.value.meaning().unit.is_some())?,
-        };
-        let mut reading = self.value.reading(raw, &unit, |address| neighbour(sample, address, element))?;
-        reading.time = self.clock.time_of(&sample.data);
-        Ok(reading)
+        Ok((values::number(content).ok_or("holds no single number")?, element))
     }
 
     fn element(&self, array_length: usize, sample: &Sample) -> Result<Element, String> {

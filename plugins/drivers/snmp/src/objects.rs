@@ -21,12 +21,17 @@ const NO_SUCH_OBJECT: u8 = 0x80;
 const NO_SUCH_INSTANCE: u8 = 0x81;
 const END_OF_VIEW: u8 = 0x82;
 
+/// The ends of an integer, and the value at which a gauge latches (RFC 2578, 7.1.1 and 7.1.7). Agents mix up the two types.
+const ENDS: [i128; 3] = [i32::MIN as i128, i32::MAX as i128, u32::MAX as i128];
+
 /// Agents pad their texts with these.
 pub(crate) const PADDING: [char; 5] = ['\0', ' ', '\r', '\n', '\t'];
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Value {
     Whole(i128),
+    /// A counter or a time. It wraps around, so its largest value is an ordinary one.
+    Count(i128),
     Float(Raw),
     Octets(Vec<u8>),
     /// An identifier or an IP address.
@@ -44,9 +49,8 @@ impl Value {
     pub(crate) fn decode(item: &Item<'_>) -> Self {
         let value = match item.tag {
             ber::INTEGER => ber::decode_signed(item.body).map(Self::Whole),
-            COUNTER | GAUGE | TIME_TICKS | BIG_COUNTER | UNSIGNED => {
-                ber::decode_unsigned(item.body).map(Self::Whole)
-            }
+            GAUGE | UNSIGNED => ber::decode_unsigned(item.body).map(Self::Whole),
+            COUNTER | TIME_TICKS | BIG_COUNTER => ber::decode_unsigned(item.body).map(Self::Count),
             ber::OCTETS => Some(Self::Octets(item.body.to_vec())),
             ber::IDENTIFIER => ber::decode_identifier(item.body).map(Self::Dotted),
             IP_ADDRESS => Some(Self::Dotted(item.body.iter().copied().map(u32::from).collect())),
@@ -66,7 +70,7 @@ impl Value {
 
     pub(crate) fn integer(&self) -> Option<i64> {
         match self {
-            Self::Whole(number) => (*number).try_into().ok(),
+            Self::Whole(number) | Self::Count(number) => (*number).try_into().ok(),
             _ => None,
         }
     }
@@ -86,7 +90,9 @@ impl Value {
     pub(crate) fn held(&self) -> Result<Held, String> {
         let hexadecimal = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect();
         match self {
-            Self::Whole(number) => Ok(self.integer().map_or_else(|| number.to_string().into(), Held::from)),
+            Self::Whole(number) | Self::Count(number) => {
+                Ok(self.integer().map_or_else(|| number.to_string().into(), Held::from))
+            }
             Self::Float(raw) => Ok((*raw).into()),
             Self::Octets(bytes) => Ok(self.text().unwrap_or_else(|| hexadecimal(bytes)).into()),
             Self::Dotted(arcs) => Ok(dotted(arcs).into()),
@@ -109,7 +115,8 @@ impl Value {
                 .ok_or_else(|| format!("is the text {shown:?}, which is not a number"));
         }
         match self {
-            Self::Whole(number) => Ok(Number::bare(Raw::whole(*number as f64))),
+            Self::Whole(number) if ENDS.contains(number) => Ok(Number::bare(Raw::EndOfType(*number as f64))),
+            Self::Whole(number) | Self::Count(number) => Ok(Number::bare(Raw::whole(*number as f64))),
             Self::Float(raw) => Ok(Number::bare(*raw)),
             _ => self.held().and(Err("is not a number".to_owned())),
         }

@@ -13,7 +13,7 @@ enum Refusal {
     HangUp,
 }
 
-/// Each register holds a number that follows from its address. Returns the bench, and the number of requests so far.
+/// Each register holds a number that follows from its address, and gaps may be read. Returns the bench, and the number of requests so far.
 fn meter(registers: &[Json], missing: BTreeSet<u16>, refusal: Refusal) -> (Bench<Modbus>, Rc<Cell<usize>>) {
     let requests = Rc::new(Cell::new(0));
     let counted = Rc::clone(&requests);
@@ -32,7 +32,7 @@ fn meter(registers: &[Json], missing: BTreeSet<u16>, refusal: Refusal) -> (Bench
             Refusal::HangUp => Answer::silence().then_closes(),
         }
     });
-    (bench, requests)
+    (bench.parameters(json!({ "address": ADDRESS, "registers": registers, "read_gaps": true })), requests)
 }
 
 fn register(at: u16, kind: &str) -> Json {
@@ -55,6 +55,33 @@ fn thirty_values() -> Vec<Json> {
 fn a_meter_with_thirty_values_takes_four_requests() {
     let (bench, requests) = meter(&thirty_values(), BTreeSet::new(), Refusal::Exception(2));
     assert_eq!((numbers(&bench).len(), requests.get()), (30, 4));
+}
+
+#[test]
+fn by_default_no_gap_is_read_even_after_polls_that_did() {
+    let (with_gaps, _) = meter(&thirty_values(), BTreeSet::new(), Refusal::Silence);
+    numbers(&with_gaps);
+    let (bench, requests) = meter(&[], [2].into(), Refusal::Silence);
+    let bench = bench.parameters(json!({ "address": ADDRESS, "registers": thirty_values() }));
+    assert_eq!((numbers(&bench.state(with_gaps.kept_state().unwrap())).len(), requests.get()), (30, 30));
+}
+
+#[test]
+fn a_profile_may_allow_gaps_and_its_offers_then_say_so() {
+    let entry = json!({ "at": 0, "status": { "5": [0] }, "quantity": "level", "unit": "m" });
+    for (read_gaps, expected) in [(false, 3), (true, 1)] {
+        let (bench, requests) = meter(&[], BTreeSet::new(), Refusal::Silence);
+        let profile =
+            json!({ "name": "Box", "read_gaps": read_gaps, "values": [{ "name": "Level", "entry": entry }] });
+        let listed = bench
+            .parameters(json!({ "address": ADDRESS }))
+            .observe(json!({ "list": "", "profile": profile }));
+        let needed = ("inquisitor:offer-parameters".to_owned(), r#"{"read_gaps":true}"#.into());
+        assert_eq!(
+            (listed.unwrap().readings()[0].attributes.contains(&needed), requests.get()),
+            (read_gaps, expected)
+        );
+    }
 }
 
 #[test]
@@ -135,6 +162,17 @@ fn any_map_on_any_device_gives_the_values_of_single_reads() {
             costs.push(requests.take());
         }
         assert!(costs[1] <= costs[0] && costs[1] == costs[2], "seed {seed}: {costs:?}");
+
+        // By default, a device that lacks every unwanted register never notices.
+        let unwanted = (0..at + 30).filter(|at| !wanted.contains(at)).collect();
+        let (bench, requests) = meter(&[], unwanted, Refusal::HangUp);
+        let bench = bench.parameters(json!({ "address": ADDRESS, "registers": registers }));
+        assert!(
+            bench.observe(json!({})).is_ok()
+                && bench.logs().iter().all(|line| !line.message.contains("gaps")),
+            "seed {seed}"
+        );
+        assert!(requests.get() > 0);
     }
 }
 

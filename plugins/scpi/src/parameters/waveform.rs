@@ -21,7 +21,8 @@ pub(crate) struct Waveform {
     pub(crate) offset: Option<Number>,
     /// The sample that stands for `offset`. The default is 0.
     pub(crate) reference: Option<Number>,
-    /// The lowest and the highest sample of the device's range, as `clipped_at: [0, 255]`. A sample that reaches one is an overload.
+    /// The lowest and the highest sample of the device's range, as `clipped_at: [1, 254]`. A sample that reaches one is an overload.
+    /// The default is the ends of `format`.
     pub(crate) clipped_at: Option<[f64; 2]>,
 }
 
@@ -74,7 +75,7 @@ impl Waveform {
             return invalid("sample_interval", "must be above zero");
         }
         if self.clipped_at.is_some_and(|[lowest, highest]| lowest >= highest) {
-            return invalid("clipped_at", "must begin with the lower sample, as `clipped_at: [0, 255]`");
+            return invalid("clipped_at", "must begin with the lower sample, as `clipped_at: [1, 254]`");
         }
         Ok(())
     }

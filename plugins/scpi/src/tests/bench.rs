@@ -184,13 +184,33 @@ fn each_format_is_read_in_both_byte_orders() {
 
 #[test]
 fn a_clipped_sample_is_an_overload() {
-    let series = waveform(&json!({ "clipped_at": [0, 255] }), b"#13\x00\x80\xff\n").unwrap();
-    assert_eq!(series.values, [-OVERLOAD, 128.0, OVERLOAD]);
+    for (fields, block, expected) in [
+        (json!({}), &b"#13\x00\x01\xff\n"[..], [-OVERLOAD, 1.0, OVERLOAD]),
+        (json!({ "format": "i8" }), b"#13\x80\x00\x7f\n", [-OVERLOAD, 0.0, OVERLOAD]),
+        (json!({ "format": "i16" }), b"#16\x80\x00\xff\xff\x7f\xff\n", [-OVERLOAD, -1.0, OVERLOAD]),
+        (json!({ "clipped_at": [1, 254] }), b"#13\x01\x80\xfe\n", [-OVERLOAD, 128.0, OVERLOAD]),
+    ] {
+        assert_eq!(waveform(&fields, block).unwrap().values, expected, "{fields}");
+    }
+}
+
+#[test]
+fn the_samples_of_a_logic_channel_use_the_full_range() {
+    let waveform = json!({ "format": "u8", "sample_interval": 1 });
+    let query =
+        json!({ "ask": "POD?", "quantity": "bits", "unit": "1", "full_range": true, "waveform": waveform });
+    let parameters = json!({ "address": ADDRESS, "queries": [query] });
+    let bench = Bench::<Scpi>::new().parameters(parameters).tcp(ADDRESS, |sent| match sent {
+        b"*IDN?\n" => Answer::from(NAME),
+        b"POD?\n" => b"#12\x00\xff\n".into(),
+        _ => "0,\"No error\"\n".into(),
+    });
+    assert_eq!(bench.observe(json!({})).unwrap().series()[0].values, [0.0, 255.0]);
 }
 
 #[test]
 fn an_overload_keeps_its_channel_if_the_step_fails_later() {
-    let waveform = json!({ "format": "u8", "sample_interval": 1, "clipped_at": [0, 255] });
+    let waveform = json!({ "format": "u8", "sample_interval": 1 });
     let queries = ["ONE?", "TWO?"]
         .map(|ask| json!({ "ask": ask, "quantity": "voltage", "unit": "V", "waveform": waveform }));
     let parameters = json!({ "address": ADDRESS, "queries": queries });
@@ -200,9 +220,10 @@ fn an_overload_keeps_its_channel_if_the_step_fails_later() {
         b"TWO?\n" => "no block\n".into(),
         _ => "0,\"No error\"\n".into(),
     });
-    let observation = bench.observe(json!({})).unwrap();
-    let overload = &observation.readings()[0];
-    assert_eq!(overload.value.as_f64(), Some(-OVERLOAD));
+    assert!(bench.observe(json!({})).is_err());
+    let salvaged = bench.salvaged().unwrap();
+    let overload = &salvaged.series()[0];
+    assert_eq!(overload.values, [-OVERLOAD]);
     assert!(overload.attributes.contains(&("inquisitor:channel".to_owned(), "ONE?".into())));
 }
 
@@ -217,6 +238,7 @@ fn a_waveform_that_cannot_be_trusted_gives_no_readings() {
         (json!({}), b"#9999999999", "take fewer samples"),
         (json!({ "format": "i16" }), b"#13abc\n", "3 bytes, but a sample has 2"),
         (json!({ "format": "f32" }), b"#14\xff\xff\xff\xff\n", "sample 1 is no number"),
+        (json!({ "format": "f32" }), b"#14\x00\x00\x80\x3f\n", "check `format` and `byte_order`"),
         (json!({ "scale": "NONE?" }), b"#11a\n", "`9.91E37`, which is no number"),
         (json!({ "scale": 0 }), b"#11a\n", "scale is 0"),
         (json!({ "scale": "YINC" }), b"", "`/queries/0/waveform/scale`"),

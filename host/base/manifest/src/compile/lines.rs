@@ -29,7 +29,7 @@ struct Polled {
     pause_after_connect: f64,
     pause_between_requests: f64,
     max_registers: Option<u32>,
-    read_gaps: Option<bool>,
+    read_gaps: bool,
 }
 
 #[derive(Deserialize)]
@@ -59,16 +59,21 @@ impl Compiler<'_> {
         for (address, polls) in lines {
             let port = asked.serial_devices.iter().chain(of_host).find(|port| port.name == address);
             let is_serial = asked.serial.iter().any(|name| name == address);
-            let mut round = 0.0;
-            let mut load = 0.0;
-            for (interval, polled) in &polls {
-                let mut seconds = polled.seconds(is_serial, port);
-                if is_serial && polls.len() > 1 {
-                    seconds += HANDOVER + SILENCE + polled.pause_after_connect;
+            // Returns the seconds in which each instrument is read once, and the share of the time that the line is busy.
+            let cost = |all_read_gaps: bool| {
+                let mut round = 0.0;
+                let mut load = 0.0;
+                for (interval, polled) in &polls {
+                    let mut seconds = polled.seconds(is_serial, port, polled.read_gaps || all_read_gaps);
+                    if is_serial && polls.len() > 1 {
+                        seconds += HANDOVER + SILENCE + polled.pause_after_connect;
+                    }
+                    round += seconds;
+                    load += seconds / interval.as_secs_f64();
                 }
-                round += seconds;
-                load += seconds / interval.as_secs_f64();
-            }
+                (round, load)
+            };
+            let (round, load) = cost(false);
             if load <= 1.0 {
                 continue;
             }
@@ -77,9 +82,15 @@ impl Compiler<'_> {
                 "the polls of `{address}` cannot keep their intervals: reading each of its instruments once takes at least {round:.2} s{speed}"
             );
             let enough = show_duration(TimeSpan::from_secs((2.0 * round).ceil() as u64));
-            let help = format!(
+            let mut help = format!(
                 "the devices also need time to answer, so poll every {enough} or less often, or use a faster line"
             );
+            let (with_gaps, _) = cost(true);
+            if with_gaps < round {
+                help += &format!(
+                    "; if reading the registers between the listed ones has no effect, write `read_gaps: true`, which takes {with_gaps:.2} s"
+                );
+            }
             let at = self.field(&[Manifest::INSTRUMENTS]);
             self.complain(at, "instruments", Code::LineTooSlow, message, Some(help));
         }
@@ -88,14 +99,14 @@ impl Compiler<'_> {
 
 impl Polled {
     /// Returns the time of the requests of one poll. Without the `port`, the bytes count as taking no time.
-    fn seconds(&self, is_serial: bool, port: Option<&SerialPort>) -> f64 {
+    fn seconds(&self, is_serial: bool, port: Option<&SerialPort>, read_gaps: bool) -> f64 {
         let for_a_byte = port.map_or(0.0, |SerialPort { baud, format, .. }| {
             let bits = 1 + format.data_bits + u8::from(format.parity != Parity::None) + format.stop_bits;
             f64::from(bits) / f64::from(*baud)
         });
         let is_rtu = self.framing.as_ref().map_or(is_serial, |framing| framing == "rtu");
         let mut seconds = 0.0;
-        for bytes in self.answers() {
+        for bytes in self.answers(read_gaps) {
             seconds += self.pause_between_requests;
             if is_rtu {
                 seconds += SILENCE + f64::from(FRAMES + bytes) * for_a_byte;
@@ -105,7 +116,7 @@ impl Polled {
     }
 
     /// Returns the bytes of the values in each answer, if the device refuses no request.
-    fn answers(&self) -> Vec<u32> {
+    fn answers(&self, read_gaps: bool) -> Vec<u32> {
         let mut tables: BTreeMap<&str, BTreeSet<(u32, u32)>> = BTreeMap::new();
         for Register { at, table, kind } in &self.registers {
             let words = match kind.as_deref() {
@@ -123,9 +134,7 @@ impl Polled {
             let mut requests: Vec<(u32, u32)> = Vec::new();
             for (at, end) in values {
                 match requests.last_mut() {
-                    Some((first, last))
-                        if end - *first <= most && (at <= *last || self.read_gaps != Some(false)) =>
-                    {
+                    Some((first, last)) if end - *first <= most && (at <= *last || read_gaps) => {
                         *last = end.max(*last);
                     }
                     _ => requests.push((at, end)),

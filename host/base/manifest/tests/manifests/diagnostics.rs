@@ -72,12 +72,12 @@ fn meters_on_a_line(count: usize, interval: &str, more: &str) -> String {
 fn a_line_is_too_slow_if_the_requests_alone_fill_its_interval() {
     // One request for 118 registers takes 0.29 s, and thirty requests for two take 1.6 s.
     for (count, interval, more, is_too_slow) in [
-        (10, "2s", "", true),
-        (10, "5s", "", false),
-        (10, "15s", "read_gaps: false", true),
-        (10, "5s", "pause_between_requests: 0.2", true),
-        (1, "300ms", "", false),
-        (1, "250ms", "", true),
+        (10, "2s", "read_gaps: true", true),
+        (10, "5s", "read_gaps: true", false),
+        (10, "15s", "", true),
+        (10, "5s", "read_gaps: true, pause_between_requests: 0.2", true),
+        (1, "300ms", "read_gaps: true", false),
+        (1, "250ms", "read_gaps: true", true),
     ] {
         let found = found(&meters_on_a_line(count, interval, more));
         assert!(!found.has_errors(), "{found:#?}");
@@ -86,6 +86,8 @@ fn a_line_is_too_slow_if_the_requests_alone_fill_its_interval() {
             is_too_slow,
             "{count} {interval} {more}"
         );
+        let suggests_gaps = found.iter().flat_map(|found| &found.help).any(|help| help.contains("read_gaps"));
+        assert_eq!(suggests_gaps, more.is_empty(), "{found:#?}");
     }
 }
 

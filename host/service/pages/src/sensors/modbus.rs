@@ -17,7 +17,8 @@ use super::listing::{self, PROFILE};
 use crate::form::{Field, Form};
 
 /// The fields that describe a register, and are empty at first. A profile takes their place.
-const OF_REGISTER: [&str; 7] = ["at", "scale", "word_order", "invalid", "bit", "status_at", "good"];
+const OF_REGISTER: [&str; 9] =
+    ["at", "scale", "word_order", "byte_order", "full_range", "invalid", "bit", "status_at", "good"];
 
 /// Returns the fields that are always shown, and those that are rarely needed.
 pub(super) fn fields(form: &mut Form) -> (Vec<Field>, Vec<Field>) {
@@ -37,6 +38,10 @@ pub(super) fn fields(form: &mut Form) -> (Vec<Field>, Vec<Field>) {
     let rare = vec![
         Field::new("word_order", "Word order", "")
             .choice([("", "High word first"), ("little", "Low word first")]),
+        Field::new("byte_order", "Byte order", "Within each register")
+            .choice([("", "High byte first"), ("little", "Low byte first")]),
+        Field::new("full_range", "Ends of the type", "Such as 65535 or -32768")
+            .choice([("", "Mean a fault"), ("true", "Are real values, as in a counter")]),
         Field::new("bit", "Single bit", "Counted from 0, the lowest. Empty: the whole number"),
         Field::new("invalid", "Raw value of a broken sensor", "Such as -32768"),
         Field::new("status_at", "Where the status is", "Such as holding 7, or input 7 bit 3"),
@@ -72,12 +77,13 @@ fn register(form: &Form) -> Result<Value> {
         return Err(HttpError::bad_request("`at` is needed, unless you give a profile"));
     }
     let mut register = json!({ "quantity": "value", "unit": "1" });
-    for name in ["table", "type", "word_order"] {
+    for name in ["table", "type", "word_order", "byte_order"] {
         set(&mut register, name, form.filled(name).map(escape));
     }
     for name in ["at", "scale", "bit"] {
         set(&mut register, name, form.number(name)?.map(number));
     }
+    set(&mut register, "full_range", form.filled("full_range").map(|choice| choice == "true"));
     set(&mut register, "invalid", form.number("invalid")?.map(|raw| [number(raw)]));
     match (form.filled("status_at"), form.filled("good")) {
         (Some(address), Some(good)) => {

@@ -70,6 +70,37 @@ fn each_sign_of_a_bad_value_counts_alone() {
 }
 
 #[test]
+fn an_end_of_a_type_or_of_the_range_is_an_overload() {
+    let overload = format!("{} Cel", 9.9e37);
+    for (property, value, expected) in [
+        (VALUE, &b"\x44\x7f\x7f\xff\xff"[..], overload.clone()),
+        (VALUE, b"\x24\xff\xff\xff\xff", overload.clone()),
+        (VALUE, b"\x34\x80\0\0\0", format!("-{overload}")),
+        (VALUE, b"\x21\xff", "255 Cel".to_owned()),
+        (RELIABILITY, b"\x91\x02", overload.clone()),
+        (RELIABILITY, b"\x91\x03", format!("-{overload}")),
+    ] {
+        assert_reads(&Controller::new().with(PROBE, property, value), &json!({}), &expected);
+    }
+    let tested = Controller::new().with(PROBE, RELIABILITY, b"\x91\x02").with(PROBE, OUT_OF_SERVICE, b"\x11");
+    assert_reads(&tested, &json!({}), "over-range");
+}
+
+#[test]
+fn a_reading_outlives_a_later_request_that_fails() {
+    let values = [1, 77]
+        .map(|number| json!({ "object": format!("analog-input:{number}"), "quantity": "temperature" }));
+    let controller = Controller::new();
+    let bench = bench(&json!({}), move |request| {
+        let is_for_second = request.windows(5).any(|tag| tag == b"\x0c\0\0\0\x4d");
+        if is_for_second { Vec::new() } else { controller.answer(request) }
+    });
+    let bench = bench.parameters(json!({ "address": "fridge:47808", "values": values }));
+    assert!(matches!(bench.observe(json!({})), Err(Error::Unavailable { .. })));
+    assert_eq!(bench.salvaged().unwrap().readings()[0].value, Value::Number(4.5));
+}
+
+#[test]
 fn an_object_without_flags_is_judged_by_the_signs_that_it_has() {
     let controller = Controller::new().without(FLAGS);
     assert_reads(&controller, &json!({}), "4.5 Cel");

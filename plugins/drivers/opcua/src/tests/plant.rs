@@ -21,6 +21,8 @@ pub(super) struct Plant {
     pub(super) max_nodes: usize,
     pub(super) cuts_requests: bool,
     pub(super) ignores_reads: bool,
+    /// The server falls silent after this many Reads.
+    pub(super) most_reads: Option<usize>,
     pub(super) refuses_logins: bool,
     pub(super) open_sessions: usize,
     pub(super) open_channels: usize,
@@ -154,7 +156,7 @@ impl Plant {
         } else if let Some(BrowseRequest { nodes_to_browse, .. }) = request(sent) {
             let results = Some(vec![self.children(&nodes_to_browse?[0].node_id)]);
             Some(message(&BrowseResponse { results, ..Default::default() }))
-        } else if self.ignores_reads {
+        } else if self.ignores_reads || self.most_reads == Some(self.reads.len()) {
             None
         } else {
             Some(self.read(&request::<ReadRequest>(sent)?.nodes_to_read?))

@@ -2,7 +2,7 @@
 
 use inquisitor_sdk::testing::{Bench, Json, damaged, json};
 use inquisitor_sdk::{Reading, Value};
-use opcua_types::StatusCode;
+use opcua_types::{StatusCode, StatusCodeLimit};
 
 use super::plant::{CERTIFICATE, Plant};
 use super::support::{ADDRESS, assert_outcome, connect, entry, parameters};
@@ -80,6 +80,30 @@ fn an_id_follows_its_probe_unless_the_ids_are_in_doubt() {
     let mut stale = probes();
     stale.variables.get_mut("Ids").unwrap().status = Some(StatusCode::UncertainLastUsableValue);
     assert_reads(stale, "Probes", &fields, "UncertainLastUsableValue");
+}
+
+#[test]
+fn an_end_of_a_type_or_of_the_range_is_an_overload() {
+    let overload = format!("{} 1", 9.9e37);
+    assert_reads(Plant::new().with("Level", u16::MAX), "Level", &json!({}), &overload);
+    assert_reads(Plant::new().with("Level", i32::MIN), "Level", &json!({}), &format!("-{overload}"));
+    assert_reads(Plant::new().with("Level", u16::MAX), "Level", &json!({ "full_range": true }), "65535 1");
+    assert_reads(Plant::new().with("Level", u8::MAX), "Level", &json!({}), "255 1");
+    let mut held = Plant::new().with("Level", 100.0);
+    held.variables.get_mut("Level").unwrap().status = Some(StatusCode::Good.set_limit(StatusCodeLimit::High));
+    assert_reads(held, "Level", &json!({}), &overload);
+}
+
+#[test]
+fn a_reading_outlives_a_later_request_that_fails() {
+    let mut plant = Plant::new().with("First", 9.2).with("Second", 0.1);
+    plant.max_nodes = 1;
+    plant.most_reads = Some(1);
+    let (bench, _) =
+        connect(plant, &json!({ "values": [entry("First", &json!({})), entry("Second", &json!({}))] }));
+    assert!(bench.observe(json!({})).is_err());
+    let salvaged = bench.salvaged().unwrap();
+    assert_eq!(Vec::from_iter(salvaged.readings().iter().map(|reading| reading.value.as_f64())), [Some(9.2)]);
 }
 
 #[test]

@@ -26,6 +26,9 @@ pub(crate) fn offers(
     own_profile: Option<&Profile>,
     context: &Context,
 ) -> Result<Observation, Error> {
+    if own_profile.is_some_and(|profile| profile.read_gaps) {
+        return Err(Error::invalid("/profile/read_gaps", "applies only to Modbus; leave it out"));
+    }
     let own_columns = own_profile.map(Column::all).transpose()?;
     let mut agent = Agent::open(parameters, context)?;
     let needs_version_1 = parameters.version()?.is_none() && agent.find_version(context)? == Version::V1;

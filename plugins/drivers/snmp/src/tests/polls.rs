@@ -1,8 +1,10 @@
 //! Values with their neighbours.
 
+use inquisitor_sdk::testing::{Answer, Bench};
 use serde_json::json;
 
-use super::device::{Device, Quirk, assert_has, own, shown};
+use super::device::{ADDRESS, Device, Quirk, assert_has, bytes, own, shown};
+use crate::Snmp;
 
 const SENSORS: &str = "1.3.6.1.2.1.99.1.1.1";
 
@@ -64,6 +66,38 @@ fn version_1_names_the_neighbour_that_is_missing() {
     assert_has(&device.read(&entry), "`version: 1`");
     let result = device.bench(json!({ "values": [entry], "version": 1 })).observe(json!({}));
     assert_has(&shown(result), "has no status: `1.3.6.1.4.1.32473.2.0` does not exist");
+}
+
+#[test]
+fn the_ends_of_an_integer_and_a_gauge_are_overloads_and_that_of_a_counter_is_not() {
+    let device = Device::default();
+    for (encoded, full_range, expected) in [
+        ("02 04 80000000", false, -9.9e37),
+        ("02 04 7fffffff", false, 9.9e37),
+        ("42 05 00ffffffff", false, 9.9e37),
+        ("42 05 00ffffffff", true, 4_294_967_295.0),
+        ("41 05 00ffffffff", false, 4_294_967_295.0),
+    ] {
+        device.set_encoded(&own("1.0"), bytes(encoded));
+        let entry = json!({ "oid": own("1.0"), "quantity": "value", "full_range": full_range });
+        assert_eq!(device.read(&entry), format!("{expected} 1"), "{encoded}");
+    }
+}
+
+#[test]
+fn a_reading_outlives_a_later_request_that_fails() {
+    let device = Device::default();
+    device.set(&own("1.0"), 92);
+    let values = ["1.0", "2.0"].map(|end| json!({ "oid": own(end), "quantity": "value" }));
+    let bench = Bench::<Snmp>::new().parameters(json!({ "address": ADDRESS, "values": values })).udp(
+        ADDRESS,
+        move |request| match device.requests.get() {
+            0 => device.answer(request).unwrap().into(),
+            _ => Answer::silence(),
+        },
+    );
+    assert!(bench.observe(json!({})).is_err());
+    assert_eq!(shown(Ok(bench.salvaged().unwrap())), "92 1");
 }
 
 #[test]
