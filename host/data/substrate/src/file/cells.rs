@@ -9,6 +9,7 @@ use super::binary::from_base64;
 use super::dialect::Dialect;
 use super::record::Record;
 use super::time::History;
+use super::time::zone::Arrival;
 use super::value::{Value, boolean, integer, other_mark};
 use crate::batch::ColumnType;
 use crate::cell::Cell;
@@ -29,6 +30,13 @@ pub(super) struct ColumnState {
     pub(super) ignores_unit_column: bool,
     /// The unit of the first value. Used if the column has no unit of its own.
     pub(super) first_unit: Option<String>,
+}
+
+impl ColumnState {
+    /// Begins a column. Only live rows have an `arrival`.
+    pub(super) fn new(arrival: Option<Arrival>) -> Self {
+        Self { history: History::new(arrival), ..Self::default() }
+    }
 }
 
 /// The reason that a cell could not be read. The fault is boxed to keep the `Result` small, because one is

@@ -13,6 +13,7 @@
 //!
 //! A [`message`] goes through the same steps up to `cells`.
 
+mod arrival;
 mod binary;
 mod blocks;
 mod cells;
@@ -54,6 +55,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_values::Timestamp;
 use parking_lot::Mutex;
 
 use self::content::{Content, Store};
@@ -61,6 +63,7 @@ use self::detect::refusal::Refusal;
 use self::dialect::Dialect;
 use self::options::LayoutChoice;
 use self::records::FileRecords;
+use self::time::zone::Arrival;
 use crate::ahead::ReadAhead;
 use crate::batch::{ColumnInfo, Rows, Selection, Source, SourceError};
 use crate::description::Description;
@@ -209,12 +212,18 @@ fn read_content(
             });
         }
     };
+    let arrival = if origin == Origin::Finished {
+        None
+    } else {
+        arrival::of(&content, &dialect.syntax, &dialect, Timestamp::now().as_nanos())
+    };
     amend(&mut description);
     let detected_assumptions = description.assumptions.len();
     let description = Arc::new(Mutex::new(description));
     Ok(Arc::new(FileSource {
         content,
         dialect,
+        arrival,
         description,
         detected_assumptions,
         lost: Arc::default(),
@@ -227,6 +236,7 @@ fn read_content(
 struct FileSource {
     content: Content,
     dialect: Arc<Dialect>,
+    arrival: Option<Arrival>,
     /// The shared description. Each reader adds its counts when it reaches the end of the file.
     description: Arc<Mutex<Description>>,
     /// The number of assumptions in the description that came from detection. The remaining assumptions come
@@ -256,6 +266,7 @@ impl Source for FileSource {
             self.description.clone(),
             self.detected_assumptions,
             timeline,
+            self.arrival,
         );
         let rows: Box<dyn Rows> = Box::new(Reader::new(self.columns()?, selection, records)?);
         Ok(if selection.where_equal.is_empty() {

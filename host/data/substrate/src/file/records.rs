@@ -17,6 +17,7 @@ use super::lines::malformed;
 use super::plain::{Plain, PlainRow, has_plain_numbers};
 use super::possible::Search;
 use super::record::{Fault, Record};
+use super::time::zone::Arrival;
 use crate::batch::{ColumnType, Selection, SourceError};
 use crate::cell::{Cell, Gathering, Wanted};
 use crate::description::{ColumnRead, Description, Label, MAX_LABELS, MAX_PLACEHOLDER_LINES};
@@ -120,6 +121,7 @@ impl FileRecords {
         description: Arc<Mutex<Description>>,
         detected_assumptions: usize,
         timeline: Timeline,
+        arrival: Option<Arrival>,
     ) -> Self {
         let columns = dialect.columns.len();
         let names = dialect.columns.iter().map(|column| column.info.name.as_str());
@@ -134,7 +136,7 @@ impl FileRecords {
         let plain_row = clock.and_then(|clock| PlainRow::of(&dialect, &used, clock));
         used.extend(selection.where_equal.iter().filter_map(|(name, _)| position(name)));
         let state = |column: &Column| {
-            let mut state = ColumnState::default();
+            let mut state = ColumnState::new(arrival);
             state.ignores_unit_column = reads_labels && column.info.unit.is_none();
             state
         };

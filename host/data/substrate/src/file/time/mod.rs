@@ -15,7 +15,7 @@ use jiff::tz::TimeZone;
 
 use self::offset::RegionalZone;
 use self::written::{DAY, DateOrder, SECOND, Written, usual_clock, usual_date};
-use self::zone::{NamedZone, Placer, Unplaced};
+use self::zone::{Arrival, NamedZone, Placer, Unplaced};
 
 /// The values of `timestamp_format` for times that are written as numbers, each with its unit in nanoseconds.
 pub(super) const COUNTS: [(&str, i64); 7] = [
@@ -106,6 +106,11 @@ pub(super) struct History {
 }
 
 impl History {
+    /// Begins a column. Only live rows have an `arrival`.
+    pub(super) fn new(arrival: Option<Arrival>) -> Self {
+        Self { placer: Placer::new(arrival), ..Self::default() }
+    }
+
     /// Returns the local time at which a date in the usual form begins.
     #[inline(always)]
     fn midnight(&mut self, date: &[u8; 10]) -> Option<i64> {

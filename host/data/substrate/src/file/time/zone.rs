@@ -90,10 +90,23 @@ pub(super) enum Unplaced {
     OutOfRange,
 }
 
+/// When live rows have arrived.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::file) struct Arrival {
+    /// The time in nanoseconds since the Unix epoch.
+    pub(in crate::file) time: i64,
+    /// Whether a first row in the repeated hour is of its first pass, even if the second is not in the future.
+    pub(in crate::file) begins_in_first_pass: bool,
+}
+
+/// How far the clock of a live source may be ahead, and how far the clocks of its sensors may differ.
+const CLOCK_ERROR: i64 = 5 * 60 * SECOND;
+
 /// Converts the local times of consecutive rows to absolute timestamps. A local time in the hour that repeats
-/// when clocks go back is ambiguous, and is resolved from the preceding rows.
+/// when clocks go back is ambiguous, and is resolved from the preceding rows and from the arrival of live ones.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Placer {
+    arrival: Option<Arrival>,
     /// A cached local day on which the UTC offset does not change, with that offset in nanoseconds. The cache
     /// avoids a time zone lookup for each row.
     plain_day: Option<(i64, i64)>,
@@ -103,6 +116,10 @@ pub(super) struct Placer {
 }
 
 impl Placer {
+    pub(super) fn new(arrival: Option<Arrival>) -> Self {
+        Self { arrival, ..Self::default() }
+    }
+
     #[inline]
     pub(super) fn place(&mut self, zone: &NamedZone, shown: i64) -> Result<i64, Unplaced> {
         let day = shown.div_euclid(DAY);
@@ -133,8 +150,28 @@ impl Placer {
                 moment(offset)
             }
             AmbiguousOffset::Gap { .. } => Err(Unplaced::Skipped),
-            AmbiguousOffset::Fold { before, after } => self.choose(moment(before)?, moment(after)?),
+            AmbiguousOffset::Fold { before, after } => match self.arrival {
+                Some(arrival) => Ok(self.choose_live(moment(before)?, moment(after)?, arrival)),
+                None => self.choose(moment(before)?, moment(after)?),
+            },
         }
+    }
+
+    /// Like [`Self::choose`], for live rows. They are not of the future, and those of several sensors may be out of order.
+    fn choose_live(&self, earlier: i64, later: i64, arrival: Arrival) -> i64 {
+        if later.saturating_sub(arrival.time) > CLOCK_ERROR {
+            return earlier;
+        }
+        let Some(previous) = self.previous else {
+            return if arrival.begins_in_first_pass { earlier } else { later };
+        };
+        let nearest = if previous.abs_diff(earlier) < previous.abs_diff(later) { earlier } else { later };
+        let Some(step) = self.step.filter(|step| step.saturating_abs() > CLOCK_ERROR) else { return nearest };
+        let is_expected = [earlier, later].contains(&previous.saturating_add(step));
+        if !is_expected && nearest.saturating_sub(previous).saturating_abs() <= CLOCK_ERROR {
+            return nearest;
+        }
+        self.choose(earlier, later).unwrap_or(nearest)
     }
 
     /// Chooses between the two moments that an ambiguous local time may mean. Prefers the moment that is
