@@ -10,18 +10,18 @@ mod parameters;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
-
+use inquisitor_columns::notes::{self, FAULTY, NOT_BEFORE, Notes};
 use inquisitor_payload::LastMeasured;
 use inquisitor_sdk::{
     ANY_QUANTITY, About, Capability, Context, Error, Instrument, NoParameters, Observation, Reading,
     Selection, log,
 };
 use inquisitor_units::Word;
+use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use channels::Channels;
-use parameters::{Parameters, Topic};
+use channels::{Devices, Found};
+use parameters::{Parameters, Topic, dotted};
 
 /// The most readings of one step, so that they fit into a result. Further values are a loss.
 const MAX_READINGS: usize = 100_000;
@@ -29,6 +29,15 @@ const MAX_READINGS: usize = 100_000;
 const MAX_LOSSES: usize = 1000;
 
 struct Mqtt(Parameters);
+
+#[derive(Default, Serialize, Deserialize)]
+struct State {
+    #[serde(default, skip_serializing_if = "Devices::is_empty")]
+    devices: Devices,
+    /// Each of its keys has a space, so none is `devices`.
+    #[serde(flatten)]
+    seen: LastMeasured,
+}
 
 /// A value in a message.
 struct Row<'a> {
@@ -38,6 +47,7 @@ struct Row<'a> {
     value: Json,
     /// The JSON at the pointer `time`.
     measured: Json,
+    notes: Notes,
 }
 
 impl Instrument for Mqtt {
@@ -57,12 +67,9 @@ impl Instrument for Mqtt {
 
     fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
         let state = context.load_state().and_then(|bytes| serde_json::from_slice(&bytes).ok());
-        let mut seen: LastMeasured = state.unwrap_or_default();
+        let mut state: State = state.unwrap_or_default();
         let mut observation = context.observation();
-        let mut channels: BTreeMap<&str, Channels<'_>> = BTreeMap::new();
-        for entry in &self.0.topics {
-            channels.entry(&entry.quantity).or_default().add(entry);
-        }
+        let mut found = Vec::new();
         let mut is_heard = vec![false; self.0.topics.len()];
         // The quantity and the span of the values that are beyond the limits.
         let mut rest: Option<(&str, i64, i64)> = None;
@@ -71,7 +78,10 @@ impl Instrument for Mqtt {
             let (entries, topics) = (batch.i64_column("entry")?, batch.text_column("topic")?);
             let (received, retained) = (batch.time_column("received")?, batch.bool_column("retained")?);
             let (values, measured) = (batch.text_column("value")?, batch.text_column("measured")?);
+            // A recorded call may lack this column.
+            let notes = batch.text_column(notes::COLUMN).ok();
             for index in 0..batch.rows() {
+                let notes = notes.as_ref().and_then(|notes| notes.get(index));
                 let position = entries.get(index).and_then(|position| usize::try_from(*position).ok());
                 let position = position.filter(|position| *position < is_heard.len());
                 let (Some(position), Some(&received)) = (position, received.get(index)) else {
@@ -83,6 +93,7 @@ impl Instrument for Mqtt {
                     is_retained: retained.get(index) == Some(&true),
                     value: json(values.get(index))?,
                     measured: json(measured.get(index))?,
+                    notes: notes.map(|cell| Notes::read(cell)).unwrap_or_default(),
                 };
                 let entry = &self.0.topics[position];
                 is_heard[position] = true;
@@ -90,14 +101,23 @@ impl Instrument for Mqtt {
                     Ok(None) => {}
                     // It was published before the host listened, or it was lost when it was new.
                     Err(why) if row.is_retained => log::warn!("no reading of {}: {why}", entry.quantity),
-                    Ok(Some(reading)) if observation.len() < MAX_READINGS => {
+                    Ok(Some(mut reading)) if found.len() < MAX_READINGS => {
                         // A retained message is sent again with each subscription, also one that was heard when it was new.
                         let is_new = entry.time.is_none()
-                            || seen.is_new(&format!("{} {}", row.topic, entry.value), &reading);
-                        if is_new || !row.is_retained {
-                            observation
-                                .push(channels[entry.quantity.as_str()].mark(reading, entry, row.topic))?;
+                            || state.seen.is_new(&format!("{} {}", row.topic, entry.value), &reading);
+                        if !is_new && row.is_retained {
+                            continue;
                         }
+                        if let Some(status) =
+                            row.notes.fault(&dotted(&entry.value), |name| self.0.heeds(name))
+                        {
+                            reading = reading.attribute(FAULTY, true);
+                            if !row.is_retained && observation.losses().len() < MAX_LOSSES {
+                                let why = format!("a message of `{}` has the status `{status}`", row.topic);
+                                observation.note_loss(&entry.quantity, received, received, &why)?;
+                            }
+                        }
+                        found.push(Found { reading, entry, topic: row.topic.to_owned(), notes: row.notes });
                     }
                     Err(why) if observation.losses().len() < MAX_LOSSES => {
                         observation.note_loss(&entry.quantity, received, received, &why)?;
@@ -105,6 +125,9 @@ impl Instrument for Mqtt {
                     _ => rest = Some((&entry.quantity, rest.map_or(received, |(_, from, _)| from), received)),
                 }
             }
+        }
+        for reading in state.devices.name(found, &self.0) {
+            observation.push(reading)?;
         }
         if let Some((quantity, from, until)) = rest {
             let why = format!(
@@ -119,7 +142,10 @@ impl Instrument for Mqtt {
                 log::warn!("no reading of {}: no message on `{}` had the value", entry.quantity, entry.topic);
             }
         }
-        context.store_state(&serde_json::to_vec(&seen)?)?;
+        if context.store_state(&serde_json::to_vec(&state)?).is_err() {
+            state.devices.keep_only_splits();
+            context.store_state(&serde_json::to_vec(&state)?)?;
+        }
         Ok(observation)
     }
 }
@@ -153,6 +179,9 @@ impl Mqtt {
             })?,
         });
         reading = reading.attribute("topic", row.topic);
+        if let Some(kept) = row.notes.kept.filter(|_| entry.time.is_none()) {
+            reading = reading.attribute(NOT_BEFORE, kept.from);
+        }
         Ok(Some(if row.is_retained { reading.attribute("retained", true) } else { reading }))
     }
 }

@@ -49,6 +49,10 @@ pub(crate) struct Parameters {
     #[serde(default)]
     #[schemars(length(max = 64))]
     pub(crate) null_values: Vec<String>,
+    /// Fields that are mere labels, although they look like the id or the status of a sensor, as `ignore: [/id]`.
+    #[serde(default)]
+    #[schemars(length(max = 64))]
+    pub(crate) ignore: Vec<String>,
 }
 
 /// A topic, and what its messages say. Places in a message are JSON Pointers.
@@ -87,7 +91,17 @@ fn ten() -> f64 {
     10.0
 }
 
+/// Turns a JSON Pointer into the dotted path by which the host names the fields of a message.
+pub(crate) fn dotted(pointer: &str) -> String {
+    pointer.trim_start_matches('/').replace('/', ".")
+}
+
 impl Parameters {
+    /// Returns whether `ignore` lacks the field with this dotted path.
+    pub(crate) fn heeds(&self, field: &str) -> bool {
+        !self.ignore.iter().any(|pointer| dotted(pointer) == field)
+    }
+
     /// Checks that the schema cannot express.
     pub(crate) fn check(&self) -> Result<(), Error> {
         for (index, topic) in self.topics.iter().enumerate() {

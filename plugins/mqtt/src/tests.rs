@@ -60,3 +60,51 @@ fn the_values_beyond_the_limit_are_a_loss() {
     let loss = &observation.losses()[0];
     assert_eq!((observation.len(), loss.from, loss.until), (MAX_READINGS, 100_000, 100_002));
 }
+
+/// One message on the topic `gateway` for each of these notes.
+fn with_notes(topic: &str, notes: &[&'static str]) -> Bench<Mqtt> {
+    let rows = Columns::new()
+        .integers("entry", notes.iter().map(|_| 0))
+        .texts("topic", notes.iter().map(|_| "gateway"))
+        .timestamps("received", (0..).zip(notes).map(|(time, _)| time))
+        .booleans("retained", notes.iter().map(|_| false))
+        .texts("value", notes.iter().map(|_| "1"))
+        .texts("measured", notes.iter().map(|_| "null"))
+        .texts(notes::COLUMN, notes.iter().copied());
+    let topics = json!([{ "topic": topic, "value": "/level", "quantity": "level", "unit": "m" }]);
+    Bench::new().parameters(json!({ "address": "10.0.0.9:1883", "topics": topics })).substrate(rows)
+}
+
+fn attributes(observation: &Observation, name: &str) -> Vec<Option<inquisitor_sdk::Value>> {
+    let of = |reading: &Reading| Some(reading.attributes.iter().find(|(own, _)| own == name)?.1.clone());
+    observation.readings().iter().map(of).collect()
+}
+
+#[test]
+fn each_device_behind_one_topic_is_a_channel() {
+    let [a, b] = [r#"{"fields":{"device":"a"}}"#, r#"{"fields":{"device":"b"}}"#];
+    for (topic, notes, expected) in [
+        ("gateway", [a, a, a], [None, None, None]),
+        ("gateway", [a, b, a], [Some("a"), Some("b"), Some("a")]),
+        ("+", [a, a, a], [Some("gateway"); 3]),
+        ("+", [a, b, a], [Some("gateway a"), Some("gateway b"), Some("gateway a")]),
+    ] {
+        let observation = with_notes(topic, &notes).observe(json!({})).unwrap();
+        assert_eq!(attributes(&observation, "inquisitor:channel"), expected.map(|name| name.map(Into::into)));
+    }
+}
+
+#[test]
+fn a_kept_message_and_a_fault_mark_their_readings() {
+    let notes = [r#"{"kept":{"from":-7,"until":0}}"#, r#"{"fields":{"status":"Sensor fault"}}"#];
+    let observation = with_notes("gateway", &notes).observe(json!({})).unwrap();
+    assert_eq!(attributes(&observation, NOT_BEFORE), [Some((-7).into()), None]);
+    assert_eq!(attributes(&observation, FAULTY), [None, Some(true.into())]);
+    assert_eq!(observation.losses()[0].why, "a message of `gateway` has the status `Sensor fault`");
+}
+
+#[test]
+fn a_state_without_devices_is_only_the_last_measurements() {
+    let stored = r#"{"tank/1 /v level":[5,18446744073709551615]}"#;
+    assert_eq!(serde_json::to_string(&serde_json::from_str::<State>(stored).unwrap()).unwrap(), stored);
+}

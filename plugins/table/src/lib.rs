@@ -3,19 +3,22 @@
 //! Number columns become series, so that a file of any size takes no more memory than its readings. Integer columns
 //! do too if they have an uncertainty. All other columns become single readings, each with its row. Missing values
 //! are left out and counted in a log line. A value that lacks its time or its uncertainty is a loss.
+//!
+//! If the rows are of several sensors, each of them is a channel. See the module `labels`.
 
 #![deny(missing_docs, unsafe_code)]
 
+mod labels;
 mod losses;
 mod parameters;
 mod read;
 
 use inquisitor_sdk::{
-    ANY_QUANTITY, About, ColumnInfo, ColumnType, Context, Error, Instrument, NoParameters, Observation,
-    Selection,
+    ANY_QUANTITY, About, ColumnInfo, ColumnType, Context, Error, Instrument, Observation, Selection,
 };
 
-use crate::parameters::{Parameters, Plan};
+use crate::labels::Labels;
+use crate::parameters::{Parameters, Plan, Step};
 
 struct Table {
     parameters: Parameters,
@@ -23,7 +26,7 @@ struct Table {
 
 impl Instrument for Table {
     type Parameters = Parameters;
-    type Step = NoParameters;
+    type Step = Step;
 
     fn about() -> About {
         About::new("table").quantity(
@@ -37,10 +40,10 @@ impl Instrument for Table {
         Ok(Self { parameters: parameters.checked()? })
     }
 
-    fn observe(&mut self, _step: NoParameters, context: &Context) -> Result<Observation, Error> {
+    fn observe(&mut self, step: Step, context: &Context) -> Result<Observation, Error> {
         let columns: Vec<ColumnInfo> = context.substrate().columns()?;
         match Plan::new(&self.parameters, &columns) {
-            Ok(plan) => read::read(&plan, context),
+            Ok(plan) => read::read(&plan, &Labels::survey(&plan, &columns, step.is_round, context)?, context),
             Err(_) if self.lacks_values(&columns, context)? => {
                 Err(Error::unavailable("no row has a value in the columns that `value` names"))
             }

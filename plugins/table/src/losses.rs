@@ -53,13 +53,13 @@ impl Losses {
         self.step = last.saturating_sub(*previous);
     }
 
-    /// Notes a row that lacks something. `number` counts from 1, and is unknown if `where` leaves rows out. A row without a
+    /// Notes a row whose value cannot count. `number` counts from 1, and is unknown if `where` leaves rows out. A row without a
     /// `time` lies between its neighbours. At either end of the rows, it lasts as long as the nearest step.
-    pub(crate) fn add(&mut self, number: Option<u64>, time: Option<i64>, value: impl Display, lacks: &str) {
+    pub(crate) fn add(&mut self, number: Option<u64>, time: Option<i64>, value: impl Display, flaw: &str) {
         self.waiting_rows += i64::from(time.is_none());
         if self.all.len() < MAX_LOSSES {
             let row = number.map_or_else(|| "a row".to_owned(), |number| format!("row {number}"));
-            self.all.push((None, format!("{row} has {value} and no {lacks}")));
+            self.all.push((None, format!("{row} has {value} and {flaw}")));
             self.waiting += usize::from(time.is_none());
         } else if time.is_none() {
             self.waiting = self.waiting.max(1);

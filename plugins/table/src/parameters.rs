@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_columns::notes;
 use inquisitor_columns::substrate::{named, unit_or};
-use inquisitor_sdk::{Accuracy, ColumnInfo, ColumnType, Error, Value, is_quantity_name};
+use inquisitor_sdk::{Accuracy, ColumnInfo, ColumnType, Error, Selection, Value, is_quantity_name};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -79,6 +80,17 @@ impl Wanted {
     }
 }
 
+/// A step takes no parameters from the manifest.
+#[derive(Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-round" = true))]
+pub(crate) struct Step {
+    /// The host sets this for a round of a watch, because the schema has `x-inquisitor-round`.
+    #[serde(default, rename = "inquisitor:round")]
+    #[schemars(skip)]
+    pub(crate) is_round: bool,
+}
+
 /// Parameters of the instrument.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -89,6 +101,7 @@ impl Wanted {
         "extremes": { "type": "number" },
         "uncertainty": { "type": "number" },
         "where": { "type": "text" },
+        "channel": { "type": "text" },
         "time": { "type": "timestamp", "default": "time" }
     }
 }))]
@@ -124,6 +137,12 @@ pub(crate) struct Parameters {
     /// Only rows in which each of these columns equals the value.
     #[serde(default, rename = "where")]
     pub(crate) conditions: BTreeMap<String, Wanted>,
+    /// The column that says which sensor a row is from. By default any column or field with a name such as `device`, if
+    /// it shows several sensors. Each sensor is a channel.
+    pub(crate) channel: Option<String>,
+    /// Columns or fields that are mere labels, although they look like the id or the status of a sensor.
+    #[serde(default)]
+    pub(crate) ignore: Vec<String>,
     /// How far to trust the readings, 0 to 1.
     #[serde(default = "full_confidence")]
     #[schemars(range(min = 0.0, max = 1.0))]
@@ -210,6 +229,8 @@ pub(crate) struct ValueColumn {
     pub(crate) kind: ColumnType,
     pub(crate) quantity: String,
     pub(crate) unit: String,
+    /// Whether it is one of `extremes`.
+    pub(crate) is_extreme: bool,
 }
 
 /// The parameters, matched with the substrate's columns.
@@ -223,6 +244,10 @@ pub(crate) struct Plan<'a> {
     pub(crate) conditions: BTreeMap<String, &'a Wanted>,
     /// A column that may name the sensor of each row, although the parameters do not mention it.
     pub(crate) label: Option<String>,
+    pub(crate) channel: Option<String>,
+    ignored: &'a [String],
+    /// Whether `time` is `false`.
+    pub(crate) has_separate_items: bool,
     pub(crate) confidence: f64,
     pub(crate) repeats: bool,
     pub(crate) on_change: bool,
@@ -304,9 +329,15 @@ impl<'a> Plan<'a> {
         }
         let is_label = |column: &&ColumnInfo| {
             let is_used = values.iter().any(|value| value.name == column.name);
-            column.kind == ColumnType::Text && !is_used && !conditions.contains_key(&column.name)
+            column.kind == ColumnType::Text
+                && !is_used
+                && !conditions.contains_key(&column.name)
+                && column.name != notes::COLUMN
         };
         Ok(Self {
+            channel: parameters.channel.as_ref().map(|name| channel_column(columns, name)).transpose()?,
+            ignored: &parameters.ignore,
+            has_separate_items: parameters.time == Some(Time::Used(false)),
             label: columns.iter().find(is_label).map(|column| column.name.clone()),
             values,
             time,
@@ -318,6 +349,42 @@ impl<'a> Plan<'a> {
             on_change: parameters.on_change,
         })
     }
+
+    /// Returns whether the parameters say nothing about a column or a field.
+    pub(crate) fn is_free(&self, name: &str) -> bool {
+        !self.values.iter().any(|value| value.name == name)
+            && !matches!(&self.uncertainty, Some(Uncertainty::Column(column)) if column == name)
+            && !self.conditions.contains_key(name)
+            && !self.ignored.iter().any(|ignored| ignored.eq_ignore_ascii_case(name))
+    }
+
+    /// Selects the rows, with the columns that the parameters name and with `labels`.
+    pub(crate) fn selection<'n>(&'n self, labels: impl Iterator<Item = &'n str>) -> Selection {
+        let mut names: Vec<&str> = self.values.iter().map(|column| column.name.as_str()).collect();
+        names.extend(self.time.as_deref());
+        if let Some(Uncertainty::Column(name)) = &self.uncertainty {
+            names.push(name);
+        }
+        let mut distinct = Vec::new();
+        for name in names.into_iter().chain(labels) {
+            if !distinct.contains(&name) {
+                distinct.push(name);
+            }
+        }
+        let mut selection = Selection::columns(distinct);
+        for (column, wanted) in &self.conditions {
+            selection = selection.where_equal(column.as_str(), wanted.value());
+        }
+        selection
+    }
+}
+
+fn channel_column(columns: &[ColumnInfo], name: &str) -> Result<String, Error> {
+    let column = named(columns, name, "/channel")?;
+    if !matches!(column.kind, ColumnType::Text | ColumnType::Integer) {
+        return Err(Error::invalid("/channel", not_of(column, "texts or integers")));
+    }
+    Ok(column.name.clone())
 }
 
 fn value_column(
@@ -349,7 +416,7 @@ fn value_column(
         ));
     }
     let unit = unit_or(column, parameters.unit.as_deref())?.unwrap_or("1").to_owned();
-    Ok(ValueColumn { name: column.name.clone(), kind: column.kind, quantity, unit })
+    Ok(ValueColumn { name: column.name.clone(), kind: column.kind, quantity, unit, is_extreme: false })
 }
 
 /// A further column with the quantity and the unit of `main`.
@@ -367,7 +434,7 @@ fn extreme_column(
         let message = format!("column `{name}` is in `{unit}`, and `{}` in `{}`", main.name, main.unit);
         return Err(Error::invalid(pointer, message));
     }
-    Ok(ValueColumn { name: column.name.clone(), kind: column.kind, ..main.clone() })
+    Ok(ValueColumn { name: column.name.clone(), kind: column.kind, is_extreme: true, ..main.clone() })
 }
 
 fn is_numeric(kind: ColumnType) -> bool {

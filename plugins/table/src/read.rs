@@ -1,10 +1,15 @@
 //! Turns batches of rows into readings.
 
+use std::collections::BTreeMap;
+
+use inquisitor_columns::notes::{FAULTY, NOT_BEFORE};
+use inquisitor_columns::sensors::FIRST_CHANNEL;
 use inquisitor_sdk::{
-    Batch, ColumnType, Context, Error, Observation, Reading, Selection, Series, SeriesBuilder,
-    SubstrateError, Value, log,
+    Batch, ColumnType, Context, Error, Observation, Reading, Series, SeriesBuilder, SubstrateError, Value,
+    log,
 };
 
+use crate::labels::{Labels, Meaning};
 use crate::losses::{Losses, note_outages};
 use crate::parameters::{Plan, Uncertainty, ValueColumn};
 
@@ -26,11 +31,24 @@ const COMPARED_WHOLE: usize = 1_000_000;
 /// The attribute that holds [`Output::skipped_rows`].
 const SKIPPED_ROWS: &str = "inquisitor:skipped-rows";
 
-/// The result of one column.
+/// The results of one column.
+struct Outputs<'p> {
+    /// The position of the column in [`Plan::values`].
+    position: usize,
+    /// The rows that have no channel.
+    whole: Output<'p>,
+    channels: BTreeMap<String, Output<'p>>,
+}
+
+/// The result of one column and channel.
 struct Output<'p> {
     column: &'p ValueColumn,
+    /// What its readings have in common.
+    template: Series,
     /// Also counts the rows that are left out because their value is missing or not finite.
     series: SeriesBuilder,
+    /// The readings that are faulty or may be older than their time, by the attributes that say so.
+    marked: BTreeMap<(bool, Option<i64>), SeriesBuilder>,
     /// The readings of a column that does not become a series.
     singles: Vec<Reading>,
     /// The first and the last time of such a column's rows, with or without a value.
@@ -51,13 +69,11 @@ fn is_series(column: &ValueColumn, plan: &Plan<'_>) -> bool {
     column.kind == ColumnType::Number || (column.kind == ColumnType::Integer && is_measured)
 }
 
-pub(crate) fn read(plan: &Plan<'_>, context: &Context) -> Result<Observation, Error> {
-    let mut selection = Selection::columns(selected(plan));
-    for (column, wanted) in &plan.conditions {
-        selection = selection.where_equal(column.as_str(), wanted.value());
-    }
+pub(crate) fn read(plan: &Plan<'_>, labels: &Labels<'_>, context: &Context) -> Result<Observation, Error> {
+    let selection = plan.selection(labels.columns().filter(|_| labels.matter));
     let mut observation = context.observation();
-    let mut outputs: Vec<Output<'_>> = plan.values.iter().map(|column| Output::new(column, plan)).collect();
+    let mut outputs: Vec<Outputs<'_>> =
+        (0..plan.values.len()).map(|position| Outputs::new(position, plan)).collect();
     let (mut rows, mut singles) = (0, 0);
     for batch in context.substrate().rows(&selection)?.batch_rows(BATCH_ROWS) {
         if context.cancelled() {
@@ -67,63 +83,130 @@ pub(crate) fn read(plan: &Plan<'_>, context: &Context) -> Result<Observation, Er
             // The rows so far may hold an excursion.
             Err(SubstrateError::Malformed(why)) if rows > 0 => {
                 let now = context.now();
-                outputs.iter_mut().for_each(|output| output.losses.add_rest(&why, now));
+                outputs.iter_mut().for_each(|outputs| outputs.whole.losses.add_rest(&why, now));
                 break;
             }
             batch => batch?,
         };
         rows += batch.rows();
-        for output in &mut outputs {
-            if is_series(output.column, plan) {
-                output.extend(&batch, plan)?;
-            } else {
-                output.push_each(&batch, plan, &mut singles)?;
-            }
+        for outputs in &mut outputs {
+            outputs.extend(&batch, plan, labels, &mut singles)?;
         }
-        SeriesBuilder::check_limit(outputs.iter().map(|output| &output.series))?;
+        let all = outputs.iter().flat_map(|outputs| outputs.channels.values().chain([&outputs.whole]));
+        SeriesBuilder::check_limit(all.flat_map(|output| output.marked.values().chain([&output.series])))?;
     }
     if rows == 0 {
         log::warn!("the substrate has no row that the parameters select");
     }
-    for output in outputs {
-        output.finish(plan, context, &mut observation)?;
+    for Outputs { whole, channels, .. } in outputs {
+        for output in [whole].into_iter().chain(channels.into_values()) {
+            output.finish(plan, context, &mut observation)?;
+        }
     }
     Ok(observation)
 }
 
-/// The columns to read, without repetitions.
-fn selected<'p>(plan: &'p Plan<'_>) -> Vec<&'p str> {
-    let mut names: Vec<&str> = plan.values.iter().map(|column| column.name.as_str()).collect();
-    names.extend(plan.time.as_deref());
-    if let Some(Uncertainty::Column(name)) = &plan.uncertainty {
-        names.push(name);
-    }
-    let mut seen = Vec::new();
-    for name in names {
-        if !seen.contains(&name) {
-            seen.push(name);
-        }
-    }
-    seen
+/// One value of a batch, with all that its row says about it.
+struct Cell<'b> {
+    batch: &'b Batch,
+    row: usize,
+    /// `None` if the rows have no times, and `Some(None)` if this row lacks its time.
+    time: Option<Option<i64>>,
+    meaning: Meaning<'b>,
 }
 
-impl<'p> Output<'p> {
-    fn new(column: &'p ValueColumn, plan: &Plan<'_>) -> Self {
+impl Cell<'_> {
+    /// The attributes that the row's labels give its reading.
+    fn marks(&self) -> impl Iterator<Item = (String, Value)> {
+        let fault = self.meaning.fault.as_ref().map(|_| (FAULTY.to_owned(), true.into()));
+        let not_before = self.meaning.not_before.map(|time| (NOT_BEFORE.to_owned(), time.into()));
+        fault.into_iter().chain(not_before)
+    }
+}
+
+impl<'p> Outputs<'p> {
+    fn new(position: usize, plan: &'p Plan<'_>) -> Self {
+        let column = &plan.values[position];
         let mut template = Series::of(column.quantity.as_str(), Vec::new())
             .unit(column.unit.as_str())
             .confidence(plan.confidence);
         if let Some(Uncertainty::Constant(uncertainty)) = &plan.uncertainty {
             template = template.uncertainty(*uncertainty);
         }
-        if plan.values.len() > 1 {
+        if is_series(column, plan) && plan.values.len() > 1 {
             template = template.attribute("column", column.name.as_str());
         }
         if plan.on_change {
             template = template.attribute("inquisitor:holds", true);
         }
+        Self { position, whole: Output::new(column, template), channels: BTreeMap::new() }
+    }
+
+    /// Adds the values of a batch. `singles` counts the single readings of all columns.
+    fn extend(
+        &mut self,
+        batch: &Batch,
+        plan: &Plan<'_>,
+        labels: &Labels<'_>,
+        singles: &mut usize,
+    ) -> Result<(), Error> {
+        let column = self.whole.column;
+        let values = if is_series(column, plan) { Some(batch.f64_column(&column.name)?) } else { None };
+        let times = plan.time.as_deref().map(|name| batch.time_column(name)).transpose()?;
+        let uncertainties = match &plan.uncertainty {
+            Some(Uncertainty::Column(name)) => Some(batch.f64_column(name)?),
+            _ => None,
+        };
+        // The usual case: no value is missing, so this is a copy of memory.
+        if let Some(all) = values.as_ref().and_then(|values| values.all_present())
+            && all.iter().all(|value| value.is_finite())
+            && uncertainties.is_none()
+            && plan.accuracy.is_none()
+            && !labels.matter
+            && let Some(times) = times.as_ref().map_or(Some(&[][..]), |times| times.all_present())
+        {
+            self.whole.series.extend(all, times);
+            self.whole.losses.pass_all(times);
+            return Ok(());
+        }
+        for row in 0..batch.rows() {
+            let time = times.as_ref().map(|times| times.get(row).copied());
+            let meaning = labels.meaning(self.position, batch, row, time.flatten())?;
+            let output = self.of_channel(meaning.channel.as_deref(), labels);
+            output.losses.pass_all(time.flatten().as_slice());
+            let cell = Cell { batch, row, time, meaning };
+            if let Some(values) = &values {
+                let uncertainty = uncertainties
+                    .as_ref()
+                    .map(|column| column.get(row).copied().filter(|one| one.is_finite() && *one >= 0.0));
+                output.push_number(plan, &cell, values.get(row).copied(), uncertainty);
+            } else {
+                output.push_single(plan, &cell, singles)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn of_channel(&mut self, channel: Option<&str>, labels: &Labels<'_>) -> &mut Output<'p> {
+        let Some(channel) = channel else { return &mut self.whole };
+        self.channels.entry(channel.to_owned()).or_insert_with(|| {
+            let column = self.whole.column;
+            let mut template = self.whole.template.clone().channel(channel, 0);
+            if let Some(first) = labels.successor(&column.quantity) {
+                template = template.attribute(FIRST_CHANNEL, first);
+            }
+            Output::new(column, template)
+        })
+    }
+}
+
+impl<'p> Output<'p> {
+    fn new(column: &'p ValueColumn, template: Series) -> Self {
         Self {
             column,
-            series: SeriesBuilder::like(template),
+            series: SeriesBuilder::like(template.clone()),
+            template,
+            marked: BTreeMap::new(),
             singles: Vec::new(),
             span: None,
             unspecified: 0,
@@ -139,108 +222,100 @@ impl<'p> Output<'p> {
         self.skipped_rows = Some(before ^ row);
     }
 
-    /// Add a batch's values to the series.
-    fn extend(&mut self, batch: &Batch, plan: &Plan<'_>) -> Result<(), Error> {
-        let values = batch.f64_column(&self.column.name)?;
-        let times = plan.time.as_deref().map(|name| batch.time_column(name)).transpose()?;
-        let uncertainties = match &plan.uncertainty {
-            Some(Uncertainty::Column(name)) => Some(batch.f64_column(name)?),
-            _ => None,
+    /// Adds a value to the series. `uncertainty` is that of the row, if a column has one for each.
+    fn push_number(
+        &mut self,
+        plan: &Plan<'_>,
+        cell: &Cell<'_>,
+        value: Option<f64>,
+        uncertainty: Option<Option<f64>>,
+    ) {
+        let time = cell.time.flatten();
+        let Some(value) = value.filter(|value| value.is_finite()) else {
+            self.series.skip(time);
+            self.note_skipped(position(cell));
+            self.outages.extend(time.filter(|_| plan.on_change));
+            return;
         };
-        // The usual case: no value is missing, so this is a copy of memory.
-        if let Some(all) = values.all_present()
-            && all.iter().all(|value| value.is_finite())
-            && uncertainties.is_none()
-            && plan.accuracy.is_none()
-            && let Some(times) = times.as_ref().map_or(Some(&[][..]), |times| times.all_present())
-        {
-            self.series.extend(all, times);
-            self.losses.pass_all(times);
-            return Ok(());
+        if cell.time == Some(None) {
+            return self.lose(plan, cell, &value.into(), "no time");
         }
-        for row in 0..batch.rows() {
-            let time = times.as_ref().map(|times| times.get(row).copied());
-            self.losses.pass_all(time.flatten().as_slice());
-            let Some(&value) = values.get(row).filter(|value| value.is_finite()) else {
-                self.series.skip(time.flatten());
-                self.note_skipped(position(batch, row));
-                self.outages.extend(time.flatten().filter(|_| plan.on_change));
-                continue;
-            };
-            let uncertainty = uncertainties
-                .as_ref()
-                .map(|column| column.get(row).copied().filter(|one| one.is_finite() && *one >= 0.0));
-            let lacks = match (time, uncertainty) {
-                (Some(None), _) => Some("time"),
-                (_, Some(None)) => Some("uncertainty"),
-                _ => None,
-            };
-            if let Some(lacks) = lacks {
-                self.lose(plan, batch, row, time.flatten(), &value.into(), lacks);
-                continue;
-            }
-            let specified = plan.accuracy.map(|accuracy| accuracy.uncertainty(value));
-            if specified == Some(None) {
-                self.unspecified += 1;
-                // A value without an uncertainty moves to the end of the series, which differs from leaving it out.
-                self.note_skipped(!position(batch, row));
-            }
-            self.series.push(value, time.flatten(), uncertainty.or(specified).flatten());
+        if uncertainty == Some(None) {
+            return self.lose(plan, cell, &value.into(), "no uncertainty");
         }
-        Ok(())
+        self.note_fault(plan, cell, &value.into());
+        let specified = plan.accuracy.map(|accuracy| accuracy.uncertainty(value));
+        self.unspecified += u64::from(specified == Some(None));
+        let marks = (cell.meaning.fault.is_some(), cell.meaning.not_before);
+        let is_marked = marks != (false, None);
+        if specified == Some(None) || is_marked {
+            // Such a value moves to the end of the series, which differs from leaving it out.
+            self.note_skipped(!position(cell));
+        }
+        let series = if is_marked {
+            self.marked.entry(marks).or_insert_with(|| {
+                let mut template = self.template.clone();
+                template.attributes.extend(cell.marks());
+                SeriesBuilder::like(template)
+            })
+        } else {
+            &mut self.series
+        };
+        series.push(value, time, uncertainty.or(specified).flatten());
     }
 
-    /// Add a batch's values as single readings. `count` counts those of all columns.
-    fn push_each(&mut self, batch: &Batch, plan: &Plan<'_>, count: &mut usize) -> Result<(), Error> {
-        let times = plan.time.as_deref().map(|name| batch.time_column(name)).transpose()?;
-        for row in 0..batch.rows() {
-            if let Some(&time) = times.as_ref().and_then(|times| times.get(row)) {
-                let (first, last) = self.span.unwrap_or((time, time));
-                self.span = Some((first.min(time), last.max(time)));
-                self.losses.pass_all(&[time]);
-            }
-            let Some(value) = batch.value(&self.column.name, row)? else {
-                self.series.skip(None);
-                self.note_skipped(position(batch, row));
-                continue;
-            };
-            let time = times.as_ref().map(|times| times.get(row).copied());
-            if time == Some(None) {
-                self.lose(plan, batch, row, None, &value, "time");
-                continue;
-            }
-            *count += 1;
-            if *count > MAX_SINGLE_READINGS {
-                return Err(Error::failed(format!(
-                    "there are more than {MAX_SINGLE_READINGS} readings of {} columns; select fewer with `where`",
-                    self.column.kind.name()
-                )));
-            }
-            let mut reading = Reading::of(self.column.quantity.as_str(), value)
-                .unit(self.column.unit.as_str())
-                .confidence(plan.confidence);
-            // With conditions, selected rows may have gaps between them, so their positions are unknown.
-            if plan.conditions.is_empty() {
-                reading =
-                    reading.attribute("row", i64::try_from(batch.first_row())?.saturating_add(row as i64));
-            }
-            reading.time = time.flatten();
-            self.singles.push(reading);
+    /// Adds a value as a single reading. `count` counts those of all columns.
+    fn push_single(&mut self, plan: &Plan<'_>, cell: &Cell<'_>, count: &mut usize) -> Result<(), Error> {
+        if let Some(time) = cell.time.flatten() {
+            let (first, last) = self.span.unwrap_or((time, time));
+            self.span = Some((first.min(time), last.max(time)));
         }
+        let Some(value) = cell.batch.value(&self.column.name, cell.row)? else {
+            self.series.skip(None);
+            self.note_skipped(position(cell));
+            return Ok(());
+        };
+        if cell.time == Some(None) {
+            self.lose(plan, cell, &value, "no time");
+            return Ok(());
+        }
+        self.note_fault(plan, cell, &value);
+        *count += 1;
+        if *count > MAX_SINGLE_READINGS {
+            return Err(Error::failed(format!(
+                "there are more than {MAX_SINGLE_READINGS} readings of {} columns; select fewer with `where`",
+                self.column.kind.name()
+            )));
+        }
+        let mut reading = Reading::of(self.column.quantity.as_str(), value)
+            .unit(self.column.unit.as_str())
+            .confidence(plan.confidence);
+        // With conditions, selected rows may have gaps between them, so their positions are unknown.
+        if plan.conditions.is_empty() {
+            reading = reading.attribute("row", position(cell));
+        }
+        reading.attributes.extend(self.template.attributes.iter().cloned().chain(cell.marks()));
+        reading.time = cell.time.flatten();
+        self.singles.push(reading);
         Ok(())
     }
 
     /// A row with a value must also have its time and uncertainty. Leaving it out silently could hide the one reading beyond a limit.
-    fn lose(
-        &mut self,
-        plan: &Plan<'_>,
-        batch: &Batch,
-        row: usize,
-        time: Option<i64>,
-        value: &Value,
-        lacks: &str,
-    ) {
-        let number = plan.conditions.is_empty().then(|| batch.first_row() + row as u64 + 1);
+    fn lose(&mut self, plan: &Plan<'_>, cell: &Cell<'_>, value: &Value, flaw: &str) {
+        self.note_loss(plan, cell, value, flaw);
+        self.series.skip(cell.time.flatten());
+        self.note_skipped(position(cell));
+    }
+
+    /// The true value of a faulty sensor is lost. Its reading stays, because it still counts as bad news.
+    fn note_fault(&mut self, plan: &Plan<'_>, cell: &Cell<'_>, value: &Value) {
+        if let Some(status) = &cell.meaning.fault {
+            self.note_loss(plan, cell, value, &format!("the status {status:?}"));
+        }
+    }
+
+    fn note_loss(&mut self, plan: &Plan<'_>, cell: &Cell<'_>, value: &Value, flaw: &str) {
+        let number = plan.conditions.is_empty().then(|| cell.batch.first_row() + cell.row as u64 + 1);
         let value = match value {
             Value::Number(number) => number.to_string(),
             Value::Integer(integer) => integer.to_string(),
@@ -248,9 +323,8 @@ impl<'p> Output<'p> {
             Value::Text(text) => format!("{:?}", text.chars().take(MAX_QUOTED).collect::<String>()),
             Value::Bytes(_) => "a value".to_owned(),
         };
-        self.losses.add(number, time, format_args!("{value} in column {:?}", self.column.name), lacks);
-        self.series.skip(time);
-        self.note_skipped(position(batch, row));
+        let value = format_args!("{value} in column {:?}", self.column.name);
+        self.losses.add(number, cell.time.flatten(), value, flaw);
     }
 
     /// Whether the values come from several sensors: at least a third of them differ from another value with the same
@@ -312,22 +386,25 @@ impl<'p> Output<'p> {
         if let Some(digest) = self.skipped_rows
             && plan.time.is_none()
         {
-            self.series.set_attribute(SKIPPED_ROWS, digest);
+            for series in self.marked.values_mut().chain([&mut self.series]) {
+                series.set_attribute(SKIPPED_ROWS, digest);
+            }
             for reading in &mut self.singles {
                 reading.attributes.push((SKIPPED_ROWS.to_owned(), digest.into()));
             }
         }
         self.finish_singles(observation)?;
         std::mem::take(&mut self.losses).finish(&column.quantity, || context.now(), observation)?;
-        if self.series.is_empty() {
+        if self.series.is_empty() && self.marked.is_empty() {
             return Ok(());
         }
-        let readings = self.series.timed().map(|(time, _)| time);
+        let all = self.marked.values().chain([&self.series]);
+        let readings = all.flat_map(SeriesBuilder::timed).map(|(time, _)| time);
         note_outages(&column.quantity, std::mem::take(&mut self.outages), readings, observation)?;
         if !plan.repeats && self.is_of_several(plan.label.is_none()) {
             let choose = match &plan.label {
                 Some(label) => format!(
-                    "choose one by the column `{label}`, as `where: {{ {label}: … }}`, or leave that out of the source's `columns`"
+                    "tell them apart by a column, as `channel: {label}`, or choose one, as `where: {{ {label}: … }}`"
                 ),
                 None => "choose one with `where`, or leave one row for each time".to_owned(),
             };
@@ -339,7 +416,8 @@ impl<'p> Output<'p> {
                 ),
             ));
         }
-        self.series.finish(observation)
+        self.series.finish(observation)?;
+        self.marked.into_values().try_for_each(|series| series.finish(observation))
     }
 
     /// Add the single readings. The last one states the span of the record if values are missing at one of its ends.
@@ -355,9 +433,9 @@ impl<'p> Output<'p> {
     }
 }
 
-/// The position of a batch's row among all rows, from 0.
-fn position(batch: &Batch, row: usize) -> i64 {
-    (batch.first_row() + row as u64).cast_signed()
+/// The position of a cell's row among all rows, from 0.
+fn position(cell: &Cell<'_>) -> i64 {
+    (cell.batch.first_row() + cell.row as u64).cast_signed()
 }
 
 /// The median; zero for an empty list.

@@ -165,7 +165,7 @@ fn what_could_hide_an_excursion_is_refused() {
         ("Date,clock,t\n2026-02-16,06:00,5\n", json!({ "value": "t" }), "column `clock` holds text"),
         ("time,t\n1771221600,5\n", json!({ "value": "t" }), "`timestamp_format`"),
         (
-            "time,probe,t\n2026-02-16T06:00:00Z,1,5.0\n2026-02-16T06:00:00Z,2,10.0\n2026-02-16T06:05:00Z,1,5.1\n2026-02-16T06:05:00Z,2,10.1\n",
+            "time,rack,t\n2026-02-16T06:00:00Z,1,5.0\n2026-02-16T06:00:00Z,2,10.0\n2026-02-16T06:05:00Z,1,5.1\n2026-02-16T06:05:00Z,2,10.1\n",
             json!({ "value": "t" }),
             "as if they were of several sensors",
         ),
@@ -306,4 +306,98 @@ fn columns_without_times_say_whether_they_lack_the_same_rows() {
     assert_ne!(digest("a"), digest("b"));
     assert_eq!(digest("a")[0].0, "inquisitor:skipped-rows");
     assert!(digest("d").is_empty());
+}
+
+/// The attribute `inquisitor:NAME` and the values of each series.
+fn by_attribute(observation: &Observation, name: &str) -> Vec<(Option<Value>, Vec<f64>)> {
+    let name = format!("inquisitor:{name}");
+    let of_series = |series: &inquisitor_sdk::Series| {
+        let attribute = series.attributes.iter().find(|(own, _)| *own == name);
+        (attribute.map(|(_, value)| value.clone()), series.values.clone())
+    };
+    observation.series().iter().map(of_series).collect()
+}
+
+fn with_labels(column: &str, labels: [&str; 4]) -> String {
+    let rows =
+        labels.iter().enumerate().map(|(row, label)| format!("1970-01-01T00:00:0{row}Z,{label},{row}.5"));
+    format!("time,{column},t\n{}\n", Vec::from_iter(rows).join("\n"))
+}
+
+#[test]
+fn each_sensor_of_a_table_is_a_channel() {
+    let apart = vec![(Some("a".into()), vec![0.5, 2.5]), (Some("b".into()), vec![1.5, 3.5])];
+    let together = vec![(None, vec![0.5, 1.5, 2.5, 3.5])];
+    for (column, labels, parameters, expected) in [
+        ("device", ["a", "b", "a", "b"], json!({ "value": "t" }), &apart),
+        ("rack", ["a", "b", "a", "b"], json!({ "value": "t", "channel": "rack" }), &apart),
+        ("device", ["a", "b", "a", "b"], json!({ "value": "t", "ignore": ["device"] }), &together),
+        ("device", ["a", "a", "a", "a"], json!({ "value": "t" }), &together),
+        ("device", ["a", "a", "b", "b"], json!({ "value": "t" }), &together),
+        ("location", ["dock", "truck", "truck", "dock"], json!({ "value": "t" }), &together),
+        ("door", ["open", "shut", "open", "shut"], json!({ "value": "t" }), &together),
+    ] {
+        let observation = observe(&with_labels(column, labels), parameters).unwrap();
+        assert_eq!(by_attribute(&observation, "channel"), *expected, "{column}: {labels:?}");
+    }
+    let long_form = with_labels("sensor", ["temp", "humidity", "temp", "humidity"]);
+    let error = observe(&long_form, json!({ "value": "t" })).unwrap_err().to_string();
+    assert!(error.contains("the rows hold humidity and temperature"), "{error}");
+}
+
+#[test]
+fn the_rows_of_an_answer_without_times_are_channels_only_in_a_watch() {
+    let bench = Bench::<Table>::new()
+        .parameters(json!({ "value": "t" }))
+        .substrate(Columns::from_csv("id,t\nleft,4.5\nright,12.5\n"));
+    assert_eq!(by_attribute(&bench.observe(json!({})).unwrap(), "channel"), [(None, vec![4.5, 12.5])]);
+    assert_eq!(
+        by_attribute(&bench.observe(json!({ "inquisitor:round": true })).unwrap(), "channel"),
+        [(Some("left".into()), vec![4.5]), (Some("right".into()), vec![12.5])]
+    );
+}
+
+fn messages(times: &[i64], notes: &[&'static str]) -> Bench<Table> {
+    let rows = Columns::new()
+        .timestamps("time", times.iter().copied())
+        .numbers("t", times.iter().map(|time| *time as f64))
+        .texts("inquisitor:notes", notes.iter().copied());
+    Bench::new().parameters(json!({ "value": "t" })).substrate(rows)
+}
+
+#[test]
+fn the_first_sender_has_no_channel_until_a_second_one_appears() {
+    let first = messages(&[1], &[r#"{"fields":{"device":"warm"}}"#]);
+    assert!(first.observe(json!({})).unwrap().series()[0].attributes.is_empty());
+    let second = messages(&[2], &[r#"{"fields":{"device":"cold"}}"#]).state(first.kept_state().unwrap());
+    let observation = second.observe(json!({})).unwrap();
+    assert_eq!(by_attribute(&observation, "channel"), [(Some("cold".into()), vec![2.0])]);
+    assert_eq!(by_attribute(&observation, "first-channel"), [(Some("warm".into()), vec![2.0])]);
+    let third = messages(&[3], &[r#"{"fields":{"device":"warm"}}"#]).state(second.kept_state().unwrap());
+    assert_eq!(
+        by_attribute(&third.observe(json!({})).unwrap(), "channel"),
+        [(Some("warm".into()), vec![3.0])]
+    );
+}
+
+#[test]
+fn a_kept_message_may_be_older_unless_it_has_a_time_of_its_own() {
+    let kept = r#"{"kept":{"from":1,"until":9}}"#;
+    let observation = messages(&[5, 9], &[kept, kept]).observe(json!({})).unwrap();
+    assert_eq!(by_attribute(&observation, "not-before"), [(None, vec![5.0]), (Some(1.into()), vec![9.0])]);
+}
+
+#[test]
+fn a_status_that_reports_a_fault_is_a_loss_and_marks_its_reading() {
+    let csv = with_labels("Status", ["OK", "Sensor fault", "Door open", ""]);
+    let observation = observe(&csv, json!({ "value": "t" })).unwrap();
+    assert_eq!(
+        by_attribute(&observation, "faulty"),
+        [(None, vec![0.5, 2.5, 3.5]), (Some(true.into()), vec![1.5])]
+    );
+    assert_eq!(
+        losses(&observation),
+        [("row 2 has 1.5 in column \"t\" and the status \"Sensor fault\"".into(), vec![1, 1])]
+    );
+    assert!(losses(&observe(&csv, json!({ "value": "t", "ignore": ["status"] })).unwrap()).is_empty());
 }

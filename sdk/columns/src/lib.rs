@@ -1,7 +1,12 @@
 //! Finds the column that a user means: by its name, or by the quantity that it measures.
 //!
 //! The instruments `table`, `thermal` and `humidity` and the command `inquisitor check` share these rules.
+//!
+//! The modules [`labels`], [`sensors`] and [`notes`] read what a row says beside its values.
 
+pub mod labels;
+pub mod notes;
+pub mod sensors;
 #[cfg(feature = "sdk")]
 pub mod substrate;
 

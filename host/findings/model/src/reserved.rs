@@ -69,6 +69,21 @@ impl<'a> Reserved<'a> {
         self.text(CHANNEL)
     }
 
+    /// Returns the channel to which the instrument's earlier readings without a channel belong.
+    pub fn first_channel(self) -> Option<&'a str> {
+        self.text("inquisitor:first-channel")
+    }
+
+    /// Returns the earliest time that the reading may be from, if its own time is only that of its arrival.
+    pub fn not_before(self) -> Option<Timestamp> {
+        self.time("inquisitor:not-before")
+    }
+
+    /// Returns whether the sensor has reported a fault with the reading.
+    pub fn is_faulty(self) -> bool {
+        self.is_true("inquisitor:faulty")
+    }
+
     /// Returns how many channels of the quantity the instrument has at least.
     pub fn channel_count(self) -> usize {
         self.number(CHANNEL_COUNT).map_or(0, |count| count as usize)

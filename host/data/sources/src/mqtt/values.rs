@@ -2,21 +2,21 @@
 //! turns it into a reading.
 //!
 //! The columns are `entry` (the position in the instrument's `topics`), `topic`, `received`, `retained`,
-//! `value` and `measured`. The last two hold the JSON at the entry's pointers `value` and `time`.
+//! `value`, `measured` and the [`notes`]. `value` and `measured` hold the JSON at the entry's pointers `value` and `time`.
 //!
 //! The general row decoder cannot be used here. The instrument must support JSON Pointers, and values that
 //! keep their JSON type. In the row decoder, each column has one declared type, and a list is split before a
 //! pointer could lead into it.
 
+use inquisitor_columns::notes::{self, Kept, Notes};
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::cause::MessageProblem;
 use inquisitor_substrate::message::unpacked;
-use inquisitor_values::Timestamp;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::filter::delivers;
-use crate::shared::broker::{Decode, Message, Rows};
+use crate::shared::broker::{Arrival, Decode, Message, Rows};
 
 /// The maximum size of a message in bytes. A larger message is assumed to be a picture or a file, and not a
 /// reading.
@@ -42,7 +42,7 @@ pub(super) struct Entry {
 pub(super) struct Values(pub(super) Vec<Entry>);
 
 impl Decode for Values {
-    fn decode(&self, message: &Message, received: Timestamp) -> Result<Rows, MessageProblem> {
+    fn decode(&self, message: &Message, arrival: Arrival) -> Result<Rows, MessageProblem> {
         let topic = &message.topic;
         let is_retained = message.delivery.is_retained;
         let mut rows = Rows::default();
@@ -62,7 +62,9 @@ impl Decode for Values {
         let too_large = MessageProblem::TooLarge { max_bytes: MAX_MESSAGE };
         let payload = unpacked(message.payload.as_deref().ok_or(too_large)?);
         let document = document(&payload?)?;
-        let received = received.to_jiff().to_string();
+        let received = arrival.at.to_jiff().to_string();
+        let kept =
+            arrival.kept_since.map(|from| Kept { from: from.as_nanos(), until: arrival.at.as_nanos() });
         for (position, entry) in &entries {
             let mut readings = 0;
             for (value, item) in entry.values(&document) {
@@ -71,6 +73,7 @@ impl Decode for Values {
                 let row = json!({
                     "entry": position, "topic": topic, "received": received, "retained": is_retained,
                     "value": value.to_string(), "measured": measured.map(Value::to_string),
+                    notes::COLUMN: Notes { kept, ..entry.notes(item) }.to_cell(),
                 });
                 rows.lines += &format!("{row}\n");
                 if rows.lines.len() > MAX_LINES {
@@ -98,8 +101,9 @@ impl Decode for Values {
     fn file_parameters(&self) -> Parameters {
         let types = json!({
             "entry": "integer", "topic": "text", "received": "timestamp", "retained": "boolean", "value": "text", "measured": "text",
+            notes::COLUMN: "text",
         });
-        let columns = json!(["entry", "topic", "received", "retained", "value", "measured"]);
+        let columns = json!(["entry", "topic", "received", "retained", "value", "measured", notes::COLUMN]);
         let parameters = [("format", json!("jsonl")), ("types", types), ("columns", columns)];
         parameters.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
     }
@@ -118,6 +122,20 @@ impl Entry {
             (None, Value::Array(items)) => items.iter().filter_map(find).collect(),
             (found, _) => found.into_iter().collect(),
         }
+    }
+
+    /// Returns the ids and statuses in each object on the way from `item` to this entry's value.
+    fn notes(&self, item: &Value) -> Notes {
+        let mut notes = Notes::default();
+        for (end, _) in self.value.match_indices('/') {
+            let Some(Value::Object(members)) = item.pointer(&self.value[..end]) else { continue };
+            let parent = self.value[..=end].trim_start_matches('/').replace('/', ".");
+            let next = self.value[end + 1..].split('/').next();
+            for (name, member) in members.iter().filter(|(name, _)| next != Some(name.as_str())) {
+                notes.add_json(&format!("{parent}{name}"), member);
+            }
+        }
+        notes
     }
 
     /// Whether a value is a reading that counts towards `stop_after`.
@@ -165,6 +183,8 @@ fn pointers(document: &Value, prefix: &str, found: &mut Vec<String>) {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_values::Timestamp;
+
     use super::*;
     use crate::shared::broker::Delivery;
 
@@ -177,7 +197,17 @@ mod tests {
         let delivery = Delivery { is_retained, ..Delivery::default() };
         let message =
             Message { topic: "tank/1".to_owned(), payload: Some(payload.as_ref().to_vec().into()), delivery };
-        Values(vec![serde_json::from_value(entry).unwrap()]).decode(&message, Timestamp::EPOCH)
+        let arrival = Arrival { at: Timestamp::EPOCH, kept_since: None };
+        Values(vec![serde_json::from_value(entry).unwrap()]).decode(&message, arrival)
+    }
+
+    #[test]
+    fn the_ids_on_the_way_to_a_value_are_noted() {
+        let message = r#"{"dev":{"eui":"a"},"gateway_id":"g","probe":{"id":7,"sensor":1},"other":{"id":8}}"#;
+        let rows = decode(json!({ "value": "/probe/sensor" }), message, false).unwrap();
+        let row: Value = serde_json::from_str(&rows.lines).unwrap();
+        let notes = Notes::read(row[notes::COLUMN].as_str().unwrap());
+        assert_eq!(json!(notes.fields), json!({ "dev.eui": "a", "probe.id": "7" }));
     }
 
     #[test]

@@ -5,6 +5,7 @@ mod router;
 use std::collections::HashSet;
 
 use async_trait::async_trait;
+use inquisitor_columns::notes;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_substrate::message::Decoder;
@@ -36,7 +37,6 @@ impl Connector for Push {
 
     async fn read(&self, context: &mut Context<'_>) -> Result<Output, ReadError> {
         let decoder = Decoder::new(&context.parameters()?).map_err(problems)?;
-        let parameters = decoder.stored_parameters();
         let Request { inquiry, step, wanted, .. } = context.request;
         let position = inquiry.plan.steps.iter().position(|planned| planned.name == step);
         let mut batches = match (wanted, position) {
@@ -46,6 +46,11 @@ impl Connector for Push {
             _ => Vec::new(),
         };
         batches.retain(|batch| !batch.is_empty());
+        // Without the column, an instrument need not look at the rows twice.
+        let has_notes =
+            batches.iter().any(|batch| memchr::memmem::find(batch, notes::COLUMN.as_bytes()).is_some());
+        let parameters =
+            if has_notes { decoder.stored_parameters_with_notes() } else { decoder.stored_parameters() };
         if decoder.has_times() && batches.len() > 1 {
             batches = without_repeats(&batches);
         }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use inquisitor_columns::notes::Notes;
 use inquisitor_model::cause::{Cause, Excerpt, Place, RowFault};
 
 use super::fields::{Fields, Span, split_first_line};
@@ -127,6 +128,8 @@ pub(super) struct Record {
     pub(super) units: Vec<(String, String)>,
     /// Whether a message in JSON has a number that is no column.
     pub(super) has_other_numbers: bool,
+    /// The ids and statuses of a message that are no columns.
+    pub(super) notes: Notes,
 }
 
 impl Record {
@@ -150,6 +153,7 @@ impl Record {
         let fields = self.len();
         self.clear();
         self.units.clear();
+        self.notes.fields.clear();
         self.has_other_numbers = false;
         self.named.iter_mut().for_each(Vec::clear);
         self.resize(fields);
@@ -226,7 +230,8 @@ impl Record {
 
     /// Bytes of memory that the fields take.
     pub(super) fn size(&self) -> usize {
-        self.bytes.len() + size_of_val(self.fields.as_slice())
+        let notes: usize = self.notes.fields.iter().map(|(name, text)| name.len() + text.len()).sum();
+        self.bytes.len() + size_of_val(self.fields.as_slice()) + notes
     }
 
     #[inline]

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::finding::Unjudged;
 use inquisitor_model::reserved::Reserved;
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{SubjectName, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -31,6 +32,9 @@ struct OfInstrument {
     has_refused: bool,
     /// Whether the instrument also gave numbers without a channel.
     has_unnamed: bool,
+    /// The channel to which the readings without a channel belong, up to each time at which a second sensor appeared.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    firsts: Vec<(Timestamp, SubjectName)>,
 }
 
 impl OfInstrument {
@@ -46,6 +50,20 @@ impl OfInstrument {
         } else {
             self.has_refused = true;
         }
+    }
+
+    /// Notes that the readings without a channel up to `until` belong to `subject`.
+    fn add_first(&mut self, subject: SubjectName, until: Timestamp) {
+        let entry = (until, subject);
+        if let Err(position) = self.firsts.binary_search(&entry) {
+            self.firsts.insert(position, entry);
+            self.has_unnamed = false;
+        }
+    }
+
+    /// Returns the channel of a reading that names none, if it turned out to be that of the first of several sensors.
+    fn first_at(&self, time: Timestamp) -> Option<&SubjectName> {
+        self.firsts.iter().find(|(until, _)| time <= *until).map(|(_, subject)| subject)
     }
 
     fn is_single(&self) -> bool {
@@ -80,6 +98,13 @@ impl Channels {
                 let Some((channel, subject)) = table.channel_and_subject(row) else { continue };
                 own.add(subject, channel, table.heard(row), &mut room);
                 own.stated = own.stated.max(stated_count(table, row));
+                if let Some(first) = Reserved(table.attributes(row)).first_channel() {
+                    let subject = plan.channel_name(id, first);
+                    own.add(&subject, first, table.heard(row), &mut room);
+                    if own.subjects.contains_key(&subject) {
+                        own.add_first(subject, table.observed(row).time);
+                    }
+                }
             }
         }
         if !self.is_empty() {
@@ -94,7 +119,7 @@ impl Channels {
         {
             let (quantity, id) = names(table, row);
             if let Some(own) = self.0.get_mut(quantity).and_then(|instruments| instruments.get_mut(id)) {
-                own.has_unnamed = true;
+                own.has_unnamed |= own.first_at(table.heard(row)).is_none();
             }
         }
     }
@@ -136,6 +161,9 @@ impl Channels {
                 let subjects = own.subjects.iter();
                 own.subjects =
                     subjects.map(|(name, since)| (name_after_edit(before, after, name), *since)).collect();
+                for (_, name) in &mut own.firsts {
+                    *name = name_after_edit(before, after, name);
+                }
             }
         }
     }
@@ -157,12 +185,11 @@ impl Channels {
     /// Returns the subject of a row, or `None` if its channel exceeds a limit.
     pub(crate) fn subject_of<'s>(&'s self, table: &Table<'s>, row: Row) -> Option<&'s str> {
         let (quantity, id) = names(table, row);
-        if let Some(own) = self.several(quantity, id)
-            && let Some((_, subject)) = table.channel_and_subject(row)
-        {
-            return own.subjects.get_key_value(subject).map(|(subject, _)| subject.as_str());
+        let Some(own) = self.several(quantity, id) else { return Some(id) };
+        match table.channel_and_subject(row) {
+            Some((_, subject)) => own.subjects.get_key_value(subject).map(|(subject, _)| subject.as_str()),
+            None => Some(own.first_at(table.heard(row)).map_or(id, SubjectName::as_str)),
         }
-        Some(id)
     }
 
     /// Returns why `subject` cannot conform, if it stands for channels that have no subject of their own.
@@ -174,6 +201,13 @@ impl Channels {
             channels: own.subjects.len() + own.missing(),
             exceeds_limits: own.has_refused,
         })
+    }
+
+    /// Returns whether `subject` is the sensor whose readings had no channel until a second one appeared.
+    pub(crate) fn is_first(&self, quantity: &str, id: &str, subject: &str) -> bool {
+        self.several(quantity, id)
+            .and_then(|own| own.firsts.last())
+            .is_some_and(|(_, first)| first == subject)
     }
 
     /// Returns whether `subject` is the only channel of the instrument `id`, and so goes by that id.

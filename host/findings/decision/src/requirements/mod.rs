@@ -28,6 +28,7 @@ mod courses;
 mod decision;
 mod episode;
 mod evidence;
+mod faulty;
 mod figures;
 mod follow;
 mod in_set;
@@ -321,6 +322,12 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
     }
 
     fn inputs(&self, asked: &'t Requirement, carryover: &'t Carryover) -> Vec<Input<'t, 'a>> {
+        let mut inputs = self.inputs_as_read(asked, carryover);
+        self.drop_faulty(asked, carryover, &mut inputs);
+        inputs
+    }
+
+    fn inputs_as_read(&self, asked: &'t Requirement, carryover: &'t Carryover) -> Vec<Input<'t, 'a>> {
         match self.pairing.formulas.get(&asked.quantity) {
             Some(formula) => formula
                 .into_iter()

@@ -225,6 +225,24 @@ impl<'t, 'a> Record<'t, 'a> {
         self.list = self.list.with_rows(kept);
     }
 
+    /// Drops the readings for which `is_kept` returns false.
+    pub(super) fn retain(&mut self, is_kept: impl Fn(&Point) -> bool) {
+        let kept = self.points().iter().filter(is_kept).map(|point| point.row).collect();
+        self.list = self.list.with_rows(kept);
+    }
+
+    /// Returns the readings of a moment that a broker has kept during an outage, each with the greatest age that it may have.
+    pub(super) fn of_unknown_age(&self, moment: Points<'_>) -> Vec<(Sample, TimeSpan)> {
+        if self.kind != Kind::Messages {
+            return Vec::new();
+        }
+        let with_age = |point: Point| {
+            let not_before = Reserved(self.table.attributes(point.row)).not_before()?;
+            Some((self.value(point).sample(), point.time.since(not_before)))
+        };
+        moment.iter().filter_map(with_age).collect()
+    }
+
     pub(super) fn points(&self) -> Points<'_> {
         self.list.all()
     }

@@ -135,6 +135,17 @@ impl Side {
         }
     }
 
+    /// Handles a reading that may have been taken up to `age` before its time. In the `WORSE` variant, each threshold that
+    /// it may exceed has then been exceeded for at least that long.
+    pub(super) fn may_be_older(&mut self, limits: &Limits, of: &SideLimits, sample: Sample, age: TimeSpan) {
+        for (spells, spell_limit) in self.spells.iter_mut().zip(&of.spells) {
+            let spell = &mut spells[WORSE];
+            if of.turned(sample.value) + limits.band(&sample) > spell_limit.beyond && spell.current < age {
+                spell.add(age.abs_diff(spell.current), true);
+            }
+        }
+    }
+
     /// Counts the time beyond the limits on the straight line from `from` to `to`. If there are several
     /// readings at the time of `to`, `worst` is the worst of them.
     pub(super) fn segment(

@@ -145,6 +145,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
                     _ => value.sample(),
                 };
                 tallies.push(sample, &several, !value.own.is_nan(), may_be_seen);
+                for (reading, age) in record.of_unknown_age(moment) {
+                    tallies.may_be_older(reading, age);
+                }
                 if for_good.is_empty() {
                     rest = quiet.pass(&mut tallies, &value, record, rest);
                 }
@@ -286,7 +289,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     fn begin(&mut self, name: &str, records: &[&Record<'_, '_>]) -> Tallies<'r> {
         let id = self.instrument_of(name);
         // A channel went by its instrument's id until a second one appeared.
-        if self.carryover.channels.is_single(id, name)
+        if (self.carryover.channels.is_single(id, name)
+            || self.evidence.channels.is_first(&self.asked.quantity, id, name))
             && !self.courses.contains_key(name)
             && let Some(tally) = self.courses.remove(id)
         {

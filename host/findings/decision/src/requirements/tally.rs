@@ -135,6 +135,16 @@ impl Tallies<'_> {
         self.at(sample.time, |tally| add(tally, before));
     }
 
+    /// Notes that a reading of the latest moment may have been taken up to `age` before its time.
+    pub(super) fn may_be_older(&mut self, reading: Sample, age: TimeSpan) {
+        let limits = self.limits;
+        self.at(reading.time, |tally| {
+            for (side, of) in tally.sides.iter_mut().zip(&limits.sides) {
+                side.may_be_older(limits, of, reading, age);
+            }
+        });
+    }
+
     /// Starts the part of a record that follows an edit of the manifest. `before` is the state that
     /// [`Tally::handed_over`] kept from the previous part.
     pub(super) fn go_on_after_edit(&mut self, before: &Tally) {

@@ -12,11 +12,18 @@ use serde_json::Value;
 use super::message::{Delivery, Message};
 use crate::recent::RecentMessages;
 
+/// When a message has arrived.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Arrival {
+    pub(crate) at: Timestamp,
+    /// The start of the outage, if the broker may have kept the message during one.
+    pub(crate) kept_since: Option<Timestamp>,
+}
+
 /// Turns messages into rows.
 pub(crate) trait Decode: Send + Sync {
-    /// Decodes a message that arrived at `received` into rows. An error means that the whole message is lost,
-    /// and gives the reason.
-    fn decode(&self, message: &Message, received: Timestamp) -> Result<Rows, MessageProblem>;
+    /// Decodes a message into rows. An error means that the whole message is lost, and gives the reason.
+    fn decode(&self, message: &Message, arrival: Arrival) -> Result<Rows, MessageProblem>;
 
     /// Returns the parameters with which the file reader reads the decoded lines of all messages as one file.
     fn file_parameters(&self) -> Parameters;
@@ -58,7 +65,7 @@ pub(super) fn of_source(mut parameters: Parameters) -> Result<Decoder, Vec<Param
 }
 
 impl Decode for Decoder {
-    fn decode(&self, message: &Message, received: Timestamp) -> Result<Rows, MessageProblem> {
+    fn decode(&self, message: &Message, arrival: Arrival) -> Result<Rows, MessageProblem> {
         // Skip retained messages, because their age is unknown.
         if message.delivery.is_retained {
             return Ok(Rows::default());
@@ -66,8 +73,11 @@ impl Decode for Decoder {
         let topic = message.topic.as_str();
         let body =
             message.payload.as_deref().ok_or(MessageProblem::TooLarge { max_bytes: message::MAX_BYTES })?;
-        let message =
-            message::Message { topic: Some(topic), ..message::Message::new(body, received.as_nanos()) };
+        let message = message::Message {
+            topic: Some(topic),
+            kept_since: arrival.kept_since.map(Timestamp::as_nanos),
+            ..message::Message::new(body, arrival.at.as_nanos())
+        };
         let decoded =
             if self.takes_binary() { self.decode_binary(&message)? } else { self.decode(&message)? };
         let hint = decoded.notice.map(|notice| format!("messages arrive on `{topic}`, but {notice}"));
@@ -75,7 +85,7 @@ impl Decode for Decoder {
     }
 
     fn file_parameters(&self) -> Parameters {
-        self.stored_parameters()
+        self.stored_parameters_with_notes()
     }
 }
 
@@ -88,11 +98,11 @@ pub(super) struct Noting {
 }
 
 impl Decode for Noting {
-    fn decode(&self, message: &Message, received: Timestamp) -> Result<Rows, MessageProblem> {
+    fn decode(&self, message: &Message, arrival: Arrival) -> Result<Rows, MessageProblem> {
         if let Some(body) = message.payload.as_ref().filter(|_| !message.delivery.is_retained) {
-            self.recent.note(&self.watch, Some(self.instrument.clone()), body, received);
+            self.recent.note(&self.watch, Some(self.instrument.clone()), body, arrival.at);
         }
-        self.decoder.decode(message, received)
+        self.decoder.decode(message, arrival)
     }
 
     fn file_parameters(&self) -> Parameters {

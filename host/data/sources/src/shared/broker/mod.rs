@@ -16,7 +16,7 @@ mod subscription;
 mod window;
 
 pub(crate) use self::connector::Broker;
-pub(crate) use self::decode::{Decode, Rows};
+pub(crate) use self::decode::{Arrival, Decode, Rows};
 pub(crate) use self::endpoint::Endpoint;
 pub(crate) use self::inbox::MIN_MESSAGE_KIB;
 pub use self::listen::keeps_listening;

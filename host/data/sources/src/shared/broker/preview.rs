@@ -7,10 +7,10 @@ use futures::future::BoxFuture;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_model::cause::MessageProblem;
 use inquisitor_net::{Grants, Trust};
-use inquisitor_values::{Failure, Timestamp};
+use inquisitor_values::Failure;
 use tokio::sync::mpsc;
 
-use super::decode::{Decode, Rows};
+use super::decode::{Arrival, Decode, Rows};
 use super::endpoint::Endpoint;
 use super::message::Message;
 use super::parameters::Topics;
@@ -28,7 +28,7 @@ const MAX_SHOWN: usize = 32 << 10;
 pub(crate) type Viewer = mpsc::Sender<(String, Bytes)>;
 
 impl Decode for Viewer {
-    fn decode(&self, message: &Message, _: Timestamp) -> Result<Rows, MessageProblem> {
+    fn decode(&self, message: &Message, _: Arrival) -> Result<Rows, MessageProblem> {
         if let Some(payload) = &message.payload {
             let _ = self.try_send((message.topic.clone(), payload.clone()));
         }

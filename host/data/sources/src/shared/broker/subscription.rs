@@ -9,7 +9,7 @@ use inquisitor_values::{Failure, Timestamp};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::backlog::Backlog;
-use super::decode::{Decode, Rows};
+use super::decode::{Arrival, Decode, Rows};
 use super::endpoint::Endpoint;
 use super::message::Delivery;
 use super::parameters::Topics;
@@ -30,6 +30,8 @@ pub(super) struct Subscription<P> {
     /// Whether the broker still had the persistent session, including the messages that it had queued for the
     /// session.
     pub(super) is_resumed: bool,
+    /// The start of the outage, for as long as the broker may be delivering the messages that it kept during it.
+    pub(super) kept_since: Option<Timestamp>,
     /// When the last packet came.
     pub(super) alive_at: Timestamp,
     yielded: Instant,
@@ -70,6 +72,7 @@ impl<P: Protocol> Subscription<P> {
                 url: own.url,
                 decoder: asked.decoder,
                 is_resumed,
+                kept_since: None,
                 alive_at: Timestamp::now(),
                 yielded: Instant::now(),
                 ping_every,
@@ -92,7 +95,7 @@ impl<P: Protocol> Subscription<P> {
             Incoming::Message(message) => {
                 heard.delivery = Some(message.delivery);
                 heard.losses.extend(backlog.and_then(|backlog| backlog.message(message.delivery, now)));
-                match self.decoder.decode(&message, now) {
+                match self.decoder.decode(&message, Arrival { at: now, kept_since: self.kept_since }) {
                     Ok(rows) => heard.rows = rows,
                     // An unreadable retained message is not a loss: either it was published before the host
                     // listened, or it was already counted as lost when it was new.
@@ -144,6 +147,7 @@ impl<P: Protocol> Subscription<P> {
             take(heard);
             if !self.is_pinging {
                 if !std::mem::take(&mut needs_ping) {
+                    self.kept_since = None;
                     return Ok(true);
                 }
                 self.ping().await?;

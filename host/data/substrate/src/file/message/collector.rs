@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use inquisitor_columns::notes::{self, Kept, Notes};
 use inquisitor_model::cause::{Cause, CellProblem, Channel, Excerpt, RowFault, UnreadableRow};
 use inquisitor_model::contact::ContactWords;
 use serde_json::{Map, Value as Json};
@@ -18,6 +19,7 @@ use crate::file::dialect::{Dialect, Notation, Syntax};
 use crate::file::members::may_name_unit;
 use crate::file::record::Record;
 use crate::file::time::rfc3339;
+use crate::file::time::zone::Arrival;
 use crate::file::value::Value;
 use crate::lost::{Marker, Timeline};
 use crate::parameters::shown;
@@ -51,6 +53,25 @@ impl<'a> Reading<'a> {
             states: vec![ColumnState::default(); dialect.columns.len()],
             is_verbatim: false,
         }
+    }
+
+    /// Lets the arrival of the message settle local times that the clocks show twice.
+    pub(super) fn set_arrival(&mut self, arrival: Option<Arrival>) {
+        self.states.fill(ColumnState::new(arrival));
+    }
+
+    /// Returns the ids and statuses of a record that are not declared as columns.
+    fn notes(&self, record: &Record) -> Notes {
+        if matches!(self.dialect.syntax, Syntax::Named { .. }) {
+            return record.notes.clone();
+        }
+        let mut notes = Notes::default();
+        for (field, column) in self.dialect.columns.iter().enumerate() {
+            if !self.sources.iter().any(|sources| sources.contains(&field)) {
+                notes.add(&column.info.name, || record.text(field).into_owned());
+            }
+        }
+        notes
     }
 
     /// Reads records whose fields the host has written itself.
@@ -173,6 +194,11 @@ impl<'a> Collector<'a> {
             untimed,
             has_values: false,
         }
+    }
+
+    /// Returns when the message arrived.
+    pub(super) fn received(&self) -> i64 {
+        self.message.received
     }
 
     /// Returns true if no row so far had a value for a declared column, and no row was unreadable.
@@ -366,10 +392,14 @@ impl<'a> Collector<'a> {
         let has_value = values().next().is_some() && !row.has_unreadable_time;
         let is_counted = has_value || lost.is_none();
         let mut arrival = self.message.received;
+        let mut notes = reading.notes(record);
+        notes.kept = self.message.kept_since.map(|from| Kept { from, until: arrival });
         if row.time.is_none() && has_value {
             // If a column repeats in rows without a time, each repetition gets a distinct time, so that
             // alarms and limits see every value.
-            let seen = self.untimed.entry(row.labels.clone()).or_default();
+            let mut labels = row.labels.clone();
+            labels.extend(notes.fields.clone());
+            let seen = self.untimed.entry(labels).or_default();
             let count = |column: &'a Declared| {
                 *seen.entry(&column.info.name).and_modify(|count| *count += 1).or_insert(0)
             };
@@ -390,6 +420,7 @@ impl<'a> Collector<'a> {
         {
             row.members.entry(&column.info.name).or_insert_with(|| rfc3339(arrival).into());
         }
+        row.members.extend(notes.to_cell().map(|cell| (notes::COLUMN.to_owned(), cell.into())));
         let line = format!("{}\n", Json::Object(std::mem::take(&mut row.members)));
         if line.len() > MAX_ROW_BYTES {
             lost = Some(LostPart::any(RowFault::TooLarge { max_bytes: MAX_ROW_BYTES }, Labels::new()));

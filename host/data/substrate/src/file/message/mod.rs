@@ -2,7 +2,7 @@
 //! them.
 //!
 //! Each message may have its own format and dialect, so it is parsed when it arrives. Its rows are rewritten
-//! in a uniform format, with only the declared columns. Anything that cannot be read is replaced by a marker,
+//! in a uniform format, with only the declared columns and the [`notes`]. Anything that cannot be read is replaced by a marker,
 //! which the round's reader reports as a loss.
 
 mod collector;
@@ -16,6 +16,7 @@ use std::io::Read as _;
 use std::sync::Arc;
 
 use flate2::read::MultiGzDecoder;
+use inquisitor_columns::notes;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::cause::{Cause, Excerpt, MessageProblem, RowFault};
@@ -24,6 +25,7 @@ use self::collector::{Collector, Reading};
 use self::schema::{Declared, Schema};
 pub use self::schema::{RECEIVED, TOPIC};
 pub use self::stated_units::ExpectedUnit;
+use super::arrival;
 use super::binary::to_base64;
 use super::content::{Content, GZIP};
 use super::detect::refusal::Refusal;
@@ -55,6 +57,8 @@ pub struct Message<'a> {
     pub body: &'a [u8],
     /// The time at which the message arrived, in nanoseconds since the Unix epoch.
     pub received: i64,
+    /// The start of the outage during which a broker has kept the message, if it may have.
+    pub kept_since: Option<i64>,
     /// The topic on which the message was published, if it came from a broker.
     pub topic: Option<&'a str>,
     /// The format that the sender declares. It is used only if the format is not evident from the body.
@@ -67,7 +71,7 @@ pub struct Message<'a> {
 impl<'a> Message<'a> {
     /// Creates a message from only its body and its arrival time.
     pub fn new(body: &'a [u8], received: i64) -> Self {
-        Self { body, received, topic: None, format: None, precision: None }
+        Self { body, received, kept_since: None, topic: None, format: None, precision: None }
     }
 }
 
@@ -143,6 +147,16 @@ impl Decoder {
     /// The parameters for reading [`Decoded::lines`] as a file.
     pub fn stored_parameters(&self) -> Parameters {
         self.schema.stored.clone()
+    }
+
+    /// Like [`Self::stored_parameters`], with a further column for the [`notes`] of the rows.
+    pub fn stored_parameters_with_notes(&self) -> Parameters {
+        let mut parameters = self.stored_parameters();
+        parameters["types"][notes::COLUMN] = "text".into();
+        if let Some(columns) = parameters["columns"].as_array_mut() {
+            columns.push(notes::COLUMN.into());
+        }
+        parameters
     }
 
     /// Returns whether the rows have a time. Only then does an equal row repeat another.
@@ -345,6 +359,7 @@ fn read_rows(
     mut reading: Reading<'_>,
     collector: &mut Collector<'_>,
 ) -> Result<(), Refused> {
+    reading.set_arrival(arrival::of(content, syntax, reading.dialect, collector.received()));
     let mut rows = syntax.rows(content.open());
     let mut record = Record::default();
     loop {

@@ -130,6 +130,7 @@ fn fill(
     members: &mut Arc<Members>,
     is_sound: bool,
 ) {
+    record.notes.clone_from(&point.notes);
     let time = time.map(|time| (TIMES[0], Kind::Field, time));
     // The point's timestamp replaces any field named `time`.
     let own = point.members.iter().filter(|(name, _)| time.is_none() || *name != TIMES[0]);

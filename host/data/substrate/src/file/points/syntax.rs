@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use inquisitor_columns::notes::Notes;
 use inquisitor_model::cause::{Excerpt, PointProblem};
 
 use crate::file::limits::MAX_COLUMNS;
@@ -37,6 +38,8 @@ pub(super) struct Point<'a> {
     /// The measurement, tags and fields that may be columns. A field with a syntactically invalid value is
     /// stored as empty.
     pub(super) members: BTreeMap<Cow<'a, str>, (Kind, Cow<'a, str>)>,
+    /// The ids and statuses of a message that are no columns.
+    pub(super) notes: Notes,
     /// Whether the parser reached the `=` of any field, even of a field that is not kept.
     pub(super) has_field: bool,
     pub(super) time: Option<i64>,
@@ -98,8 +101,13 @@ impl<'a> Parser<'a, '_> {
     /// with the same name.
     fn keep(&mut self, name: Cow<'a, str>, kind: Kind, value: Cow<'a, str>) -> bool {
         let has_room = self.columns.is_open && self.point.members.len() < MAX_COLUMNS;
-        (has_room || self.columns.is_wanted(&name))
-            && self.point.members.insert(name, (kind, value)).is_some()
+        if has_room || self.columns.is_wanted(&name) {
+            return self.point.members.insert(name, (kind, value)).is_some();
+        }
+        if self.columns.notes_units {
+            self.point.notes.add(&name, || value.into_owned());
+        }
+        false
     }
 
     /// Parses the measurement and the tags.
