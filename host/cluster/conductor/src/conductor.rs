@@ -33,7 +33,7 @@ pub use queries::{RaftStatus, StoreSizes};
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_journal::execution::{Executors, Worker};
-use inquisitor_journal::saved::{FailedCleanup, Saved};
+use inquisitor_journal::saved::{FailedCleanup, LeftSession, Saved};
 use inquisitor_journal::sites::{Site, SiteStatus};
 use inquisitor_ledger::Signer;
 use inquisitor_peer::WorkerHandler;
@@ -384,6 +384,11 @@ impl AttemptStore for Conductor {
 
     async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
         Ok(self.inquiry_into(id, |inquiry| inquiry).await?)
+    }
+
+    fn left_sessions(&self, tenant: &TenantName, broker: &str) -> Result<Vec<String>, JournalError> {
+        let all = self.all_saved::<LeftSession>(Some(tenant))?;
+        Ok(all.into_iter().filter(|left| left.value.broker == broker).map(|left| left.name).collect())
     }
 
     async fn outline(&self, id: &InquiryId) -> Result<Option<Outline>, JournalError> {

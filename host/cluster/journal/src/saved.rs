@@ -65,6 +65,8 @@ pub enum SavedKind {
     Seals,
     /// A watch that the host could not move to its own builds of the built-in plugins. This exists since data format 13.
     OutdatedWatch,
+    /// See [`LeftSession`]. This exists since data format 13.
+    LeftSession,
 }
 
 impl SavedKind {
@@ -93,6 +95,7 @@ impl SavedKind {
             Self::Draft => "drafts of sensors",
             Self::Sample => "samples",
             Self::FailedCleanup => "failed cleanups",
+            Self::LeftSession => "sessions left at brokers",
             Self::Bulletins => "bulletins",
             Self::Account => "accounts",
             Self::Session => "sessions",
@@ -190,6 +193,22 @@ pub struct VerdictNotice {
 
 impl Savable for VerdictNotice {
     const KIND: SavedKind = SavedKind::Verdict;
+}
+
+/// A persistent session that an ended inquiry has left at its broker. It is saved under its client id, until the host has
+/// deleted it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LeftSession {
+    /// The inquiry, whose plan has the login.
+    pub inquiry: InquiryId,
+    /// The position of the step in that plan.
+    pub step: usize,
+    /// The `host:port` of the broker.
+    pub broker: String,
+}
+
+impl Savable for LeftSession {
+    const KIND: SavedKind = SavedKind::LeftSession;
 }
 
 /// A cleanup step that failed, so that a device may still be on. It is kept until the same cleanup succeeds in a

@@ -1,7 +1,7 @@
 //! The store from which an attempt reads its inputs, and in which it leaves large results.
 
 use async_trait::async_trait;
-use inquisitor_values::{DataFormat, Digest, InquiryId};
+use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName};
 
 use crate::inquiry::{Inquiry, Outline};
 
@@ -66,6 +66,15 @@ pub trait AttemptStore: Send + Sync {
     /// in which they were committed. The result is empty if the journal does not support pushed rows.
     async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
         let _ = (inquiry, step);
+        Ok(Vec::new())
+    }
+
+    /// Returns the client ids of the sessions that a tenant's ended inquiries have left at the broker with this `host:port`.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    fn left_sessions(&self, tenant: &TenantName, broker: &str) -> Result<Vec<String>, JournalError> {
+        let _ = (tenant, broker);
         Ok(Vec::new())
     }
 }

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_model::loss::Loss;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{Failure, InquiryId};
 
 use crate::context::{Context, Leaving};
 use crate::data::Data;
@@ -54,8 +54,28 @@ pub(crate) trait Connector: Send + Sync {
     /// inquiry and its position.
     fn pass_on(&self, _from: (&InquiryId, usize), _to: (&InquiryId, usize)) {}
 
+    /// Returns the inquiry's sessions that a broker may still have, and that no successor has taken over.
+    fn sessions(&self, _inquiry: &InquiryId) -> Vec<Session> {
+        Vec::new()
+    }
+
+    /// Deletes one of the [`Connector::sessions`] at the source's broker.
+    async fn delete_session(&self, _context: &mut Context<'_>, _client_id: &str) -> Result<(), Failure> {
+        Ok(())
+    }
+
     /// Drops all state that the connector keeps for an inquiry.
     fn forget(&self, _inquiry: &InquiryId) {}
+}
+
+/// The persistent session of a step at its broker.
+pub struct Session {
+    /// The position of the step in its plan.
+    pub step: usize,
+    /// The `host:port` of the broker.
+    pub broker: String,
+    /// The name under which the broker keeps the session.
+    pub client_id: String,
 }
 
 /// The result of [`Connector::read`].

@@ -13,8 +13,8 @@ use inquisitor_substrate::file::Origin;
 use inquisitor_substrate::table::Table;
 use inquisitor_values::{Failure, InquiryId};
 
-use crate::connector::{Connector, Kind, Output, Registration, unknown_scheme};
-use crate::context::{Context, Host, Leaving, Pools, Request};
+use crate::connector::{Connector, Kind, Output, Registration, Session, unknown_scheme};
+use crate::context::{CONNECT_TIMEOUT, Context, Host, Leaving, Pools, Request, Wanted};
 use crate::data::Data;
 use crate::failure::{ReadError, invalid, invalid_at, unavailable};
 use crate::recent::RecentMessages;
@@ -77,10 +77,18 @@ impl Sources {
     /// # Errors
     /// Fails if this host has no connector for the source.
     pub async fn begin<'a>(&'a self, request: Request<'a>) -> Result<Opening<'a>, Failure> {
+        let mut opening = self.find(request)?;
+        if opening.connector.needs_disk(request.source) {
+            opening.context.reserve_disk().await;
+        }
+        Ok(opening)
+    }
+
+    fn find<'a>(&'a self, request: Request<'a>) -> Result<Opening<'a>, Failure> {
         let found = self.connectors.iter().find(|(kind, _)| kind.matches(request.source));
         let (_, connector) = found.ok_or_else(|| invalid_at("url", unknown_scheme(request.source)))?;
         let secrets = self.host.egress.resolver(&request.inquiry.bounds);
-        let mut context = Context {
+        let context = Context {
             host: &self.host,
             pools: &self.pools,
             request,
@@ -88,9 +96,6 @@ impl Sources {
             disk_slot: None,
             has_begun: AtomicBool::new(false),
         };
-        if connector.needs_disk(request.source) {
-            context.reserve_disk().await;
-        }
         Ok(Opening { connector: connector.as_ref(), context, fetched: None })
     }
 
@@ -126,6 +131,37 @@ impl Sources {
     /// `to` are each an inquiry and the index of one of its steps.
     pub fn pass_on(&self, from: (&InquiryId, usize), to: (&InquiryId, usize)) {
         self.connectors.iter().for_each(|(_, connector)| connector.pass_on(from, to));
+    }
+
+    /// Returns the inquiry's sessions that a broker may still have, and that no successor has taken over.
+    pub fn sessions(&self, inquiry: &InquiryId) -> Vec<Session> {
+        self.connectors.iter().flat_map(|(_, connector)| connector.sessions(inquiry)).collect()
+    }
+
+    /// Deletes one of the [`Sources::sessions`] of an inquiry that has ended. `step` is the position of its step.
+    ///
+    /// # Errors
+    /// If the broker cannot be reached, or refuses the step's login.
+    pub async fn delete_session(
+        &self,
+        inquiry: &Inquiry,
+        step: usize,
+        client_id: &str,
+    ) -> Result<(), Failure> {
+        let step = inquiry.plan.steps.get(step);
+        let Some((step, source)) = step.zip(step.and_then(|step| inquiry.plan.source_of_step(step))) else {
+            return Err(invalid("the session belongs to no source"));
+        };
+        let Opening { connector, mut context, .. } = self.find(Request {
+            inquiry,
+            source,
+            step: &step.name,
+            wanted: Wanted::Access,
+            timeout: CONNECT_TIMEOUT,
+            convert_timeout: CONNECT_TIMEOUT,
+        })?;
+        let deleted = connector.delete_session(&mut context, client_id).await;
+        deleted.map_err(|failure| context.explain(failure.into()).failure)
     }
 
     /// Drops everything that is kept for the next rounds of an inquiry.

@@ -18,6 +18,7 @@ use tracing::Instrument as _;
 use super::ending::{EarlyEnd, TestEnding};
 use super::preflight::preflight;
 use super::recovery::repeat_failed_cleanups;
+use super::sessions::save_left_sessions;
 use crate::commit::{commit, load};
 use crate::conclude::{Concluder, Notices};
 use crate::continuous;
@@ -199,6 +200,9 @@ impl Driver {
         }
         let (outcome, has_failed_cleanup) =
             self.run_and_clean_up(&mut run, &mut progress, &notices, drive.is_abandoned).boxed().await?;
+        if !matches!(outcome, Some(EarlyEnd::HandedBack)) {
+            save_left_sessions(&run).boxed().await?;
+        }
         if continuous {
             signals = signals.while_ending();
         } else if inquiry.plan.is_test() {

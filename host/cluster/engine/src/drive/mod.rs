@@ -4,6 +4,7 @@ mod driver;
 mod ending;
 mod preflight;
 mod recovery;
+mod sessions;
 
 pub use self::driver::Drive;
 pub(crate) use self::driver::Driver;

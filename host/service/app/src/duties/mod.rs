@@ -5,6 +5,7 @@ pub mod addresses;
 pub mod declared;
 mod expiry;
 mod leadership;
+mod left_sessions;
 pub mod metrics;
 mod plugins;
 mod readiness;

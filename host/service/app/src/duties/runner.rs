@@ -79,6 +79,7 @@ impl Duties {
             // A site notes its clock before its first round.
             self.spawn(site::follow(app.clone(), site::ClockReading::now()));
             self.spawn(leadership::follow(app.clone()));
+            self.spawn(super::left_sessions::follow(app.clone()));
             app.readiness.serving();
             // Start this after `serving`, because manifests cannot be validated before then.
             self.spawn(declared::follow(app.clone()));

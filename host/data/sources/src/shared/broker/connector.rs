@@ -5,13 +5,13 @@ use std::marker::PhantomData;
 use async_trait::async_trait;
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_values::InquiryId;
+use inquisitor_values::{Failure, InquiryId};
 
-use super::listen::listen;
-use super::listener::Listeners;
+use super::listen::{listen, settings};
+use super::listener::{Listeners, delete_session};
 use super::parameters::Topics;
 use super::protocol::Protocol;
-use crate::connector::{Connector, Kind, Output};
+use crate::connector::{Connector, Kind, Output, Session};
 use crate::context::{Context, Leaving};
 use crate::failure::ReadError;
 
@@ -54,6 +54,15 @@ impl<P: Protocol> Connector for Broker<P> {
 
     fn pass_on(&self, from: (&InquiryId, usize), to: (&InquiryId, usize)) {
         self.listeners.pass_on(from, to);
+    }
+
+    fn sessions(&self, inquiry: &InquiryId) -> Vec<Session> {
+        self.listeners.sessions(inquiry)
+    }
+
+    async fn delete_session(&self, context: &mut Context<'_>, client_id: &str) -> Result<(), Failure> {
+        let (endpoint, asked) = settings::<P>(context)?;
+        delete_session::<P>(&endpoint, &asked, client_id).await
     }
 
     fn forget(&self, inquiry: &InquiryId) {

@@ -150,8 +150,9 @@ impl Inbox {
         Some(Loss { is_recoverable: true, ..Loss::new(Part::Window, now, now, cause) })
     }
 
-    pub(super) fn has_outage(&self) -> bool {
-        self.outage.is_some()
+    /// Returns since when the host has not been listening.
+    pub(super) fn outage_start(&self) -> Option<Timestamp> {
+        self.outage.as_ref().map(|outage| outage.from)
     }
 
     /// Records that a new subscription began at `now`. A recoverable outage does not end until the resumed

@@ -37,8 +37,7 @@ pub(crate) async fn listen<P: Protocol>(
     listeners: &Listeners,
 ) -> Result<Output, ReadError> {
     let is_of_instrument = context.request.source.is_of_instrument();
-    let (endpoint, asked) =
-        if is_of_instrument { P::of_instrument(context)? } else { of_source::<P>(context)? };
+    let (endpoint, asked) = settings::<P>(context)?;
     if asked.fixed_id.is_some() {
         refuse_shared_id(&context.request.inquiry.plan)?;
     }
@@ -73,6 +72,15 @@ fn refuse_shared_id(plan: &Plan) -> Result<(), Failure> {
         }
     }
     Ok(())
+}
+
+/// Returns the broker and the topics of the source that is being read.
+pub(super) fn settings<P: Protocol>(context: &mut Context<'_>) -> Result<(Endpoint, Topics), Failure> {
+    if context.request.source.is_of_instrument() {
+        P::of_instrument(context)
+    } else {
+        of_source::<P>(context)
+    }
 }
 
 fn of_source<P: Protocol>(context: &mut Context<'_>) -> Result<(Endpoint, Topics), Failure> {

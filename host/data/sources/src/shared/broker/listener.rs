@@ -24,6 +24,7 @@ use super::inbox::{Inbox, RESERVED};
 use super::parameters::Topics;
 use super::protocol::Protocol;
 use super::subscription::{Heard, Subscription};
+use crate::connector::Session;
 use crate::context::{CONNECT_TIMEOUT, Context, Leaving};
 use crate::failure::unavailable;
 use crate::shared::spool::{CHUNK, Spool};
@@ -48,6 +49,8 @@ struct OfInquiry {
 pub(super) struct Listener {
     /// The name of the persistent session at the broker. The name is the same on every member.
     session: String,
+    /// The `host:port` of the broker, for as long as it may have that session.
+    session_at: Mutex<Option<String>>,
     inbox: Arc<Mutex<Inbox>>,
     link: Mutex<Link>,
     /// Cancelled once enough rows have arrived to end the first round's window early.
@@ -86,6 +89,7 @@ impl Listeners {
             let inbox = inquiry.steps.get(&step).map(|state| Inbox::after(state, inquiry.submitted));
             Arc::new(Listener {
                 session: asked.client_id(&digest),
+                session_at: Mutex::default(),
                 inbox: Arc::new(Mutex::new(inbox.unwrap_or_default())),
                 link: Mutex::new(Link::Down),
                 has_enough: CancellationToken::new(),
@@ -109,6 +113,18 @@ impl Listeners {
         let all = self.0.lock();
         let steps = all.get(inquiry).into_iter().flat_map(|own| &own.steps);
         steps.filter(|(_, listener)| listener.is_behind()).map(|(step, _)| *step).collect()
+    }
+
+    /// Returns the sessions of an inquiry that were neither deleted nor passed on.
+    pub(crate) fn sessions(&self, inquiry: &InquiryId) -> Vec<Session> {
+        let all = self.0.lock();
+        let mut sessions = Vec::new();
+        for (step, listener) in all.get(inquiry).into_iter().flat_map(|own| &own.steps) {
+            if let Some(broker) = listener.session_at.lock().clone() {
+                sessions.push(Session { step: *step, broker, client_id: listener.session.clone() });
+            }
+        }
+        sessions
     }
 
     pub(crate) fn leave(&self, inquiry: &InquiryId, leaving: Leaving) {
@@ -142,7 +158,7 @@ impl Listener {
         asked: &Topics,
         is_last_round: bool,
     ) -> Result<(), Failure> {
-        let has_outage = self.inbox.lock().has_outage();
+        let has_outage = self.inbox.lock().outage_start().is_some();
         let working = match &*self.link.lock() {
             Link::Up { task, reread, .. } if !task.is_finished() => Some(reread.clone()),
             Link::Closed => return Ok(()),
@@ -158,6 +174,9 @@ impl Listener {
         if self.stop_task().await.is_err_and(|failure| !failure.is_transient()) {
             // Delete the session, or the broker would resend the packet that could not be read.
             self.delete_session::<P>(endpoint, asked).await;
+        }
+        if P::has_sessions(asked) {
+            *self.session_at.lock() = Some(endpoint.authority.clone());
         }
         let began = Timestamp::now();
         let session =
@@ -188,6 +207,12 @@ impl Listener {
         let descriptor = host.descriptors.take(Some(tenant), 1, "connections");
         let held = [buffer.map_err(unavailable)?, descriptor.map_err(unavailable)?];
         let mut subscription = Subscription::<P>::open(endpoint, asked, session).await?;
+        if P::has_sessions(asked) {
+            self.delete_left_sessions::<P>(context, endpoint, asked).await;
+        }
+        if subscription.is_resumed {
+            subscription.kept_since = inbox.lock().outage_start();
+        }
         inbox.lock().connected(Timestamp::now(), subscription.is_resumed, asked.max_queued);
 
         let stop = CancellationToken::new();
@@ -221,6 +246,7 @@ impl Listener {
                     is_caught_up = subscription.catch_up(&mut take).await?;
                 }
                 if is_caught_up || !stopped.is_cancelled() {
+                    subscription.kept_since = None;
                     inbox.lock().end_outage(Timestamp::now());
                 }
                 loop {
@@ -287,16 +313,24 @@ impl Listener {
     }
 
     async fn delete_session<P: Protocol>(&self, endpoint: &Endpoint, asked: &Topics) {
-        if !P::has_sessions(asked) {
-            return;
+        if P::has_sessions(asked) && delete_session::<P>(endpoint, asked, &self.session).await.is_ok() {
+            *self.session_at.lock() = None;
         }
-        let delete = P::delete_session(endpoint, asked, &self.session);
-        if !matches!(tokio::time::timeout(CONNECT_TIMEOUT, delete).await, Ok(Ok(()))) {
-            tracing::warn!(
-                broker = endpoint.url,
-                session = self.session,
-                "a session could not be deleted at the broker"
-            );
+    }
+
+    /// Deletes the sessions that the tenant's ended inquiries have left at this broker. They may be in the same shared
+    /// subscription, so the outage lasts until they are gone. After a failure, the host tries again with their own logins.
+    async fn delete_left_sessions<P: Protocol>(
+        &self,
+        context: &Context<'_>,
+        endpoint: &Endpoint,
+        asked: &Topics,
+    ) {
+        let left = context.host.store.left_sessions(context.tenant(), &endpoint.authority);
+        for client_id in left.unwrap_or_default() {
+            if client_id != self.session && delete_session::<P>(endpoint, asked, &client_id).await.is_err() {
+                break;
+            }
         }
     }
 
@@ -318,4 +352,14 @@ impl Listener {
         }
         Ok((Some(rows.finish().await?), so_far, losses))
     }
+}
+
+/// Makes the broker delete the persistent session of this client id.
+pub(super) async fn delete_session<P: Protocol>(
+    endpoint: &Endpoint,
+    asked: &Topics,
+    client_id: &str,
+) -> Result<(), Failure> {
+    let deleted = tokio::time::timeout(CONNECT_TIMEOUT, P::delete_session(endpoint, asked, client_id)).await;
+    deleted.unwrap_or_else(|_| Err(unavailable(endpoint.silence(CONNECT_TIMEOUT))))
 }
