@@ -29,6 +29,12 @@ impl<T: Taped + Send + 'static> Returned for wasmtime::Result<T> {
 
 type Waiting<'a, R> = Pin<Box<dyn Future<Output = R> + Send + 'a>>;
 
+/// The result of a host function, and what the tape gets in its place.
+pub(crate) struct Masked<T> {
+    pub(crate) real: T,
+    pub(crate) recorded: T,
+}
+
 /// An interface that is being linked.
 pub(crate) struct Interface<'a> {
     instance: LinkerInstance<'a, Guest>,
@@ -60,6 +66,28 @@ impl<'a> Interface<'a> {
         let tape = self.tape;
         self.instance.func_wrap(&wit_name(prefix, call), move |mut store, parameters| {
             answer(store.data_mut(), tape, call, live, parameters).map(results)
+        })
+    }
+
+    /// Like [`Self::function`], but for a result with parts that must not be recorded.
+    pub(crate) fn masked_function<P, T>(
+        &mut self,
+        (prefix, call): (&str, &'static str),
+        live: fn(&mut Guest, P) -> wasmtime::Result<Masked<T>>,
+    ) -> wasmtime::Result<()>
+    where
+        P: ComponentNamedList + Lift + 'static,
+        T: Taped + Lower,
+    {
+        let tape = self.tape;
+        self.instance.func_wrap(&wit_name(prefix, call), move |mut store, parameters: P| {
+            let guest = store.data_mut();
+            if let Some(played) = tape(guest).play::<T>(call, &parameters) {
+                return Ok((played?,));
+            }
+            let Masked { real, recorded } = live(guest, parameters)?;
+            tape(guest).record(call, &recorded);
+            Ok((real,))
         })
     }
 

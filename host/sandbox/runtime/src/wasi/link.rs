@@ -13,9 +13,9 @@ use wasmtime_wasi::sockets::WasiSocketsView as _;
 use wasmtime_wasi_http::WasiHttpView as _;
 use wasmtime_wasi_http::p2::bindings::http;
 
-use super::{connect, datagrams, paths, serial};
+use super::{connect, cookies, datagrams, paths, serial};
 use crate::guest::Guest;
-use crate::linking::{Interface, async_functions, functions};
+use crate::linking::{Interface, Masked, async_functions, functions};
 
 pub(crate) fn link(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     fn ours(guest: &mut Guest) -> &mut Guest {
@@ -243,9 +243,19 @@ fn requests(linker: &mut Linker<Guest>) -> wasmtime::Result<()> {
     functions!(types, "[constructor]fields", HostFields, |guest| &mut guest.http(), new());
     functions!(types, "[static]fields.", HostFields, |guest| &mut guest.http(), from_list(entries));
     functions! { types, "[method]fields.", HostFields, |guest| &mut guest.http(),
-        get(this, name), has(this, name), set(this, name, values), delete(this, name), append(this, name, value),
-        entries(this), clone(this),
+        has(this, name), set(this, name, values), delete(this, name), append(this, name, value), clone(this),
     }
+    types.masked_function(("[method]fields.", "get"), |guest, (this, name): (_, String)| {
+        let values = HostFields::get(&mut guest.http(), this, name.clone())?;
+        let recorded = values.iter().map(|value| cookies::recorded(&name, value)).collect();
+        Ok(Masked { real: values, recorded })
+    })?;
+    types.masked_function(("[method]fields.", "entries"), |guest, (this,)| {
+        let entries = HostFields::entries(&mut guest.http(), this)?;
+        let recorded =
+            entries.iter().map(|(name, value)| (name.clone(), cookies::recorded(name, value))).collect();
+        Ok(Masked { real: entries, recorded })
+    })?;
     types.resource("incoming-request", |guest, this| Incoming::drop(&mut guest.http(), this))?;
     functions! { types, "[method]incoming-request.", Incoming, |guest| &mut guest.http(),
         method(this), path_with_query(this), scheme(this), authority(this), headers(this), consume(this),

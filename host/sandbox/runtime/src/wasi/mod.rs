@@ -6,6 +6,7 @@ mod answers;
 mod cli;
 mod clocks;
 mod connect;
+mod cookies;
 mod datagrams;
 mod link;
 mod lookup;
