@@ -25,6 +25,7 @@ mod document;
 pub mod earlier;
 mod edition;
 mod input;
+mod login;
 mod named_device;
 mod parameters_schema;
 mod parsed;
@@ -48,6 +49,7 @@ mod text_rule;
 mod tree;
 mod units;
 mod visa;
+pub mod written_secrets;
 mod yaml;
 
 pub use as_planned::parse_as_planned;

@@ -325,7 +325,7 @@ impl Parsed {
         self.body().map(At::json).unwrap_or_default()
     }
 
-    fn root(&self) -> Option<At<'_>> {
+    pub(crate) fn root(&self) -> Option<At<'_>> {
         Document { source: &self.source, tree: &self.tree }.root()
     }
 

@@ -33,6 +33,9 @@ pub(crate) enum Piece<'a> {
     Secret(&'a str),
 }
 
+/// The prefix of the names of the secrets that a host has saved for a tenant.
+pub const SAVED_PREFIX: &str = "SAVED_";
+
 /// The maximum length of a secret's name, in characters.
 const MAX_NAME: usize = 128;
 

@@ -127,7 +127,7 @@ impl TextRule {
 
     /// Whether secret references are resolved in strings that follow this rule.
     pub(crate) fn resolves_secrets(self) -> bool {
-        matches!(self, Self::Location | Self::Key | Self::Identity | Self::Url)
+        matches!(self, Self::Location | Self::Key | Self::Identity | Self::Url | Self::Broker)
     }
 
     /// Returns a regular expression for JSON Schema. Every valid text matches it, and some invalid texts may

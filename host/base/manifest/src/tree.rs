@@ -194,6 +194,11 @@ impl<'a> At<'a> {
         }
     }
 
+    /// Returns the span of the node with all its lines.
+    pub(crate) fn whole_span(self) -> Span {
+        self.document.tree.span(self.node)
+    }
+
     /// The items of a list; empty for anything else.
     pub(crate) fn items(self) -> impl ExactSizeIterator<Item = At<'a>> {
         let children = match *self.kind() {

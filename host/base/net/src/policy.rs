@@ -20,6 +20,7 @@ pub fn bounds(tenant: &TenantName, policy: &Policy) -> Bounds {
                 .collect(),
         ),
         saved_secrets: Default::default(),
+        unredacted: Default::default(),
         addresses: Some(named(policy.capabilities.all_addresses())),
         substrate_files: Some(policy.substrate_files.clone()),
         limits: policy.limits.clone(),

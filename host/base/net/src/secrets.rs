@@ -92,12 +92,15 @@ impl<'a> Resolver<'a> {
 
     /// Like [`Self::redactor`], but also redacts the secrets in `names` that are allowed and set.
     pub fn redactor_with<'n>(&self, names: impl IntoIterator<Item = &'n String>) -> Redactor {
-        let others = names.into_iter().filter(|name| self.used.iter().all(|(used, _)| used != *name));
+        let is_unused = |name: &String| self.used.iter().all(|(used, _)| used != name);
+        let others =
+            names.into_iter().filter(|name| is_unused(name) && !self.bounds.unredacted.contains(*name));
         Redactor::new(self.values_from(0).chain(others.filter_map(|name| self.look_up(name).ok())))
     }
 
     fn values_from(&self, first: usize) -> impl Iterator<Item = String> {
-        self.used[first..].iter().map(|(_, value)| value.clone())
+        let redacted = self.used[first..].iter().filter(|(name, _)| !self.bounds.unredacted.contains(name));
+        redacted.map(|(_, value)| value.clone())
     }
 
     /// Adds the secrets that another resolver has looked up to this resolver.

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::tenant::{DEFAULT_TENANT, Recordings};
 
 /// The prefix of the names of saved secrets.
-pub const SECRET_PREFIX: &str = "SAVED_";
+pub const SECRET_PREFIX: &str = inquisitor_manifest::secret::SAVED_PREFIX;
 
 /// The tenant of an inquiry, and the tenant's limits at the time of submission.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,6 +23,10 @@ pub struct Bounds {
     /// reads the inquiry. They are never stored with the inquiry.
     #[serde(skip)]
     pub saved_secrets: SavedSecrets,
+    /// The names of the saved secrets that cannot be told from ordinary text, such as the password `fridge` in a watch of the
+    /// channel `fridge-1`. Redacting those would change readings, and show the secret by the gap that it leaves.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub unredacted: BTreeSet<String>,
     /// The `host:port` entries that the tenant's policy grants by IP address. Only these entries allow
     /// connections to the host itself or to its cluster. If `None`, the entries that the manifest names by IP
     /// address are used instead.
@@ -48,6 +52,7 @@ impl Bounds {
             tenant: DEFAULT_TENANT.into(),
             secrets: None,
             saved_secrets: SavedSecrets::default(),
+            unredacted: BTreeSet::new(),
             addresses: None,
             substrate_files: None,
             limits: Limits::default(),

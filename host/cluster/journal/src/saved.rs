@@ -74,6 +74,8 @@ impl SavedKind {
     pub fn limit(self) -> usize {
         match self {
             Self::Session => MAX_SAVED * MAX_SESSIONS,
+            // One watch alone can have a thousand sensors, each with a password.
+            Self::Secret => MAX_SAVED * 10,
             // These belong to watches and their readings, which the tenant's quota limits.
             Self::LastDelivery | Self::Seals | Self::Trial | Self::OutdatedWatch => usize::MAX,
             _ => MAX_SAVED,
@@ -148,13 +150,23 @@ pub struct ReceiverChange {
     pub after: Option<String>,
 }
 
-/// A secret that was typed into a form. It never changes, because a new password is saved under a new name.
-#[derive(Clone, Serialize, Deserialize)]
+/// A secret that was typed into a form or written in a manifest. Its text never changes, because a new password is saved
+/// under a new name.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SavedSecret {
     /// The secret itself.
     pub text: String,
-    /// The only party that may receive the secret.
+    /// The party that may receive the secret.
     pub holder: SecretHolder,
+    /// The other parties for which a manifest has written it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub further_holders: Vec<SecretHolder>,
+    /// Where a manifest has written it. The same secret in the same place gets the same name again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub written: Option<WrittenPlace>,
+    /// Whether it stays while no running inquiry uses it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lasts: bool,
     /// For the secret of a plugin, the `host:port` of each server for which it was typed. An instrument that gets the
     /// secret may reach no other server. Earlier releases saved no list.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -164,8 +176,30 @@ pub struct SavedSecret {
     pub site: Option<String>,
 }
 
+impl SavedSecret {
+    /// Creates a secret for one party.
+    pub fn new(text: String, holder: SecretHolder) -> Self {
+        let further_holders = Vec::new();
+        Self { text, holder, further_holders, written: None, lasts: false, servers: None, site: None }
+    }
+
+    /// Whether this party may receive the secret.
+    pub fn is_held_by(&self, party: &SecretHolder) -> bool {
+        self.holder == *party || self.further_holders.contains(party)
+    }
+}
+
+/// Where a secret was written in a manifest.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WrittenPlace {
+    /// The server that the manifest names beside it, or an empty text.
+    pub server: String,
+    /// The manifest's `site`.
+    pub site: Option<String>,
+}
+
 /// The party that may receive a saved secret.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SecretHolder {
     /// The server at this `host:port`.

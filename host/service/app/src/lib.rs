@@ -10,6 +10,7 @@
 //! - `duties`: declared manifests, retention, leadership, sampling metrics. `start`: puts an [`App`] together.
 //! - `admission`: changes, and the one path from the text of a manifest to an inquiry.
 //! - `queries`: reads on behalf of a principal. `samples`: the first messages of a new sensor.
+//! - `written_secrets`: turns the passwords that are written in a manifest into saved secrets.
 //! - `state`: the [`App`] that all of these share.
 //! - `plugins`, `quota`, `hub` (streams of events), `metrics`, `workers` (the workers that connect to this member):
 //!   other parts of that state. Its gate comes from [`inquisitor_access`].
@@ -30,5 +31,6 @@ pub mod saved;
 pub mod start;
 pub mod state;
 mod workers;
+pub mod written_secrets;
 
 pub use state::App;

@@ -4,10 +4,18 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use anyhow::bail;
+use inquisitor_app::written_secrets::{self, Secrets};
+use inquisitor_conductor::Conductor;
+use inquisitor_engine::Submission;
 use inquisitor_executor::AllowedSecrets;
 use inquisitor_executor::catalogue::Catalogue;
-use inquisitor_manifest::Validated;
+use inquisitor_journal::{Applied, Command, Journal as _};
+use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::SerialPort;
+use inquisitor_manifest::written_secrets::WrittenSecrets;
+use inquisitor_manifest::{Parsed, Validated};
+use inquisitor_policy::default_tenant_name;
 use inquisitor_runtime::Runtime;
 use serde::{Deserialize, Serialize};
 
@@ -88,6 +96,40 @@ impl Job {
         Ok(Compiled { runtime, catalogue, validated })
     }
 
+    /// Returns the submission of the job's plan, and the secrets that were written in its manifest. The submission has
+    /// references to those. Their names follow from the rest of the text, so an interrupted run is recognised.
+    ///
+    /// # Errors
+    /// If the manifest with the references cannot be compiled.
+    pub(super) async fn submission(
+        &self,
+        plan: Plan,
+        parsed: &Parsed,
+        runtime: &Runtime,
+        catalogue: &Catalogue,
+        settings: &Settings,
+    ) -> anyhow::Result<(Submission, Secrets)> {
+        let folder = Some(self.folder.clone());
+        let masked = WrittenSecrets::find(parsed, Some(catalogue)).masked();
+        if masked.secrets.is_empty() {
+            return Ok((Submission::local(plan, self.text.clone(), folder), Secrets::new()));
+        }
+        let manifest =
+            input::Text { name: self.name.clone(), text: masked.text.clone(), folder: self.folder.clone() };
+        let validated =
+            validate::checked(runtime, catalogue, &manifest, Some(&self.inputs), settings).await?;
+        let Some(plan) = validated.plan else { bail!("{}", validate::rendered(&validated, false)) };
+        let mut secrets = written_secrets::to_save(&masked, &plan);
+        for secret in secrets.values_mut() {
+            // A later run saves another password under the same name, so no other manifest may take that name over.
+            secret.written = None;
+        }
+        let mut submission = Submission::local(plan, manifest.text, folder);
+        submission.bounds.secrets = Some(submission.plan.secret_names());
+        submission.bounds.unredacted = written_secrets::unredacted(&submission.plan, &secrets);
+        Ok((submission, secrets))
+    }
+
     pub(super) fn secrets(&self) -> AllowedSecrets {
         AllowedSecrets {
             allowed: self.allowed_secrets.iter().cloned().collect(),
@@ -106,6 +148,18 @@ impl Job {
         let inputs: Vec<String> = self.inputs.iter().map(|(name, value)| format!("{name}={value}")).collect();
         if inputs.is_empty() { self.name.clone() } else { format!("{} ({})", self.name, inputs.join(", ")) }
     }
+}
+
+/// Saves the secrets of a job's [submission](Job::submission).
+pub(super) async fn save_secrets(conductor: &Conductor, secrets: &Secrets) -> anyhow::Result<()> {
+    for (name, secret) in secrets {
+        if let Applied::Refused(why) =
+            conductor.propose(Command::save(default_tenant_name(), name, secret)).await?
+        {
+            bail!("cannot save a secret of the manifest: {why}");
+        }
+    }
+    Ok(())
 }
 
 /// Makes a path absolute. If that fails, the path is kept, so that its use reports the problem.

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
-use inquisitor_engine::{Drive, Submission, outcomes};
+use inquisitor_engine::{Drive, outcomes};
 use inquisitor_journal::events::Silent;
 use inquisitor_report::{failed_cleanups, printable};
 
 use super::bench::DueCleanup;
-use super::job::{Compiled, Job};
+use super::job::{Compiled, Job, save_secrets};
 use crate::commands::validate;
 use crate::settings::Settings;
 use crate::{host, print};
@@ -37,12 +37,16 @@ async fn send_cleanup(job: &Job, settings: &Settings) -> anyhow::Result<()> {
     let Compiled { runtime, catalogue, validated } = job.compile(settings).await?;
     let Some(plan) = validated.plan.clone() else { bail!("{}", validate::rendered(&validated, false)) };
     let ports = host::serial_ports(&plan, &job.serial_ports, settings)?;
+    let (submission, secrets) =
+        job.submission(plan, &validated.parsed, &runtime, &catalogue, settings).await?;
     let folder = tempfile::tempdir().context("cannot make a temporary folder")?;
     let host = host::open(folder.path(), runtime, catalogue, job.secrets(), ports, None).await?;
     let cleaned = async {
-        let submission = Submission::local(plan, job.text.clone(), Some(job.folder.clone()));
+        save_secrets(&host.conductor, &secrets).await?;
         let id = host.engine.submit(submission).await?.inquiry;
-        host.engine.drive(&id, Arc::new(Silent), Drive { is_abandoned: true, ..Drive::once() }).await
+        anyhow::Ok(
+            host.engine.drive(&id, Arc::new(Silent), Drive { is_abandoned: true, ..Drive::once() }).await?,
+        )
     };
     let cleaned = cleaned.await;
     host.conductor.shutdown().await;

@@ -1,6 +1,6 @@
 //! Compares a plan with a tenant's policy, and lists all violations at once. This module does no I/O.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 
 use inquisitor_folder::confine::AllowedBy;
@@ -308,12 +308,33 @@ pub fn saved_secrets_of(plan: &Plan) -> BTreeSet<String> {
 /// Returns the servers that a secret could reach through the instruments that get it: those that the instruments may
 /// connect to, and those of their sources.
 pub fn servers_of_secret(plan: &Plan, secret: &str) -> BTreeSet<String> {
-    let mut servers = BTreeSet::new();
-    for (instrument, _) in secrets_of_plugins(plan).into_iter().filter(|(_, name)| name == secret) {
-        servers.extend(instrument.capabilities.all_addresses().cloned());
-        servers.extend(plan.source_of(instrument).and_then(Substrate::authority));
+    uses_of_secrets(plan).remove(secret).unwrap_or_default().through_plugins
+}
+
+/// Who gets a secret.
+#[derive(Default)]
+pub struct SecretUse {
+    /// The servers to which the host sends it.
+    pub servers: BTreeSet<String>,
+    /// The names of the plugins that are given it.
+    pub plugins: BTreeSet<String>,
+    /// The servers that it could reach through those plugins.
+    pub through_plugins: BTreeSet<String>,
+}
+
+/// Returns who gets each secret of a plan, by the secret's name.
+pub fn uses_of_secrets(plan: &Plan) -> BTreeMap<String, SecretUse> {
+    let mut uses: BTreeMap<String, SecretUse> = BTreeMap::new();
+    for (name, to) in secrets_of_the_host(plan) {
+        uses.entry(name).or_default().servers.extend(to);
     }
-    servers
+    for (instrument, name) in secrets_of_plugins(plan) {
+        let used = uses.entry(name).or_default();
+        used.plugins.insert(instrument.plugin.clone());
+        used.through_plugins.extend(instrument.capabilities.all_addresses().cloned());
+        used.through_plugins.extend(plan.source_of(instrument).and_then(Substrate::authority));
+    }
+    uses
 }
 
 fn all_secrets(plan: &Plan) -> impl Iterator<Item = String> {
@@ -400,9 +421,10 @@ fn secrets_of_the_host(plan: &Plan) -> BTreeSet<(String, Option<String>)> {
     for source in plan.sources() {
         let names = match source {
             Substrate::Api { url, parameters } => &names_in_text(url) | &secret::names_in(parameters),
-            Substrate::Database { parameters, .. } | Substrate::Stream { parameters, .. } => HOST_ONLY
+            Substrate::Database { url, parameters } | Substrate::Stream { url, parameters } => HOST_ONLY
                 .iter()
                 .filter_map(|name| parameters.get(*name)?.as_str())
+                .chain([url.as_str()])
                 .flat_map(names_in_text)
                 .collect(),
             other => {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use inquisitor_access::error::Result;
-use inquisitor_access::gate::policy::{self, Address};
+use inquisitor_access::gate::policy::{self, Address, SecretUse};
 use inquisitor_access::gate::{Action, Permit, Principal, find_tenant, signers};
 use inquisitor_access::obstacle::{Obstacle, Obstacles};
 use inquisitor_conductor::Usage;
@@ -14,13 +14,14 @@ use inquisitor_journal::saved::{SavedSecret, SecretHolder};
 use inquisitor_journal::sites::Site;
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{ReceiverKind, Route};
-use inquisitor_policy::{Bounds, Origin, Tenant};
+use inquisitor_policy::{Bounds, Origin, SECRET_PREFIX, Tenant};
 use inquisitor_values::{TenantName, Timestamp};
 
 use crate::queries::plan::from_plan;
 use crate::queries::{receivers, watches};
 use crate::quota;
 use crate::state::App;
+use crate::written_secrets::{self, Secrets};
 
 /// Decides whether an inquiry may be submitted for `tenant`. The checks run in this order:
 /// 1. the role;
@@ -30,17 +31,18 @@ use crate::state::App;
 ///
 /// The error lists all violations, and the commands that would resolve them.
 ///
-/// `bytes` is the size of the submission, which counts towards the tenant's storage usage.
+/// `written` has the secrets that the submission will save. `bytes` is the size of the submission, which counts towards the tenant's storage usage.
 pub(super) async fn admit(
     app: &App,
     principal: &Principal,
     tenant: &TenantName,
     plan: &Plan,
+    written: &Secrets,
     bytes: usize,
 ) -> Result<(Permit, Bounds)> {
     let action = Action::InquirySubmit;
     let permit = app.gate.permit(principal, action, &plan.manifest_id, Some(tenant)).await?;
-    let (found, obstacles) = examine(app, principal, tenant, plan, bytes).await?;
+    let (bounds, obstacles) = examine(app, principal, tenant, plan, written, bytes).await?;
     if !obstacles.violations.is_empty() {
         let reasons: Vec<String> = obstacles.violations.iter().map(ToString::to_string).collect();
         let detail = format!("not allowed by {}: {}", obstacles.who(tenant), reasons.join("; "));
@@ -49,7 +51,7 @@ pub(super) async fn admit(
     }
     app.gate.count_submission(tenant)?;
     app.quotas.add(tenant, 1, bytes as u64);
-    Ok((permit, inquisitor_net::policy::bounds(tenant, &found.policy)))
+    Ok((permit, bounds))
 }
 
 /// Adds `bytes` to a tenant's storage usage, or returns an error if the tenant has reached its quota.
@@ -80,41 +82,51 @@ pub(super) async fn review(
     principal: &Principal,
     tenant: &TenantName,
     plan: &Plan,
+    written: &Secrets,
     bytes: usize,
 ) -> Result<Obstacles> {
-    Ok(examine(app, principal, tenant, plan, bytes).await?.1)
+    Ok(examine(app, principal, tenant, plan, written, bytes).await?.1)
 }
 
-/// Returns every obstacle that would make the host refuse the plan, together with a copy of the tenant.
+/// Returns every obstacle that would make the host refuse the plan, together with the bounds of its inquiry.
 ///
-/// The copy's policy also allows each saved secret that the plan uses. Each such secret is allowed only for
+/// The bounds also allow each saved secret that the plan uses. Each such secret is allowed only for
 /// the server or plugin that it was saved for.
 async fn examine(
     app: &App,
     principal: &Principal,
     tenant: &TenantName,
     plan: &Plan,
+    written: &Secrets,
     bytes: usize,
-) -> Result<(Tenant, Obstacles)> {
+) -> Result<(Bounds, Obstacles)> {
     let mut found = find_tenant(&app.conductor.registry(), tenant)?.clone();
     let plan = &*plan.at_this_host();
-    let mut saved = Vec::new();
+    let mut saved = Secrets::new();
+    let uses = policy::uses_of_secrets(plan);
     app.quotas.measure_if_full(&found).await;
     let mut strays = Vec::new();
-    for name in policy::saved_secrets_of(plan) {
-        let Some(secret) = app.conductor.saved::<SavedSecret>(tenant, &name)? else { continue };
-        match secret.holder {
-            SecretHolder::Server(to) => {
-                found.policy.secrets.insert(format!("{name}@{to}"));
+    for (name, used) in uses.iter().filter(|(name, _)| name.starts_with(SECRET_PREFIX)) {
+        let secret = match written.get(name) {
+            Some(secret) => Some(secret.clone()),
+            None => app.conductor.saved::<SavedSecret>(tenant, name)?,
+        };
+        match secret {
+            Some(secret) => {
+                strays.extend(stray_secret(app, tenant, name, &secret, used).await?);
+                saved.insert(name.clone(), secret);
             }
-            SecretHolder::Plugin(plugin) => {
-                found.policy.plugin_secrets.entry(plugin).or_default().insert(name.clone());
-                strays.extend(stray_secret(app, tenant, plan, &name, secret.servers).await?);
-            }
+            // The operator may have a secret of such a name. The policy decides about that one.
+            None if app.execution.engine.executor().host().egress.allows_secret(name) => continue,
+            None => strays.push(secret_obstacle(name, "is not on this host")),
         }
-        saved.push(name);
+        // A saved secret answers to its own holders, and no policy can widen those.
+        found.policy.secrets.extend(used.servers.iter().map(|to| format!("{name}@{to}")));
+        for plugin in &used.plugins {
+            found.policy.plugin_secrets.entry(plugin.clone()).or_default().insert(name.clone());
+        }
     }
-    let mut all = obstacles(app, &found, plan, bytes as u64, &saved);
+    let mut all = obstacles(app, &found, plan, bytes as u64);
     all.append(&mut strays);
     let known = receivers::seen(app, principal, tenant).await?;
     for name in plan.receivers().iter().filter_map(Route::name) {
@@ -133,34 +145,39 @@ async fn examine(
         );
         all.push(Obstacle { rule: "site".to_owned(), message, allowed_by: AllowedBy::Nobody });
     }
-    Ok((found, Obstacles::of(tenant, all)))
+    let mut bounds = inquisitor_net::policy::bounds(tenant, &found.policy);
+    bounds.unredacted = written_secrets::unredacted(plan, &saved);
+    Ok((bounds, Obstacles::of(tenant, all)))
 }
 
-/// Returns an obstacle if the plan would let a plugin's saved secret reach a server for which it was not typed. If an
-/// earlier release has saved the secret without `servers`, it may go only where running watches send it.
+/// Returns an obstacle if the plan would let a saved secret reach a server or a plugin for which it was not typed. If an
+/// earlier release has saved a plugin's secret without `servers`, it may go only where running watches send it.
 async fn stray_secret(
     app: &App,
     tenant: &TenantName,
-    plan: &Plan,
     name: &str,
-    servers: Option<Vec<String>>,
+    secret: &SavedSecret,
+    used: &SecretUse,
 ) -> Result<Option<Obstacle>> {
-    let mut allowed = BTreeSet::from_iter(servers.iter().flatten().cloned());
-    if servers.is_none() {
+    let mut allowed = BTreeSet::from_iter(secret.servers.iter().flatten().cloned());
+    if secret.servers.is_none() && !used.plugins.is_empty() {
         for watch in watches::running(app, Some(tenant)).await? {
             let name = name.to_owned();
             let used = from_plan(app, &watch.id, move |plan| policy::servers_of_secret(&plan, &name));
             allowed.extend(used.await?.unwrap_or_default());
         }
     }
-    let reached = policy::servers_of_secret(plan, name);
-    Ok(reached.difference(&allowed).next().map(|server| Obstacle {
-        rule: "secrets".to_owned(),
-        message: format!(
-            "the saved secret `{name}` was not typed for `{server}`; add the sensor with its form again"
-        ),
-        allowed_by: AllowedBy::Nobody,
-    }))
+    let server = used.servers.iter().find(|to| !secret.is_held_by(&SecretHolder::Server((*to).clone())));
+    let plugin = used.plugins.iter().find(|to| !secret.is_held_by(&SecretHolder::Plugin((*to).clone())));
+    let stranger = server.or(plugin).or(used.through_plugins.difference(&allowed).next());
+    Ok(stranger.map(|stranger| secret_obstacle(name, &format!("was not typed for `{stranger}`"))))
+}
+
+fn secret_obstacle(name: &str, problem: &str) -> Obstacle {
+    let message = format!(
+        "the saved secret `{name}` {problem}; write the secret itself in its place, or add the sensor with its form again"
+    );
+    Obstacle { rule: "secrets".to_owned(), message, allowed_by: AllowedBy::Nobody }
 }
 
 /// Checks that a tenant may connect to these addresses. If `grants` is true, addresses that the tenant's
@@ -195,9 +212,9 @@ pub async fn admit_addresses(
     Ok(inquisitor_net::policy::bounds(tenant, &found.policy))
 }
 
-/// Returns everything in the plan that the tenant's policy or the operator of this host does not allow. The
-/// `saved` secrets belong to the tenant, so they need no permission from the operator.
-fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64, saved: &[String]) -> Vec<Obstacle> {
+/// Returns everything in the plan that the tenant's policy or the operator of this host does not allow.
+/// Saved secrets belong to the tenant, so they need no permission from the operator.
+fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64) -> Vec<Obstacle> {
     let mut found = policy::violations(plan, &tenant.policy);
     found.extend(signers::violations(
         plan,
@@ -215,9 +232,7 @@ fn obstacles(app: &App, tenant: &Tenant, plan: &Plan, bytes: u64, saved: &[Strin
     let engine = &app.execution.engine;
     found.extend(policy::beyond_the_host(
         plan,
-        |secret| {
-            saved.iter().any(|name| name == secret) || engine.executor().host().egress.allows_secret(secret)
-        },
+        |secret| secret.starts_with(SECRET_PREFIX) || engine.executor().host().egress.allows_secret(secret),
         |host| engine.executor().host().egress.networks().allow(host),
     ));
     // With `Origin::Declared`, the engine looks for the plan's files directly in `base_dir`. This check needs

@@ -57,7 +57,7 @@ impl NewSecrets {
             )));
         }
         let name = format!("{SECRET_PREFIX}{:016X}", rand::random::<u64>());
-        self.0.push((name.clone(), SavedSecret { text: text.to_owned(), holder, servers: None, site: None }));
+        self.0.push((name.clone(), SavedSecret::new(text.to_owned(), holder)));
         Ok(format!("${{{name}}}"))
     }
 }

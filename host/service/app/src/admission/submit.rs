@@ -23,6 +23,7 @@ use super::validate::Validation;
 use crate::queries::plan::from_plan;
 use crate::queries::{inquiries, sites, watches};
 use crate::state::App;
+use crate::written_secrets;
 
 /// The result of a submission.
 pub enum Submitted {
@@ -57,10 +58,11 @@ pub fn submit<'a>(
             return Err(AppError::invalid(format!("the input `{name}` has no value")));
         }
         let bytes = validation.bytes();
-        let Validation { tenant, validated: Validated { parsed, plan, diagnostics }, files } = validation;
+        let Validation { tenant, validated, files, stored_text, secrets } = validation;
+        let Validated { parsed, plan, diagnostics } = validated;
         let Some(plan) = plan else { return Err(invalid(&diagnostics)) };
         app.gate.require_watch(principal, Action::InquirySubmit, &plan.manifest_id).await?;
-        let manifest = parsed.text().to_owned();
+        let manifest = stored_text.unwrap_or_else(|| parsed.text().to_owned());
         drop(parsed);
         let inputs = plan.inputs.clone();
         let (blobs, files): (Vec<_>, Vec<_>) = files.into_iter().unzip();
@@ -75,7 +77,7 @@ pub fn submit<'a>(
                 .map(drop)?;
             return repeat(app, earlier, &files, &inputs).await;
         }
-        let (permit, bounds) = admit(app, principal, &tenant, &plan, bytes).await?;
+        let (permit, bounds) = admit(app, principal, &tenant, &plan, &secrets, bytes).await?;
         let succession = succession(app, &WatchId::new(&tenant, &plan.manifest_id), &plan, replaces).await?;
         // The history of a declared file is kept where the file comes from.
         if matches!(succession, Some(Succession::Takeover(_))) && !matches!(origin, Origin::Declared { .. }) {
@@ -86,6 +88,7 @@ pub fn submit<'a>(
         for blob in blobs {
             app.conductor.put_blob(blob).await?;
         }
+        written_secrets::save(app, &tenant, &secrets).await?;
         let base_dir = app.config.base_dir().map(Path::to_owned);
         let access = Some(permit.into_access());
         let submission =
@@ -139,9 +142,9 @@ pub async fn cancel(app: &App, permit: Permit, id: &InquiryId) -> Result<()> {
 /// run.
 pub async fn report(app: &App, principal: &Principal, validation: Validation) -> Result<ValidationReport> {
     let bytes = validation.bytes();
-    let Validation { tenant, validated: Validated { plan, diagnostics, .. }, .. } = validation;
+    let Validation { tenant, validated: Validated { plan, diagnostics, .. }, secrets, .. } = validation;
     let Obstacles { violations, remedies } = match &plan {
-        Some(plan) => review(app, principal, &tenant, plan, bytes).await?,
+        Some(plan) => review(app, principal, &tenant, plan, &secrets, bytes).await?,
         None => Obstacles::default(),
     };
     Ok(ValidationReport {

@@ -23,6 +23,7 @@ use crate::plugins::LOAD_TIMEOUT;
 use crate::queries::layouts;
 use crate::queries::plugins::withdrawn;
 use crate::state::{App, off_thread};
+use crate::written_secrets::{self, Secrets};
 
 /// Manifests above this size in bytes are compiled on a thread that may block. Compiling a manifest of this
 /// size takes about a millisecond.
@@ -77,9 +78,17 @@ pub struct Validation {
     /// For each file that came with the manifest: the bytes to store, and the file's description for the
     /// client.
     pub files: Vec<(Vec<u8>, BroughtFile)>,
+    /// The text that the plan was compiled from, if that may differ from the parsed one.
+    pub(super) stored_text: Option<String>,
+    /// The secrets that a submission saves.
+    pub(crate) secrets: Secrets,
 }
 
 impl Validation {
+    fn new(tenant: TenantName, validated: Validated, files: Vec<(Vec<u8>, BroughtFile)>) -> Self {
+        Self { tenant, validated, files, stored_text: None, secrets: Secrets::new() }
+    }
+
     /// Returns the name of an input for which the plan has no value. Only [`Inputs::Unknown`] leads to such a
     /// plan.
     pub(crate) fn missing_input(&self) -> Option<&str> {
@@ -95,12 +104,69 @@ impl Validation {
     }
 }
 
-/// Compiles a manifest with the plugins that its tenant sees, and checks its scripts.
+/// Compiles a manifest with the plugins that its tenant sees, and checks its scripts. The plan has a reference in place
+/// of each secret that is written out.
 ///
 /// # Errors
 /// Mistakes in the manifest are diagnostics, not errors. It is an error if the principal does not see the tenant, if
 /// this member cannot use one of the plugins yet, or if a file was sent that the manifest does not name.
 pub fn validate<'a>(
+    app: &'a Arc<App>,
+    principal: &'a Principal,
+    draft: Draft,
+) -> BoxFuture<'a, Result<Validation>> {
+    Box::pin(async move {
+        let written = validate_text(app, principal, draft.clone()).await?;
+        let mut validation = without_secrets(app, principal, draft, written).await?;
+        let Validation { tenant, validated, secrets, .. } = &mut validation;
+        if let Some(plan) = &validated.plan {
+            let inherited = written_secrets::of_predecessor(app, tenant, plan, secrets).await?;
+            secrets.extend(inherited);
+        }
+        Ok(validation)
+    })
+}
+
+/// Compiles a manifest again with references in place of its secrets, if it has any.
+async fn without_secrets(
+    app: &Arc<App>,
+    principal: &Principal,
+    draft: Draft,
+    written: Validation,
+) -> Result<Validation> {
+    // The diagnostics of a client refer to the client's own text. Those of a declared file are logged and shown to
+    // others, so they must quote no secret.
+    let is_declared = draft.declared.is_some();
+    let Validation { tenant, validated: Validated { parsed, plan, .. }, .. } = &written;
+    if plan.is_none() && !is_declared {
+        return Ok(written);
+    }
+    let Some(replaced) = written_secrets::replaced(app, tenant, parsed).await? else { return Ok(written) };
+    let is_stored = match plan {
+        Some(plan) => written_secrets::is_stored(app, tenant, plan, is_declared).await?,
+        None => false,
+    };
+    let mut validation =
+        validate_text(app, principal, Draft { text: replaced.text.clone().into(), ..draft }).await?;
+    if is_stored {
+        validation.stored_text = Some(parsed.text().to_owned());
+        validation.validated.plan = written.validated.plan;
+    } else if let Some(plan) = &validation.validated.plan {
+        validation.secrets = written_secrets::to_save(&replaced, plan);
+        // A declared file must become the same text for as long as it stays.
+        validation.secrets.values_mut().for_each(|secret| secret.lasts |= is_declared);
+        written_secrets::add_earlier_uses(app, tenant, &mut validation.secrets)?;
+        validation.stored_text = Some(replaced.text);
+    }
+    if !is_declared && validation.validated.plan.is_some() {
+        validation.validated.parsed = written.validated.parsed;
+        validation.validated.diagnostics = written.validated.diagnostics;
+    }
+    Ok(validation)
+}
+
+/// Like [`validate`], with the text as it is.
+fn validate_text<'a>(
     app: &'a Arc<App>,
     principal: &'a Principal,
     draft: Draft,
@@ -138,11 +204,11 @@ pub fn validate<'a>(
         let mut validated =
             app.plugins.catalogue.check_scripts(&app.plugins.runtime, &tenant, validated).await;
         if files.is_empty() {
-            return Ok(Validation { tenant, validated, files: Vec::new() });
+            return Ok(Validation::new(tenant, validated, Vec::new()));
         }
         off_thread(move || {
             let files = validated.plan.as_mut().map(|plan| files.attach(plan, &tenant)).transpose()?;
-            Ok(Validation { tenant, validated, files: files.unwrap_or_default() })
+            Ok(Validation::new(tenant, validated, files.unwrap_or_default()))
         })
         .await?
     })

@@ -100,11 +100,13 @@ pub(crate) async fn encrypt_secrets(app: &App) {
     }
 }
 
-/// Returns the saved secrets that the tenant's running inquiries use, or `None` if there are too many running
-/// inquiries to list.
+/// Returns the saved secrets that last, and those that the tenant's running inquiries use. Returns `None` if there are too
+/// many running inquiries to list.
 async fn secrets_in_use(app: &App, tenant: &TenantName) -> Result<Option<BTreeSet<String>>> {
     let (running, is_cut) = inquiries::running_of(app, Some(tenant)).await?;
-    let mut used = BTreeSet::new();
+    let saved = app.conductor.all_saved::<inquisitor_journal::saved::SavedSecret>(Some(tenant))?;
+    let mut used =
+        BTreeSet::from_iter(saved.into_iter().filter(|saved| saved.value.lasts).map(|saved| saved.name));
     for inquiry in running {
         used.extend(from_plan(app, &inquiry.id, |plan| saved_secrets_of(&plan)).await?.unwrap_or_default());
     }

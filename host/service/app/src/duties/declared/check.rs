@@ -6,6 +6,8 @@ use bytes::Bytes;
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::Principal;
 use inquisitor_declared::{DECLARED, Wanted};
+use inquisitor_journal::saved::SavedSecret;
+use inquisitor_manifest::written_secrets::WrittenSecrets;
 use inquisitor_manifest::{
     Code, Diagnostic, Diagnostics, Parsed, Severity, Style, Validated, parse_bytes, render,
 };
@@ -41,8 +43,10 @@ pub(super) enum Progress {
 /// The result of checking a file.
 #[derive(Debug, Clone)]
 pub(super) struct Checked {
-    /// SHA-256 of the text; `None` if it could not be read.
+    /// SHA-256 of the text with references in place of its secrets; `None` if it could not be read.
     pub(super) digest: Option<String>,
+    /// SHA-256 of the file. It is never shown, because it would let a reader test guesses of a password.
+    pub(super) file_digest: Option<String>,
     /// The tenant, if the manifest could be parsed.
     pub(super) tenant: Option<TenantName>,
     /// The manifest's id, if the manifest could be parsed.
@@ -66,6 +70,7 @@ impl Checked {
     pub(super) fn unreadable(message: String) -> Self {
         Self {
             digest: None,
+            file_digest: None,
             tenant: None,
             manifest_id: None,
             registry: None,
@@ -99,8 +104,16 @@ pub(super) async fn validate(
 pub(super) async fn check(app: &Arc<App>, file: &str, text: Bytes) -> Result<Checked> {
     let registry = app.conductor.registry().version;
     let validation = validate(app, &principal(), file, text.clone()).await;
+    // Another member may save a new secret under another name, and that changes the digest.
+    let is_settled = validation.iter().all(|Validation { tenant, secrets, .. }| {
+        secrets.keys().all(|name| matches!(app.conductor.saved::<SavedSecret>(tenant, name), Ok(Some(_))))
+    });
     let file = file.to_owned();
-    off_thread(move || summarize(&file, &text, registry, validation)).await
+    let mut checked = off_thread(move || summarize(&file, &text, registry, validation)).await?;
+    if !is_settled {
+        checked.registry = None;
+    }
+    Ok(checked)
 }
 
 fn summarize(file: &str, text: &Bytes, registry: u64, validation: Result<Validation>) -> Checked {
@@ -138,7 +151,11 @@ fn summarize(file: &str, text: &Bytes, registry: u64, validation: Result<Validat
                 other => (other.to_string(), Progress::Waiting),
             };
             // Parse the manifest anyway, so that its tenant and id can be shown.
-            let parsed = parse_bytes(file, text);
+            let mut parsed = parse_bytes(file, text);
+            let secrets = WrittenSecrets::find(&parsed, None);
+            if !secrets.is_empty() {
+                parsed = parse_bytes(file, secrets.masked().text.as_bytes());
+            }
             let diagnostics = parsed.diagnostics.clone();
             (parsed, diagnostics, Err(message), progress)
         }
@@ -146,6 +163,7 @@ fn summarize(file: &str, text: &Bytes, registry: u64, validation: Result<Validat
     let manifest = parsed.manifest.as_ref();
     Checked {
         digest: Some(parsed.digest.clone()),
+        file_digest: Some(inquisitor_manifest::digest(text)),
         tenant: manifest.map(|manifest| manifest.tenant.as_deref().unwrap_or(DEFAULT_TENANT).into()),
         manifest_id: manifest.map(|manifest| manifest.id.clone()).filter(|id| !id.is_empty()),
         registry: Some(registry),
@@ -184,6 +202,13 @@ fn missing_plugin(diagnostics: &Diagnostics) -> Option<String> {
 fn rendered(parsed: &Parsed, diagnostics: &Diagnostics) -> String {
     if diagnostics.is_empty() {
         return String::new();
+    }
+    // A text that cannot be parsed cannot be searched for secrets, so none of its lines is quoted.
+    if parsed.manifest.is_none() {
+        let line = |found: &Diagnostic| {
+            format!("{}:{}:{}: {}\n", found.file, found.line, found.column, found.message)
+        };
+        return diagnostics.iter().take(KEPT_DIAGNOSTICS).map(line).collect();
     }
     let mut text = render(parsed, diagnostics, Style::Plain);
     if text.len() > MAX_RENDERED {

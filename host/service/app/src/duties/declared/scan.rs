@@ -58,7 +58,7 @@ pub(super) async fn scan(
 
 async fn refresh(app: &Arc<App>, name: &str, text: Vec<u8>, before: Option<&Checked>) -> Checked {
     let digest = inquisitor_manifest::digest(&text);
-    let before = before.filter(|before| before.digest.as_ref() == Some(&digest));
+    let before = before.filter(|before| before.file_digest.as_ref() == Some(&digest));
     let registry = Some(app.conductor.registry().version);
     if let Some(before) = before.filter(|before| before.wanted.is_ok() && before.registry == registry) {
         return before.clone();

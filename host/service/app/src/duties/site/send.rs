@@ -219,7 +219,9 @@ impl Reporter<'_> {
         let app = self.app;
         let tenant = default_tenant_name();
         for (name, secret) in &instructions.secrets {
-            if app.conductor.saved::<SavedSecret>(tenant, name)?.is_none() {
+            // The text of a secret never changes, but a later manifest may have written it for a further server.
+            let known = app.conductor.saved::<SavedSecret>(tenant, name)?;
+            if known.is_none_or(|known| known != *secret && known.text == secret.text) {
                 app.gate.propose(Command::save(tenant, name, secret)).await?;
             }
         }

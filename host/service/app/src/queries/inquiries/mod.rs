@@ -25,6 +25,7 @@ use super::entry::{CONCLUDED, Entry, UPDATED};
 use super::page;
 use super::plan::{from_plan, room_for_plan};
 use crate::state::App;
+use crate::written_secrets;
 pub use named::resolve;
 pub use view::summary;
 pub(crate) use view::{new_inquiry, outcome, plan_summary};
@@ -306,10 +307,11 @@ async fn last_entry(app: &App, id: &InquiryId, kind: &str, at: Timestamp) -> Res
     }
 }
 
-/// The manifest of an inquiry, as it was submitted.
+/// The manifest of an inquiry, with a reference in place of each secret.
 pub async fn manifest(app: &App, principal: &Principal, id: &InquiryId) -> Result<Vec<u8>> {
     let summary = readable(app, principal, id).await?;
-    Ok(app.conductor.blob(&summary.manifest).await?)
+    let masked = written_secrets::masked(app, &summary.tenant, &summary.manifest).await?;
+    Ok(masked.text.into_bytes())
 }
 
 /// Returns the log lines of the latest attempts at a step, for one round or for all rounds.
