@@ -301,6 +301,10 @@ pub(crate) struct PluginCapture {
     #[arg(long, conflicts_with = "round")]
     pub(crate) alarm: bool,
 
+    /// Capture a device that needs a login, with its whole answers.
+    #[arg(long)]
+    pub(crate) whole_answers: bool,
+
     /// The file to write. [default: a file in `tests`, named after the outcome and the time]
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) out: Option<PathBuf>,

@@ -10,7 +10,7 @@ use crate::secret::Secret;
 
 /// Export a finding and all its evidence as a bundle, a single file that anybody can verify.
 ///
-/// The bundle is a tar file. It contains the manifest, the plugins, the input files, all data that the
+/// The bundle is a tar file. It contains the manifest, the plugins, the input files, the data that the
 /// instruments read, their readings, the reports, and the ledger's signed proofs.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -29,6 +29,10 @@ pub(crate) struct Export {
     /// The file to write. A name that ends in `.pdf` gets the report, with the bundle attached.
     #[arg(short = 'o', long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
+
+    /// Include the whole answers of devices that need a login, so that `verify` can replay their steps.
+    #[arg(long)]
+    pub(crate) whole_answers: bool,
 
     #[command(flatten)]
     pub(crate) stamping: Stamping,

@@ -26,7 +26,8 @@ pub(crate) async fn run(settings: &Settings, remote: &Remote, args: &Export) -> 
     let file = NewFile::bundle(&args.file)?;
     match Source::of(&args.source, remote, settings)? {
         Source::Host(client) => {
-            from_host(&client, &args.id, args.period.as_deref(), &args.stamping, file).await?;
+            let period = args.period.as_deref();
+            from_host(&client, &args.id, period, args.whole_answers, &args.stamping, file).await?;
         }
         Source::Folder(folder) => {
             folder.read(async |conductor| stored(conductor, settings, args, file).await).await?;
@@ -39,6 +40,7 @@ pub(super) async fn from_host(
     client: &Client,
     id: &str,
     period: Option<&str>,
+    whole_answers: bool,
     stamping: &Stamping,
     file: NewFile,
 ) -> anyhow::Result<()> {
@@ -51,8 +53,14 @@ pub(super) async fn from_host(
         .into_iter()
         .chain(period.into_iter().flat_map(|period| ["periods", period]))
         .chain(["bundle"]);
-    let format = file.is_pdf().then(|| ("format", "pdf".to_owned()));
-    download::into(client, &Vec::from_iter(route), format.as_slice(), file).await
+    let mut query = Vec::new();
+    if file.is_pdf() {
+        query.push(("format", "pdf".to_owned()));
+    }
+    if whole_answers {
+        query.push(("whole_answers", true.to_string()));
+    }
+    download::into(client, &Vec::from_iter(route), &query, file).await
 }
 
 async fn stored(
@@ -72,7 +80,8 @@ async fn stored(
         period =
             Some(found.with_context(|| format!("the inquiry has no closed period `{}`", printable(name)))?);
     }
-    to_file(conductor, &id, period.as_ref(), authority(&args.stamping, settings)?, file).await
+    let authority = authority(&args.stamping, settings)?;
+    to_file(conductor, &id, period.as_ref(), args.whole_answers, authority, file).await
 }
 
 /// Writes the bundle of an inquiry, or of one of its periods.
@@ -80,11 +89,19 @@ pub(super) async fn to_file(
     conductor: &Conductor,
     id: &InquiryId,
     period: Option<&Period>,
+    with_whole_answers: bool,
     authority: Option<Authority<'_>>,
     file: NewFile,
 ) -> anyhow::Result<()> {
-    let wanted =
-        Wanted { id, period, as_pdf: file.is_pdf(), with_host_files: true, authority: authority.as_ref() };
+    let wanted = Wanted {
+        id,
+        period,
+        as_pdf: file.is_pdf(),
+        with_host_files: true,
+        with_whole_answers,
+        plugins: None,
+        authority: authority.as_ref(),
+    };
     let exported =
         inquisitor_proof::export(conductor, wanted, Box::new(BufWriter::new(file.handle()?))).await;
     exported.context("cannot write the bundle")?;

@@ -11,6 +11,7 @@
 //! | `captures` | turns rounds into recordings for `plugin test` |
 //! | `entries` | the ledger entries that a bundle holds |
 //! | `timestamp` | asks for RFC 3161 time stamps, and checks them |
+//! | `masked` | the members out of which an export keeps secrets |
 //! | `layout` | the path of each member |
 
 mod archive;
@@ -18,6 +19,7 @@ mod captures;
 mod entries;
 mod export;
 mod layout;
+mod masked;
 pub mod timestamp;
 mod verify;
 

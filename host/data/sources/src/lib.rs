@@ -32,7 +32,7 @@ mod sources;
 pub use self::child::child_main;
 pub use self::connector::{Session, check_parameters};
 pub use self::context::{Host, Leaving, Request, Wanted};
-pub use self::data::{Data, FileCopy, blob_of_tenant, file_read, without_tenant};
+pub use self::data::{Data, FileCopy, blob_of_tenant, file_read, reads_database, without_tenant};
 pub use self::failure::{ReadError, file_failure, redact_losses};
 pub use self::local::{open_contents, open_file, open_local};
 pub use self::mqtt::{listen_for_instrument, preview_mqtt};

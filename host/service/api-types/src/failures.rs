@@ -46,6 +46,8 @@ pub struct CaptureQuery {
     pub round: Option<u32>,
     /// Whether to capture the latest round whose value opened an alarm, in place of the instrument's latest failure.
     pub alarm: Option<bool>,
+    /// Whether to capture a device that needs a login, with its whole answers. The key must be allowed to submit.
+    pub whole_answers: Option<bool>,
 }
 
 /// A round as a recording for `inquisitor plugin test`.

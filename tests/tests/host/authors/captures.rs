@@ -172,9 +172,11 @@ fn a_capture_hides_secrets_and_is_only_for_keys_that_may_export() {
     let manifest = json!({ "id": "safe", "instruments": [instrument], "capabilities": { "tcp": [meter] } });
     let id = submit(&server, &manifest.to_string(), &[]);
     until_failure(&server, "safe");
-    for shown in [desk.ok("inquisitor plugin capture safe; cat tests/*"), text(&server, "/plugins/line")] {
-        assert!(shown.contains("READ hidden-secret") && !shown.contains(SECRET), "{shown}");
-    }
+    desk.fails("inquisitor plugin capture safe", "came from behind a login");
+    let page = text(&server, "/plugins/line");
+    assert!(page.contains("came from behind a login") && !page.contains("READ hidden-secret"), "{page}");
+    let shown = desk.ok("inquisitor plugin capture safe --whole-answers; cat tests/*");
+    assert!(shown.contains("READ hidden-secret") && !shown.contains(SECRET), "{shown}");
 
     desk.ok("inquisitor tenant create other");
     for scope in ["--tenant other", "--tenant default --watch fridge"] {

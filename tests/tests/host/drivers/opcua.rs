@@ -78,7 +78,8 @@ fn only_a_good_value_is_a_reading_and_it_has_the_sources_time() {
     let manifest =
         json!({ "name": "Oven", "instruments": [instrument("oven", "opcua", &with(&temperature, &login))] });
     let options = ["--secret-dir", text(folder), "--allow-secret", "PASSWORD", "--allow-secret", "KEY"];
-    let (bundle, run) = bundle_of(folder, &manifest.to_string(), &options);
+    let (bundle, run) =
+        bundle_of(folder, &manifest.to_string(), &[&options[..], &["--whole-answers"]].concat());
     assert_eq!(run["finding"]["verdict"], "MEASURED", "{run:#}");
     let line_of_key = encrypted["private_key"].as_str().unwrap().lines().nth(10).unwrap();
     assert!(!Members::read(&bundle).hold("open sesame") && !Members::read(&bundle).hold(line_of_key));

@@ -101,7 +101,7 @@ fn a_bundle_holds_no_secret_and_says_what_it_cannot_replay() {
     let agent = agent();
     let folder = tempfile::tempdir().unwrap();
     let secrets = [("COMMUNITY", "hidden-community"), ("AUTH", "open sesame"), ("PRIVACY", "close sesame")];
-    let mut options = vec!["--secret-dir", text(folder.path())];
+    let mut options = vec!["--whole-answers", "--secret-dir", text(folder.path())];
     for (name, secret) in secrets {
         std::fs::write(folder.path().join(name), secret).unwrap();
         options.extend(["--allow-secret", name]);

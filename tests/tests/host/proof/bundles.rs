@@ -119,7 +119,7 @@ fn a_secret_is_in_no_bundle() {
         let (bundle, _) = bundle_of(
             folder.path(),
             &manifest,
-            &["--allow-secret", "PASSWORD", "--secret-dir", text(folder.path())],
+            &["--whole-answers", "--allow-secret", "PASSWORD", "--secret-dir", text(folder.path())],
         );
         assert!(!Members::read(&bundle).hold(SECRET));
         bundle

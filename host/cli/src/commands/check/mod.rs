@@ -74,6 +74,7 @@ pub(crate) async fn run(
             data_dir: args.data_dir.clone(),
             artifact_dir: None,
             bundle: args.bundle.clone(),
+            whole_answers: false,
             stamping: args.stamping.clone(),
             allow_secret: Vec::new(),
             secret_dir: None,
@@ -100,7 +101,7 @@ pub(crate) async fn run(
         download::to_file(&client, &["v1", "inquiries", &id, "artifacts", name], path).await?;
     }
     if let Some(file) = bundle.filter(|_| ended.has_finding) {
-        export::from_host(&client, &id, None, &args.stamping, file).await?;
+        export::from_host(&client, &id, None, false, &args.stamping, file).await?;
     }
     Ok(ended.code)
 }

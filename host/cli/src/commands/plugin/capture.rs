@@ -28,6 +28,9 @@ pub(crate) async fn run(
     if args.alarm {
         query.push(("alarm", true.to_string()));
     }
+    if args.whole_answers {
+        query.push(("whole_answers", true.to_string()));
+    }
     let mut answer = client.get(&["v1", "inquiries", &args.watch, "capture"], &query).await?;
     let CapturedRound { instrument, plugin, attempt, recording, reproduced } = answer.typed()?;
     let file = args.out.clone().unwrap_or_else(|| default_file(&attempt));

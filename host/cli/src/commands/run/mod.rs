@@ -13,7 +13,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use inquisitor_engine::{Submission, outcomes};
+use inquisitor_engine::outcomes;
 use inquisitor_journal::{AttemptStore as _, Journal as _};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::ArtifactFormat;
@@ -22,7 +22,7 @@ use inquisitor_report::{Audience, StepOutcome};
 
 use self::claim::Claim;
 use self::drive::LocalDriver;
-use self::job::{Compiled, Job};
+use self::job::{Compiled, Job, save_secrets};
 pub(super) use self::show::Delivery;
 use self::show::show;
 use crate::args::{Global, Output, Run};
@@ -66,25 +66,28 @@ pub(super) async fn execute(
     if !validated.diagnostics.is_empty() {
         print::note(&validate::rendered(&validated, print::color_stderr(global)));
     }
-    let Some(mut plan) = validated.plan else {
+    let Some(plan) = validated.plan else {
         if global.output != Output::Text {
             print::document(global.output, &validate::Report::new(&job.name, &validated.diagnostics))?;
         }
         return Ok(ExitCode::from(exit::ERROR));
     };
 
-    if let Some(site) = plan.site.take() {
+    let (mut submission, secrets) =
+        job.submission(plan, &validated.parsed, &runtime, &catalogue, settings).await?;
+    if let Some(site) = submission.plan.site.take() {
         print::note(&format!(
             "note: the instruments are read from this machine, and not through the site {site}"
         ));
     }
+    let plan = &submission.plan;
     if args.cleanup && !plan.has_cleanup() {
         bail!(
             "the manifest has no `cleanup` step with `instrument` and `parameters`, so --cleanup has nothing to send"
         );
     }
-    let serial_ports = host::serial_ports(&plan, &args.serial_port, settings)?;
-    if let Some(note) = observed_once(&plan) {
+    let serial_ports = host::serial_ports(plan, &args.serial_port, settings)?;
+    if let Some(note) = observed_once(plan) {
         print::note(&note);
     }
     // Create the folder first, so that a failure occurs before any readings are taken.
@@ -130,11 +133,11 @@ pub(super) async fn execute(
             .to_owned(),
     };
     let host = host::open(&data_dir, runtime, catalogue, job.secrets(), serial_ports.clone(), signer).await?;
-    let mut submission = Submission::local(plan, job.text.clone(), Some(job.folder.clone()));
     if !is_provable {
         submission.bounds.recordings = Recordings::Digests;
     }
     let shown = async {
+        save_secrets(&host.conductor, &secrets).await?;
         let mut unfinished = Vec::new();
         for id in host.conductor.unfinished().await? {
             unfinished.extend(host.conductor.inquiry(&id).await?);
@@ -173,7 +176,8 @@ pub(super) async fn execute(
         inquisitor_notices::send_verdicts(host.conductor.clone(), &host.engine, NOTICES_PATIENCE).await;
         results.write(&host.conductor, &driven.inquiry).await?;
         if let Some(file) = bundle.filter(|_| shown.is_ok() && driven.inquiry.status.verdict().is_some()) {
-            export::to_file(&host.conductor, &driven.inquiry.id, None, authority, file).await?;
+            export::to_file(&host.conductor, &driven.inquiry.id, None, args.whole_answers, authority, file)
+                .await?;
         }
         shown
     };

@@ -11,6 +11,7 @@ use inquisitor_values::Timestamp;
 use super::error::{ExportError, Result};
 use crate::archive::Writer;
 use crate::layout;
+use crate::masked::MASKED;
 
 pub(super) struct Members {
     /// The writer. It is `None` while a member is being written, and after a write has failed.
@@ -18,13 +19,16 @@ pub(super) struct Members {
     paths: BTreeSet<String>,
     /// The text of `contents.txt`, which lists the members with their digests.
     contents: String,
+    /// The text of [`MASKED`].
+    masked: String,
 }
 
 impl Members {
     /// Starts a bundle. `time` is the time of the finding, and becomes the modification time of all members.
     pub(super) fn new(output: Box<dyn Write + Send>, time: Timestamp) -> Self {
         let writer = Writer::new(output, u64::try_from(time.as_secs()).unwrap_or(0));
-        Self { writer: Some(writer), paths: BTreeSet::new(), contents: format!("{}\n", layout::HEADER) }
+        let contents = format!("{}\n", layout::HEADER);
+        Self { writer: Some(writer), paths: BTreeSet::new(), contents, masked: String::new() }
     }
 
     pub(super) fn has(&self, path: &str) -> bool {
@@ -48,7 +52,17 @@ impl Members {
         Ok(())
     }
 
+    /// Adds a member that lacks secrets which the stored one has.
+    pub(super) async fn add_masked(&mut self, path: String, bytes: Vec<u8>) -> Result<()> {
+        self.masked.push_str(&path);
+        self.masked.push('\n');
+        self.add(path, bytes).await
+    }
+
     pub(super) async fn finish(mut self, signer: &Signer) -> Result<()> {
+        if !self.masked.is_empty() {
+            self.add(MASKED, self.masked.clone()).await?;
+        }
         self.add(layout::CONTENTS, signer.sign(&self.contents)).await?;
         let writer = self.take_writer()?;
         Ok(spawn_blocking(move || writer.finish()).await??)

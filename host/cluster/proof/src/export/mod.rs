@@ -13,15 +13,18 @@ use futures::future::BoxFuture;
 use inquisitor_codec::decompress;
 use inquisitor_conductor::{Conductor, Summary};
 use inquisitor_engine::redraw::{Edit, PeriodBasis};
+use inquisitor_executor::catalogue::View;
 use inquisitor_journal::lineage::Period;
 use inquisitor_journal::recording::{MAX_KEPT_FILE_BYTES, Recording};
 use inquisitor_journal::sites::Seals;
 use inquisitor_journal::{AttemptStore as _, BASIS, InlineReports, LineageStore as _, StepRecord};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_manifest::written_secrets::{Replaced, WrittenSecrets};
+use inquisitor_manifest::{Catalogue, parse_bytes};
 use inquisitor_report::appendix;
 use inquisitor_resources::blocking::spawn_blocking;
-use inquisitor_sources::without_tenant;
+use inquisitor_sources::{reads_database, without_tenant};
 use inquisitor_values::json::Json as _;
 use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 
@@ -34,6 +37,10 @@ use crate::archive::ArchiveError;
 use crate::entries::time;
 use crate::layout::{self, Attempt};
 use crate::timestamp::Authority;
+
+/// Why a record in a bundle has no tape.
+const BEHIND_LOGIN: &str =
+    "the device's answers came from behind a login, and only an export with --whole-answers has those";
 
 /// The options of an export: which bundle to write, and what its reader may see.
 #[derive(Clone, Copy)]
@@ -48,6 +55,11 @@ pub struct Wanted<'a> {
     /// Whether the bundle may include complete files from the host. Such a file may contain more data than
     /// the inquiry read.
     pub with_host_files: bool,
+    /// Whether the bundle includes the whole answers of devices that need a login. Without them, those steps cannot be
+    /// replayed.
+    pub with_whole_answers: bool,
+    /// The plugins whose schemas tell which parameters of a stored manifest are secret.
+    pub plugins: Option<&'a View>,
     /// The time-stamping authority that stamps the checkpoint, if any.
     pub authority: Option<&'a Authority<'a>>,
 }
@@ -86,7 +98,7 @@ async fn tar(
     wanted: Wanted<'_>,
     output: Box<dyn Write + Send>,
 ) -> Result<Option<Vec<u8>>> {
-    let Wanted { id, period, with_host_files, authority, as_pdf } = wanted;
+    let Wanted { id, period, with_host_files, with_whole_answers, plugins, authority, as_pdf } = wanted;
     // The signatures are read first, so that the checkpoint covers their entries.
     let mut sign_offs = conductor.sign_offs(id).await?;
     let ledger = Ledger::new(conductor)?;
@@ -100,6 +112,8 @@ async fn tar(
         conductor,
         id,
         with_host_files,
+        with_whole_answers,
+        plugins,
         members: Members::new(output, closed),
         pdf: None,
         searched: BTreeSet::new(),
@@ -111,9 +125,7 @@ async fn tar(
         inquiries.insert(predecessor.clone());
         ledger.add_steps(&mut export.members, &predecessor, BTreeSet::new()).await?;
         // Skip a plan that retention has removed. The verifier then reports the missing plan.
-        if let Some(plan) = conductor.stored_plan(&predecessor).await? {
-            export.members.add(layout::earlier_plan(&predecessor), plan).await?;
-        }
+        export.plan(&predecessor, layout::earlier_plan(&predecessor)).await?;
     }
     let plan = export.question().await?;
     let attempts = export.steps(&plan, period.map(|_| closed)).await?;
@@ -139,6 +151,8 @@ struct Export<'a> {
     /// The inquiry whose plan was used to compute the finding.
     id: &'a InquiryId,
     with_host_files: bool,
+    with_whole_answers: bool,
+    plugins: Option<&'a View>,
     members: Members,
     pdf: Option<Vec<u8>>,
     /// The paths of the input files that are safe to include, because a step searched them for secrets and
@@ -206,23 +220,52 @@ impl Export<'_> {
 
     /// Adds the manifest, the plan and the plugins.
     async fn question(&mut self) -> Result<Plan> {
-        let json = self.conductor.stored_plan(self.id).await?.ok_or(ExportError::Removed)?;
-        let plan = Plan::from_json(&json)?;
-        self.members.add(layout::PLAN, json).await?;
-        let inquiry = self.conductor.definition(self.id).await?.ok_or(ExportError::Removed)?;
-        self.blob(layout::MANIFEST.to_owned(), &inquiry.manifest).await?;
+        let (plan, manifest) =
+            self.plan(self.id, layout::PLAN.to_owned()).await?.ok_or(ExportError::Removed)?;
+        if manifest.secrets.is_empty() {
+            self.members.add(layout::MANIFEST, manifest.text).await?;
+        } else {
+            self.members.add_masked(layout::MANIFEST.to_owned(), manifest.text.into_bytes()).await?;
+            // Nothing has searched the answers for these secrets.
+            self.with_whole_answers = false;
+        }
         for instrument in plan.instruments.values() {
             self.blob(layout::plugin(&instrument.digest), &instrument.digest).await?;
         }
         Ok(plan)
     }
 
-    /// Adds the files that came with the submission, unless they may hold a secret.
+    /// Adds the plan of an inquiry, unless it was removed. Returns it with its manifest. Both are masked if the manifest has
+    /// secrets, as one can that was accepted before data format 13.
+    async fn plan(&mut self, id: &InquiryId, path: String) -> Result<Option<(Plan, Replaced)>> {
+        let Some(json) = self.conductor.stored_plan(id).await? else { return Ok(None) };
+        let Some(inquiry) = self.conductor.definition(id).await? else { return Ok(None) };
+        let text = self.conductor.blob(&inquiry.manifest).await?;
+        let plugins = self.plugins.cloned();
+        let mask = move || {
+            let catalogue = plugins.as_ref().map(|plugins| plugins as &dyn Catalogue);
+            WrittenSecrets::find(&parse_bytes(layout::MANIFEST, &text), catalogue).masked()
+        };
+        let manifest = spawn_blocking(mask).await?;
+        let mut plan = Plan::from_json(&json)?;
+        if manifest.secrets.is_empty() {
+            self.members.add(path, json).await?;
+        } else {
+            plan = manifest.in_plan(&plan)?;
+            self.members.add_masked(path, plan.to_json()?).await?;
+        }
+        Ok(Some((plan, manifest)))
+    }
+
+    /// Adds the files that came with the submission, unless they are databases or may hold a secret.
     async fn sent_files(&mut self, plan: &Plan) -> Result<()> {
         let has_no_secret = plan.secret_names().is_empty();
-        for (path, sent) in
-            plan.sent_files().into_iter().filter(|(path, _)| has_no_secret || self.searched.contains(path))
-        {
+        let mut files = plan.sent_files();
+        files.retain(|path, _| has_no_secret || self.searched.contains(path));
+        for database in plan.sources().filter(|source| reads_database(source)).flat_map(Substrate::files) {
+            files.remove(&database.path);
+        }
+        for (path, sent) in files {
             let blob = self.conductor.blob(&sent.blob).await?;
             self.members.add(layout::input(&sent.sha256, &path), without_tenant(blob)).await?;
         }
@@ -234,16 +277,25 @@ impl Export<'_> {
     async fn steps(&mut self, plan: &Plan, closed: Option<Timestamp>) -> Result<BTreeSet<Attempt>> {
         let mut attempts = BTreeSet::new();
         for step in 0..plan.steps.len() {
+            let instrument = plan.steps[step].action.instrument();
+            let hides_answers =
+                !self.with_whole_answers && instrument.is_some_and(|id| plan.is_behind_login(id));
             let mut after = (0, 0);
             while let page @ [.., last] =
                 self.conductor.stored_records(self.id, step, after).await?.as_slice()
             {
                 after = (last.round, last.attempt);
                 for stored in page {
-                    let record = StepRecord::from_json(&stored.json)?;
+                    let mut record = StepRecord::from_json(&stored.json)?;
                     if closed.is_none_or(|closed| record.started < closed) {
                         let attempt = Attempt { step, round: stored.round, attempt: stored.attempt };
-                        self.members.add(attempt.path(), stored.json.clone()).await?;
+                        if hides_answers && matches!(record.recording, Some(Recording::Kept { .. })) {
+                            record.recording =
+                                Some(Recording::Missing { why: BEHIND_LOGIN.to_owned(), digest: None });
+                            self.members.add_masked(attempt.path(), record.to_json()?).await?;
+                        } else {
+                            self.members.add(attempt.path(), stored.json.clone()).await?;
+                        }
                         self.parts_of(&record, plan.source_of_step(&plan.steps[step])).await?;
                         attempts.insert(attempt);
                     }
@@ -258,6 +310,9 @@ impl Export<'_> {
             self.blob(path, &Digest::from_hex(digest)).await?;
         }
         let Some(Recording::Kept { files: Some(files), .. }) = &record.recording else { return Ok(()) };
+        if source.is_some_and(reads_database) {
+            return Ok(());
+        }
         self.searched.extend(source.into_iter().flat_map(Substrate::files).map(|file| file.path));
         for file in files {
             let path = layout::input(&file.sha256, &file.path);

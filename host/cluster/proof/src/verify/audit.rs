@@ -21,12 +21,14 @@ pub(super) struct Audit {
     bundle: Bundle,
     /// The paths of the members that a check has requested so far.
     used: BTreeSet<String>,
+    /// The paths of the members that need not have the digests which the ledger gives for them.
+    pub(super) masked: BTreeSet<String>,
     pub(super) found: Verification,
 }
 
 impl Audit {
     pub(super) fn new(bundle: Bundle) -> Self {
-        Self { bundle, used: BTreeSet::new(), found: Verification::default() }
+        Self { bundle, used: BTreeSet::new(), masked: BTreeSet::new(), found: Verification::default() }
     }
 
     pub(super) fn members(&self) -> impl Iterator<Item = (&String, &Bytes)> {
@@ -53,7 +55,7 @@ impl Audit {
         // path expects the same digest, and these members may be large and referenced often.
         let is_checked = path.contains(digest) && digest.len() == 64 && self.used.contains(path);
         let bytes = self.member(path)?;
-        if !is_checked && Hash::digest(&bytes).to_string() != digest {
+        if !is_checked && !self.masked.contains(path) && Hash::digest(&bytes).to_string() != digest {
             self.differs(path, format!("it does not have the SHA-256 that {named_by} gives for it"));
         }
         Ok(bytes)

@@ -14,6 +14,7 @@ mod figures;
 mod finding;
 mod inputs;
 mod ledger;
+mod masked;
 mod period;
 mod procedure;
 mod question;
@@ -82,9 +83,11 @@ async fn check(
     }
     let entries = ledger::check(audit, entries)?;
     sign_offs::check(audit, &sign_offs, &entries.concluded.said.artifacts, carrier);
+    masked::check(audit, entries.period.is_some())?;
     audit.found.proved.push(format!(
-        "Nothing was changed since the signer recorded it: {} agree with the signed ledger {}.",
-        counted(audit.members().count() as u64, "file"),
+        "Nothing was changed since the signer recorded it{}: {} agree with the signed ledger {}.",
+        if audit.masked.is_empty() { "" } else { ", apart from the files in masked.txt" },
+        counted(audit.members().filter(|(path, _)| !audit.masked.contains(*path)).count() as u64, "file"),
         signed.origin(),
     ));
     let recorded = Recorded::read(audit, &entries)?;
@@ -106,6 +109,8 @@ async fn check(
         recorded: entries.time.clone(),
     });
     match (question.mismatch.take(), recorded.has_same_rules()) {
+        // A gap already says that the plan is not checked.
+        _ if audit.masked.contains(PLAN) => {}
         (None, _) => {
             audit.found.proved.push("The steps and limits are those that the manifest asks for.".to_owned());
         }

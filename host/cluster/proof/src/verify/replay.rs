@@ -110,7 +110,7 @@ pub(super) async fn replay(
     let rows = match source.zip(inputs.as_deref()) {
         None if files.is_some() => {
             return Ok(Shown::NotReplayed(
-                "the bundle lacks its files; only a key that may submit exports the host's own files"
+                "the bundle lacks its files; only a key that may submit exports the host's own files, and never a database"
                     .to_owned(),
             ));
         }

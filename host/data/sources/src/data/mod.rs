@@ -8,6 +8,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use inquisitor_attempts::Inquiry;
 use inquisitor_attempts::recording::MAX_KEPT_FILE_BYTES;
+use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::files::FileRead;
 use inquisitor_model::loss::Loss;
 use inquisitor_model::reading::Observation;
@@ -15,6 +16,7 @@ use inquisitor_net::redact::Redactor;
 use inquisitor_resources::shares::Share;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::batch::Source;
+use inquisitor_substrate::table::{Format, Table};
 use inquisitor_values::{Digest, TenantName, Timestamp};
 
 pub use self::description::file_read;
@@ -96,6 +98,13 @@ pub fn without_tenant(blob: Vec<u8>) -> Bytes {
     Bytes::from(blob).slice(start..)
 }
 
+/// Returns whether a source reads a SQLite file. Its other tables and rows were not judged, so no bundle has the file.
+pub fn reads_database(source: &Substrate) -> bool {
+    source.files().iter().any(|file| {
+        matches!(Table::of(&file.path, source.parameters()), Ok(Some(table)) if table.format == Format::Sqlite)
+    })
+}
+
 impl Data {
     pub(crate) fn new(rows: Arc<dyn Source>) -> Self {
         Self {
@@ -117,12 +126,14 @@ impl Data {
     }
 
     /// Returns whether a replay can get its rows from the files. For that, each file must have come with the
-    /// submission or be copyable, and no file may contain a secret.
+    /// submission or be copyable, and no file may be a database or contain a secret.
     pub async fn can_keep_files(&self, host: &Host, inquiry: &Inquiry, secrets: &Redactor) -> bool {
         let to_copy = self.files.iter().filter(|file| file.blob.is_none());
         let bytes: Option<u64> = to_copy.map(|file| file.original.as_ref().map(Original::bytes)).sum();
         let mut can =
             !self.files.is_empty() && bytes.is_some_and(|bytes| bytes <= MAX_KEPT_FILE_BYTES as u64);
+        let is_own = |source: &&Substrate| source.files().iter().any(|file| file.path == self.files[0].path);
+        can = can && !inquiry.plan.sources().filter(is_own).any(reads_database);
         for file in &self.files {
             can = can && (secrets.is_empty() || file.is_free_of(host, inquiry, secrets.clone()).await);
         }

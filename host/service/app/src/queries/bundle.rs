@@ -30,8 +30,12 @@ pub async fn export(
     id: &InquiryId,
     period: Option<&str>,
     as_pdf: bool,
+    with_whole_answers: bool,
 ) -> Result<File> {
-    inquiries::readable(app, principal, id).await?;
+    let tenant = inquiries::readable(app, principal, id).await?.tenant;
+    if with_whole_answers {
+        require_whole_answers(app, principal).await?;
+    }
     let period = match period {
         None => None,
         Some(name) => {
@@ -41,8 +45,23 @@ pub async fn export(
     // Include data files from the host only if the key may submit inquiries. Such a key could read those
     // files in full anyway, by submitting its own inquiry.
     let with_host_files = principal.may(Action::InquirySubmit);
-    let wanted = Wanted { id, period: period.as_ref(), as_pdf, with_host_files, authority: None };
+    let plugins = app.plugins.catalogue.visible_to(&tenant);
+    let wanted = Wanted {
+        id,
+        period: period.as_ref(),
+        as_pdf,
+        with_host_files,
+        with_whole_answers,
+        plugins: Some(&plugins),
+        authority: None,
+    };
     write(app, principal, Content::Finding(wanted)).await
+}
+
+/// Fails unless the principal may see whole answers from behind a login. A key that may submit could read them with an
+/// inquiry of its own.
+pub(super) async fn require_whole_answers(app: &App, principal: &Principal) -> Result<()> {
+    app.gate.require(principal, Action::InquirySubmit).await
 }
 
 /// Exports the report that has the signature `signature`, with the proof of all its signatures.

@@ -1,4 +1,4 @@
-//! Turns the rounds of this host into recordings. Whoever may export an inquiry's bundle may see them.
+//! Turns the rounds of this host into recordings. They show nothing that the inquiry's bundle hides.
 
 use std::sync::Arc;
 
@@ -17,8 +17,9 @@ use inquisitor_values::text::cut;
 use inquisitor_values::{Digest, InquiryId};
 
 use super::failures::{self, Found, MAX_REVISIONS, StepOf};
-use super::{inquiries, plugin_use};
+use super::{bundle, inquiries, plugin_use};
 use crate::state::App;
+use crate::written_secrets;
 
 /// The number of failures that a plugin's page shows.
 const SHOWN_FAILURES: usize = 5;
@@ -26,6 +27,9 @@ const SHOWN_FAILURES: usize = 5;
 const SHOWN_BYTES: usize = 8 << 10;
 /// Those failures are cached for this many times as long as they took to replay.
 const FRESH_SHARE: u32 = 5;
+
+/// Why the traffic of a round is not shown.
+const BEHIND_LOGIN: &str = "the device's answers came from behind a login, and only `inquisitor plugin capture --whole-answers` shows those";
 
 /// Holds the component and the memory for the replays of a step.
 pub(crate) struct Replayer<'a> {
@@ -122,6 +126,14 @@ pub fn capture<'a>(
     Box::pin(async move {
         inquiries::check_has_readings(app, principal, id).await?;
         let Found { step, attempt } = chosen(app, id, query).await?;
+        if query.whole_answers == Some(true) {
+            bundle::require_whole_answers(app, principal).await?;
+        } else if is_behind_login(app, &step).await? {
+            return Err(AppError::conflict(format!(
+                "round {} cannot be captured: {BEHIND_LOGIN}",
+                attempt.round
+            )));
+        }
         let replayer = Replayer::new(app, &step).await?;
         let earlier = replayer.earlier(&attempt).await?;
         let captured = replayer.recorded().capture(&earlier, &attempt).await;
@@ -137,6 +149,13 @@ pub fn capture<'a>(
             reproduced: capture.is_reproduced,
         })
     })
+}
+
+async fn is_behind_login(app: &App, step: &StepOf) -> Result<bool> {
+    let inquiry = &step.inquiry;
+    let masked = written_secrets::masked(app, &inquiry.bounds.tenant, &inquiry.manifest).await?;
+    let plan = masked.in_plan(&inquiry.plan).map_err(|error| AppError::internal(&error))?;
+    Ok(plan.is_behind_login(step.instrument_id()))
 }
 
 async fn chosen(app: &App, id: &InquiryId, query: &CaptureQuery) -> Result<Found> {
@@ -235,6 +254,7 @@ async fn shown_failures(app: &App, ids: &[InquiryId], digest: &str) -> Result<Ve
         let capture = replayer.recorded().transcribe(&earlier, attempt).await;
         let is_reproduced = capture.as_ref().is_ok_and(|capture| capture.is_reproduced);
         let traffic = match capture {
+            Ok(_) if is_behind_login(app, step).await? => Err(BEHIND_LOGIN.to_owned()),
             Ok(mut capture) => {
                 capture.recording.hide_secrets(&Schemas::of(&replayer.plugin));
                 Ok(cut(

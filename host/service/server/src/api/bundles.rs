@@ -37,6 +37,9 @@ struct BundleQuery {
     /// The format: `tar` (the default), or `pdf` for the PDF report with the bundle attached.
     #[param(inline)]
     format: Option<Format>,
+    /// Whether to include the whole answers of devices that need a login, so that their steps can be replayed. The key must
+    /// be allowed to submit.
+    whole_answers: Option<bool>,
 }
 
 #[derive(PartialEq, Deserialize, ToSchema)]
@@ -100,7 +103,7 @@ async fn send(
     let as_pdf = query.format == Some(Format::Pdf);
     let (ending, media_type) = if as_pdf { ("pdf", "application/pdf") } else { ("tar", "application/x-tar") };
     let turn = app.budgets.large_response(principal.sees()).await?;
-    let file = bundle::export(app, principal, id, period, as_pdf).await?;
+    let file = bundle::export(app, principal, id, period, as_pdf, query.whole_answers == Some(true)).await?;
     let name = period.map_or_else(|| format!("{id}.{ending}"), |period| format!("{period}_{id}.{ending}"));
     stream(turn, &name, media_type, file)
 }
