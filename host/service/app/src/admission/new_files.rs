@@ -11,7 +11,7 @@ use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{Principal, find_tenant};
 use inquisitor_conductor::Summary;
 use inquisitor_folder::confine::readable_files;
-use inquisitor_journal::{AttemptStore as _, Inquiry};
+use inquisitor_journal::{AttemptStore as _, Inquiry, LineageStore as _};
 use inquisitor_manifest::pattern::folder_of;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
