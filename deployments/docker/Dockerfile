@@ -45,7 +45,9 @@ COPY --from=build /src/target/plugins/ /usr/local/lib/inquisitor/plugins/
 COPY --from=build /src/target/compiled/ /usr/local/lib/inquisitor/compiled/
 COPY LICENSE /usr/share/doc/inquisitor/LICENSE
 
+# A container is reached only through the ports that its operator publishes. Without API_KEY, the host stays on loopback.
 ENV DATA_DIR=/app/data \
+    ALLOW_PLAIN_HTTP=true \
     ARTIFACT_DIR=/app/artifacts \
     MANIFEST_DIR=/app/manifests \
     INQUISITOR_CACHE_DIR=/var/cache/inquisitor

@@ -42,6 +42,7 @@ def test_the_image_is_what_the_chart_expects() -> None:
     assert [int(port) for port in argument("EXPOSE").split()] == [port["containerPort"] for port in container["ports"]]
     config = chart.named(rendered("defaults"), "ConfigMap", "inquisitor-config")["data"]
     env = dict(word.split("=", 1) for word in shlex.split(argument("ENV")))
+    assert env.pop("ALLOW_PLAIN_HTTP") == "true", "manifests that set only API_KEY must reach the host"
     assert env and all(config[name] == value for name, value in env.items())
     # Volumes take the owner of the image's folder, so each folder that is written to must exist and belong to the user.
     installed = next(rest for word, rest in final_stage() if word == "RUN")

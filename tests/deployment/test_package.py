@@ -37,6 +37,10 @@ class Machine:
         connection = "--server http://127.0.0.1:8000 --key-file /etc/inquisitor/api-key --output json"
         return json.loads(self.run(f"inquisitor {command} {connection}"))
 
+    def address(self):
+        [listening] = [line for line in self.run("cat /proc/net/tcp").splitlines() if ":1F40 00000000:0000 0A" in line]
+        return {"0100007F": "loopback", "00000000": "all interfaces"}[listening.split()[1].split(":")[0]]
+
     def keys(self):
         return self.run("cat /etc/inquisitor/*-key")
 
@@ -115,6 +119,9 @@ def test_the_package_runs_a_host_backs_it_up_and_leaves_its_data(machine):
     process = machine.run("systemctl show --property MainPID inquisitor")
     machine.run("dpkg --install /inquisitor.deb")
     assert machine.run("systemctl show --property MainPID inquisitor") != process, "an upgrade restarts the host"
+    assert machine.address() == "loopback"
+    machine.run("rm /var/lib/misc/inquisitor-address-settled; dpkg --install /inquisitor.deb")
+    assert machine.address() == "all interfaces", "the host of an earlier package keeps its address"
 
     machine.run("dpkg --purge inquisitor")
     assert machine.run("systemctl is-active inquisitor", check=False) == "inactive"

@@ -10,7 +10,7 @@ from conftest import rendered
 
 OLD, NEW, NEWER = "o" * 32, "n" * 32, "x" * 32
 NOTHING = {
-    "Secret": {"": {"items": []}} | {f"inquisitor-{name}": {} for name in ("secrets", "cluster", "worker", "ledger")},
+    "Secret": {"": {"items": []}} | {f"inquisitor-{name}": {} for name in ("secrets", "cluster", "worker", "ledger", "saved-secrets")},
     "StatefulSet": {"inquisitor": {}},
     "Deployment": {"inquisitor-api": {}},
 }
@@ -63,7 +63,7 @@ def pods(objects):
 
 
 def test_generated_secrets_are_immutable_only_without_a_cluster(first):
-    assert [secret.get("immutable") for secret in chart.of_kind(rendered("defaults"), "Secret")] == [True, True, True]
+    assert [secret.get("immutable") for secret in chart.of_kind(rendered("defaults"), "Secret")] == [True] * 4
     for secret in chart.of_kind(first, "Secret") + chart.of_kind(rendered("five"), "Secret"):
         assert "immutable" not in secret
 
@@ -72,6 +72,7 @@ def test_a_new_secret_keeps_the_old_one_and_restarts_the_pods(first, rotated):
     assert entries(rotated) == {
         "api-key": entries(first)["api-key"],
         "ledger-key": entries(first)["ledger-key"],
+        "secrets-key": entries(first)["secrets-key"],
         "cluster-secret": NEW,
         "previous-cluster-secret": OLD,
         "worker-secret": NEW.upper(),
@@ -92,7 +93,7 @@ def test_an_upgrade_that_changed_only_the_secrets_can_be_repeated(upgrade, first
 
 def test_the_next_upgrade_revokes_the_old_secret(upgrade, rotated):
     later = upgrade(applied(rotated), NEW)
-    assert set(entries(later)) == {"api-key", "cluster-secret", "worker-secret", "ledger-key"}
+    assert set(entries(later)) == {"api-key", "cluster-secret", "worker-secret", "ledger-key", "secrets-key"}
     assert all(before != after for before, after in zip(pods(rotated), pods(later), strict=True)), "pods read it at their start"
 
 
@@ -107,6 +108,21 @@ def test_former_secrets_can_be_given():
     given = {"secrets": {"previousApiKey": NEWER}, "raft": {"clusterSecret": NEW, "previousClusterSecret": OLD}}
     there = entries(chart.render(given))
     assert (there["previous-api-key"], there["previous-cluster-secret"]) == (NEWER, OLD)
+
+
+def test_the_keys_of_the_data_outlive_the_release_and_the_next_one_uses_them(upgrade, first):
+    kept = [item for item in first if item["metadata"].get("annotations", {}).get("helm.sh/resource-policy") == "keep"]
+    assert set(entries(kept)) == {"ledger-key", "secrets-key"}
+    assert entries(upgrade(applied(kept), OLD)).items() >= entries(kept).items()
+    assert len(base64.b64decode(entries(kept)["secrets-key"])) == 32
+
+
+def test_a_generated_key_for_saved_secrets_never_hides_the_operators(upgrade, first):
+    env_from = [{"secretRef": {"name": "mine"}}]
+    assert "secrets-key" not in entries(upgrade(NOTHING, envFrom=env_from))
+    assert entries(upgrade(applied(first), OLD, envFrom=env_from))["secrets-key"] == entries(first)["secrets-key"]
+    objects = upgrade(NOTHING, env=[{"name": "SECRETS_KEY_FILE", "value": "/mine"}])
+    assert "SECRETS_KEY" not in [entry["name"] for pod in pods(objects) for entry in pod["spec"]["containers"][0]["env"]]
 
 
 def ledger_source(objects):

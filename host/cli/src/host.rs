@@ -226,12 +226,12 @@ pub(crate) async fn existing_conductor(
 /// The same errors as [`open`]. Also fails if the address for connections from other members cannot be used.
 pub(crate) async fn member_of(config: ConductorConfig) -> anyhow::Result<Arc<Conductor>> {
     let shown = config.data_dir.display().to_string();
-    let has_key = config.vault.has_key();
+    let has_key = config.vault.has_given_key();
     let conductor =
         Conductor::open(config).await.with_context(|| format!("cannot open the data directory {shown}"))?;
     // A forgotten setting must not silence the receivers of alarms.
     anyhow::ensure!(
-        has_key || conductor.locked_secrets()? == 0,
+        has_key || !conductor.locked_secrets().await?.iter().any(|locked| locked.needs_given_key),
         "the secrets in {shown} are encrypted; set SECRETS_KEY to their key, or to a new key if that one is lost"
     );
     Ok(Arc::new(conductor))

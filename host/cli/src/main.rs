@@ -6,6 +6,7 @@
 mod args;
 mod commands;
 mod connection;
+mod earlier_file;
 mod environment;
 mod exit;
 mod host;

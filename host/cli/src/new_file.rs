@@ -9,7 +9,7 @@ use inquisitor_proof::Bundle;
 use inquisitor_report::printable;
 use tempfile::NamedTempFile;
 
-use crate::print;
+use crate::{earlier_file, print};
 
 pub(crate) struct NewFile {
     draft: NamedTempFile,
@@ -34,8 +34,8 @@ impl NewFile {
         Ok(Self { draft, path: path.to_owned() })
     }
 
-    /// Starts a bundle file. An existing file with content is overwritten only if it is a bundle or a report.
-    /// Otherwise a mistake such as `--bundle *.csv` would destroy a logger's export.
+    /// Starts a bundle file. An existing file with content is replaced only if it is a bundle or a report.
+    /// Otherwise a mistake such as `--bundle *.csv` would displace a logger's export.
     pub(crate) fn bundle(path: &Path) -> anyhow::Result<Self> {
         let new = Self::begin(path)?;
         if path.metadata().is_ok_and(|there| there.len() > 0) && !is_bundle(path) {
@@ -64,11 +64,28 @@ impl NewFile {
         Ok(self.path)
     }
 
-    /// Renames the file to its final name, and tells the user that it was written.
+    /// Moves an earlier file aside now, so that nobody takes it for the result if the command fails.
+    pub(crate) fn clear_name(&self) -> anyhow::Result<()> {
+        move_aside(&self.path)
+    }
+
+    /// Moves an earlier file aside, renames this one to its final name, and tells the user that it was written.
     pub(crate) fn finish(self) -> anyhow::Result<()> {
+        let content = self.draft.reopen().with_context(|| cannot(&self.path))?;
+        if let Some(moved) = earlier_file::move_aside_unless_equal(&self.path, content)? {
+            print::note(&moved);
+        }
         print::note(&printable(&format!("wrote {}", self.persist()?.display())));
         Ok(())
     }
+}
+
+/// Moves the file at `path` aside, and tells the user where it is.
+pub(crate) fn move_aside(path: &Path) -> anyhow::Result<()> {
+    if let Some(moved) = earlier_file::move_aside(path)? {
+        print::note(&moved);
+    }
+    Ok(())
 }
 
 /// Returns whether a file is a bundle, or a report that can carry one.

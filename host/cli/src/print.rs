@@ -139,11 +139,14 @@ pub(crate) fn finding(global: &Global, summary: &Summary<'_>, view: View) -> any
     })
 }
 
-/// Writes a file that the user asked for, and prints a note with its path.
+/// Writes a file that the user asked for, and prints a note with its path. An earlier file is moved aside.
 ///
 /// # Errors
 /// Fails if the file cannot be written.
 pub(crate) fn write_file(path: &std::path::Path, bytes: &[u8]) -> anyhow::Result<()> {
+    if let Some(moved) = crate::earlier_file::move_aside_unless_equal(path, bytes)? {
+        note(&moved);
+    }
     std::fs::write(path, bytes).with_context(|| format!("cannot write {}", path.display()))?;
     note(&inquisitor_report::printable(&format!("wrote {}", path.display())));
     Ok(())

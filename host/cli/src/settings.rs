@@ -73,6 +73,7 @@ pub(crate) struct Settings {
     pub(crate) pod_name: Option<String>,
     pub(crate) pod_namespace: Option<String>,
     pub(crate) http_listen: Option<SocketAddr>,
+    pub(crate) allow_plain_http: Option<bool>,
     pub(crate) api_key: Option<Secret>,
     pub(crate) api_key_file: Option<PathBuf>,
     pub(crate) previous_api_key: Option<Secret>,

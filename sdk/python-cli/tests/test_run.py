@@ -71,6 +71,16 @@ def test_the_fixture_runs_a_manifest_beside_the_test_and_its_bundle_verifies(run
     assert "MEASURED follows" in verified.stdout
 
 
+def test_a_refused_run_moves_the_earlier_bundle_aside(run_inquiry, supply, tmp_path):
+    bundle = tmp_path / "run.tar"
+    run_inquiry("fridge.yaml", inputs={"serial": "007"}, options=["--bundle", bundle])
+    earlier = bundle.read_bytes()
+    with pytest.raises(ManifestError):
+        run_inquiry(supply.manifest(wait="soon"), options=["--bundle", bundle])
+    assert not bundle.exists()
+    assert [file.read_bytes() for file in tmp_path.glob("run.tar.*.earlier")] == [earlier]
+
+
 @pytest.mark.parametrize(("volts", "verdict"), [(5.1, "INCONCLUSIVE"), (4.5, "FALSIFIED")])
 def test_a_unit_that_does_not_pass_is_a_result(supply, volts, verdict):
     supply.volts = volts

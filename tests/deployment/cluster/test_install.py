@@ -116,7 +116,7 @@ def test_the_network_policy_holds() -> None:
 
 def test_an_upgrade_under_load_loses_nothing_and_keeps_the_keys() -> None:
     def keys() -> list[str]:
-        names = ("inquisitor-secrets", "inquisitor-cluster", "inquisitor-ledger")
+        names = ("inquisitor-secrets", "inquisitor-cluster", "inquisitor-ledger", "inquisitor-saved-secrets")
         return [control("get", "secret", name, "-o", "jsonpath={.data}") for name in names]
 
     before, pods = keys(), uids(member_pods())

@@ -55,6 +55,42 @@ fn every_member_takes_the_cookie_and_says_which_members_are_down() {
 }
 
 #[test]
+fn joining_and_withdrawing_end_the_other_invitations_of_a_person() {
+    let server = Server::start();
+    let ask = |method, path: &str, key: &[(&str, &str)], body: &str| {
+        let headers = [&[("content-type", "application/x-www-form-urlencoded")], key].concat();
+        let request = Request { method, path, headers: &headers, body: body.as_bytes() };
+        http::ask(server.url().trim_start_matches("http://"), &request, PATIENCE).unwrap()
+    };
+    let as_admin = |method, path: &str, body: &str| ask(method, path, &[("x-inquisitor-key", API_KEY)], body);
+    let after = |page: Vec<u8>, text: &str| -> String {
+        let page = String::from_utf8(page).unwrap();
+        let rest = page.split_once(text).unwrap_or_else(|| panic!("{page}")).1;
+        rest.split(['"', '<']).next().unwrap().to_owned()
+    };
+    let invite = |name: &str| {
+        let page = as_admin("POST", "/people", &format!("name={name}&role=responder")).body;
+        format!("/join?code={}", after(page, "/join?code="))
+    };
+    let works = |link: &str| ask("GET", link, &[], "").status == 200;
+
+    let twice = [invite("Ann"), invite("Ann")];
+    let id = after(as_admin("GET", "/people", "").body, r#"name="revoke" value=""#);
+    assert!(as_admin("DELETE", &format!("/v1/keys/{id}"), "").is_good());
+    assert!(!twice.iter().any(|link| works(link)));
+
+    let [used, spare, other] = ["Bo", "BO", "Cleo"].map(invite);
+    assert_eq!(ask("POST", &used, &[], "password=a+long+enough+password").status, 303);
+    assert!(!works(&spare) && works(&other));
+    let keys = as_admin("GET", "/v1/keys", "").json();
+    assert!(
+        as_admin("DELETE", &format!("/v1/keys/{}", keys["items"][0]["id"].as_str().unwrap()), "").is_good()
+    );
+    assert!(!works(&spare));
+    assert!(works(&invite("Bo")), "a revoked person can be invited again");
+}
+
+#[test]
 fn a_key_that_only_pushes_rows_opens_no_page() {
     let server = Server::start();
     let ask = |method, path: &str, headers: &[(&str, &str)], body: &str| {

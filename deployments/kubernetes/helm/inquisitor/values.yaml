@@ -267,7 +267,7 @@ ledger:
 
 savedSecrets:
   # -- Your own Secret with the entry `secrets-key`, from `openssl rand -base64 32`. That key encrypts the passwords and tokens that
-  # people type into forms. If empty, they are not encrypted.
+  # people type into forms. If empty, the chart creates one.
   existingSecret: ""
 
 http:

@@ -119,6 +119,13 @@ spec:
                   key: ledger-key
                   name: inquisitor-ledger
                   optional: true
+            # Without this Secret, the members make a key and keep it in their data directories.
+            - name: SECRETS_KEY
+              valueFrom:
+                secretKeyRef:
+                  key: secrets-key
+                  name: inquisitor-saved-secrets
+                  optional: true
           lifecycle:
             preStop:
               exec:

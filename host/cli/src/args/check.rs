@@ -36,8 +36,8 @@ pub(crate) struct Check {
     #[command(flatten)]
     pub(crate) options: Options,
 
-    /// Write the compliance report to this file: .pdf, .html, .md or .json. An existing file is overwritten
-    /// only if it is an earlier report.
+    /// Write the compliance report to this file: .pdf, .html, .md or .json. An earlier report is moved
+    /// aside, and any other file is refused.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) report: Option<PathBuf>,
 

@@ -196,10 +196,14 @@ pub(crate) struct Serve {
     #[arg(long, value_name = "NAME", env = "POD_NAMESPACE", hide_short_help = true)]
     pub(crate) pod_namespace: Option<String>,
 
-    /// Address on which to listen for HTTP; port 0 picks a free port. [default: 0.0.0.0:8000 with an API key,
-    /// 127.0.0.1:8000 without]
+    /// Address on which to listen for HTTP; port 0 picks a free port. [default: 0.0.0.0:8000 with an API key and
+    /// TLS, else 127.0.0.1:8000]
     #[arg(long, value_name = "ADDRESS", env = "HTTP_LISTEN", help_heading = "HTTP")]
     pub(crate) http_listen: Option<SocketAddr>,
+
+    /// If true, a host with an API key listens on 0.0.0.0:8000 by default even without TLS. [default: false]
+    #[arg(long, value_name = "BOOL", env = "ALLOW_PLAIN_HTTP", num_args = 0..=1, default_missing_value = "true", help_heading = "HTTP")]
+    pub(crate) allow_plain_http: Option<bool>,
 
     /// The first administrator's key. Without it, the host requires no authentication and listens only on
     /// loopback. This option is visible in the process list until the host has started, so prefer
@@ -272,7 +276,7 @@ pub(crate) struct Serve {
     pub(crate) secret_dir: Option<PathBuf>,
 
     /// The key that encrypts saved passwords and tokens, the same on all members: 32 bytes in Base64. To rotate it,
-    /// give the new key, a comma, and the old one. [default: they are not encrypted]
+    /// give the new key, a comma, and the old one. [default: the host makes one, in `secrets.key` in the data directory]
     #[arg(
         long,
         value_name = "KEY",

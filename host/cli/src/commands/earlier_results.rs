@@ -1,13 +1,11 @@
-//! Removes the results of an earlier run, so that a refused run leaves no other unit's result under its file names.
+//! Moves the results of an earlier run aside, so that a refused run leaves no other unit's result under its file names.
 
 use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
-use anyhow::Context as _;
-
 use crate::input;
-use crate::new_file::is_bundle;
+use crate::new_file::{is_bundle, move_aside};
 
 /// The number of bytes in which a CSV or JUnit file shows what it is.
 const HEAD_BYTES: u64 = 128;
@@ -21,17 +19,17 @@ pub(super) struct EarlierResults<'a> {
 }
 
 impl EarlierResults<'_> {
-    /// Removes each regular file that holds a result of its kind, unless the manifest reads that file. `manifest` is
+    /// Moves each regular file aside that holds a result of its kind, unless the manifest reads that file. `manifest` is
     /// `None` if it cannot be read.
-    pub(super) fn remove(&self, manifest: Option<&input::Text>) -> anyhow::Result<()> {
-        let readings = remove_if(self.readings, manifest, |path| head(path).starts_with("inquiry,"));
-        let junit = remove_if(self.junit, manifest, |path| head(path).contains("?>\n<testsuites "));
-        let bundle = remove_if(self.bundle, manifest, is_bundle);
+    pub(super) fn move_aside(&self, manifest: Option<&input::Text>) -> anyhow::Result<()> {
+        let readings = move_if(self.readings, manifest, |path| head(path).starts_with("inquiry,"));
+        let junit = move_if(self.junit, manifest, |path| head(path).contains("?>\n<testsuites "));
+        let bundle = move_if(self.bundle, manifest, is_bundle);
         readings.and(junit).and(bundle)
     }
 }
 
-fn remove_if(
+fn move_if(
     path: Option<&Path>,
     manifest: Option<&input::Text>,
     is_result: fn(&Path) -> bool,
@@ -41,7 +39,7 @@ fn remove_if(
     if !is_regular || !is_result(path) || manifest.is_some_and(|manifest| may_read(manifest, path)) {
         return Ok(());
     }
-    std::fs::remove_file(path).with_context(|| format!("cannot remove the earlier result {}", path.display()))
+    move_aside(path)
 }
 
 /// Returns the beginning of a file, or nothing if the file cannot be read.

@@ -24,6 +24,7 @@ use crate::transport::Direct;
 
 pub(crate) async fn run(settings: &Settings, remote: &Remote, args: &Export) -> anyhow::Result<ExitCode> {
     let file = NewFile::bundle(&args.file)?;
+    file.clear_name()?;
     match Source::of(&args.source, remote, settings)? {
         Source::Host(client) => {
             let period = args.period.as_deref();

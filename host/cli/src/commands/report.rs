@@ -1,5 +1,6 @@
 //! `inquisitor report`.
 
+use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::bail;
@@ -34,7 +35,7 @@ pub(crate) async fn run(
             }
             "csv" | "parquet" => {
                 let readings = if ending == "csv" { "readings" } else { "readings.parquet" };
-                return download::to_file(&client, &[&range[..], &[readings]].concat(), file)
+                return download::into(&client, &[&range[..], &[readings]].concat(), &[], begin(file)?)
                     .await
                     .map(|()| ExitCode::SUCCESS);
             }
@@ -47,10 +48,16 @@ pub(crate) async fn run(
             "pdf" | "html" => {
                 let route = [&range[..], &["artifacts", &report]].concat();
                 let query = Vec::from_iter(args.charts.clone().map(|charts| ("charts", charts)));
-                download::into(&client, &route, &query, NewFile::begin(file)?).await?;
+                download::into(&client, &route, &query, begin(file)?).await?;
             }
             _ => bail!("-o {}: the name must end in .pdf, .html, .csv or .parquet", file.display()),
         }
     }
     period::show(global, &client, &which).await
+}
+
+fn begin(path: &Path) -> anyhow::Result<NewFile> {
+    let file = NewFile::begin(path)?;
+    file.clear_name()?;
+    Ok(file)
 }

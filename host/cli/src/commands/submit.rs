@@ -37,7 +37,7 @@ pub(crate) async fn run(
 ) -> anyhow::Result<ExitCode> {
     let manifest = input::text(&args.manifest);
     EarlierResults { junit: args.junit.as_deref(), ..EarlierResults::default() }
-        .remove(manifest.as_ref().ok())?;
+        .move_aside(manifest.as_ref().ok())?;
     let manifest = manifest?;
     let client = connect(&remote.because(args.reason.as_ref()), settings)?;
     let files = if args.no_file { Files::new() } else { named_files(&manifest)? };

@@ -9,6 +9,7 @@ mod members;
 mod proposing;
 mod queries;
 mod saved;
+mod secrets_key;
 mod signing;
 mod start;
 

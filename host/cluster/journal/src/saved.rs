@@ -63,10 +63,15 @@ pub enum SavedKind {
     PeerAlarms,
     /// See [`Seals`](crate::sites::Seals).
     Seals,
-    /// A watch that the host could not move to its own builds of the built-in plugins. This exists since data format 13.
+    /// A watch that the host could not move to its own builds of the built-in plugins. This and the following kinds exist
+    /// since data format 13.
     OutdatedWatch,
-    /// See [`LeftSession`]. This exists since data format 13.
+    /// See [`LeftSession`].
     LeftSession,
+    /// How long the cluster has run, and where its calendar has jumped.
+    AgeClock,
+    /// Keys for saved secrets that the cluster has made itself. No backup contains them.
+    OwnKeys,
 }
 
 impl SavedKind {
@@ -113,6 +118,8 @@ impl SavedKind {
             Self::LastDelivery => "last deliveries",
             Self::PeerAlarms => "alarms of peers",
             Self::Seals => "seals",
+            Self::AgeClock => "age clocks",
+            Self::OwnKeys => "own keys",
         }
     }
 }

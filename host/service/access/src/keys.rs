@@ -10,8 +10,9 @@ use inquisitor_policy::{DEFAULT_TENANT, KeyRecord, Role};
 use inquisitor_values::{TenantName, Timestamp};
 
 use crate::error::{AppError, Result};
+use crate::gate::person::home;
 use crate::gate::{Action, Gate, Permit, Principal, hash_secret, still_good, still_holds};
-use crate::saved::Invitation;
+use crate::saved::{Account, Invitation};
 use crate::secret::draw_secret;
 
 /// The maximum number of characters in the name of a key.
@@ -87,15 +88,27 @@ pub async fn create(gate: &Gate, principal: &Principal, new: NewKey) -> Result<C
     Ok(CreatedKey { secret, key })
 }
 
-/// Revokes a key, or withdraws the invitation that would create it.
+/// Revokes a key, or withdraws the invitation that would create it. Either ends the person's other invitations.
 pub async fn revoke(gate: &Gate, principal: &Principal, id: String) -> Result<()> {
-    let invitation = invitations(gate, principal)?.into_iter().find(|one| one.value.key.id == id);
-    let (key, change) = match invitation.filter(|one| !one.value.renews) {
-        Some(one) => (one.value.key, Command::discard(SavedKind::Invitation, &one.tenant, &one.name)),
-        None => (find(gate, principal, &id)?, Command::RevokeKey { id, at: Timestamp::now() }),
+    let mut open = invitations(gate, principal)?;
+    open.retain(|invitation| !invitation.value.renews);
+    let Some(invited) = open.iter().map(|invitation| &invitation.value.key).find(|key| key.id == id) else {
+        let key = find(gate, principal, &id)?;
+        let permit = gate.permit(principal, Action::KeyManage, &key.id, key.tenant.as_ref()).await?;
+        return gate.commit(permit, Command::RevokeKey { id, at: Timestamp::now() }).await.map(drop);
     };
-    let permit = gate.permit(principal, Action::KeyManage, &key.id, key.tenant.as_ref()).await?;
-    gate.commit(permit, change).await.map(drop)
+    for Saved { tenant, name, value: Invitation { key, .. }, .. } in &open {
+        if is_same_person(key, invited) {
+            let permit = gate.permit(principal, Action::KeyManage, &key.id, key.tenant.as_ref()).await?;
+            gate.commit(permit, Command::discard(SavedKind::Invitation, tenant, name)).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Within a tenant, a name stands for one person. Upper and lower case count as the same, as they do for signing in.
+fn is_same_person(first: &KeyRecord, second: &KeyRecord) -> bool {
+    first.tenant == second.tenant && first.name.to_lowercase() == second.name.to_lowercase()
 }
 
 /// Gives a key or a person another role, or other watches.
@@ -203,7 +216,8 @@ pub fn find(gate: &Gate, principal: &Principal, id: &str) -> Result<KeyRecord> {
     })
 }
 
-/// The invitations that can still be accepted. An invitation ends when the key of its inviter is revoked or expires.
+/// The invitations that can still be accepted. An invitation ends when the key of its inviter is revoked or expires,
+/// and when the person joins through another one or is revoked.
 pub(crate) fn open_invitations(gate: &Gate) -> Result<Vec<Saved<Invitation>>> {
     let mut all = gate.conductor.all_saved::<Invitation>(None)?;
     let registry = gate.conductor.registry();
@@ -211,12 +225,21 @@ pub(crate) fn open_invitations(gate: &Gate) -> Result<Vec<Saved<Invitation>>> {
     all.retain(|Saved { value: Invitation { key, access, expires, renews }, .. }| {
         let is_unused = match registry.key(&key.id) {
             Some(person) => *renews && still_good(person, now),
-            None => !renews,
+            None => !renews && !registry.keys().any(|other| supersedes(gate, other, key)),
         };
         let inviter_holds = access.key.as_deref().is_some_and(|inviter| still_holds(inviter, &registry, now));
         now < *expires && is_unused && inviter_holds
     });
     Ok(all)
+}
+
+/// Returns whether `other` is an account of the invited person that was created or revoked after the invitation.
+fn supersedes(gate: &Gate, other: &KeyRecord, invited: &KeyRecord) -> bool {
+    let changed = other.revoked.unwrap_or(other.created);
+    // A program's key may have any name. If the account cannot be read, the invitation counts as ended.
+    let is_person =
+        || !matches!(gate.conductor.saved::<Account>(home(other.tenant.as_ref()), &other.id), Ok(None));
+    changed >= invited.created && is_same_person(other, invited) && is_person()
 }
 
 /// Returns the open invitations that the principal sees.

@@ -133,15 +133,20 @@ fn no_is_an_answer_and_an_empty_line_is_none() {
 }
 
 #[test]
-fn a_refused_run_removes_the_earlier_results_but_no_input() {
+fn a_refused_run_moves_the_earlier_results_aside_but_no_input() {
     let folder = Folder::new();
     let manifest = Bench::new().instruments() + TEST;
     folder.run(&manifest, "SN1", "y\n1\n");
     assert_eq!(folder.results(), RESULTS);
+    let earlier = RESULTS.map(|name| std::fs::read(folder.0.path().join(name)).unwrap());
     assert_eq!(folder.run("substrate: { type: fil, path: checks.csv }", "SN2", "").code, 1);
     assert_eq!(folder.results(), ["checks.csv"]);
     assert_eq!(folder.run(&manifest, "misread", "").code, 1);
     assert!(folder.results().is_empty());
+    let files = folder.0.path().read_dir().unwrap().map(|entry| entry.unwrap().path());
+    let aside = files.filter(|file| file.extension().is_some_and(|ending| ending == "earlier"));
+    let kept: Vec<Vec<u8>> = aside.map(|file| std::fs::read(file).unwrap()).collect();
+    assert!(earlier.iter().all(|result| kept.contains(result)));
 }
 
 #[test]

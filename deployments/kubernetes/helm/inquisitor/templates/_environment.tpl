@@ -156,12 +156,15 @@ RAFT_TLS_KEY: "/app/raft-tls/tls.key"
       {{- if not (default dict .Values.ledger).existingSecret }}
       optional: true
       {{- end }}
-{{- with (default dict .Values.savedSecrets).existingSecret }}
+{{- if not (include "inquisitor.envHasSecretsKey" .) }}
 - name: SECRETS_KEY
   valueFrom:
     secretKeyRef:
-      name: {{ . }}
+      name: {{ include "inquisitor.savedSecretsName" . }}
       key: secrets-key
+      {{- if not (default dict .Values.savedSecrets).existingSecret }}
+      optional: true
+      {{- end }}
 {{- end }}
 {{- with (default dict .Values.oidc).existingSecret }}
 - name: OIDC_CLIENT_SECRET

@@ -92,6 +92,15 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- default (printf "%s-ledger" (include "inquisitor.fullname" .)) (default dict .Values.ledger).existingSecret -}}
 {{- end -}}
 
+{{- define "inquisitor.savedSecretsName" -}}
+{{- default (printf "%s-saved-secrets" (include "inquisitor.fullname" .)) (default dict .Values.savedSecrets).existingSecret -}}
+{{- end -}}
+
+{{/* Not empty if the value `env` supplies the key for saved secrets. */}}
+{{- define "inquisitor.envHasSecretsKey" -}}
+{{- range .Values.env }}{{ if regexMatch "^SECRETS_KEY(_FILE)?$" .name }}true{{ end }}{{ end -}}
+{{- end -}}
+
 {{- define "inquisitor.backupClaim" -}}
 {{- default (printf "%s-backup" (include "inquisitor.fullname" .)) .Values.backup.existingClaim -}}
 {{- end -}}

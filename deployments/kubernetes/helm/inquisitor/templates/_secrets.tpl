@@ -66,7 +66,8 @@
 {{- end -}}
 
 {{/* A Secret of the chart. Call with root, name, key, random (the text to use if there is none yet), state (as from
-     "inquisitor.rotation"), more (entries in plain text), remedy (the value that names a Secret of one's own).
+     "inquisitor.rotation"), more (entries in plain text), remedy (the value that names a Secret of one's own), and
+     keep (whether the Secret outlives the release, as the volumes and the backups do).
 
      Without a cluster (helm template, Argo CD) nothing tells the first rendering from a later one, and each generates another
      value. Such a Secret is immutable, so that Kubernetes refuses the second value instead of locking everybody out. Listing
@@ -81,8 +82,11 @@ metadata:
   namespace: {{ .root.Release.Namespace }}
   labels:
     {{- include "inquisitor.labels" .root | nindent 4 }}
-  {{- if or $blind .state.checksum }}
+  {{- if or $blind .state.checksum .keep }}
   annotations:
+    {{- if .keep }}
+    helm.sh/resource-policy: keep
+    {{- end }}
     {{- with .state.checksum }}
     checksum/{{ $.key }}: {{ . }}
     {{- end }}

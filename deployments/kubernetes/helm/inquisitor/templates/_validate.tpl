@@ -135,7 +135,7 @@ api.workerSecret must differ from the cluster secret and the administrator's key
 secrets.allow names {{ $entry }}, which neither a worker's files nor a manifest may reveal
 {{- end }}
 {{- end }}
-{{- $private := list (include "inquisitor.secretName" .) (include "inquisitor.clusterSecretName" .) (include "inquisitor.ledgerSecretName" .) .Values.raft.tls.existingSecret (default dict .Values.oidc).existingSecret (default dict .Values.savedSecrets).existingSecret | compact }}
+{{- $private := list (include "inquisitor.secretName" .) (include "inquisitor.clusterSecretName" .) (include "inquisitor.ledgerSecretName" .) .Values.raft.tls.existingSecret (default dict .Values.oidc).existingSecret (include "inquisitor.savedSecretsName" .) | compact }}
 {{- range $volume := .Values.extraVolumes }}
 {{- if and (has (dig "secret" "secretName" "" $volume) $private) (not (dig "secret" "items" list $volume)) }}
 extraVolumes: workers mount {{ $volume.name }} too, and it holds the members' keys; choose its entries with `items`

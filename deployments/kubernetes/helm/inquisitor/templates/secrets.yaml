@@ -19,10 +19,20 @@
 {{- /* Without a cluster, a generated key makes the second sync fail. A release whose values supply the members' credentials
        must keep syncing, so it gets no generated key there. */}}
 {{- $supplied := or .Values.raft.existingSecret .Values.raft.tls.existingSecret .Values.raft.clusterSecret }}
-{{- if and (not $ledger.existingSecret) (or $ledger.key (not $supplied) (lookup "v1" "Secret" .Release.Namespace "")) }}
+{{- $generates := or (not $supplied) (lookup "v1" "Secret" .Release.Namespace "") }}
+{{- if and (not $ledger.existingSecret) (or $ledger.key $generates) }}
 {{- $name := include "inquisitor.ledgerSecretName" . }}
 {{- $installed := get (include "inquisitor.installedSecret" (dict "root" . "name" $name) | fromYaml).data "ledger-key" }}
 {{- $state := dict "current" (default $installed (default "" $ledger.key | b64enc)) }}
 ---
-{{ include "inquisitor.secret" (dict "root" . "name" $name "key" "ledger-key" "random" (randBytes 32) "state" $state "remedy" "ledger.existingSecret") }}
+{{ include "inquisitor.secret" (dict "root" . "name" $name "key" "ledger-key" "random" (randBytes 32) "state" $state "remedy" "ledger.existingSecret" "keep" true) }}
+{{- end }}
+{{- if and (not (default dict .Values.savedSecrets).existingSecret) (not (include "inquisitor.envHasSecretsKey" .)) $generates }}
+{{- $name := include "inquisitor.savedSecretsName" . }}
+{{- $installed := get (include "inquisitor.installedSecret" (dict "root" . "name" $name) | fromYaml).data "secrets-key" }}
+{{- /* `envFrom` may supply a key, which a new one would hide. If it does not, the members make their own. */}}
+{{- if or $installed (not .Values.envFrom) }}
+---
+{{ include "inquisitor.secret" (dict "root" . "name" $name "key" "secrets-key" "random" (randBytes 32) "state" (dict "current" $installed) "remedy" "savedSecrets.existingSecret" "keep" true) }}
+{{- end }}
 {{- end }}

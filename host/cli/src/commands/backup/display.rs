@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use indicatif::ProgressBar;
-use inquisitor_conductor::BackupManifest;
+use inquisitor_conductor::{BackupManifest, LockedSecret, SECRETS_KEY_FILE};
 
 use crate::print;
 use crate::progress::of_bytes;
@@ -34,6 +34,21 @@ pub(super) fn of(manifest: &BackupManifest) -> String {
     );
     // Escape the text, because a backup may come from an untrusted source.
     inquisitor_report::printable(&text).into_owned()
+}
+
+/// Says which key a restored host needs, and what must be entered again without it.
+pub(super) fn name_encrypted(encrypted: &[LockedSecret], data_dir: &Path) {
+    if encrypted.is_empty() {
+        return;
+    }
+    print::note(&format!(
+        "note: saved secrets are encrypted. Give the host the old host's SECRETS_KEY. If that had none, copy \
+         {SECRETS_KEY_FILE} from its data directory into {}. Without the key, enter these again:",
+        data_dir.display()
+    ));
+    for secret in encrypted {
+        print::note(&inquisitor_report::printable(&format!("  {secret}")));
+    }
 }
 
 /// Names a blob that is damaged or missing.

@@ -13,7 +13,7 @@ use inquisitor_ledger::Checkpoint;
 use serde_json::json;
 
 pub(super) use self::display::lost_line;
-use self::display::{bar, of, shown, warn_of_missing};
+use self::display::{bar, name_encrypted, of, shown, warn_of_missing};
 use crate::args::backup::{BackupCommand, Restore, Source};
 use crate::args::remote::Remote;
 use crate::args::{Global, Output};
@@ -63,10 +63,11 @@ fn verify(global: &Global, source: &Source) -> anyhow::Result<ExitCode> {
 fn restore(global: &Global, args: &Restore) -> anyhow::Result<ExitCode> {
     let noted = noted(&args.source)?;
     let input = open(&args.source.file, args.quiet)?;
-    let Restored { manifest, cluster, node_id } =
+    let Restored { manifest, cluster, node_id, encrypted } =
         inquisitor_conductor::restore(input, &args.data_dir, noted.as_ref())?;
     let document = json!({
         "data_dir": args.data_dir, "cluster": cluster, "node_id": node_id, "manifest": manifest,
+        "encrypted": encrypted,
     });
     print::result(global.output, &document, || {
         Ok(format!(
@@ -77,6 +78,7 @@ fn restore(global: &Global, args: &Restore) -> anyhow::Result<ExitCode> {
         ))
     })?;
     warn_of_missing(&manifest);
+    name_encrypted(&encrypted, &args.data_dir);
     Ok(ExitCode::SUCCESS)
 }
 

@@ -6,12 +6,14 @@ use anyhow::{Context as _, bail};
 use inquisitor_check::is_lock_file;
 use inquisitor_report::printable;
 
+use crate::earlier_file::is_moved_aside;
+
 /// The maximum number of files in one check. A larger number probably means that the user named the wrong
 /// folder.
 const MAX_FILES: usize = 10_000;
 
-/// Returns these paths, with each folder replaced by the files in it and in its subfolders. Hidden files and
-/// lock files are left out.
+/// Returns these paths, with each folder replaced by the files in it and in its subfolders. Hidden files,
+/// lock files and results that were moved aside are left out.
 pub(super) fn expand(paths: &[PathBuf]) -> anyhow::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for path in paths {
@@ -23,6 +25,10 @@ pub(super) fn expand(paths: &[PathBuf]) -> anyhow::Result<Vec<PathBuf>> {
         if files.len() == before {
             bail!("the folder {} has no files", shown(path));
         }
+    }
+    // A shell's `*` names these files too.
+    if !files.iter().all(|file| is_moved_aside(file)) {
+        files.retain(|file| !is_moved_aside(file));
     }
     Ok(files)
 }

@@ -41,6 +41,7 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &Check,
 ) -> anyhow::Result<ExitCode> {
+    outputs::move_earlier_aside(args)?;
     let client = if remote.is_named() { Some(connect(remote, settings)?) } else { None };
     let mut layouts = LayoutStore::open(args.layouts.layout_dir.as_deref(), settings)?;
     if let Some(client) = &client {

@@ -8,6 +8,21 @@ use inquisitor_os::path::with_slashes;
 use inquisitor_report::printable;
 
 use crate::args::check::Check;
+use crate::new_file::{is_bundle, move_aside};
+
+/// Moves the report and the bundle of an earlier check aside, so that a check that asks or fails leaves neither under its
+/// name. A file that is also among the arguments stays until the new one replaces it.
+pub(super) fn move_earlier_aside(args: &Check) -> anyhow::Result<()> {
+    let report = args.report.as_deref().filter(|path| is_report(path));
+    let bundle = args.bundle.as_deref().filter(|path| path.is_file() && is_bundle(path));
+    for path in report.into_iter().chain(bundle) {
+        let real = path.canonicalize().ok();
+        if !args.files.iter().any(|file| file.canonicalize().ok() == real) {
+            move_aside(path)?;
+        }
+    }
+    Ok(())
+}
 
 /// The output paths. They are validated first, so that a long check does not fail at its end.
 pub(super) struct Outputs {

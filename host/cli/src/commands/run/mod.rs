@@ -42,7 +42,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Run) -> any
         junit: args.results.junit.as_deref(),
         bundle: args.bundle.as_deref(),
     };
-    earlier.remove(manifest.as_ref().ok())?;
+    earlier.move_aside(manifest.as_ref().ok())?;
     execute(
         global,
         settings,

@@ -87,7 +87,6 @@ pub(super) fn effective(
     });
     // A worker always counts as protected by a key, because the members that it forwards to require one.
     let has_key = api_key.is_some() || api_key_file.is_some() || is_worker;
-    let ip = if has_key { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
     let pod_name = either(&args.pod_name, &settings.pod_name);
     let http_tls_cert = either(&args.http_tls_cert, &settings.http_tls_cert);
     let http_tls_key = either(&args.http_tls_key, &settings.http_tls_key);
@@ -96,6 +95,10 @@ pub(super) fn effective(
             "HTTPS takes a certificate and its key: name both --http-tls-cert and --http-tls-key, or neither"
         );
     }
+    // Without TLS, keys and passwords would cross the network as plain text.
+    let allow_plain_http = either(&args.allow_plain_http, &settings.allow_plain_http);
+    let serves_network = has_key && (http_tls_cert.is_some() || allow_plain_http == Some(true));
+    let ip = if serves_network { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
     let data_dir = either(&args.data_dir, &settings.data_dir).or_else(|| surroundings.data_dir.clone());
     if data_dir.is_none() && !is_worker {
         bail!("there is no folder for data; name one with --data-dir");
@@ -156,6 +159,7 @@ pub(super) fn effective(
         pod_name,
         pod_namespace: either(&args.pod_namespace, &settings.pod_namespace),
         http_listen: either(&args.http_listen, &settings.http_listen).or(Some((ip, PORT).into())),
+        allow_plain_http,
         api_key,
         api_key_file,
         http_tls_cert,
@@ -331,10 +335,16 @@ mod tests {
     }
 
     #[test]
-    fn without_a_key_only_this_machine_is_served() {
-        assert_eq!(of(&[], "").unwrap().http_listen, Some("127.0.0.1:8000".parse().unwrap()));
-        for file in ["api-key = 'k'", "api-key-file = '/k'"] {
-            assert_eq!(of(&[], file).unwrap().http_listen, Some("0.0.0.0:8000".parse().unwrap()));
+    fn other_machines_are_served_only_with_a_key_and_with_tls_or_on_request() {
+        let tls = ["--http-tls-cert", "/cert", "--http-tls-key", "/key"];
+        let address = |options: &[&str], file| of(options, file).unwrap().http_listen.unwrap().to_string();
+        for options in [&[][..], &tls, &["--allow-plain-http"]] {
+            assert_eq!(address(options, ""), "127.0.0.1:8000");
+        }
+        for file in ["api-key = 'k'", "api-key-file = '/k'", "role = 'worker'"] {
+            assert_eq!(address(&[], file), "127.0.0.1:8000");
+            assert_eq!(address(&tls, file), "0.0.0.0:8000");
+            assert_eq!(address(&["--allow-plain-http"], file), "0.0.0.0:8000");
         }
         let asked = of(&["--http-listen", "[::1]:0"], "http-listen = '1.2.3.4:5'").unwrap();
         assert_eq!(asked.http_listen, Some("[::1]:0".parse().unwrap()));

@@ -274,6 +274,9 @@ fn say_who_may_ask(effective: &Settings, key: Option<&str>) {
         Some(key) if key.len() < SHORT_KEY => {
             tracing::warn!("the API key has fewer than {SHORT_KEY} characters and can be guessed");
         }
+        Some(_) if effective.http_listen.is_some_and(|address| address.ip().is_loopback()) => tracing::info!(
+            "only this machine is served; for others, enable TLS, or set HTTP_LISTEN=0.0.0.0:8000 to allow plain HTTP"
+        ),
         Some(_) if effective.http_tls_cert.is_none() => {
             tracing::info!(
                 "plain HTTP: keys go over the network as they are unless a proxy in front speaks TLS"

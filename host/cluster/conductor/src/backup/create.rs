@@ -235,13 +235,15 @@ fn copy(store: &StateStore, scratch: &Path) -> Result<Copied> {
         || ConductorError::NoBackup("nothing was ever committed here; there is nothing to keep".into());
     let mut file = tempfile::tempfile_in(scratch).map_err(ConductorError::io("create a file in", scratch))?;
     let rows = Arc::new(store.flushed()?);
-    let view = View::of_file(rows.clone())?;
+    let mut view = View::of_file(rows.clone())?;
+    view.vault = store.vault.clone();
     let head = Head::read(&view)?;
     let id = head.applied.ok_or_else(nothing)?;
     let cluster = read_cluster(&view)?.ok_or_else(nothing)?;
     let unfinished = view.count(Table::Unfinished)?;
     let mut out = Hashing::new(BufWriter::with_capacity(PIECE_BYTES, &file));
-    snapshot::write(&rows, &mut out)?;
+    let data_dir = store.file().path().parent().unwrap_or(scratch);
+    snapshot::write_edited(&rows, &mut out, &super::secrets::protect(&view, data_dir)?)?;
     let (_, sha256) = out.into_parts();
     let named = rows.named()?;
     let bytes = file.stream_position().map_err(ConductorError::io("read", Path::new(STATE)))?;

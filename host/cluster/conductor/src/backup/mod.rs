@@ -4,7 +4,7 @@
 //! # Format
 //! A tar file, read as strictly as it is written ([`archive`]). In this order:
 //! 1. `inquisitor-backup.json`: a description of the backup ([`BackupManifest`]).
-//! 2. `state.snap`: the applied state, in the format of snapshots.
+//! 2. `state.snap`: the applied state, in the format of snapshots, without the key for saved secrets ([`secrets`]).
 //! 3. `blobs/ab/cdef…` for each blob that the state names, by digest, ascending. The description lists any that
 //!    are missing.
 //! 4. `SHA256SUMS`: the SHA-256 of each file before it, as `sha256sum --check` takes it once all is unpacked.
@@ -22,6 +22,7 @@ mod extract;
 mod offline;
 mod reading;
 mod restore;
+mod secrets;
 
 pub use create::Backup;
 pub use extract::find_blobs;

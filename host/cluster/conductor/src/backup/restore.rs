@@ -23,6 +23,7 @@ use crate::error::{ConductorError, Result};
 use crate::log::RaftLog;
 use crate::raft::{LogId, Member, Membership, StoredMembership};
 use crate::state::head::{CLUSTER, MEMBERSHIP, read_format};
+use crate::state::locked::{LockedSecret, locked};
 use crate::state::rows::View;
 use crate::state::store::StateStore;
 use crate::state::table::Table;
@@ -39,6 +40,8 @@ pub struct Restored {
     pub cluster: Uuid,
     /// The id of the new cluster's first member, as 16 hexadecimal digits.
     pub node_id: String,
+    /// What must be entered again, unless the host gets the key of the one that was backed up.
+    pub encrypted: Vec<LockedSecret>,
 }
 
 /// Restores a backup into a directory that is empty or does not exist yet. The backup is checked on the way,
@@ -75,13 +78,14 @@ fn write<R: Read>(mut reading: Reading<'_, R>, dir: &Path, layout: &Layout) -> R
     })?;
     identity.write(store.file())?;
     let format = read_format(&View::new(&store)?)?;
+    let encrypted = locked(&store)?;
     store.close()?;
     RaftLog::begin_after(&layout.log, applied, identity.node_id)?;
     reading.blobs(Some(&Blobs::open(layout.blobs.clone())?))?;
     let Verified { manifest, .. } = reading.end()?;
     sync(&layout.blobs)?;
     Layout::finish(dir, format)?;
-    Ok(Restored { manifest, cluster: identity.cluster, node_id: show_id(identity.node_id) })
+    Ok(Restored { manifest, cluster: identity.cluster, node_id: show_id(identity.node_id), encrypted })
 }
 
 /// A membership with this member as the only voter.

@@ -38,7 +38,7 @@ pub struct ConductorConfig {
     /// The keys that sign checkpoints. If `None`, the conductor uses the key in the data directory, which is
     /// created at the first start.
     pub signer: Option<Arc<Signer>>,
-    /// The keys that encrypt saved secrets, which must be the same on all members.
+    /// The keys that encrypt saved secrets, which must be the same on all members. Without any, the cluster makes its own.
     pub vault: Arc<crate::Vault>,
 }
 

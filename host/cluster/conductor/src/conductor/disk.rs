@@ -15,7 +15,7 @@ use crate::state::snapshot;
 use crate::state::store::StateStore;
 use crate::storage::blobs::Blobs;
 use crate::storage::format::{marked, repair_marker};
-use crate::storage::vault::Vault;
+use crate::storage::vault::{Vault, read_key_file};
 
 /// The stores that were opened in the data directory.
 pub(super) struct Opened {
@@ -72,7 +72,9 @@ fn open_stores(layout: &Layout, node_name: &str, vault: Arc<Vault>) -> Result<Op
     let mut log_store = RaftLog::open(&layout.log).map_err(|error| error.with_remedy(Remedy::BackUpState))?;
     layout.upgrade(&layout.dir)?;
     let mut state = StateStore::open(&layout.state)?;
-    state.vault = vault;
+    let mut vault = Arc::unwrap_or_clone(vault);
+    vault.of_file = read_key_file(&layout.dir)?;
+    state.vault = Arc::new(vault);
     let state = Arc::new(state);
     // Sync the directory, because redb syncs the content of its files but not the directory entries of new
     // files.

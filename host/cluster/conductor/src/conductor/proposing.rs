@@ -9,6 +9,7 @@ use super::Conductor;
 use crate::command::change::{self, Proposal};
 use crate::command::logged;
 use crate::error::{Result, chain};
+use crate::state::saved::secret_of;
 use crate::storage::blocking::blocking;
 use crate::storage::volume::{SpaceNeed, Volume};
 
@@ -18,7 +19,17 @@ const LARGE: usize = 250;
 
 impl Conductor {
     pub(super) async fn commit_command(&self, mut command: Command) -> Result<Applied, JournalError> {
-        crate::state::saved::seal(&self.node.state.vault, &mut command);
+        if let Some((place, json)) = secret_of(&mut command) {
+            // The future is boxed because it is large and rare, and every proposal would otherwise carry it.
+            let sealed = Box::pin(self.sealing_vault()).await?.seal(&place, json);
+            *json =
+                sealed.ok_or_else(|| JournalError::Unavailable("a secret cannot be encrypted".to_owned()))?;
+        }
+        self.commit_sealed(command).await
+    }
+
+    /// Commits a command whose secrets, if any, are encrypted.
+    pub(super) async fn commit_sealed(&self, mut command: Command) -> Result<Applied, JournalError> {
         // Only a block has room for a state beside its record.
         if let Command::Record { record, .. } = &mut command
             && let Some(state) = record.take_private_state()

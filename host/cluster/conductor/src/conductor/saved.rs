@@ -6,8 +6,9 @@ use inquisitor_values::TenantName;
 
 use super::Conductor;
 use crate::error::Result;
+use crate::state::locked::{LockedSecret, locked};
 use crate::state::rows::View;
-use crate::state::saved::{list, stored};
+use crate::state::saved::{all_secrets, list, stored, vault};
 
 impl Conductor {
     /// Returns the saved values of one tenant, or of all tenants if `tenant` is `None`, sorted by tenant and
@@ -38,31 +39,22 @@ impl Conductor {
     pub fn outdated_secrets(&self) -> Result<Vec<Command>> {
         self.read_few(|store| {
             let view = View::new(store)?;
+            let vault = vault(&view)?;
             let mut commands = Vec::new();
-            for kind in SavedKind::WITH_SECRETS {
-                for Saved { tenant, name, at, value } in stored(&view, kind, &[])? {
-                    if value.is_outdated(&view.vault)
-                        && let Some(json) = value.open(&view.vault)
-                    {
-                        let json = Some(json.into_owned());
-                        commands.push(Command::Save { tenant, kind, name, json, at, told: None });
-                    }
+            for (kind, Saved { tenant, name, at, value }) in all_secrets(&view)? {
+                if value.is_outdated(&vault)
+                    && let Some(json) = value.open(&vault)
+                {
+                    let json = Some(json.into_owned());
+                    commands.push(Command::Save { tenant, kind, name, json, at, told: None });
                 }
             }
             Ok(commands)
         })
     }
 
-    /// Returns the number of saved secrets and receivers that no key of the vault decrypts.
-    pub fn locked_secrets(&self) -> Result<usize> {
-        self.read_few(|store| {
-            let view = View::new(store)?;
-            let mut count = 0;
-            for kind in SavedKind::WITH_SECRETS {
-                let all = stored(&view, kind, &[])?;
-                count += all.iter().filter(|one| one.value.open(&view.vault).is_none()).count();
-            }
-            Ok(count)
-        })
+    /// Returns the receivers, and the secrets of running inquiries, that no key decrypts.
+    pub async fn locked_secrets(&self) -> Result<Vec<LockedSecret>> {
+        self.read(locked).await
     }
 }

@@ -22,6 +22,7 @@ pub(crate) mod head;
 pub(crate) mod keys;
 pub(crate) mod lineages;
 pub(crate) mod list;
+pub(crate) mod locked;
 pub(crate) mod machine;
 pub(crate) mod memtable;
 mod packs;

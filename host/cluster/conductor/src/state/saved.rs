@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use inquisitor_journal::Command;
 use inquisitor_journal::saved::{Savable, Saved, SavedKind, SavedSecret};
-use inquisitor_policy::{Bounds, SECRET_PREFIX};
+use inquisitor_policy::{Bounds, DEFAULT_TENANT, SECRET_PREFIX};
 use inquisitor_values::{TenantName, Timestamp};
 
 use crate::error::{ConductorError, Result};
@@ -12,7 +12,7 @@ use crate::state::keys::text_key;
 use crate::state::rows::{ReadRows as _, View};
 use crate::state::table::{Row, Table};
 use crate::storage::encoding::decode;
-use crate::storage::vault::Vault;
+use crate::storage::vault::{Key, Vault};
 
 /// Extracts the tenant and the name from the key of a saved value.
 pub(crate) fn place(key: &[u8]) -> (TenantName, String) {
@@ -21,25 +21,41 @@ pub(crate) fn place(key: &[u8]) -> (TenantName, String) {
     (parts.next().unwrap_or_default().into(), parts.next().unwrap_or_default())
 }
 
-/// Encrypts the value of a command that saves secrets, if there is a key.
-pub(crate) fn seal(vault: &Vault, command: &mut Command) {
+/// Returns the place and the JSON of the value that a command saves, if that value holds secrets.
+pub(crate) fn secret_of(command: &mut Command) -> Option<(Vec<u8>, &mut String)> {
     match command {
-        Command::Authorized { change, .. } => seal(vault, change),
+        Command::Authorized { change, .. } => secret_of(change),
         Command::Save { tenant, kind, name, json: Some(json), .. }
             if SavedKind::WITH_SECRETS.contains(kind) =>
         {
-            if let Some(sealed) = vault.seal(&text_key(&[kind.name(), tenant, name]), json) {
-                *json = sealed;
-            }
+            Some((text_key(&[kind.name(), tenant, name]), json))
         }
-        _ => {}
+        _ => None,
     }
+}
+
+/// Returns all keys for saved secrets: those with which the member started, and those in the state.
+pub(crate) fn vault(view: &View) -> Result<Vault> {
+    let mut rows = stored(view, SavedKind::OwnKeys, &[DEFAULT_TENANT])?;
+    rows.sort_by_key(|row| std::cmp::Reverse(row.at));
+    let mut vault = Vault::clone(&view.vault);
+    vault.own = rows.iter().flat_map(|row| Key::parse_all(row.value.text.trim_matches('"'))).collect();
+    Ok(vault)
+}
+
+/// Returns the saved values of all tenants that hold secrets, each with its kind.
+pub(crate) fn all_secrets(view: &View) -> Result<Vec<(SavedKind, Saved<Stored>)>> {
+    let mut all = Vec::new();
+    for kind in SavedKind::WITH_SECRETS {
+        all.extend(stored(view, kind, &[])?.into_iter().map(|saved| (kind, saved)));
+    }
+    Ok(all)
 }
 
 /// A saved value as it is stored, which may be encrypted.
 pub(crate) struct Stored {
-    key: Vec<u8>,
-    text: String,
+    pub(crate) key: Vec<u8>,
+    pub(crate) text: String,
 }
 
 impl Stored {
@@ -68,9 +84,10 @@ pub(crate) fn stored(view: &View, kind: SavedKind, within: &[&str]) -> Result<Ve
 /// Like [`stored`], with the values decoded. A value that cannot be decrypted is [`Savable::locked`]. So only its own
 /// steps and notices fail, and a person can save it again.
 pub(crate) fn list<T: Savable>(view: &View, kind: SavedKind, within: &[&str]) -> Result<Vec<Saved<T>>> {
+    let vault = if SavedKind::WITH_SECRETS.contains(&kind) { vault(view)? } else { Vault::default() };
     let mut all = Vec::new();
     for Saved { tenant, name, at, value } in stored(view, kind, within)? {
-        if let Some(json) = value.open(&view.vault) {
+        if let Some(json) = value.open(&vault) {
             let value =
                 serde_json::from_str(&json).map_err(|error| ConductorError::damaged(kind.name(), error))?;
             all.push(Saved { tenant, name, at, value });

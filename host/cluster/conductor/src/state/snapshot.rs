@@ -22,6 +22,7 @@
 //! openraft. After a crash, the next start installs that file if the log has been purged beyond the last
 //! entry that the state contains.
 
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::{BufReader, Read, Write};
 use std::path::Path;
@@ -82,6 +83,14 @@ fn meta(file: &Arc<FileReader>) -> Result<SnapshotMeta> {
 
 /// Writes a snapshot of all rows of the file. `out` should be buffered.
 pub(crate) fn write(file: &Arc<FileReader>, out: &mut dyn Write) -> Result<()> {
+    write_edited(file, out, &SavedEdits::new())
+}
+
+/// The rows of [`Table::Saved`] that a snapshot changes, by key. A row has another value, or is left out.
+pub(crate) type SavedEdits = std::collections::BTreeMap<Vec<u8>, Option<Vec<u8>>>;
+
+/// Like [`write`], with some saved values changed.
+pub(crate) fn write_edited(file: &Arc<FileReader>, out: &mut dyn Write, edits: &SavedEdits) -> Result<()> {
     let failed = |error| ConductorError::io("write", Path::new("a snapshot"))(error);
     let mut out = Hashing::new(out);
     let mut rows = 0_u64;
@@ -90,10 +99,16 @@ pub(crate) fn write(file: &Arc<FileReader>, out: &mut dyn Write) -> Result<()> {
     out.write_all(&u32::from(format).to_le_bytes()).map_err(failed)?;
     write_part(&mut out, &encode(&meta(file)?)?).map_err(failed)?;
     file.for_each(|table, key, stored| {
+        let edit = if table == Table::Saved { edits.get(key) } else { None };
+        let stored = match edit {
+            None => Cow::Borrowed(stored),
+            Some(Some(value)) => table.stored(value)?,
+            Some(None) => return Ok(()),
+        };
         rows += 1;
         out.write_all(&[table as u8]).map_err(failed)?;
         write_part(&mut out, key).map_err(failed)?;
-        write_part(&mut out, stored).map_err(failed)
+        write_part(&mut out, &stored).map_err(failed)
     })?;
     out.write_all(&[END]).map_err(failed)?;
     out.write_all(&rows.to_le_bytes()).map_err(failed)?;

@@ -8,8 +8,9 @@ use inquisitor_access::people::invitations;
 use inquisitor_access::saved::Session;
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_journal::{Command, Journal as _};
-use inquisitor_values::{TenantName, TimeSpan, Timestamp};
+use inquisitor_values::{TenantName, TimeSpan};
 
+use super::retention::clock::AgeClock;
 use crate::queries::inquiries;
 use crate::queries::plan::from_plan;
 use crate::state::App;
@@ -33,6 +34,7 @@ pub(crate) async fn run(app: &App) {
 }
 
 async fn remove_expired(app: &App) -> Result<()> {
+    let Some(clock) = AgeClock::saved(&app.conductor)? else { return Ok(()) };
     let mut used = HashMap::new();
     for (kind, lifetime) in LIFETIMES {
         for Saved { tenant, name, at, .. } in app.conductor.saved_names(kind).await? {
@@ -41,23 +43,24 @@ async fn remove_expired(app: &App) -> Result<()> {
             }
             let is_used =
                 kind == SavedKind::Secret && used[&tenant].as_ref().is_none_or(|used| used.contains(&name));
-            if Timestamp::now().since(at) > lifetime && !is_used {
+            if at < clock.cutoff(lifetime) && !is_used {
                 app.conductor.propose(Command::discard(kind, &tenant, &name)).await?;
             }
         }
     }
     for session in app.conductor.all_saved::<Session>(None)? {
-        if session.value.expires < Timestamp::now() {
+        // The gate refuses an expired session. It stays for a day, so that it works again when a wrong calendar is corrected.
+        if session.value.expires < clock.cutoff(TimeSpan::DAY) {
             app.conductor
                 .propose(Command::discard(SavedKind::Session, &session.tenant, &session.name))
                 .await?;
         }
     }
-    remove_old_seals(app).await
+    remove_old_seals(app, &clock).await
 }
 
 /// Removes the seals of readings that retention has removed.
-async fn remove_old_seals(app: &App) -> Result<()> {
+async fn remove_old_seals(app: &App, clock: &AgeClock) -> Result<()> {
     /// Retention counts from the end of a reading's period.
     const LONGEST_PERIOD: TimeSpan = TimeSpan::from_days(32);
     let mut lifetimes = HashMap::new();
@@ -69,15 +72,21 @@ async fn remove_old_seals(app: &App) -> Result<()> {
         return Ok(());
     }
     for Saved { tenant, name, at, .. } in app.conductor.saved_names(SavedKind::Seals).await? {
-        if lifetimes.get(&tenant).is_some_and(|lifetime| Timestamp::now().since(at) > *lifetime) {
+        if lifetimes.get(&tenant).is_some_and(|lifetime| at < clock.cutoff(*lifetime)) {
             app.conductor.propose(Command::discard(SavedKind::Seals, &tenant, &name)).await?;
         }
     }
     Ok(())
 }
 
-/// Encrypts the saved secrets that `SECRETS_KEY` has not encrypted yet. Only the leader does this.
+/// Looks after the cluster's own key. The leader also encrypts the saved secrets that the present key has not encrypted.
 pub(crate) async fn encrypt_secrets(app: &App) {
+    if !app.conductor.has_writable_format() {
+        return;
+    }
+    if let Err(error) = app.conductor.keep_secrets_key().await {
+        tracing::warn!(%error, "the key for saved secrets cannot be stored now");
+    }
     if app.conductor.leads_in().is_none() {
         return;
     }
@@ -93,9 +102,7 @@ pub(crate) async fn encrypt_secrets(app: &App) {
     };
     match encrypt.await {
         Ok(0) => {}
-        Ok(count) => {
-            tracing::info!(count, "all saved secrets are encrypted with the first key of SECRETS_KEY");
-        }
+        Ok(count) => tracing::info!(count, "all saved secrets are encrypted with the present key"),
         Err(error) => tracing::warn!(problem = error.detail(), "saved secrets cannot be encrypted now"),
     }
 }

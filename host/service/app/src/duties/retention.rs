@@ -1,18 +1,20 @@
 //! Removes the inquiries and periods that have outlived the retention set by the host or by their tenant.
 //! Only the leader does this, in batches.
 
+pub(super) mod clock;
+
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, stream};
 use inquisitor_access::error::Result;
-use inquisitor_journal::clock_steps::ClockSteps;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Applied, Command, Journal as _};
 use inquisitor_manifest::show_duration as duration;
 use inquisitor_policy::Retention;
 use inquisitor_values::{InquiryId, TenantName, TimeSpan, Timestamp};
 
+use self::clock::{AgeClock, LeaderClock};
 use crate::state::App;
 
 /// The pause between two retention runs is the time spent searching for expired data, multiplied by this
@@ -26,48 +28,23 @@ const AT_ONCE: usize = 10_000;
 /// How many commands are proposed at the same time.
 const TOGETHER: usize = 128;
 
-/// The largest jump of the system clock that is trusted.
-const SET_BY: TimeSpan = TimeSpan::MINUTE;
-/// How long age-based removal is suspended after the clock has jumped by more than [`SET_BY`]. The clock may
-/// be wrong, and removed data cannot be restored.
-const DISTRUST: Duration = Duration::from_secs(3600);
-
-/// How long readings outside periods are kept if no policy sets a retention. The value is one year plus time
-/// for an audit.
-const SERIES: TimeSpan = TimeSpan::from_days(400);
-
-/// Detects jumps of the system clock.
-#[derive(Default)]
-struct ClockWatch {
-    steps: ClockSteps,
-    was_set: Option<Instant>,
-}
-
-impl ClockWatch {
-    /// Returns whether the system clock has made no large jump recently. `time` is the system time, and `at`
-    /// is the monotonic clock at the same moment.
-    fn is_trusted(&mut self, time: Timestamp, at: Instant) -> bool {
-        let set_by = self.steps.expected(time, at).abs_diff(time);
-        if set_by > SET_BY {
-            let seconds = set_by.as_secs();
-            tracing::warn!(
-                seconds,
-                "the clock of this host was set; for an hour nothing is removed for its age"
-            );
-            self.was_set = Some(at);
-        }
-        self.was_set.is_none_or(|set| at.duration_since(set) > DISTRUST)
-    }
-}
-
 /// Removes expired data in an endless loop.
 pub(crate) async fn follow(app: Arc<App>) {
-    let mut clock = ClockWatch::default();
+    let ledger_size = *app.conductor.subscribe().borrow();
+    app.conductor.until_writable_format().await;
+    let mut clock = None;
     loop {
-        let is_trusted = clock.is_trusted(Timestamp::now(), Instant::now());
+        if !*app.conductor.leads().borrow() {
+            clock = None;
+        } else if clock.is_none() {
+            match LeaderClock::load(&app.conductor, ledger_size).await {
+                Ok(loaded) => clock = Some(loaded),
+                Err(error) => tracing::warn!(problem = error.detail(), "the age of data is not known yet"),
+            }
+        }
         let mut run = Run::default();
-        if *app.conductor.leads().borrow() {
-            remove_expired(&app, is_trusted, &mut run).await;
+        if let Some(clock) = &mut clock {
+            remove_expired(&app, clock.tick(&app.conductor).await, &mut run).await;
         }
         let pause = if run.is_behind { run.searched } else { run.searched * PAUSE_FACTOR };
         tokio::time::sleep(pause.clamp(SHORTEST_PAUSE, LONGEST_PAUSE)).await;
@@ -95,20 +72,16 @@ impl Run {
     }
 }
 
-async fn remove_expired(app: &App, is_trusted: bool, run: &mut Run) {
+async fn remove_expired(app: &App, clock: &AgeClock, run: &mut Run) {
     let began = Instant::now();
-    if is_trusted && let Err(error) = remove_series(app).await {
+    if let Err(error) = remove_series(app, clock).await {
         tracing::warn!(problem = error.detail(), "old readings could not be removed");
     }
     run.searched += began.elapsed();
     let registry = app.conductor.registry();
     let tenants = registry.tenants().map(|tenant| (&tenant.name, tenant.policy.retention));
     for (tenant, own) in tenants {
-        let mut retention = own.and(app.config.retention);
-        if !is_trusted {
-            (retention.inquiries, retention.readings) = (None, None);
-        }
-        if let Err(error) = remove_of(app, tenant, retention, run).await {
+        if let Err(error) = remove_of(app, tenant, own.and(app.config.retention), clock, run).await {
             tracing::warn!(
                 tenant = tenant.as_str(),
                 problem = error.detail(),
@@ -119,7 +92,7 @@ async fn remove_expired(app: &App, is_trusted: bool, run: &mut Run) {
 }
 
 /// Removes the old readings that belong to no period.
-async fn remove_series(app: &App) -> Result<u64> {
+async fn remove_series(app: &App, clock: &AgeClock) -> Result<u64> {
     let registry = app.conductor.registry();
     let expired = |(inquiry, tenant, oldest): (InquiryId, TenantName, Timestamp)| {
         let retention = registry
@@ -127,8 +100,8 @@ async fn remove_series(app: &App) -> Result<u64> {
             .map(|own| own.policy.retention)
             .unwrap_or_default()
             .and(app.config.retention);
-        let period = retention.readings.unwrap_or(SERIES).min(retention.inquiries.unwrap_or(TimeSpan::MAX));
-        let before = Timestamp::now() - period;
+        let period = series_lifetime(retention)?;
+        let before = clock.cutoff(period);
         let change =
             LineageChange::ExpireSeries { before, rule: format!("retention: readings {}", duration(period)) };
         (oldest < before).then(|| Command::Lineage { inquiry, change, at: Timestamp::now() })
@@ -137,11 +110,22 @@ async fn remove_series(app: &App) -> Result<u64> {
     propose_all(app, commands.into_iter()).await
 }
 
-async fn remove_of(app: &App, tenant: &TenantName, retention: Retention, run: &mut Run) -> Result<()> {
+/// Returns how long readings outside periods are kept, or `None` if they stay.
+fn series_lifetime(retention: Retention) -> Option<TimeSpan> {
+    retention.readings.into_iter().chain(retention.inquiries).min()
+}
+
+async fn remove_of(
+    app: &App,
+    tenant: &TenantName,
+    retention: Retention,
+    clock: &AgeClock,
+    run: &mut Run,
+) -> Result<()> {
     if retention == Retention::default() {
         return Ok(());
     }
-    let before = |period: TimeSpan| Timestamp::now() - period;
+    let before = |period: TimeSpan| clock.cutoff(period);
     let keep = retention.keep.map(|keep| usize::try_from(keep).unwrap_or(usize::MAX));
     let expired =
         run.search(app.conductor.expired(tenant, keep, retention.inquiries.map(before), AT_ONCE)).await?;
@@ -210,17 +194,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_clock_that_was_set_is_not_trusted_for_an_hour() {
-        let mut watch = ClockWatch::default();
-        let start = Instant::now();
-        let mut shows = |seconds: u64, ahead: i64| {
-            let time = 1_000 + seconds as i64 + ahead;
-            watch.is_trusted(Timestamp::from_secs(time), start + Duration::from_secs(seconds))
-        };
-        assert!(shows(0, 0) && shows(20, 0) && shows(40, 30));
-        assert!(!shows(60, 7200) && !shows(80, 7200));
-        assert!(!shows(100, 0), "set back");
-        assert!(!shows(3600, 0) && shows(3800, 0));
+    fn series_stay_until_somebody_sets_an_age() {
+        assert_eq!(series_lifetime(Retention { keep: Some(5), ..Retention::default() }), None);
+        let ten_years = Some(TimeSpan::from_days(3650));
+        assert_eq!(series_lifetime(Retention { inquiries: ten_years, ..Retention::default() }), ten_years);
     }
 
     #[test]

@@ -93,11 +93,9 @@ pub async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Stora
     if let Some(pending) = app.conductor.pending_switch() {
         warnings.push(format!("this member does no work yet: {}", pending.obstacles.join("; ")));
     }
-    let locked = app.conductor.locked_secrets()?;
-    if locked > 0 {
+    for locked in app.conductor.locked_secrets().await? {
         warnings.push(format!(
-            "SECRETS_KEY does not decrypt {locked} saved secrets or receivers, so they do not work; add the key that \
-             encrypted them, or save them again"
+            "no key decrypts {locked}, so it does not work; add the key that encrypted it to SECRETS_KEY, or enter it again"
         ));
     }
     if app.conductor.storage_report().await?.is_damaged() {

@@ -2,12 +2,39 @@
 
 use std::time::Duration;
 
-use inquisitor_conductor::{Backup, LeftOut, restore, verify};
-use inquisitor_journal::{AttemptStore as _, Journal};
+use inquisitor_conductor::{Backup, LeftOut, SECRETS_KEY_FILE, restore, verify};
+use inquisitor_journal::saved::{SavedSecret, SecretHolder};
+use inquisitor_journal::{AttemptStore as _, Command, Journal};
+use inquisitor_policy::default_tenant_name;
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::harness::*;
 use crate::support::*;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn members_without_a_given_key_read_each_others_secrets_and_have_the_same_key_file() {
+    let mut cluster = Cluster::three().await;
+    let secret = SavedSecret {
+        text: "4471".into(),
+        holder: SecretHolder::Plugin("meter".into()),
+        servers: None,
+        site: None,
+    };
+    let saves =
+        THREE.map(|name| accepted(cluster.member(name), Command::save(default_tenant_name(), name, &secret)));
+    futures::future::join_all(saves).await;
+    cluster.agree().await;
+    let mut files = Vec::new();
+    for name in THREE {
+        let secrets = cluster.member(name).all_saved::<SavedSecret>(None).unwrap();
+        assert_eq!(secrets.iter().filter(|saved| saved.value.text == "4471").count(), 3);
+        cluster.member(name).keep_secrets_key().await.unwrap();
+        let disk = cluster.take_disk(name);
+        files.push(std::fs::read(disk.path().join("data").join(SECRETS_KEY_FILE)).unwrap());
+        cluster.give_disk(name, disk);
+    }
+    assert!(files.iter().all(|file| *file == files[0]));
+}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_backup_of_any_member_becomes_a_cluster_that_others_join() {
