@@ -8,7 +8,7 @@ use super::inputs::Input;
 use super::sweep::{MAX_VARIABLES, Stable, Sweep};
 use super::{MAX_STEPS, Parameters};
 use crate::declare::{
-    Declared, Others, TextRule, ValueKind, Words, converted, declared, duration, entries_of, list, list_of,
+    Declared, Others, TextRule, ValueKind, Words, declared, duration, entries_of, list, list_of,
     text_or_object,
 };
 
