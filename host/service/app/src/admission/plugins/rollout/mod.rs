@@ -6,7 +6,7 @@
 //! `withdrawal` keeps new watches away from a version that was taken back. `upgrade` is the move that the host makes by itself.
 
 mod evidence;
-mod recompile;
+pub(in crate::admission) mod recompile;
 mod replay;
 pub(crate) mod trial;
 pub(crate) mod upgrade;

@@ -7,13 +7,14 @@ use std::path::PathBuf;
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{find_tenant, signers};
 use inquisitor_engine::Submission;
-use inquisitor_executor::catalogue::{Catalogue, VersionChoice, View};
+use inquisitor_executor::catalogue::{Catalogue, VersionChoice};
 use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::{AttemptStore as _, Inquiry};
+use inquisitor_manifest::pattern::{folder_of, name_of};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_manifest::{
-    Edition, Selector, Validated, differences, parse_as_planned, parse_stored, validate_parsed,
+    Diagnostics, Edition, Selector, Validated, differences, parse_as_planned, parse_stored, validate_parsed,
 };
 use inquisitor_policy::Origin;
 use inquisitor_runtime::Plugin;
@@ -25,8 +26,27 @@ use crate::state::{App, off_thread};
 /// The component that each of some instruments should get.
 pub(super) type Components = BTreeMap<InstrumentId, Digest>;
 
-/// Returns the plan of `inquiry` with the `wanted` components. An instrument keeps its own if the manifest names that one.
-pub(super) async fn recompile(app: &App, inquiry: &Inquiry, wanted: &Components) -> Result<Plan> {
+/// Returns the plan of `inquiry` with the `wanted` components, and its warnings. An instrument keeps its own component if the
+/// manifest names that one.
+pub(super) async fn recompile(
+    app: &App,
+    inquiry: &Inquiry,
+    wanted: &Components,
+) -> Result<(Plan, Diagnostics)> {
+    recompile_with_files(app, inquiry, wanted, BTreeSet::new()).await
+}
+
+/// Like [`recompile`], but the manifest's patterns also match the files at these `paths`.
+pub(in crate::admission) async fn recompile_with_files(
+    app: &App,
+    inquiry: &Inquiry,
+    wanted: &BTreeMap<InstrumentId, Digest>,
+    mut paths: BTreeSet<String>,
+) -> Result<(Plan, Diagnostics)> {
+    paths.extend(inquiry.plan.sources().flat_map(Substrate::files).map(|file| file.path));
+    let names_in = move |folder: &str| {
+        paths.iter().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
+    };
     let name = match &inquiry.origin {
         Origin::Declared { file } => file.clone(),
         Origin::Local | Origin::Key { .. } => "manifest".to_owned(),
@@ -35,14 +55,21 @@ pub(super) async fn recompile(app: &App, inquiry: &Inquiry, wanted: &Components)
     let (catalogue, preferred) = catalogue(app, &inquiry.plan, text.clone(), wanted).await?;
     let view = catalogue.everything().choosing(VersionChoice { preferred, ..VersionChoice::default() });
     let before = inquiry.plan.clone();
-    let validated = off_thread(move || in_own_edition(&name, &text, &before, &view)).await?;
+    let ports = app.execution.executor.serial_ports().settings();
+    let compile = move || {
+        in_own_edition(&before, |edition| {
+            let parsed = parse_as_planned(&name, &text, edition, &before).with_serial_ports(ports.clone());
+            validate_parsed(parsed.with_files(&names_in), &view)
+        })
+    };
+    let validated = off_thread(compile).await?;
     let tenant = &inquiry.bounds.tenant;
     let validated = catalogue.check_scripts(&app.plugins.runtime, tenant, validated).await;
     let Some(mut plan) = validated.plan else { return Err(invalid(&validated.diagnostics)) };
     let registry = app.conductor.registry();
     signers::name_in(&mut plan, &registry, find_tenant(&registry, tenant)?);
     keep_sent_files(&mut plan, &inquiry.plan);
-    Ok(plan)
+    Ok((plan, validated.diagnostics))
 }
 
 /// Returns whether each of the instruments has its `wanted` component in the plan.
@@ -53,7 +80,7 @@ pub(super) fn has_all(plan: &Plan, wanted: &Components) -> bool {
 }
 
 /// Returns a submission of `plan`, with the manifest, the bounds and the origin of `inquiry`.
-pub(super) async fn submission(
+pub(in crate::admission) async fn submission(
     app: &App,
     inquiry: &Inquiry,
     plan: Plan,
@@ -99,9 +126,9 @@ async fn load(app: &App, digest: &Digest) -> Result<Plugin> {
 }
 
 /// No inquiry stores the edition that has accepted its manifest. It is the edition that changes the least in the plan.
-fn in_own_edition(name: &str, text: &[u8], before: &Plan, view: &View) -> Validated {
-    let [current, first] = [Edition::Current, Edition::First]
-        .map(|edition| validate_parsed(parse_as_planned(name, text, edition, before), view));
+fn in_own_edition(before: &Plan, compile: impl Fn(Edition) -> Validated) -> Validated {
+    let current = compile(Edition::Current);
+    let first = compile(Edition::First);
     let distance = |validated: &Validated| {
         validated.plan.as_ref().map_or(usize::MAX, |plan| differences(before, plan).len())
     };

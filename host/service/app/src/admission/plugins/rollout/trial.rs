@@ -12,7 +12,7 @@ use inquisitor_engine::Submission;
 use inquisitor_journal::lineage::{Succession, SuccessionKind, Takeover};
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_journal::{
-    AttemptStore as _, Command, Inquiry, LineageStore as _, SiteRound, Status, StepRecord, StepResult,
+    Command, Inquiry, LineageStore as _, SiteRound, Status, StepRecord, StepResult,
 };
 use inquisitor_manifest::plan::Plan;
 use inquisitor_notices::OutdatedWatch;
@@ -140,7 +140,7 @@ impl Move {
     async fn way_back(&self, app: &App) -> Option<(Plan, &Inquiry)> {
         let components = self.old_components();
         match recompile(app, &self.after, &components).await {
-            Ok(plan) if has_all(&plan, &components) => Some((plan, &self.after)),
+            Ok((plan, _)) if has_all(&plan, &components) => Some((plan, &self.after)),
             _ if self.is_edited => None,
             _ => Some((self.before.plan.clone(), &self.before)),
         }

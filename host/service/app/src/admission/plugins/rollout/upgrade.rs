@@ -12,6 +12,7 @@ use inquisitor_engine::Submission;
 use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::saved::Saved;
 use inquisitor_journal::{Command, Inquiry};
+use inquisitor_manifest::Code;
 use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_notices::{NewBuild, OutdatedWatch};
 use inquisitor_policy::Role;
@@ -101,7 +102,7 @@ pub(crate) async fn move_on(app: &App, before: &Inquiry, upgrade: Upgrade) -> Re
             wanted.insert(id.clone(), build.new.clone());
         }
     }
-    let plan = recompile(app, before, &wanted).await?;
+    let (plan, warnings) = recompile(app, before, &wanted).await?;
     wanted.retain(|id, digest| plan.instruments.get(id).is_some_and(|planned| planned.digest == *digest));
     let Some(digest) = wanted.into_values().next() else {
         return Err(AppError::conflict(
@@ -114,7 +115,14 @@ pub(crate) async fn move_on(app: &App, before: &Inquiry, upgrade: Upgrade) -> Re
     let host = Principal::new("host", Role::Operator, &request)
         .because("The host was upgraded, and has newer builds of its plugins.")?;
     let permit = app.gate.permit(&host, Action::InquirySubmit, &plan.manifest_id, Some(tenant)).await?;
-    let succession = Succession::Takeover(takeover(app, before, &plan).await?);
+    let mut edit = takeover(app, before, &plan).await?;
+    // An older build may have saved time by reading registers that nobody listed. Only a person can allow that.
+    for warning in warnings.iter().filter(|warning| warning.code == Code::LineTooSlow) {
+        let text = format!("{}; {}", warning.message, warning.help.as_deref().unwrap_or_default());
+        tracing::warn!(watch = plan.manifest_id, "{text}");
+        edit.changes.push(format!("warning: {text}"));
+    }
+    let succession = Succession::Takeover(edit);
     // A site runs its own builds and moves by itself, so its rounds say nothing about the builds of its centre.
     if plan.site.is_none() {
         let trial = Trial { digest, withdraws: false, upgrade: Some(upgrade) };

@@ -8,7 +8,7 @@ use inquisitor_api_types::plugins::Plugin;
 use inquisitor_api_types::rollouts::Outdated;
 use inquisitor_engine::plugin_state::lost_states;
 use inquisitor_journal::lineage::Succession;
-use inquisitor_journal::{AttemptStore as _, Command, Inquiry, LineageStore as _};
+use inquisitor_journal::{Command, Inquiry, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_values::{Digest, InquiryId};
@@ -21,6 +21,7 @@ use crate::queries::inquiries;
 use crate::queries::plugin_use::is_older;
 use crate::saved::Trial;
 use crate::state::App;
+use crate::written_secrets::Secrets;
 
 /// The version that a principal rolls out.
 pub(super) struct Target {
@@ -111,7 +112,7 @@ async fn plan_with(target: &Target, before: &Inquiry) -> Result<Plan> {
             wanted.insert(id.clone(), Digest::from_hex(&plugin.digest));
         }
     }
-    let plan = recompile(app, before, &wanted).await?;
+    let (plan, _) = recompile(app, before, &wanted).await?;
     if !has_all(&plan, &wanted) {
         let place = match &before.origin {
             Origin::Declared { file } => format!(" in `{file}`"),
@@ -131,8 +132,8 @@ async fn take_over(target: &Target, before: &Inquiry, is_trial: bool) -> Result<
     let plan = plan_with(target, before).await?;
     let principal = principal.because("Another version of a plugin was rolled out.")?;
     app.gate.require_watch(&principal, Action::InquirySubmit, &plan.manifest_id).await?;
-    // The manifest and its files are stored already.
-    let (permit, bounds) = admit(app, &principal, tenant, &plan, 0).await?;
+    // The manifest, its files and its secrets are stored already.
+    let (permit, bounds) = admit(app, &principal, tenant, &plan, &Secrets::new(), 0).await?;
     let succession = Succession::Takeover(takeover(app, before, &plan).await?);
     // The trial is saved first, so that no watch ever runs the version without it.
     if is_trial {
