@@ -317,8 +317,6 @@ fn no_planted_secret_is_in_an_answer_a_log_a_bundle_or_a_backup() {
     let names = Vec::from_iter((0..NAMES).map(|number| format!("S{number}")));
     let mut options = vec!["--secret-dir", text(folder.path())];
     options.extend(names.iter().flat_map(|name| ["--allow-secret", name]));
-    // TEMPORARY: remove the next line once a host makes its own key for saved secrets.
-    options.extend(["--secrets-key", "a2V5LW9mLXRoZS1maXh0dXJlcy0wMTIzNDU2Nzg5YWI="]);
     let server = Server::with(&options);
     succeeded(server.run([
         "tenant",
