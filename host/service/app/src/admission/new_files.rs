@@ -3,7 +3,7 @@
 //! A plan names its files, so the leader submits the same manifest again, as a recorded edit. That edit changes nothing
 //! else: the watch keeps its plugins, layouts and certificates, and also the files that have gone in the meantime.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,23 +11,23 @@ use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{Principal, find_tenant};
 use inquisitor_conductor::Summary;
 use inquisitor_folder::confine::readable_files;
-use inquisitor_journal::{AttemptStore as _, Inquiry, LineageStore as _};
+use inquisitor_journal::lineage::Succession;
+use inquisitor_journal::{AttemptStore as _, LineageStore as _};
 use inquisitor_manifest::pattern::folder_of;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_manifest::{Parsed, parse_bytes, secret};
+use inquisitor_manifest::{Edition, Parsed, parse_stored};
 use inquisitor_policy::{Origin, Role};
-use inquisitor_sources::without_tenant;
 use inquisitor_values::InquiryId;
 use tokio::time::Instant;
 
-use super::inputs::Inputs;
-use super::submit::{invalid, submit};
-use super::succession::Replaces;
-use super::validate::{Draft, validate};
-use crate::queries::plan::{certificates, from_plan};
+use super::authorize::admit;
+use super::plugins::rollout::recompile::{recompile_with_files, submission};
+use super::succession::takeover;
+use crate::queries::plan::from_plan;
 use crate::queries::{inquiries, watches};
 use crate::state::{App, off_thread};
+use crate::written_secrets::Secrets;
 
 /// How often the folders of patterns are listed.
 const LIST_EVERY: Duration = Duration::from_secs(5);
@@ -96,7 +96,7 @@ impl Patterns {
         let text = app.conductor.blob(&inquiry.manifest).await?;
         off_thread(move || {
             let mut has_patterns = false;
-            let manifest = parse_bytes("manifest", &text).with_files(|_| {
+            let manifest = parse_stored("manifest", &text, Edition::First).with_files(|_| {
                 has_patterns = true;
                 Vec::new()
             });
@@ -152,58 +152,35 @@ fn paths_in(plan: &Plan) -> BTreeSet<String> {
     plan.sources().flat_map(Substrate::files).map(|file| file.path).collect()
 }
 
-async fn edit(app: &Arc<App>, watch: &Summary, files: &BTreeSet<String>) -> Result<()> {
+async fn edit(app: &App, watch: &Summary, files: &BTreeSet<String>) -> Result<()> {
     let before = app.conductor.definition(&watch.id).await?.ok_or_else(|| inquiries::missing(&watch.id))?;
-    let principal = Principal::new(EDITOR, Role::Operator, &format!("{EDITOR}-{}", uuid::Uuid::now_v7()))
-        .within(Some(watch.tenant.clone()))
+    let (plan, _) = recompile_with_files(app, &before, &BTreeMap::new(), files.clone()).await?;
+    if !files.is_subset(&paths_in(&plan)) {
+        return Err(AppError::conflict("a manifest cannot spell its name; rename it"));
+    }
+    check_ids(&before.plan, &plan)?;
+    let principal = Principal::new(EDITOR, Role::Operator, &format!("files-{}", uuid::Uuid::now_v7()))
         .because("A pattern of the watch matches a new file.")?;
-    let validation = validate(app, &principal, draft(app, &before).await?).await?;
-    let Some(plan) = &validation.validated.plan else {
-        return Err(invalid(&validation.validated.diagnostics));
-    };
-    if files.is_disjoint(&paths_in(plan)) {
-        return Err(AppError::conflict("it has gone again"));
+    let (permit, bounds) = admit(app, &principal, &watch.tenant, &plan, &Secrets::new(), 0).await?;
+    let succession = Succession::Takeover(takeover(app, &before, &plan).await?);
+    let mut submission = submission(app, &before, plan, succession).await?;
+    submission.bounds = bounds;
+    submission.access = Some(permit.into_access());
+    // Reports name the origin as the editor. A declared watch keeps its origin, to go on following its file.
+    if let Origin::Key { key } = &mut submission.origin {
+        EDITOR.clone_into(key);
     }
-    check_nothing_else_changes(&before.plan, plan)?;
-    // A declared watch must go on following its manifest's file.
-    let origin = match &before.origin {
-        Origin::Declared { .. } => before.origin.clone(),
-        Origin::Key { .. } | Origin::Local => Origin::Key { key: EDITOR.to_owned() },
-    };
-    submit(app, &principal, validation, origin, None, Replaces::Inquiry(before.id.clone())).await.map(drop)
-}
-
-/// Returns the watch's manifest with everything that its submission has chosen.
-async fn draft(app: &App, before: &Inquiry) -> Result<Draft> {
-    let plan = &before.plan;
-    let mut draft = Draft {
-        inputs: Inputs::Given(plan.inputs.iter().map(|input| (input.name.clone(), input.text())).collect()),
-        certificates: certificates(app, &before.id).await?,
-        layouts: plan.layouts(),
-        ..Draft::new(app.conductor.blob(&before.manifest).await?.into())
-    };
-    draft.preferred.extend(plan.instruments.values().map(|instrument| instrument.digest.clone()));
-    // A plan has its paths in the form of a manifest, where `${` is escaped.
-    let literal = |path: &String| Some(secret::resolve_text(path, &mut |_| None).ok()?.value);
-    draft.kept_files = paths_in(plan).iter().filter_map(literal).collect();
-    for (path, sent) in plan.sent_files() {
-        draft.files.0.insert(path, without_tenant(app.conductor.blob(&sent.blob).await?));
-    }
-    Ok(draft)
+    app.execution.engine.submit(submission).await?;
+    Ok(())
 }
 
 /// Ids follow from the names of the files, so `a.CSV` could take the id, and with it the series, of `a.csv`.
-fn check_nothing_else_changes(before: &Plan, after: &Plan) -> Result<()> {
+fn check_ids(before: &Plan, after: &Plan) -> Result<()> {
     for (id, old) in &before.instruments {
         let files = after.source_of_id(id).map(Substrate::files).unwrap_or_default();
         if before.source_of(old).into_iter().flat_map(Substrate::files).any(|file| !files.contains(&file)) {
             return Err(AppError::conflict(format!(
                 "it would take the id of the instrument `{id}`; rename it"
-            )));
-        }
-        if after.instruments.get(id).is_none_or(|new| new.digest != old.digest) {
-            return Err(AppError::conflict(format!(
-                "the instrument `{id}` would get another build of its plugin; submit the manifest with --replace"
             )));
         }
     }

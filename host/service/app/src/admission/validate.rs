@@ -11,7 +11,6 @@ use inquisitor_access::gate::{Principal, find_tenant, signers};
 use inquisitor_api_types::inquiries::BroughtFile;
 use inquisitor_executor::catalogue::VersionChoice;
 use inquisitor_folder::confine::readable_files;
-use inquisitor_manifest::pattern::{folder_of, name_of};
 use inquisitor_manifest::spec::Calibration;
 use inquisitor_manifest::{Code, Validated, parse_bytes, validate_parsed};
 use inquisitor_substrate::layout::Layouts;
@@ -45,8 +44,6 @@ pub struct Draft {
     /// The calibrations that an earlier inquiry of this manifest read from certificates, by path. They stand in
     /// for those files, which the host does not keep.
     pub certificates: BTreeMap<String, Calibration>,
-    /// The paths of files that patterns match even if the host does not have them at present.
-    pub kept_files: BTreeSet<String>,
     /// The components that an instrument gets if it names no version, in place of the newest.
     pub preferred: BTreeSet<Digest>,
     /// The layouts that an earlier inquiry of this manifest has copied, by name. They stand in for the saved ones.
@@ -62,7 +59,6 @@ impl Draft {
             files: SentFiles::default(),
             inputs: Inputs::default(),
             certificates: BTreeMap::new(),
-            kept_files: BTreeSet::new(),
             preferred: BTreeSet::new(),
             layouts: BTreeMap::new(),
         }
@@ -238,12 +234,7 @@ fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(TenantNam
     let tenant = find_tenant(&registry, &name)?;
     let allowed = &tenant.policy.substrate_files;
     let parsed = parsed.with_files(|folder| match draft.files.names_in(folder) {
-        none if none.is_empty() => {
-            let kept = draft.kept_files.iter().filter(|path| folder_of(path) == folder);
-            let mut names = BTreeSet::from_iter(kept.map(|path| name_of(path).to_owned()));
-            names.extend(readable_files(folder, app.config.base_dir(), allowed));
-            names.into_iter().collect()
-        }
+        none if none.is_empty() => readable_files(folder, app.config.base_dir(), allowed),
         names => names,
     });
     let parsed = parsed.with_certificates(|path| match draft.certificates.get(path) {
