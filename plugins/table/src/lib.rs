@@ -4,20 +4,19 @@
 //! do too if they have an uncertainty. All other columns become single readings, each with its row. Missing values
 //! are left out and counted in a log line. A value that lacks its time or its uncertainty is a loss.
 //!
-//! If the rows are of several sensors, each of them is a channel. See the module `labels`.
+//! If the rows are of several sensors, each of them is a channel.
 
 #![deny(missing_docs, unsafe_code)]
 
-mod labels;
 mod losses;
 mod parameters;
 mod read;
 
+use inquisitor_labels::Labels;
 use inquisitor_sdk::{
     ANY_QUANTITY, About, ColumnInfo, ColumnType, Context, Error, Instrument, Observation, Selection,
 };
 
-use crate::labels::Labels;
 use crate::parameters::{Parameters, Plan, Step};
 
 struct Table {
@@ -43,7 +42,7 @@ impl Instrument for Table {
     fn observe(&mut self, step: Step, context: &Context) -> Result<Observation, Error> {
         let columns: Vec<ColumnInfo> = context.substrate().columns()?;
         match Plan::new(&self.parameters, &columns) {
-            Ok(plan) => read::read(&plan, &Labels::survey(&plan, &columns, step.is_round, context)?, context),
+            Ok(plan) => read::read(&plan, &Labels::survey(plan.reader(step.is_round), &columns, context)?, context),
             Err(_) if self.lacks_values(&columns, context)? => {
                 Err(Error::unavailable("no row has a value in the columns that `value` names"))
             }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use inquisitor_columns::notes;
 use inquisitor_columns::substrate::{named, unit_or};
-use inquisitor_sdk::{Accuracy, ColumnInfo, ColumnType, Error, Selection, Value, is_quantity_name};
+use inquisitor_labels::Reader;
+use inquisitor_sdk::{Accuracy, ColumnInfo, ColumnType, Error, Value, is_quantity_name};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -229,8 +230,6 @@ pub(crate) struct ValueColumn {
     pub(crate) kind: ColumnType,
     pub(crate) quantity: String,
     pub(crate) unit: String,
-    /// Whether it is one of `extremes`.
-    pub(crate) is_extreme: bool,
 }
 
 /// The parameters, matched with the substrate's columns.
@@ -244,10 +243,10 @@ pub(crate) struct Plan<'a> {
     pub(crate) conditions: BTreeMap<String, &'a Wanted>,
     /// A column that may name the sensor of each row, although the parameters do not mention it.
     pub(crate) label: Option<String>,
-    pub(crate) channel: Option<String>,
+    channel: Option<String>,
     ignored: &'a [String],
     /// Whether `time` is `false`.
-    pub(crate) has_separate_items: bool,
+    has_separate_items: bool,
     pub(crate) confidence: f64,
     pub(crate) repeats: bool,
     pub(crate) on_change: bool,
@@ -350,32 +349,21 @@ impl<'a> Plan<'a> {
         })
     }
 
-    /// Returns whether the parameters say nothing about a column or a field.
-    pub(crate) fn is_free(&self, name: &str) -> bool {
-        !self.values.iter().any(|value| value.name == name)
-            && !matches!(&self.uncertainty, Some(Uncertainty::Column(column)) if column == name)
-            && !self.conditions.contains_key(name)
-            && !self.ignored.iter().any(|ignored| ignored.eq_ignore_ascii_case(name))
-    }
-
-    /// Selects the rows, with the columns that the parameters name and with `labels`.
-    pub(crate) fn selection<'n>(&'n self, labels: impl Iterator<Item = &'n str>) -> Selection {
-        let mut names: Vec<&str> = self.values.iter().map(|column| column.name.as_str()).collect();
-        names.extend(self.time.as_deref());
-        if let Some(Uncertainty::Column(name)) = &self.uncertainty {
-            names.push(name);
+    /// Returns what the instrument reads. `is_round` is true in a watch, where rows without times form a record too.
+    pub(crate) fn reader(&self, is_round: bool) -> Reader<'_> {
+        Reader {
+            values: self.values.iter().map(|value| (value.name.as_str(), value.quantity.as_str())).collect(),
+            time: self.time.as_deref(),
+            uncertainty: match &self.uncertainty {
+                Some(Uncertainty::Column(name)) => Some(name),
+                _ => None,
+            },
+            conditions: self.conditions.iter().map(|(column, wanted)| (column.as_str(), wanted.value())).collect(),
+            conditions_at: "/where",
+            channel: self.channel.as_deref(),
+            ignored: self.ignored,
+            is_record: self.time.is_some() || (is_round && !self.has_separate_items),
         }
-        let mut distinct = Vec::new();
-        for name in names.into_iter().chain(labels) {
-            if !distinct.contains(&name) {
-                distinct.push(name);
-            }
-        }
-        let mut selection = Selection::columns(distinct);
-        for (column, wanted) in &self.conditions {
-            selection = selection.where_equal(column.as_str(), wanted.value());
-        }
-        selection
     }
 }
 
@@ -416,7 +404,7 @@ fn value_column(
         ));
     }
     let unit = unit_or(column, parameters.unit.as_deref())?.unwrap_or("1").to_owned();
-    Ok(ValueColumn { name: column.name.clone(), kind: column.kind, quantity, unit, is_extreme: false })
+    Ok(ValueColumn { name: column.name.clone(), kind: column.kind, quantity, unit })
 }
 
 /// A further column with the quantity and the unit of `main`.
@@ -434,7 +422,7 @@ fn extreme_column(
         let message = format!("column `{name}` is in `{unit}`, and `{}` in `{}`", main.name, main.unit);
         return Err(Error::invalid(pointer, message));
     }
-    Ok(ValueColumn { name: column.name.clone(), kind: column.kind, is_extreme: true, ..main.clone() })
+    Ok(ValueColumn { name: column.name.clone(), kind: column.kind, ..main.clone() })
 }
 
 fn is_numeric(kind: ColumnType) -> bool {

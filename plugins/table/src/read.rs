@@ -2,14 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_columns::notes::{FAULTY, NOT_BEFORE};
-use inquisitor_columns::sensors::FIRST_CHANNEL;
+use inquisitor_labels::{Labels, Meaning};
 use inquisitor_sdk::{
     Batch, ColumnType, Context, Error, Observation, Reading, Series, SeriesBuilder, SubstrateError, Value,
     log,
 };
 
-use crate::labels::{Labels, Meaning};
 use crate::losses::{Losses, note_outages};
 use crate::parameters::{Plan, Uncertainty, ValueColumn};
 
@@ -70,7 +68,7 @@ fn is_series(column: &ValueColumn, plan: &Plan<'_>) -> bool {
 }
 
 pub(crate) fn read(plan: &Plan<'_>, labels: &Labels<'_>, context: &Context) -> Result<Observation, Error> {
-    let selection = plan.selection(labels.columns().filter(|_| labels.matter));
+    let selection = labels.selection();
     let mut observation = context.observation();
     let mut outputs: Vec<Outputs<'_>> =
         (0..plan.values.len()).map(|position| Outputs::new(position, plan)).collect();
@@ -115,15 +113,6 @@ struct Cell<'b> {
     meaning: Meaning<'b>,
 }
 
-impl Cell<'_> {
-    /// The attributes that the row's labels give its reading.
-    fn marks(&self) -> impl Iterator<Item = (String, Value)> {
-        let fault = self.meaning.fault.as_ref().map(|_| (FAULTY.to_owned(), true.into()));
-        let not_before = self.meaning.not_before.map(|time| (NOT_BEFORE.to_owned(), time.into()));
-        fault.into_iter().chain(not_before)
-    }
-}
-
 impl<'p> Outputs<'p> {
     fn new(position: usize, plan: &'p Plan<'_>) -> Self {
         let column = &plan.values[position];
@@ -162,7 +151,7 @@ impl<'p> Outputs<'p> {
             && all.iter().all(|value| value.is_finite())
             && uncertainties.is_none()
             && plan.accuracy.is_none()
-            && !labels.matter
+            && !labels.matter()
             && let Some(times) = times.as_ref().map_or(Some(&[][..]), |times| times.all_present())
         {
             self.whole.series.extend(all, times);
@@ -189,14 +178,8 @@ impl<'p> Outputs<'p> {
 
     fn of_channel(&mut self, channel: Option<&str>, labels: &Labels<'_>) -> &mut Output<'p> {
         let Some(channel) = channel else { return &mut self.whole };
-        self.channels.entry(channel.to_owned()).or_insert_with(|| {
-            let column = self.whole.column;
-            let mut template = self.whole.template.clone().channel(channel, 0);
-            if let Some(first) = labels.successor(&column.quantity) {
-                template = template.attribute(FIRST_CHANNEL, first);
-            }
-            Output::new(column, template)
-        })
+        let new = || Output::new(self.whole.column, labels.of_channel(&self.whole.template, channel));
+        self.channels.entry(channel.to_owned()).or_insert_with(new)
     }
 }
 
@@ -255,7 +238,7 @@ impl<'p> Output<'p> {
         let series = if is_marked {
             self.marked.entry(marks).or_insert_with(|| {
                 let mut template = self.template.clone();
-                template.attributes.extend(cell.marks());
+                template.attributes.extend(cell.meaning.marks());
                 SeriesBuilder::like(template)
             })
         } else {
@@ -294,7 +277,7 @@ impl<'p> Output<'p> {
         if plan.conditions.is_empty() {
             reading = reading.attribute("row", position(cell));
         }
-        reading.attributes.extend(self.template.attributes.iter().cloned().chain(cell.marks()));
+        reading.attributes.extend(self.template.attributes.iter().cloned().chain(cell.meaning.marks()));
         reading.time = cell.time.flatten();
         self.singles.push(reading);
         Ok(())

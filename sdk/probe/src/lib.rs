@@ -27,7 +27,10 @@
 mod parameters;
 mod response;
 
+use std::collections::BTreeMap;
+
 use inquisitor_columns::substrate::{measuring, named, unit_or};
+use inquisitor_labels::{Labels, Meaning, Reader};
 use inquisitor_sdk::{
     Accuracy, Calibration, Change, ColumnInfo, ColumnType, Context, Error, Observation, Reading, Selection,
     Series, SeriesBuilder, Value, log,
@@ -38,6 +41,8 @@ use response::Response;
 
 /// Rows that are requested at a time.
 const BATCH_ROWS: u32 = 16_384;
+/// The most faults of a sensor that one call reports as losses. The readings of further ones still count only as bad news.
+const MAX_FAULTS: usize = 1000;
 /// Highest confidence of a simulated reading, because it says nothing about the real world.
 pub const SIMULATED_CONFIDENCE: f64 = 0.5;
 
@@ -174,11 +179,20 @@ impl Probe {
         step: Step,
         context: &Context,
     ) -> Result<Observation, Error> {
-        let mut selection = Selection::columns([name].into_iter().chain(time));
+        let mut reader = Reader {
+            values: vec![(name, self.kind.quantity)],
+            time,
+            conditions_at: "/sensor",
+            is_record: time.is_some() || step.is_round,
+            ..Reader::default()
+        };
         if let Some((column, sensor)) = sensor_column.zip(self.parameters.sensor.as_ref()) {
             Self::each_row_names_its_sensor(name, column, context)?;
-            selection = selection.where_equal(column, sensor.as_str());
+            reader.conditions.push((column, sensor.as_str().into()));
         }
+        let columns = context.substrate().columns()?;
+        let labels = Labels::survey(reader, &columns, context)?;
+        let mut observation = context.observation();
         let mut random = context.random();
         let mut template =
             Series::of(self.kind.quantity, Vec::new()).unit(unit).confidence(self.parameters.confidence);
@@ -188,8 +202,11 @@ impl Probe {
         if let Some(sensor) = &self.parameters.sensor {
             template = template.attribute("sensor", sensor.as_str());
         }
-        let mut series = SeriesBuilder::like(self.response.declared_in(template));
-        for batch in context.substrate().rows(&selection)?.batch_rows(BATCH_ROWS) {
+        let template = self.response.declared_in(template);
+        let mut series = SeriesBuilder::like(template.clone());
+        // The readings of each channel, by whether they are faulty and how old they may be.
+        let mut labelled = BTreeMap::new();
+        for batch in context.substrate().rows(&labels.selection())?.batch_rows(BATCH_ROWS) {
             if context.cancelled() {
                 return Err(Error::failed("the inquiry was cancelled"));
             }
@@ -206,18 +223,28 @@ impl Probe {
                     }
                     Some(value) if value.is_finite() => {
                         let reading = self.response.of(*value, &mut random);
-                        series.push(reading, moment.flatten(), self.response.own_uncertainty(reading));
+                        let time = moment.flatten();
+                        let meaning = labels.meaning(0, &batch, row, time)?;
+                        self.note_fault(&meaning, time, context, &mut observation)?;
+                        let target = if labels.matter() {
+                            let key = (meaning.channel.clone(), meaning.fault.is_some(), meaning.not_before);
+                            let new = || SeriesBuilder::like(labels.of_row(&template, &meaning));
+                            labelled.entry(key).or_insert_with(new)
+                        } else {
+                            &mut series
+                        };
+                        target.push(reading, time, self.response.own_uncertainty(reading));
                     }
                     _ => series.skip(moment.flatten()),
                 }
             }
-            SeriesBuilder::check_limit([&series])?;
+            SeriesBuilder::check_limit(labelled.values().chain([&series]))?;
         }
         let absent = series.skipped();
         if absent > 0 {
             log::warn!(rows = absent; "{absent} rows have no {name}; they are left out");
         }
-        if series.is_empty() {
+        if series.is_empty() && labelled.is_empty() {
             // A round often has only the rows of other sensors. After a failure, those would count as unread.
             if step.is_round {
                 return Ok(context.observation());
@@ -227,9 +254,25 @@ impl Probe {
                 None => format!("the substrate has no {name}"),
             }));
         }
-        let mut observation = context.observation();
-        series.finish(&mut observation)?;
+        for series in labelled.into_values().chain([series]) {
+            series.finish(&mut observation)?;
+        }
         Ok(observation)
+    }
+
+    /// The true value of a faulty sensor is lost. Its reading stays, because it still counts as bad news.
+    fn note_fault(
+        &self,
+        meaning: &Meaning<'_>,
+        time: Option<i64>,
+        context: &Context,
+        observation: &mut Observation,
+    ) -> Result<(), Error> {
+        if let Some(status) = meaning.fault.as_ref().filter(|_| observation.losses().len() < MAX_FAULTS) {
+            let time = time.unwrap_or_else(|| context.now());
+            observation.note_loss(self.kind.quantity, time, time, &format!("a row has the status {status:?}"))?;
+        }
+        Ok(())
     }
 
     /// Tables for people often name a sensor only in the first row of its block. Which rows below are its own would be a guess.
