@@ -89,11 +89,13 @@ pub(crate) fn read_into(
             ids.extend(more.into_iter().cloned());
             batch.push(variable);
         }
-        let values = batches::read(session, &ids)?;
-        // A lower limit has split the request, perhaps between a value and its id.
-        if session.max_nodes < max_nodes {
-            continue;
-        }
+        // Only a variable that does not fit in any request is split from its neighbours.
+        let values = if ids.len() > max_nodes {
+            Some(batches::read(session, &ids)?)
+        } else {
+            batches::read_at_once(session, &ids)?
+        };
+        let Some(values) = values else { continue };
         let answers = ids.into_iter().zip(values.into_iter().map(Rc::new)).collect();
         samples.extend(batch.iter().map(|variable| variable.sample(&answers)));
     }
