@@ -120,4 +120,4 @@ class Host:
         return json.loads(answer) if answer else None
 
     def create_key(self, role: str, tenant: str | None = None, name: str = "Ada") -> Any:
-        return self.api("POST", "/v1/keys", {"name": name, "role": role, "tenant": tenant})
+        return self.api("POST", "/v1/keys", {"name": name, "role": role, "tenant": tenant, "all_tenants": tenant is None})

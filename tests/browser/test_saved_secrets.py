@@ -56,7 +56,7 @@ def test_with_a_key_no_file_and_no_backup_holds_the_secret_and_the_key_can_be_ro
         send(page, "Save", {"Name": "Team", "Address": f"http://{web}/{TOKEN}"})
         add_sensor(page, web)
         (tmp_path / "backup.tar").write_bytes(host.request("POST", "/v1/backup", headers=as_admin(host))[1])
-        subprocess.run([BINARY, "backup", "restore", "backup.tar", "--data-dir", "restored"], cwd=tmp_path, check=True)
+        subprocess.run([BINARY, "backup", "restore", "backup.tar", "--data-dir", "restored", "--resume"], cwd=tmp_path, check=True)
         for file in [*(tmp_path / "data").rglob("*"), *(tmp_path / "restored").rglob("*"), tmp_path / "backup.tar"]:
             assert file.is_dir() or TOKEN.encode() not in file.read_bytes(), file
 

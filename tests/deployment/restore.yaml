@@ -16,7 +16,7 @@ spec:
   containers:
     - name: restore
       image: IMAGE
-      args: [backup, restore, /load/monday.tar, --data-dir, /app/data]
+      args: [backup, restore, /load/monday.tar, --data-dir, /app/data, --resume]
       securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
       volumeMounts:
         - {name: data, mountPath: /app/data}

@@ -89,7 +89,7 @@ class World:
     def restore(self, backup: str) -> None:
         self.serving.kill()
         self.serving.wait()
-        self.run(BINARY, "backup", "restore", backup, "--data-dir", "restored")
+        self.run(BINARY, "backup", "restore", backup, "--data-dir", "restored", "--resume")
         self.serve("restored")
 
     def warns(self, words: str) -> None:
@@ -98,7 +98,7 @@ class World:
     def start_host(self):
         self.serve("data")
         self.run(BINARY, "tenant", "create", "lab", "--require-reasons", "true", "--allow-http", "127.0.0.1:*")
-        self.key = self.run(BINARY, "key", "create", "controller", "--role", "operator").strip()
+        self.key = self.run(BINARY, "key", "create", "controller", "--role", "operator", "--all-tenants").strip()
 
     @contextmanager
     def controller(self, key=None):

@@ -12,6 +12,7 @@ from conftest import rendered
 from test_objects import members, workloads
 
 # What values.yaml has gained since the first release of the chart.
+RESTORE = {"enabled": True, "purpose": "resume"}
 NEWER = ["envFrom", "probes", "sidecars", "initContainers", "shrinkHook", "api", "backup", "restore", "jobs", "httpRoute"]
 NEWER += ["commonLabels", "extraObjects", "enabled", "global", "manifests.data", "manifests.binaryData"]
 NEWER += ["secrets.previousApiKey", "raft.previousClusterSecret", "ledger", "plugins.references", "plugins.pullSecret"]
@@ -37,7 +38,7 @@ def test_as_a_subchart(tmp_path):
     assert chart.render({"inquisitor": {"enabled": False}}, of=tmp_path) == []
 
 
-@pytest.mark.parametrize("given", [{}, {"api": {"enabled": True}, "backup": {"enabled": True}, "restore": {"enabled": True}}])
+@pytest.mark.parametrize("given", [{}, {"api": {"enabled": True}, "backup": {"enabled": True}, "restore": RESTORE}])
 def test_reuse_values_from_the_first_release(given, tmp_path):
     """`--reuse-values` takes the defaults from the installed chart."""
     defaults = yaml.safe_load((chart.CHART / "values.yaml").read_text())
@@ -179,6 +180,7 @@ def test_contradictions_are_refused_with_the_remedy():
         "from substrate",
         "httpRoute.parentRefs",
         "restore.enabled needs persistence.enabled",
+        "restore.enabled needs restore.purpose",
         "restore.existingClaim",
     ):
         assert words in message, message

@@ -99,7 +99,8 @@ def test_the_newest_backup_is_restored_once(run, tmp_path):
     assert run("restore") == (1, []), "there is no backup"
     for day in "12":
         (tmp_path / f"backups/inquisitor-2020010{day}T000000Z.tar").write_text(day)
-    assert run("restore")[0] == 0
+    status, [call] = run("restore")
+    assert status == 0 and call.endswith(" --rehearsal")
     assert run("await-restore", POD_NAME="inquisitor-0")[0] == 0
     assert sorted(os.listdir(tmp_path / "data")) == ["lost+found", "state"]
     assert (tmp_path / "data/state").read_text() == "2"

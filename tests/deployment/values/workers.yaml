@@ -19,7 +19,7 @@ manifests:
   data: {data/room.csv: "time,value\r\n"}
   binaryData: {room.parquet: UEFSMQD/}
 backup: {enabled: true}
-restore: {enabled: true}
+restore: {enabled: true, purpose: rehearsal}
 httpRoute: {enabled: true, parentRefs: [{name: public}], hostnames: [example.org], timeouts: {request: 0s}}
 metrics: {serviceMonitor: {enabled: true, labels: {team: monitoring}}}
 networkPolicy:

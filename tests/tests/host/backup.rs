@@ -12,6 +12,9 @@ use inquisitor_tests::server::{PATIENCE, Server};
 use inquisitor_tests::{Ended, inquisitor, run, test_component};
 use serde_json::Value;
 
+use crate::fridge::{FRIDGE, json, submit, succeeded};
+use crate::hook::{Hook, OK};
+
 fn manifest(id: &str, plugin: &str) -> String {
     format!(
         "version: '1.0'\nid: {id}\nname: A question\nmetadata: {{author: tests}}\nprotocol: {{type: sequential, phases: [execution]}}\ninstruments: [{{type: {plugin}, id: one}}]\n"
@@ -82,10 +85,10 @@ fn a_host_under_load_is_backed_up_and_another_one_goes_on_with_it() {
 
     let folder = tempfile::tempdir().unwrap();
     let data = folder.path().join("data");
-    let restored = run(["backup", "restore", text(&file), "--data-dir", text(&data)]);
+    let restored = run(["backup", "restore", "--resume", text(&file), "--data-dir", text(&data)]);
     assert_eq!(restored.code, 0, "{}", restored.stderr);
     assert!(restored.stdout.contains("it is the new cluster"), "{}", restored.stdout);
-    let occupied = run(["backup", "restore", text(&file), "--data-dir", text(&data)]);
+    let occupied = run(["backup", "restore", "--resume", text(&file), "--data-dir", text(&data)]);
     assert!(occupied.code == 1 && occupied.stderr.contains("nothing is restored over"), "{occupied:?}");
 
     let new = Server::on(folder, &[]);
@@ -148,7 +151,7 @@ fn a_damaged_backup_is_refused_by_everything() {
         assert_eq!((verified.code, &verified.json()["valid"]), (1, &Value::Bool(false)), "{verified:?}");
         let said = verified.json()["error"].as_str().unwrap().to_owned();
         assert!(said.contains("the backup cannot be used: "), "{said}");
-        let restored = run(["backup", "restore", text(&damaged), "--data-dir", text(&data)]);
+        let restored = run(["backup", "restore", "--resume", text(&damaged), "--data-dir", text(&data)]);
         assert_eq!(restored.code, 1, "{restored:?}");
         let left = std::fs::read_dir(&data).map_or(0, Iterator::count);
         assert_eq!(left, 0, "a failed restore leaves nothing");
@@ -238,7 +241,8 @@ fn three_members_are_restored_as_the_documentation_says() {
 
     let mut new = Cluster::prepare(3);
     let data = new.folder().join("member-0").join("data");
-    let restored = run(["backup", "restore", text(&file), "--data-dir", text(&data), "-o", "json"]);
+    let restored =
+        run(["backup", "restore", "--resume", text(&file), "--data-dir", text(&data), "-o", "json"]);
     assert_eq!(restored.code, 0, "{}", restored.stderr);
     let restored = restored.json();
     assert_ne!(restored["cluster"], created["manifest"]["cluster"]);
@@ -268,4 +272,38 @@ fn three_members_are_restored_as_the_documentation_says() {
     let of_new = root(&new.run(2, ["ledger", "checkpoint", "--size", &size, "-o", "json"]));
     assert_eq!(of_new, root(&old.run(taker, ["ledger", "checkpoint", "--size", &size, "-o", "json"])));
     assert_eq!(new.status(1).unwrap()["cluster"], restored["cluster"]);
+}
+
+#[test]
+fn a_restore_asks_for_its_purpose_and_a_rehearsal_runs_and_sends_nothing() {
+    let server = Server::start();
+    let hook = Hook::start(OK);
+    succeeded(server.run(["tenant", "set", "default", "--allow-http", &hook.address]));
+    let receiver =
+        server.file("team.yaml", &format!("{{ type: webhook, url: 'http://{}/team' }}", hook.address));
+    succeeded(server.run(["receiver", "set", "team", text(&receiver)]));
+    submit(&server, FRIDGE, &[]);
+    let file = server.folder().join("monday.tar");
+    succeeded(server.run(["backup", "create", text(&file)]));
+
+    let folder = tempfile::tempdir().unwrap();
+    let data = folder.path().join("data");
+    let restore = ["backup", "restore", text(&file), "--data-dir", text(&data)];
+    let asked = run(restore);
+    assert!(asked.code == 1 && asked.stderr.contains("--rehearsal"), "{asked:?}");
+    let restored = succeeded(run(restore.into_iter().chain(["--rehearsal"])));
+    assert!(restored.stderr.contains("the receiver team (tenant default)"), "{restored:?}");
+    std::fs::copy(server.folder().join("data/secrets.key"), data.join("secrets.key")).unwrap();
+
+    let copy = Server::on(folder, &[]);
+    assert!(copy.run(["receiver", "test", "team"]).stdout.contains("rehearsal"));
+    assert!(hook.bodies("/team").is_empty());
+    let status = json(&copy, "status");
+    assert_eq!(
+        (&status["inquiries"]["unfinished"], &status["inquiries"]["continuous"]),
+        (&1.into(), &0.into())
+    );
+    assert_eq!(json(&server, "status")["inquiries"]["continuous"], 1);
+    let warnings = status["warnings"].to_string();
+    assert!(warnings.contains("rehearsal") && !warnings.contains("no key decrypts"), "{warnings}");
 }

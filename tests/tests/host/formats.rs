@@ -25,7 +25,7 @@ fn restore(format: u16) -> TempDir {
     let folder = unpack(format);
     let (backup, data) = (folder.path().join("backup.tar"), folder.path().join("data"));
     std::fs::remove_dir_all(&data).unwrap();
-    let restored = run(["backup", "restore", backup.to_str().unwrap(), "--data-dir", data.to_str().unwrap()]);
+    let restored = run(["backup", "restore", backup.to_str().unwrap(), "--resume", "--data-dir", data.to_str().unwrap()]);
     assert_eq!(restored.code, 0, "{}", restored.stderr);
     folder
 }
@@ -37,8 +37,7 @@ fn expected(folder: &TempDir) -> Value {
 /// Starts a host on the folder, with the key of its secrets.
 fn start(folder: TempDir, options: &[&str]) -> Server {
     let expected = expected(&folder);
-    // The fixtures grow older than the default time for which a host keeps a series.
-    let mut options = [options, &["--keep-readings", "36500d"]].concat();
+    let mut options = options.to_vec();
     if let Some(key) = expected["secrets_key"].as_str() {
         options.extend(["--secrets-key", key]);
     }

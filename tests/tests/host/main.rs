@@ -44,6 +44,7 @@ mod outages;
 mod pages;
 mod periods;
 mod pods;
+mod policies;
 mod proof;
 mod proxy;
 mod python;

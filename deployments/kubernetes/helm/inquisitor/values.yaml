@@ -165,6 +165,8 @@ backup:
 restore:
   # -- Start the cluster from a backup. The members' data volumes must be empty. Turn this off again afterwards.
   enabled: false
+  # -- Required for a restore: `resume` if the cluster replaces the old one, or `rehearsal` for a copy that runs and sends nothing.
+  purpose: ""
   # -- Claim that holds the backup. If empty, the claim of `backup` is used.
   existingClaim: ""
   # -- Path of the backup within the claim. If empty, the newest backup of the CronJob is used.

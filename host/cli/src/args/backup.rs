@@ -73,14 +73,21 @@ pub(crate) struct Source {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  inquisitor backup restore monday.tar --data-dir /var/lib/inquisitor
-  zstd -dc monday.tar.zst | inquisitor backup restore - --data-dir ./state")]
+  inquisitor backup restore monday.tar --data-dir /var/lib/inquisitor --resume
+  zstd -dc monday.tar.zst | inquisitor backup restore - --data-dir ./state --rehearsal")]
 pub(crate) struct Restore {
     #[command(flatten)]
     pub(crate) source: Source,
     /// The data directory, which must be empty or not exist yet.
     #[arg(long, value_name = "DIR", env = "DATA_DIR", value_hint = ValueHint::DirPath)]
     pub(crate) data_dir: PathBuf,
+    /// The restored host replaces the old one: its inquiries go on, and its receivers are told. A backup with
+    /// unfinished inquiries or receivers needs this option or --rehearsal.
+    #[arg(long, conflicts_with = "rehearsal")]
+    pub(crate) resume: bool,
+    /// The restored host is a copy to look at. It runs no inquiry and sends no notice.
+    #[arg(long)]
+    pub(crate) rehearsal: bool,
     /// Show no progress.
     #[arg(long, short)]
     pub(crate) quiet: bool,

@@ -32,10 +32,12 @@ Examples:
         /// Limit the role to the manifest with this id. Repeatable.
         #[arg(long, value_name = "MANIFEST", conflicts_with = "push_to")]
         watch: Vec<String>,
-        /// The new key's tenant. A key without a tenant has access to all tenants. [default: the tenant of
-        /// the key that you use]
+        /// The new key's tenant. [default: the tenant of the key that you use, else `default`]
         #[arg(long, value_name = "NAME")]
         tenant: Option<String>,
+        /// Make the key host-wide, so that its role applies in all tenants.
+        #[arg(long, conflicts_with_all = ["tenant", "push_to", "watch"])]
+        all_tenants: bool,
         /// How long until the key expires, such as `90d`. [default: never]
         #[arg(long, value_name = "DURATION")]
         expires_in: Option<Period>,

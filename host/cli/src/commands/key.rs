@@ -30,13 +30,14 @@ pub(crate) async fn run(
             let answer = client.get(&["v1", "keys", id], &[]).await?;
             print::result(global.output, &answer.value, || Ok(shown(&answer.typed()?)))?;
         }
-        KeyCommand::Create { name, role, push_to, watch, tenant, expires_in } => {
+        KeyCommand::Create { name, role, push_to, watch, tenant, all_tenants, expires_in } => {
             let key = NewKey {
                 name: name.clone(),
                 role: role.map(of_name),
                 push_to: push_to.clone(),
                 watches: watch.iter().cloned().collect(),
                 tenant: tenant.clone(),
+                all_tenants: *all_tenants,
                 expires: expires_in.map(expiry).transpose()?,
             };
             create(global, &client, &key).await?;

@@ -19,6 +19,12 @@ pub enum ConductorError {
         /// The directory.
         dir: PathBuf,
     },
+    /// A backup would reach devices or people, and nobody has said whether it should.
+    #[error(
+        "the backup has unfinished inquiries or receivers, so nothing was restored; add --resume if the restored host \
+         replaces the old one, or --rehearsal for a copy that reaches no device and tells nobody"
+    )]
+    PurposeUnstated,
     /// The directory is not a data directory that the conductor can use.
     #[error("the directory {} cannot be used: {problem}", dir.display())]
     NotOurs {
@@ -189,6 +195,7 @@ impl From<ConductorError> for JournalError {
             ConductorError::Closed
             | ConductorError::Consensus(_)
             | ConductorError::Cluster(_)
+            | ConductorError::PurposeUnstated
             | ConductorError::NoBackup(_) => Self::Unavailable(chain(&error)),
             ConductorError::Command(_) => Self::Invalid(chain(&error)),
             _ => Self::Storage(chain(&error)),

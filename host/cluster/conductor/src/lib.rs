@@ -36,8 +36,8 @@ mod state;
 mod storage;
 
 pub use backup::{
-    AppliedId, Backup, BackupManifest, BlobPart, LeftOut, Restored, StatePart, Verified, find_blobs, restore,
-    verify,
+    AppliedId, Backup, BackupManifest, BlobPart, LeftOut, RestorePurpose, Restored, StatePart, Verified,
+    find_blobs, restore, restore_for, verify,
 };
 pub use cluster::commit::{COMMIT_TIMEOUT, LEADER_TIMEOUT};
 pub use cluster::config::{ClusterConfig, ConductorConfig};

@@ -7,7 +7,7 @@ use inquisitor_api_types::time::Rfc3339;
 use inquisitor_journal::Command;
 use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_policy::{DEFAULT_TENANT, KeyRecord, Role};
-use inquisitor_values::{TenantName, Timestamp};
+use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 
 use crate::error::{AppError, Result};
 use crate::gate::person::home;
@@ -34,9 +34,16 @@ pub(crate) async fn permitted(
     new: NewKey,
 ) -> Result<(Permit, KeyRecord)> {
     // A manifest id is unique only within a tenant, so a key that names a manifest always needs a tenant.
-    let names_manifest = new.push_to.is_some() || !new.watches.is_empty();
-    let of_manifest = if names_manifest { Some(DEFAULT_TENANT.into()) } else { None };
-    let tenant = new.tenant.map(TenantName::from).or_else(|| principal.tenant.clone()).or(of_manifest);
+    if new.all_tenants && (new.tenant.is_some() || new.push_to.is_some() || !new.watches.is_empty()) {
+        return Err(AppError::invalid(
+            "a key for `all_tenants` cannot have `tenant`, `push_to` or `watches`",
+        ));
+    }
+    let tenant = match new.tenant {
+        Some(named) => Some(TenantName::from(named)),
+        None if new.all_tenants => None,
+        None => Some(principal.tenant.clone().unwrap_or_else(|| DEFAULT_TENANT.into())),
+    };
     if let Some(tenant) = &tenant {
         principal.tenant(&gate.conductor.registry(), tenant)?;
     }
@@ -191,6 +198,17 @@ fn checked_expiry(text: &str, now: Timestamp) -> Result<Timestamp> {
     Ok(expires)
 }
 
+/// Returns a warning if a key is in the last tenth of its life, and expires within two weeks.
+pub fn expiry_warning(key: &KeyRecord, now: Timestamp) -> Option<String> {
+    let expires = key.expires?;
+    let notice = (expires.since(key.created) / 10).min(TimeSpan::from_days(14));
+    if !still_good(key, now) || expires.since(now) > notice {
+        return None;
+    }
+    let day = expires.to_jiff().strftime("%Y-%m-%d %H:%M UTC");
+    Some(format!("the key “{}” expires at {day}; give its user a new one, and revoke {}", key.name, key.id))
+}
+
 /// A key as clients see it.
 pub fn view(record: &KeyRecord, now: Timestamp) -> Key {
     Key {
@@ -266,6 +284,25 @@ mod tests {
                 "{bad}"
             );
         }
+    }
+
+    #[test]
+    fn a_key_warns_shortly_before_it_expires() {
+        let day = |number| Timestamp::EPOCH + TimeSpan::from_days(number);
+        let key = KeyRecord {
+            id: "k".into(),
+            name: "gateway".into(),
+            secret_hash: String::new(),
+            role: Role::Submitter,
+            tenant: None,
+            created: day(0),
+            expires: Some(day(90)),
+            revoked: None,
+            push_to: None,
+            watches: BTreeSet::new(),
+        };
+        assert_eq!([80, 82, 91].map(|now| expiry_warning(&key, day(now)).is_some()), [false, true, false]);
+        assert_eq!(expiry_warning(&KeyRecord { revoked: Some(day(81)), ..key }, day(82)), None);
     }
 
     #[test]

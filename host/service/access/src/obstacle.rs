@@ -72,6 +72,8 @@ impl Obstacles {
         if let Some(tenant) = tenant {
             command.push_str(" --tenant ");
             command.push_str(tenant);
+        } else {
+            command.push_str(" --all-tenants");
         }
         Self {
             violations: vec![Violation {

@@ -84,9 +84,12 @@ pub struct NewKey {
     #[schema(example = json!(["north"]), max_items = 100)]
     pub watches: BTreeSet<String>,
     /// The new key's tenant. The default is the tenant of the key that sends this request. If that key has no
-    /// tenant, the new key has none either, except that a key with `push_to` or `watches` gets the tenant `default`.
+    /// tenant, the default is `default`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tenant: Option<String>,
+    /// Whether the key is host-wide, so that its role applies in all tenants. Only a host-wide key can create such a key.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub all_tenants: bool,
     /// When it expires (RFC 3339). If left out, it never does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "2030-01-01T00:00:00Z", format = DateTime)]

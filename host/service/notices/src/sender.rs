@@ -71,6 +71,9 @@ impl Sender {
     /// Opens a channel to a recipient. This resolves the receiver's secrets and applies the tenant's
     /// bounds.
     pub(super) fn open_channel(&self, to: &Recipient) -> Result<Channel, Undelivered> {
+        if self.conductor.is_rehearsal() {
+            return Err("this host was restored as a rehearsal, so it sends nothing".into());
+        }
         let mut receiver = to.receiver.clone();
         let egress = self.executor.host().egress.clone();
         let registry = self.conductor.registry();

@@ -79,7 +79,14 @@ fn a_host_makes_a_key_that_no_backup_has_and_a_restored_host_has_another_origin(
     let key = before["keys"][0].as_str().unwrap();
     succeeded(monitor(&server, key, &state));
     succeeded(server.run(["backup", "create", text(&backup)]));
-    succeeded(run(["backup", "restore", text(&backup), "--data-dir", text(&restored.path().join("data"))]));
+    succeeded(run([
+        "backup",
+        "restore",
+        "--resume",
+        text(&backup),
+        "--data-dir",
+        text(&restored.path().join("data")),
+    ]));
     assert!(!restored.path().join("data/ledger.key").exists());
     let secret = std::fs::read_to_string(&key_file).unwrap();
     assert!(!String::from_utf8_lossy(&std::fs::read(&backup).unwrap()).contains(secret.trim()));

@@ -74,7 +74,7 @@ fn a_stopped_host_without_its_log_still_gives_a_backup() {
         .map(|path| path.display().to_string());
     let created = run(["backup", "create", &backup, "--data-dir", &from]);
     assert!(created.code == 5 && created.stderr.contains("raft-log.redb is damaged"), "{}", created.stderr);
-    succeeded(run(["backup", "restore", &backup, "--data-dir", &to]));
+    succeeded(run(["backup", "restore", &backup, "--data-dir", &to, "--resume"]));
     assert!(text(&Server::on(new, &[]), READINGS).as_bytes() == answers[READINGS]);
 }
 

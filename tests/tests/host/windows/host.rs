@@ -80,7 +80,11 @@ fn a_host_takes_an_upload_serves_its_metric_and_loses_nothing_in_a_kill() {
     // Windows restores the backup, and Linux opens the result.
     let restored = tempfile::tempdir().unwrap();
     let mut restore = windows();
-    restore.args(["backup", "restore"]).arg(backup).arg("--data-dir").arg(restored.path().join("data"));
+    restore
+        .args(["backup", "restore", "--resume"])
+        .arg(backup)
+        .arg("--data-dir")
+        .arg(restored.path().join("data"));
     assert!(restore.status().unwrap().success());
     let linux = Server::on(restored, &[]);
     assert!(acknowledged.iter().all(|path| linux.ask("GET", path, b"").is_some()));

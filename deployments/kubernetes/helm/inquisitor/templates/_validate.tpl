@@ -104,6 +104,9 @@
 {{- if and .Values.backup.existingClaim (or .Values.backup.size .Values.backup.storageClass) -}}
 {{- $problems = append $problems "backup.existingClaim is given, so that backup.size and backup.storageClass would go nowhere" -}}
 {{- end -}}
+{{- if and .Values.restore.enabled (not .Values.restore.purpose) -}}
+{{- $problems = append $problems "restore.enabled needs restore.purpose: `resume` if this cluster replaces the old one, or `rehearsal` for a copy that reaches no device and tells nobody" -}}
+{{- end -}}
 {{- if and .Values.restore.enabled (not .Values.persistence.enabled) -}}
 {{- $problems = append $problems "restore.enabled needs persistence.enabled: the Job writes to the first member's claim" -}}
 {{- end -}}

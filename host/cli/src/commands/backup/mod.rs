@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_conductor::{Restored, Verified};
+use inquisitor_conductor::{RestorePurpose, Restored, Verified};
 use inquisitor_ledger::Checkpoint;
 use serde_json::json;
 
@@ -63,8 +63,13 @@ fn verify(global: &Global, source: &Source) -> anyhow::Result<ExitCode> {
 fn restore(global: &Global, args: &Restore) -> anyhow::Result<ExitCode> {
     let noted = noted(&args.source)?;
     let input = open(&args.source.file, args.quiet)?;
+    let purpose = match (args.resume, args.rehearsal) {
+        (_, true) => RestorePurpose::Rehearsal,
+        (true, false) => RestorePurpose::Recovery,
+        (false, false) => RestorePurpose::Unstated,
+    };
     let Restored { manifest, cluster, node_id, encrypted } =
-        inquisitor_conductor::restore(input, &args.data_dir, noted.as_ref())?;
+        inquisitor_conductor::restore_for(purpose, input, &args.data_dir, noted.as_ref())?;
     let document = json!({
         "data_dir": args.data_dir, "cluster": cluster, "node_id": node_id, "manifest": manifest,
         "encrypted": encrypted,

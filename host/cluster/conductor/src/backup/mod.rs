@@ -28,7 +28,7 @@ pub use create::Backup;
 pub use extract::find_blobs;
 pub use offline::LeftOut;
 pub use reading::{Verified, verify};
-pub use restore::{Restored, restore};
+pub use restore::{RestorePurpose, Restored, restore, restore_for};
 
 use inquisitor_ledger::{Checkpoint, Hash};
 use serde::{Deserialize, Serialize};

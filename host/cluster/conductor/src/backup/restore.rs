@@ -11,6 +11,7 @@
 use std::io::Read;
 use std::path::Path;
 
+use inquisitor_journal::saved::SavedKind;
 use inquisitor_ledger::Checkpoint;
 use inquisitor_os::file::sync_dir;
 use serde::Serialize;
@@ -22,7 +23,8 @@ use crate::cluster::identity::{Identity, Layout, show_id};
 use crate::error::{ConductorError, Result};
 use crate::log::RaftLog;
 use crate::raft::{LogId, Member, Membership, StoredMembership};
-use crate::state::head::{CLUSTER, MEMBERSHIP, read_format};
+use crate::state::head::{CLUSTER, MEMBERSHIP, REHEARSAL, read_format};
+use crate::state::keys::text_key;
 use crate::state::locked::{LockedSecret, locked};
 use crate::state::rows::View;
 use crate::state::store::StateStore;
@@ -44,32 +46,75 @@ pub struct Restored {
     pub encrypted: Vec<LockedSecret>,
 }
 
+/// The reason for a restore. Neither can be assumed: a rehearsal must not reach real devices and people, and a recovery
+/// must not leave them unwatched.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RestorePurpose {
+    /// The restored host takes the place of the old one.
+    Recovery,
+    /// The restored host runs no inquiry and sends no notice.
+    Rehearsal,
+    /// Only a backup without unfinished inquiries and without receivers is restored.
+    Unstated,
+}
+
+/// Like [`restore_for`], for a [recovery](RestorePurpose::Recovery).
+///
+/// # Errors
+/// As for [`restore_for`].
+pub fn restore(input: impl Read, dir: &Path, noted: Option<&Checkpoint>) -> Result<Restored> {
+    restore_for(RestorePurpose::Recovery, input, dir, noted)
+}
+
 /// Restores a backup into a directory that is empty or does not exist yet. The backup is checked on the way,
 /// as by [`verify`](super::verify). A host that starts on the directory forms a new one-member cluster with
 /// the old cluster's state. Other hosts that start with empty disks can join it. Blocking.
 ///
 /// # Errors
 /// If the directory is not empty, the backup is incomplete or damaged, or a write fails. Anything already
-/// written is removed.
-pub fn restore(input: impl Read, dir: &Path, noted: Option<&Checkpoint>) -> Result<Restored> {
+/// written is removed. [`ConductorError::PurposeUnstated`] if the purpose matters and is not stated.
+pub fn restore_for(
+    purpose: RestorePurpose,
+    input: impl Read,
+    dir: &Path,
+    noted: Option<&Checkpoint>,
+) -> Result<Restored> {
     // Read the manifest first, so that nothing is created if the input is not a backup.
     let reading = Reading::begin(input, noted)?;
     let layout = Layout::begin(dir)?;
-    let restored = write(reading, dir, &layout);
+    let restored = write(purpose, reading, dir, &layout);
     if restored.is_err() {
         remove(&layout);
     }
     restored
 }
 
-fn write<R: Read>(mut reading: Reading<'_, R>, dir: &Path, layout: &Layout) -> Result<Restored> {
+fn write<R: Read>(
+    purpose: RestorePurpose,
+    mut reading: Reading<'_, R>,
+    dir: &Path,
+    layout: &Layout,
+) -> Result<Restored> {
+    if purpose == RestorePurpose::Unstated && reading.manifest.unfinished > 0 {
+        return Err(ConductorError::PurposeUnstated);
+    }
+    let receivers = text_key(&[SavedKind::Receiver.name()]);
+    let mut has_receivers = false;
     let identity = Identity::draw(&reading.manifest.member);
     let store = StateStore::open(&layout.state)?;
     let applied = store.replace(|rows| {
         reading.state(|table, key, value| {
-            let is_replaced = table == Table::Meta && (key == CLUSTER || key == MEMBERSHIP);
+            has_receivers |= table == Table::Saved && key.starts_with(&receivers);
+            let is_replaced = table == Table::Meta && [CLUSTER, MEMBERSHIP, REHEARSAL].contains(&key);
             if is_replaced { Ok(()) } else { rows.put(table, key, value) }
         })?;
+        match purpose {
+            // A copy's heartbeat would hide an outage of the real host.
+            RestorePurpose::Unstated if has_receivers => return Err(ConductorError::PurposeUnstated),
+            // The mark is in the state, so that members who join get it too.
+            RestorePurpose::Rehearsal => rows.put(Table::Meta, REHEARSAL, &[1])?,
+            RestorePurpose::Unstated | RestorePurpose::Recovery => {}
+        }
         let applied =
             reading.applied.ok_or_else(|| ConductorError::backup("the state", "it holds nothing"))?;
         rows.put(Table::Meta, CLUSTER, identity.cluster.as_bytes())?;

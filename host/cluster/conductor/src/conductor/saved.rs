@@ -6,6 +6,7 @@ use inquisitor_values::TenantName;
 
 use super::Conductor;
 use crate::error::Result;
+use crate::state::head::is_rehearsal;
 use crate::state::locked::{LockedSecret, locked};
 use crate::state::rows::View;
 use crate::state::saved::{all_secrets, list, stored, vault};
@@ -32,6 +33,12 @@ impl Conductor {
             .into_iter()
             .map(|Saved { tenant, name, at, .. }| Saved { tenant, name, at, value: () })
             .collect())
+    }
+
+    /// Returns whether this cluster was restored as a rehearsal, so that it must reach no device and tell nobody.
+    pub fn is_rehearsal(&self) -> bool {
+        // A real host whose state cannot be read must still tell its receivers of that.
+        self.read_few(|store| is_rehearsal(&View::new(store)?)).unwrap_or(false)
     }
 
     /// Returns a command for each saved secret that the first key of the vault has not encrypted. The command saves the

@@ -19,6 +19,8 @@ pub(crate) const HEAD: &[u8] = b"head";
 /// The key of the row that holds the cluster's id, as 16 bytes.
 pub(crate) const CLUSTER: &[u8] = b"cluster";
 pub(crate) const MEMBERSHIP: &[u8] = b"membership";
+/// The key of a row that exists only in a cluster that was restored as a rehearsal.
+pub(crate) const REHEARSAL: &[u8] = b"rehearsal";
 
 /// How far the log has been applied, and how far the ledger has grown. This row is written with every
 /// transaction.
@@ -71,6 +73,10 @@ pub(crate) fn read_cluster(rows: &impl ReadRows) -> Result<Option<Uuid>> {
 
 pub(crate) fn read_format(rows: &impl ReadRows) -> Result<DataFormat> {
     Ok(rows.row(Table::Meta, FORMAT)?.unwrap_or(DataFormat::UNNAMED))
+}
+
+pub(crate) fn is_rehearsal(rows: &impl ReadRows) -> Result<bool> {
+    Ok(rows.get(Table::Meta, REHEARSAL)?.is_some())
 }
 
 pub(crate) fn has_applied(store: &StateStore) -> Result<bool> {

@@ -36,6 +36,7 @@ async fn lead(app: Arc<App>, mut upgrades: Upgrades) {
             next = *app.conductor.subscribe().borrow();
         }
         leading = *leads.borrow_and_update();
+        leading &= !app.conductor.is_rehearsal();
         if leading {
             upgrades.before_first_rounds(&app).await;
             // Starting the dispatcher a second time has no effect. Paused inquiries continue from their state

@@ -2,6 +2,7 @@
 
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{Action, Principal};
+use inquisitor_access::keys;
 use inquisitor_api_types::inquiries::LedgerCheckpoint;
 use inquisitor_api_types::raft::{FormatSwitch, Member, Raft};
 use inquisitor_api_types::status::{
@@ -9,6 +10,7 @@ use inquisitor_api_types::status::{
 };
 use inquisitor_conductor::{MemberStatus, PendingSwitch, Volume};
 use inquisitor_journal::Journal as _;
+use inquisitor_values::Timestamp;
 
 use crate::ready::Checked;
 use crate::state::App;
@@ -93,6 +95,14 @@ pub async fn host(app: &App, principal: &Principal) -> Result<(HostStatus, Stora
     if let Some(pending) = app.conductor.pending_switch() {
         warnings.push(format!("this member does no work yet: {}", pending.obstacles.join("; ")));
     }
+    if app.conductor.is_rehearsal() {
+        warnings.push(
+            "this host was restored as a rehearsal, so it watches nothing and tells nobody; to replace the old host, restore \
+             the backup again with --resume"
+                .to_owned(),
+        );
+    }
+    warnings.extend(registry.keys().filter_map(|key| keys::expiry_warning(key, Timestamp::now())));
     for locked in app.conductor.locked_secrets().await? {
         warnings.push(format!(
             "no key decrypts {locked}, so it does not work; add the key that encrypted it to SECRETS_KEY, or enter it again"

@@ -70,11 +70,13 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
             bars::bar(&app.gate, &principal, id).await?;
             return Ok(Redirect::to("/people").into_response());
         }
+        let watches = access::ticked(&form);
         let new = NewKey {
             name: form.get("name").to_owned(),
             role: Some(access::role(&form)?),
             tenant: form.filled("tenant").map(str::to_owned),
-            watches: access::ticked(&form),
+            all_tenants: principal.sees().is_none() && form.filled("tenant").is_none() && watches.is_empty(),
+            watches,
             ..NewKey::default()
         };
         invited = Some(join_link(&frame, &invitations::invite(&app.gate, &principal, new).await?));

@@ -89,12 +89,13 @@ async fn show(
 
 /// Replace a tenant's description and policy.
 ///
-/// Inquiries that were submitted earlier keep the permissions that they had at their submission.
+/// A policy that forbids what a running watch uses is refused. Other inquiries keep the permissions of their submission.
 #[utoipa::path(
     put, path = "/v1/tenants/{name}", tag = "tenants", request_body = TenantChange,
     params(("name" = String, Path, description = "Name of the tenant.", example = "acme")),
     responses(
         (status = 200, description = "The tenant as it is now.", body = Tenant),
+        (status = 409, description = "A running watch uses what the policy would forbid.", body = Problem, content_type = "application/problem+json"),
         (status = 413, description = "The body is too large.", body = Problem, content_type = "application/problem+json"),
         (status = 415, description = "The body is not JSON.", body = Problem, content_type = "application/problem+json"),
         OfSomething,
@@ -106,9 +107,10 @@ async fn replace(
     _: NoQuery,
     Json(change): Json<TenantChange>,
 ) -> Result<axum::Json<Tenant>> {
-    let stored::Tenant { name, created, .. } = tenants::find(&app, &principal, &name)?;
-    let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&name)).await?;
-    let tenant = checked(name, change.description, &change.policy, created)?;
+    let before = tenants::find(&app, &principal, &name)?;
+    let permit = app.gate.permit(&principal, Action::TenantManage, &name, Some(&before.name)).await?;
+    let tenant = checked(before.name.clone(), change.description, &change.policy, before.created)?;
+    tenants::narrowing::check(&app, &before, &tenant).await?;
     let answer = tenants::view(&tenant, &app);
     app.gate.commit(permit, Command::UpdateTenant { tenant: Box::new(tenant), at: Timestamp::now() }).await?;
     Ok(axum::Json(answer))

@@ -136,6 +136,10 @@ async fn a_tenants_admin_rules_its_tenant_and_nothing_else() {
 
     let made = as_admin(Method::POST, "/v1/keys", json!({"name": "a", "role": "author"})).await;
     assert_eq!((made.status, &made.body["tenant"]), (201, &json!("acme")));
+    let everywhere = json!({"name": "a", "role": "author", "all_tenants": true});
+    assert_eq!(as_admin(Method::POST, "/v1/keys", everywhere).await.status, 403);
+    let of_host = host.post("/v1/keys", &json!({"name": "b", "role": "author"})).await;
+    assert_eq!(of_host.body["tenant"], "default", "a key is host-wide only on request");
     let elsewhere =
         as_admin(Method::POST, "/v1/keys", json!({"name": "a", "role": "author", "tenant": "other"})).await;
     let nowhere =

@@ -267,7 +267,8 @@ impl Host {
 
     /// Creates a key and returns its secret.
     pub(crate) async fn key(&self, role: &str, tenant: Option<&str>) -> String {
-        let answer = self.post("/v1/keys", &json!({"name": role, "role": role, "tenant": tenant})).await;
+        let key = json!({"name": role, "role": role, "tenant": tenant, "all_tenants": tenant.is_none()});
+        let answer = self.post("/v1/keys", &key).await;
         assert_eq!(answer.status, 201, "{answer:?}");
         answer.body["secret"].as_str().unwrap().to_owned()
     }

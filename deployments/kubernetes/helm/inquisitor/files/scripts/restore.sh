@@ -19,6 +19,6 @@ if [ ! -f "$file" ]; then
 fi
 echo "Restoring $file."
 rm -rf .restoring
-inquisitor backup restore "$file" --data-dir "$DATA_DIR/.restoring"
+inquisitor backup restore "$file" --data-dir "$DATA_DIR/.restoring" ${PURPOSE:+"--$PURPOSE"}
 mv .restoring .restored
 sync .

@@ -5,6 +5,7 @@
   (dict "name" "SERVICE" "value" $name)
   (dict "name" "DATA_DIR" "value" "/data")
   (dict "name" "BACKUP_DIR" "value" "/backups")
+  (dict "name" "PURPOSE" "value" (default "" .Values.restore.purpose))
   (dict "name" "FILE" "value" (default "" .Values.restore.file)) }}
 {{- /* The first member's pod waits with the same ReadWriteOnce claim, so both must be on one node. */}}
 {{- $first := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (dict "statefulset.kubernetes.io/pod-name" (printf "%s-0" $name))) }}

@@ -1,5 +1,6 @@
 //! Lists and finds the tenants that a principal sees.
 
+pub mod narrowing;
 pub mod policy;
 
 use inquisitor_access::error::Result;
