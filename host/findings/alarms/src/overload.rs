@@ -49,7 +49,7 @@ impl Overload {
                 Some(end) => overload.raise(end.time, context, alarms),
                 // The last reading stands until the next.
                 None if news.follows_clock => {
-                    overload.raise(news.now.max(overload.last.time), context, alarms)
+                    overload.raise(news.now.max(overload.last.time), context, alarms);
                 }
                 None => {}
             }

@@ -267,7 +267,7 @@ fn compare(seed: u64) {
         assert!(minutes_out > 0 || !has_breach, "{place}");
 
         let others = [5.0, 5.0, 5.0, 6.0, 11.0, 11.0, 11.0, 20.0, 20.0, HI, 30.0];
-        let choices = others.len() as u64 - u64::from(seed % 4 > 0);
+        let choices = others.len() as u64 - u64::from(!seed.is_multiple_of(4));
         values.push(if below(4) == 0 { others[below(choices) as usize] } else { value });
     }
 }
