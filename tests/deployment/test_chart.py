@@ -230,6 +230,6 @@ def test_an_installation_draws_keys_of_its_own() -> None:
         return {key: base64.b64decode(value).decode() for secret in secrets for key, value in secret["data"].items()}
 
     first, second = drawn(), drawn()
-    assert {key: len(value) for key, value in first.items()} == {"api-key": 48, "cluster-secret": 64, "ledger-key": 44}
+    assert {key: len(value) for key, value in first.items()} == {"api-key": 48, "cluster-secret": 64, "ledger-key": 44, "secrets-key": 44}
     assert len(base64.b64decode(first["ledger-key"], validate=True)) == 32
     assert not set(first.values()) & set(second.values())

@@ -14,12 +14,7 @@ use crate::support::*;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn members_without_a_given_key_read_each_others_secrets_and_have_the_same_key_file() {
     let mut cluster = Cluster::three().await;
-    let secret = SavedSecret {
-        text: "4471".into(),
-        holder: SecretHolder::Plugin("meter".into()),
-        servers: None,
-        site: None,
-    };
+    let secret = SavedSecret::new("4471".into(), SecretHolder::Plugin("meter".into()));
     let saves =
         THREE.map(|name| accepted(cluster.member(name), Command::save(default_tenant_name(), name, &secret)));
     futures::future::join_all(saves).await;
