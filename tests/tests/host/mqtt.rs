@@ -13,6 +13,7 @@ use inquisitor_tests::{Need, needs, run_manifest};
 use serde_json::{Value, json};
 
 use crate::devices::{device, mosquitto, publish};
+use crate::relay::Relay;
 
 fn manifest(address: &str, topic: &str) -> Value {
     let topic = json!({ "topic": topic, "quantity": "level", "unit": "m", "accuracy": 0.02, "retained_is_current": true });
@@ -132,11 +133,16 @@ impl Plant {
 
     /// Submits an inquiry whose level must stay below 5 m, and waits until the host listens.
     fn watch(&self, instrument: &Value) -> String {
+        self.watch_with(instrument, &json!([]))
+    }
+
+    /// Like [`Self::watch`], with these allowances.
+    fn watch_with(&self, instrument: &Value, allow: &Value) -> String {
         static WATCHES: AtomicUsize = AtomicUsize::new(0);
         let manifest = json!({
             "id": format!("tank-{}", WATCHES.fetch_add(1, Ordering::Relaxed)),
             "instruments": [instrument], "execution": { "retry_policy": { "max_attempts": 1 } },
-            "requirements": [{ "quantity": "level", "unit": "m", "max": 5, "max_gap": "1h" }],
+            "requirements": [{ "quantity": "level", "unit": "m", "max": 5, "max_gap": "1h", "allow": allow }],
         });
         let manifest = manifest.to_string();
         let id = self.ask("POST", "", &manifest)["id"].as_str().expect(&manifest).to_owned();
@@ -175,38 +181,42 @@ impl Plant {
         (finding["verdict"].as_str().unwrap().to_owned(), readings, losses.collect())
     }
 
-    /// Sends the messages at once with QoS 1 and these properties of MQTT 5, and waits until the broker has them.
     fn send(&self, topic: &str, properties: &[u8], messages: &[&str]) {
-        let mut packets = b"\x10\x0d\0\x04MQTT\x05\x02\0\0\0\0\0".to_vec();
-        for (id, message) in (1_u16..).zip(messages) {
-            let [topic_length, length] =
-                [topic.len(), properties.len()].map(|length| u8::try_from(length).unwrap());
-            let body = [
-                &[0, topic_length],
-                topic.as_bytes(),
-                &id.to_be_bytes(),
-                &[length],
-                properties,
-                message.as_bytes(),
-            ]
-            .concat();
-            packets.push(0x32);
-            let mut left = body.len();
-            while left > 0x7f {
-                packets.push(left as u8 | 0x80);
-                left >>= 7;
-            }
-            packets.push(left as u8);
-            packets.extend(body);
+        send(&self.address, topic, properties, messages);
+    }
+}
+
+/// Sends the messages at once with QoS 1 and these properties of MQTT 5, and waits until the broker has them.
+fn send(address: &str, topic: &str, properties: &[u8], messages: &[&str]) {
+    let mut packets = b"\x10\x0d\0\x04MQTT\x05\x02\0\0\0\0\0".to_vec();
+    for (id, message) in (1_u16..).zip(messages) {
+        let [topic_length, length] =
+            [topic.len(), properties.len()].map(|length| u8::try_from(length).unwrap());
+        let body = [
+            &[0, topic_length],
+            topic.as_bytes(),
+            &id.to_be_bytes(),
+            &[length],
+            properties,
+            message.as_bytes(),
+        ]
+        .concat();
+        packets.push(0x32);
+        let mut left = body.len();
+        while left > 0x7f {
+            packets.push(left as u8 | 0x80);
+            left >>= 7;
         }
-        let mut broker = TcpStream::connect(&self.address).unwrap();
-        broker.write_all(&packets).unwrap();
-        // CONNACK, and a PUBACK for each message.
-        for _ in 0..=messages.len() {
-            let mut header = [0; 2];
-            broker.read_exact(&mut header).unwrap();
-            broker.read_exact(&mut vec![0; header[1].into()]).unwrap();
-        }
+        packets.push(left as u8);
+        packets.extend(body);
+    }
+    let mut broker = TcpStream::connect(address).unwrap();
+    broker.write_all(&packets).unwrap();
+    // CONNACK, and a PUBACK for each message.
+    for _ in 0..=messages.len() {
+        let mut header = [0; 2];
+        broker.read_exact(&mut header).unwrap();
+        broker.read_exact(&mut vec![0; header[1].into()]).unwrap();
     }
 }
 
@@ -344,4 +354,72 @@ fn a_step_names_the_fields_of_messages_until_one_has_its_value() {
     for id in ids {
         assert_eq!(plant.end(&id), ("VERIFIED".to_owned(), 1, vec![]));
     }
+}
+
+#[test]
+fn a_kept_message_without_a_time_may_be_as_old_as_the_outage() {
+    needs(&[Need::Mosquitto]);
+    let mut plant = Plant::new();
+    let allow = json!([{ "up_to": 10, "per_excursion": "1s" }]);
+    let mut watches = Vec::new();
+    for (topic, level, verdict) in [("calm", "2", "VERIFIED"), ("flood", "9", "INCONCLUSIVE")] {
+        let plugin = instrument(&plant.address, "200ms", json!([{ "topic": topic }]));
+        let ids = [plugin, table(&plant.address, &[topic], "value")]
+            .map(|reader| plant.watch_with(&reader, &allow));
+        plant.send(topic, &[], &["1"]);
+        for id in &ids {
+            plant.until_readings(id, 1);
+        }
+        watches.push((topic, level, verdict, ids));
+    }
+    plant.host.signal("TERM");
+    let (_, folder) = plant.host.ended();
+    for (topic, level, ..) in &watches {
+        send(&plant.address, topic, &[], &["1", level, "1"]);
+    }
+    // The outage must outlast the allowance.
+    thread::sleep(Duration::from_secs(1));
+    plant.host = Server::on(folder, &[]);
+    for (topic, _, verdict, ids) in watches {
+        for id in ids {
+            plant.until_readings(&id, 4);
+            let (found, _, losses) = plant.end(&id);
+            // On a slow host, the arrivals alone may be further apart than the allowance.
+            assert!(
+                found == verdict || (topic, found.as_str()) == ("flood", "FALSIFIED"),
+                "{topic}: {found}"
+            );
+            assert_eq!(losses, [""; 0]);
+        }
+    }
+}
+
+#[test]
+fn a_session_that_was_left_at_an_unreachable_broker_is_deleted_after_a_restart() {
+    needs(&[Need::Mosquitto]);
+    let mut plant = Plant::new();
+    let relay = Relay::to(&plant.address);
+    plant.host.run(["tenant", "set", "default", "--allow-tcp", &relay.address, "--add"]);
+    let topics = json!([{ "topic": "$share/lab/tank" }]);
+    let old = plant.watch(&instrument(&relay.address, "200ms", topics.clone()));
+    plant.send("tank", &[], &["1"]);
+    plant.until_readings(&old, 1);
+    relay.refuse();
+    plant.end(&old);
+    plant.host.signal("TERM");
+    let (_, folder) = plant.host.ended();
+    plant.host = Server::on(folder, &[]);
+
+    // This watch reaches the broker under another address, so only the old login can delete the session.
+    let new = plant.watch(&instrument(&plant.address, "200ms", topics));
+    relay.mend();
+    let mut level = 0;
+    plant.host.until("two messages in a row", || {
+        level += 2;
+        plant.send("tank", &[], &[&level.to_string(), &(level + 1).to_string()]);
+        let page = plant.ask("GET", &format!("/{new}/readings?limit=500"), "");
+        let values =
+            Vec::from_iter(page["items"].as_array()?.iter().filter_map(|item| item["value"].as_f64()));
+        values.windows(2).any(|pair| (pair[0] - pair[1]).abs() < 1.5).then_some(())
+    });
 }

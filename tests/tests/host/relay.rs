@@ -17,6 +17,8 @@ struct State {
     clients: Vec<TcpStream>,
     /// A connection ends after this many bytes from the server.
     limit: Option<u64>,
+    /// Whether a connection ends before it reaches the server.
+    is_refusing: bool,
 }
 
 impl Relay {
@@ -26,6 +28,9 @@ impl Relay {
         let address = device(move |client| {
             let limit = {
                 let mut state = shared.lock().unwrap();
+                if state.is_refusing {
+                    return Ok(());
+                }
                 state.clients.push(client.try_clone()?);
                 state.limit.unwrap_or(u64::MAX)
             };
@@ -52,9 +57,17 @@ impl Relay {
         }
     }
 
+    /// Ends all connections, and lets no new one reach the server.
+    pub(crate) fn refuse(&self) {
+        self.state.lock().unwrap().is_refusing = true;
+        self.cut(0);
+    }
+
     /// Passes new connections whole again.
     pub(crate) fn mend(&self) {
-        self.state.lock().unwrap().limit = None;
+        let mut state = self.state.lock().unwrap();
+        state.limit = None;
+        state.is_refusing = false;
     }
 
     /// Whether a client has connected since the last cut.

@@ -116,3 +116,24 @@ fn a_nested_time_of_a_file_needs_no_types() {
     let document = run_manifest(folder.path(), &manifest.to_string(), &[]).json();
     assert_eq!(document["finding"]["requirements"][0]["from"], 1_772_442_000_000_000_000_i64, "{document:#}");
 }
+
+#[test]
+fn a_second_device_is_a_channel_and_the_first_keeps_its_readings() {
+    let server = Server::start();
+    submit(&server, WATCH, &[]);
+    let rows = "/v1/manifests/fridge/rows";
+    let decisions = || {
+        let answer = server.ask("GET", "/v1/inquiries/fridge/findings", b"")?;
+        let finding: Value = serde_json::from_slice(&answer).ok()?;
+        let subjects = finding["finding"]["requirements"][0]["subjects"].as_array()?;
+        Some(Value::from_iter(
+            subjects.iter().map(|subject| json!([subject["subject"], subject["decision"]])),
+        ))
+    };
+    let until =
+        |expected: Value| server.until("the decisions", || decisions().filter(|found| *found == expected));
+    push(&server, rows, JSON, r#"{"device":"warm","Temperature":12}"#);
+    until(json!([["shelf", "does_not_conform"]]));
+    push(&server, rows, JSON, r#"{"device":"cold","Temperature":4}"#);
+    until(json!([["shelf@[cold]", "conforms"], ["shelf@[warm]", "does_not_conform"]]));
+}

@@ -352,3 +352,54 @@ fn markers_do_not_outgrow_what_may_be_pushed() {
     assert_eq!(decoded.unreadable, 100);
     assert!(sentence(&decoded.faults[0]).len() < 1000);
 }
+
+#[test]
+fn the_arrival_settles_the_hour_in_which_the_clocks_go_back() {
+    // The clocks of Berlin show 02:00 to 03:00 from 00:00 UTC, and again from 01:00 UTC.
+    let decoder = fridge(json!({ "time_zone": "Europe/Berlin" }));
+    for (shown, arrival, expected) in [
+        ("02:10", "00:10", "00:10"),
+        ("02:10", "01:10", "01:10"),
+        ("02:12", "01:10", "01:12"),
+        ("02:59", "01:00", "00:59"),
+        ("02:00 02:20 02:40", "01:00", "00:00 00:20 00:40"),
+        ("02:10 02:40 02:10 02:40", "01:45", "00:10 00:40 01:10 01:40"),
+        ("02:31 02:29 02:32", "01:33", "01:31 01:29 01:32"),
+        ("02:40 02:50 03:00", "09:00", "01:40 01:50 02:00"),
+        ("02:10 02:00 01:50", "09:00", "00:10 00:00 23:50"),
+        ("02:10", "09:00", ""),
+    ] {
+        let row = |clock| format!(r#"{{"time":"2026-10-25 {clock}","v":1}}"#);
+        let body = Vec::from_iter(shown.split(' ').map(row)).join("\n");
+        let received = format!("2026-10-25T{arrival}:05Z").parse::<jiff::Timestamp>().unwrap();
+        let decoded =
+            decoder.decode(&Message::new(body.as_bytes(), received.as_second() * 1_000_000_000)).unwrap();
+        let rows = decoded.lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+        let times = Vec::from_iter(rows.filter_map(|row| Some(row["time"].as_str()?[11..16].to_owned())));
+        assert_eq!(times.join(" "), expected, "{shown} at {arrival}");
+        assert_eq!(decoded.unreadable, usize::from(expected.is_empty()));
+    }
+}
+
+#[test]
+fn undeclared_ids_and_faults_are_noted_in_every_format() {
+    let decoder = fridge(json!({}));
+    let both = json!({ "fields": { "device": "a", "status": "Sensor fault" } });
+    for (body, expected) in [
+        (r#"{"v":4,"device":"a","status":"Sensor fault","gateway_id":"g"}"#, &both),
+        ("v,device,status\n4,a,Sensor fault\n", &both),
+        (
+            r#"m,device=a v=4,status="Sensor fault""#,
+            &json!({ "fields": { "device": "a", "measurement": "m", "status": "Sensor fault" } }),
+        ),
+        (
+            r#"{"v":4,"deviceInfo":{"devEui":"a"},"rx":{"id":1}}"#,
+            &json!({ "fields": { "deviceInfo.devEui": "a" } }),
+        ),
+        (r#"{"v":4,"site":"a","status":"OK","id":null}"#, &Value::Null),
+    ] {
+        let row: Value = serde_json::from_str(&push(&decoder, body).lines).unwrap();
+        let notes: Value = serde_json::from_str(row["inquisitor:notes"].as_str().unwrap_or("null")).unwrap();
+        assert_eq!(notes, *expected, "{body}");
+    }
+}

@@ -164,3 +164,17 @@ fn a_file_that_still_grows_needs_its_zone() {
     assert_eq!(open(record, json!({ "types": { "Date/Time": "text" } })), Ok(None));
     assert_eq!(open(record.rsplit_once("2026").unwrap().0, json!({})), Ok(None), "one row is of now");
 }
+
+#[test]
+fn a_live_answer_that_begins_in_the_repeated_hour_is_settled_by_its_later_rows() {
+    let first_time = |clocks: [&str; 3]| {
+        let cells = clocks.map(|clock| format!("2020-10-25 {clock}"));
+        let mut content = tempfile::tempfile().unwrap();
+        content.write_all(text("time", &cells.each_ref().map(String::as_str)).as_bytes()).unwrap();
+        let parameters = json!({ "time_zone": "Europe/Berlin" });
+        let source = read(Opened::new(content, "a.csv", Origin::Live), parameters.as_object().unwrap(), None);
+        crate::common::log_of(&*source.unwrap(), "v", Selection::default()).unwrap().rows.remove(0)
+    };
+    assert_eq!(first_time(["02:40", "02:50", "02:00"]), "2020-10-25T00:40:00Z 1.5");
+    assert_eq!(first_time(["02:40", "02:50", "03:00"]), "2020-10-25T01:40:00Z 1.5");
+}

@@ -21,6 +21,7 @@ mod finding;
 mod forgetting;
 mod hidden;
 mod loss;
+mod messages;
 mod nist;
 mod periods;
 mod reference;
