@@ -59,7 +59,7 @@ fn a_reading_counts_whether_the_retry_succeeds_or_not() {
         (&[5.0], 1, "INCONCLUSIVE"),
         (&[5.0], 2, "VERIFIED"),
     ] {
-        let mut manifest = manifest(&supply(voltages), attempts, 0.01);
+        let mut manifest = manifest(&supply(voltages), attempts, 0.1);
         manifest["derived"] =
             json!([{ "quantity": "power", "unit": "W", "expression": "voltage * current" }]);
         let power = json!({ "quantity": "power", "unit": "W", "max": 2 });
@@ -74,7 +74,7 @@ fn a_step_of_a_procedure_fails_although_its_first_check_is_judged() {
     for (voltages, decision, verdict) in
         [(&[9.2], "does_not_conform", "FALSIFIED"), (&[5.0], "conforms", "INCONCLUSIVE")]
     {
-        let mut manifest = manifest(&supply(voltages), 1, 0.01);
+        let mut manifest = manifest(&supply(voltages), 1, 0.1);
         let expect = json!({ "voltage": { "max": 5.1, "unit": "V" } });
         let steps = json!([
             { "name": "first", "type": "measurement", "instrument": "psu", "expect": expect },
@@ -97,7 +97,7 @@ fn a_step_of_a_procedure_fails_although_its_first_check_is_judged() {
 #[test]
 fn a_watch_that_ends_before_its_retry_keeps_the_reading() {
     let address = supply(&[9.2]);
-    let mut manifest = manifest(&address, 2, 300.0);
+    let mut manifest = manifest(&address, 2, 10.0);
     manifest["instruments"][0]["probeInterval"] = "1h".into();
     let host = Server::start();
     assert_eq!(host.run(["tenant", "set", "default", "--allow-tcp", &address]).code, 0);
