@@ -94,6 +94,14 @@ def test_incomplete_backups_fail_and_do_not_displace_the_last_complete_one(run, 
     assert newest in run("restore")[1][0]
 
 
+def test_backups_from_a_wrong_clock_displace_no_real_one(run, tmp_path):
+    for year in (2019, 2020, 2198, 2199):
+        (tmp_path / f"backups/inquisitor-{year}0101T000000Z.tar").touch()
+    assert run("backup", KEEP="2")[0] == 0
+    years = [name[11:15] for name in sorted(os.listdir(tmp_path / "backups"))]
+    assert (years[0], years[2:]) == ("2020", ["2198", "2199"])
+
+
 def test_the_newest_backup_is_restored_once(run, tmp_path):
     (tmp_path / "data/lost+found").mkdir()
     assert run("restore") == (1, []), "there is no backup"

@@ -16,10 +16,13 @@ esac
 mv "$partial/backup.tar" "$file"
 sync .
 echo "Wrote $file."
-# The newest complete backup always stays, because it can repair the damage.
-complete=("$SERVICE"-????????T??????Z.tar)
+# A backup with a later date shows that a clock was wrong. It is not counted, or it would displace the real newest ones.
 shopt -s nullglob
-printf '%s\n' "$SERVICE"-????????T??????Z{,-incomplete}.tar | sort | head -n "-$KEEP" | while read -r old; do
-  if [ "$old" != "${complete[-1]}" ]; then rm -v -- "$old"; fi
+backups=$(printf '%s\n' "$SERVICE"-????????T??????Z{,-incomplete}.tar | sort)
+backups=${backups%"$file"*}$file
+# The newest complete backup always stays, because it can repair the damage.
+complete=$(sed -n '/Z\.tar$/h; ${x;p}' <<<"$backups")
+head -n "-$KEEP" <<<"$backups" | while read -r old; do
+  if [ "$old" != "$complete" ]; then rm -v -- "$old"; fi
 done
 exit "$status"
