@@ -167,8 +167,12 @@ fn a_watch_reads_each_new_file_of_its_pattern_and_misses_one_that_has_gone() {
     let data = folder_with(&[("a.csv", &rows(4.5)), ("b.csv", &rows(4.6))]);
     let (host, first) = watch_of(&data, "*.csv");
     std::fs::remove_file(data.path().join("b.csv")).unwrap();
-    std::fs::write(data.path().join("c.csv"), rows(20.0)).unwrap();
-    let alarm = host.until("the alarm of the new file", || fridge::json(&host, "alarm list").get(0).cloned());
+    // The excursion is over before the host adds the file.
+    let over =
+        format!("{}{},4.5\n", rows(20.0), jiff::Timestamp::now() + jiff::SignedDuration::from_millis(1));
+    std::fs::write(data.path().join("c.csv"), over).unwrap();
+    let alarm =
+        host.until("the alarm of the new file", || fridge::json(&host, "alarm list --all").get(0).cloned());
     assert_eq!(alarm["subject"], "c", "{alarm:#}");
     let second = alarm["inquiry"].as_str().unwrap();
     assert_ne!(second, first);

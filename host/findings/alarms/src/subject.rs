@@ -264,7 +264,10 @@ impl Subject {
         // Nor does a swap, so the late rows of the earlier probe are no first backlog.
         let was_swapped =
             values.instruments.iter().any(|id| context.timeline.swaps.contains_key(id.as_str()));
-        if was_swapped && context.asked.from.is_none() {
+        // The pattern that has matched a new file has asked for its rows since the watch began.
+        let is_new_file =
+            values.instruments.iter().any(|id| context.timeline.new_files.contains(id.as_str()));
+        if (was_swapped || is_new_file) && context.asked.from.is_none() {
             answers_from = answers_from.min(news.began);
         }
         let is_new = |sample: &&Sample| match context.window.novelty(&values.instruments, sample.time) {
