@@ -23,7 +23,7 @@ fn value(minute: i64) -> String {
 
 /// The export of a logger that has read every ten minutes.
 fn export(serial: usize, minutes: Range<i64>) -> String {
-    let mut text = format!("Serial number,TL-{serial}\n\nTime,Temperature (°C)\n");
+    let mut text = format!("Serial number,TL-7{serial}\n\nTime,Temperature (°C)\n");
     for minute in minutes.step_by(10) {
         writeln!(text, "{},{}", time(minute), value(minute)).unwrap();
     }
@@ -48,7 +48,7 @@ async fn a_logger_that_lacks_much_of_a_trip_is_a_question() {
     assert_eq!(ways(&files, "--from 2026-03-02T08:00").await, ASKED);
     assert_eq!(ways(&files, "--until 2026-03-02T09:30").await, ["VERIFIED"]);
     assert_eq!(ways(&files, "--until 2026-03-04T08:00").await, ["INCONCLUSIVE"]);
-    assert_eq!(ways(&files, "--sensor TL-1").await, ["VERIFIED"]);
+    assert_eq!(ways(&files, "--sensor TL-71").await, ["VERIFIED"]);
     let warm = [files[0].replace(",4.6", ",9.6"), files[1].clone()];
     assert_eq!(ways(&warm, "").await, ["FALSIFIED"]);
 }
