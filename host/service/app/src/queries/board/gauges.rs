@@ -10,6 +10,7 @@ use inquisitor_model::finding::{
     Finding, InstrumentSummary, Remark, RequirementFinding, Spot, State, SubjectFinding,
 };
 use inquisitor_model::format;
+use inquisitor_model::reading::is_overload;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_model::units::Converter;
 use inquisitor_report::reading_in_words;
@@ -192,8 +193,12 @@ fn watched(
         && let Some(latest) = summary.latest.iter().find(|latest| latest.quantity == asked.quantity)
         && let Some(value) = latest.excluded()
     {
-        let value = format::with_unit(&format::plain(value), &latest.unit);
-        notes.push(format!("{value} is excluded; check the probe"));
+        if is_overload(value) {
+            notes.push("The value is beyond the measuring range".to_owned());
+        } else {
+            let value = format::with_unit(&format::plain(value), &latest.unit);
+            notes.push(format!("{value} is excluded; check the probe"));
+        }
     }
     for remark in &finding.remarks_details {
         if let Remark::StaleReadings { subject: stale, age } = remark
