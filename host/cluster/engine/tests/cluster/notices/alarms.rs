@@ -1,5 +1,7 @@
 //! The messages about excursions: which alarms share one, and when one is an all-clear.
 
+use std::time::Duration;
+
 use inquisitor_manifest::spec::ReceiverKind;
 use serde_json::Value;
 
@@ -71,6 +73,25 @@ fn an_overload_is_told_in_words_and_ends_with_the_next_value() {
             text(&end["title"]).contains("reads again, at 5 °C; beyond the measuring range for "),
             "{end}"
         );
+    });
+}
+
+#[test]
+fn a_day_that_is_too_warm_on_average_is_told_when_it_closes() {
+    play(async |site| {
+        let fridge = manifest("Fridge", &[("shelf", "2h")], &[PHONE])
+            .replace("1min", "30min")
+            .replace("max: 8", "max: 8, max_mkt: 6");
+        site.set(&["shelf"], Sensor::Reads(3.0));
+        site.watch(&format!("{fridge}period: day\ntime_zone: UTC\n")).await;
+        // The watch begins at eight. Its mean since then stays below the limit, but that of the second day does not.
+        for (value, hours) in [(3.0, 16), (6.6, 24), (3.0, 5)] {
+            site.set(&["shelf"], Sensor::Reads(value));
+            tokio::time::sleep(Duration::from_secs(hours * 3600)).await;
+        }
+        let message = site.message_with("(mean kinetic temperature)").await;
+        assert!(message.contains("above 6 °C"), "{message}");
+        assert_eq!(site.messages().len(), 1);
     });
 }
 
