@@ -11,10 +11,10 @@ use super::comparison::compare;
 use super::courses::{Courses, SubjectCourse, Values};
 use super::decision::decide;
 use super::evidence::Evidence;
-use super::limits::Limits;
+use super::limits::{Limits, kinetic_temperature};
 use super::subject::Judge;
 use super::tally::{Period, Tally};
-use super::usage::Usage;
+use super::usage::{KineticMean, Total, Usage};
 use super::{CONSENSUS, all_subjects};
 
 /// Returns the subjects of each requirement, and the next carryover. `tallies` were taken out of `carryover`, so that
@@ -85,7 +85,7 @@ fn follow_requirement<'t>(
             decision: decide(&judged.causes),
             present: judged.tally.present.unwrap_or(no_data),
             latest: judged.tally.latest(&limits),
-            usage: Usage::of(&judged.tally, &limits, &courses.unit),
+            usage: usage_of(&judged.tally, &limits, &courses.unit),
             values: judged.values.unwrap_or_default(),
         });
     }
@@ -97,4 +97,25 @@ fn follow_requirement<'t>(
     }
     courses.limits = Some(limits);
     courses
+}
+
+fn usage_of(tally: &Tally, limits: &Limits, unit: &str) -> Usage {
+    let mut usage = Usage::default();
+    for (allowance, stated) in limits.allowances.iter().enumerate() {
+        if let Some(permitted) = stated.in_total {
+            usage.totals.push(Total { allowance, used: tally.total(limits, allowance), permitted });
+        }
+    }
+    let mut add_mean = |activity: f64, max: f64| {
+        if let Some(value) = kinetic_temperature(activity, unit) {
+            usage.kinetic.push(KineticMean { value, max });
+        }
+    };
+    if let Some((max, [.., activity])) = limits.max_mkt.zip(tally.sums.means()) {
+        add_mean(activity, max);
+    }
+    for (kinetic, limit) in tally.kinetic.iter().zip(&limits.kinetic) {
+        add_mean(kinetic.present(limit.window), limit.stated_max);
+    }
+    usage
 }

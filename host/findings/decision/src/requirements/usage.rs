@@ -2,9 +2,6 @@
 
 use inquisitor_values::TimeSpan;
 
-use super::limits::{Limits, kinetic_temperature};
-use super::tally::Tally;
-
 /// The totals and the means of one subject, as measured and without a guard band.
 #[derive(Default)]
 pub struct Usage {
@@ -32,27 +29,4 @@ pub struct KineticMean {
     pub value: f64,
     /// Its limit.
     pub max: f64,
-}
-
-impl Usage {
-    pub(super) fn of(tally: &Tally, limits: &Limits, unit: &str) -> Self {
-        let mut usage = Self::default();
-        for (allowance, stated) in limits.allowances.iter().enumerate() {
-            if let Some(permitted) = stated.in_total {
-                usage.totals.push(Total { allowance, used: tally.total(limits, allowance), permitted });
-            }
-        }
-        let mut add_mean = |activity: f64, max: f64| {
-            if let Some(value) = kinetic_temperature(activity, unit) {
-                usage.kinetic.push(KineticMean { value, max });
-            }
-        };
-        if let Some((max, [.., activity])) = limits.max_mkt.zip(tally.sums.means()) {
-            add_mean(activity, max);
-        }
-        for (kinetic, limit) in tally.kinetic.iter().zip(&limits.kinetic) {
-            add_mean(kinetic.present(limit.window), limit.stated_max);
-        }
-        usage
-    }
 }
