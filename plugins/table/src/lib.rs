@@ -42,7 +42,9 @@ impl Instrument for Table {
     fn observe(&mut self, step: Step, context: &Context) -> Result<Observation, Error> {
         let columns: Vec<ColumnInfo> = context.substrate().columns()?;
         match Plan::new(&self.parameters, &columns) {
-            Ok(plan) => read::read(&plan, &Labels::survey(plan.reader(step.is_round), &columns, context)?, context),
+            Ok(plan) => {
+                read::read(&plan, &Labels::survey(plan.reader(step.is_round), &columns, context)?, context)
+            }
             Err(_) if self.lacks_values(&columns, context)? => {
                 Err(Error::unavailable("no row has a value in the columns that `value` names"))
             }

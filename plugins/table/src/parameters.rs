@@ -358,7 +358,11 @@ impl<'a> Plan<'a> {
                 Some(Uncertainty::Column(name)) => Some(name),
                 _ => None,
             },
-            conditions: self.conditions.iter().map(|(column, wanted)| (column.as_str(), wanted.value())).collect(),
+            conditions: self
+                .conditions
+                .iter()
+                .map(|(column, wanted)| (column.as_str(), wanted.value()))
+                .collect(),
             conditions_at: "/where",
             channel: self.channel.as_deref(),
             ignored: self.ignored,

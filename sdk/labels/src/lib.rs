@@ -13,7 +13,9 @@ use inquisitor_columns::labels::{IdField, StatusField};
 use inquisitor_columns::notes::{self, FAULTY, NOT_BEFORE, Notes};
 use inquisitor_columns::quantity_in;
 use inquisitor_columns::sensors::{FIRST_CHANNEL, Label, Sensors};
-use inquisitor_sdk::{Batch, ColumnInfo, ColumnType, Context, Error, Selection, Series, SubstrateError, Value};
+use inquisitor_sdk::{
+    Batch, ColumnInfo, ColumnType, Context, Error, Selection, Series, SubstrateError, Value,
+};
 
 /// The column with the topic of a broker's message.
 const TOPIC: &str = "topic";
@@ -97,7 +99,8 @@ impl<'a> Labels<'a> {
             of_values.push(own);
         }
         let state = context.load_state().and_then(|bytes| serde_json::from_slice(&bytes).ok());
-        let mut labels = Self { reader, of_values, has_notes, sensors: state.unwrap_or_default(), matter: false };
+        let mut labels =
+            Self { reader, of_values, has_notes, sensors: state.unwrap_or_default(), matter: false };
         if labels.columns().next().is_some() {
             labels.follow_rows(context)?;
         }
@@ -198,7 +201,8 @@ impl<'a> Labels<'a> {
                     if batch.value(own.name, row)?.is_none() {
                         continue;
                     }
-                    self.matter |= notes.kept.is_some() || own.fault(&self.reader, &batch, row, &notes)?.is_some();
+                    self.matter |=
+                        notes.kept.is_some() || own.fault(&self.reader, &batch, row, &notes)?.is_some();
                     if own.shows_sensors {
                         let labels = own.labels(&self.reader, &batch, row, &notes)?;
                         self.sensors.entry(own.quantity.to_owned()).or_default().note(&labels, *time);

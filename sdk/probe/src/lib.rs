@@ -270,7 +270,12 @@ impl Probe {
     ) -> Result<(), Error> {
         if let Some(status) = meaning.fault.as_ref().filter(|_| observation.losses().len() < MAX_FAULTS) {
             let time = time.unwrap_or_else(|| context.now());
-            observation.note_loss(self.kind.quantity, time, time, &format!("a row has the status {status:?}"))?;
+            observation.note_loss(
+                self.kind.quantity,
+                time,
+                time,
+                &format!("a row has the status {status:?}"),
+            )?;
         }
         Ok(())
     }

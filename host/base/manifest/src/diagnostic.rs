@@ -189,7 +189,13 @@ impl Code {
     /// Returns whether a manifest of this edition is valid in spite of this mistake.
     fn is_accepted_in(self, edition: Edition) -> bool {
         edition == Edition::First
-            && matches!(self, Self::UnknownStepType | Self::UnknownPhase | Self::UnaskedSimulation | Self::UnsupportedOption)
+            && matches!(
+                self,
+                Self::UnknownStepType
+                    | Self::UnknownPhase
+                    | Self::UnaskedSimulation
+                    | Self::UnsupportedOption
+            )
     }
 }
 
