@@ -433,7 +433,9 @@ fn a_second_signal_stops_at_once() {
 fn the_printed_configuration_holds_no_secret_and_empty_variables_count_as_not_set() {
     let printed = |command: &mut Command| ended(command.args(["serve", "--print-config"]));
     let shown = printed(
-        inquisitor().env("API_KEY", "hunter22-hunter22").env("MANIFEST_DIR", "").env("HTTP_LISTEN", ""),
+        inquisitor()
+            .envs([("API_KEY", "hunter22-hunter22"), ("ALLOW_PLAIN_HTTP", "true")])
+            .envs([("MANIFEST_DIR", ""), ("HTTP_LISTEN", "")]),
     );
     assert_eq!(shown.code, 0, "{}", shown.stderr);
     assert!(shown.stdout.contains("http-listen = \"0.0.0.0:8000\""), "{}", shown.stdout);

@@ -44,6 +44,7 @@ fn a_single_host_reports_a_lost_blob_backs_up_the_rest_and_takes_it_from_an_earl
     succeeded(run([
         "backup",
         "restore",
+        "--resume",
         &tuesday,
         "--data-dir",
         folder.path().join("data").to_str().unwrap(),
