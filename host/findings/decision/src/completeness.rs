@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use inquisitor_manifest::spec::Subject;
 use inquisitor_model::finding::{NotApplied, RequirementFinding};
-use inquisitor_model::reading::StepFailure;
+use inquisitor_model::reading::{Observed, StepFailure};
 use inquisitor_values::InstrumentId;
 
 use crate::requirements::Evidence;
@@ -24,8 +24,14 @@ pub(crate) fn has_failed_step(
         return false;
     }
     if !plan.is_procedure() {
-        // Any other inquiry may miss a measurement, but not a step that sets a device.
-        return failures.iter().any(|failure| !failure.is_of_measurement(plan));
+        // Any other inquiry may miss a measurement, but not a step that sets a device. Nor may a single run rest only on
+        // readings that were taken before a failure.
+        let has_completed = |observed: &Observed| {
+            !observed.observation.is_empty() && failures.iter().all(|failure| failure.step != observed.step)
+        };
+        let has_only_failures =
+            evidence.clock.is_none() && !table.sources.iter().any(|(observed, _)| has_completed(observed));
+        return has_only_failures || failures.iter().any(|failure| !failure.is_of_measurement(plan));
     }
     let max_faulty = plan.arbitration.max_faulty as usize;
     let mut combined: BTreeSet<&str> = BTreeSet::new();

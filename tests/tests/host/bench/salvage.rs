@@ -72,7 +72,7 @@ fn a_reading_counts_whether_the_retry_succeeds_or_not() {
 #[test]
 fn a_step_of_a_procedure_fails_although_its_first_check_is_judged() {
     for (voltages, decision, verdict) in
-        [(&[9.2], "does_not_conform", "FALSIFIED"), (&[5.0], "conforms", "INCONCLUSIVE")]
+        [(&[9.2], "does not conform", "FALSIFIED"), (&[5.0], "conforms", "INCONCLUSIVE")]
     {
         let mut manifest = manifest(&supply(voltages), 1, 0.1);
         let expect = json!({ "voltage": { "max": 5.1, "unit": "V" } });

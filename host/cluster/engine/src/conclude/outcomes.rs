@@ -46,7 +46,9 @@ fn outcome(state: &StepState) -> (StepStatus, Option<String>, usize) {
     let failed = rounds.iter().filter(|record| !record.result.is_completed()).count();
     let mut notes = Vec::new();
     if failed > 0 {
-        notes.push(format!("{failed} of the last {} rounds did not complete", rounds.len()));
+        let empty = rounds.iter().filter(|record| !record.has_observation()).count();
+        let how = if empty == failed { "brought no readings" } else { "did not complete" };
+        notes.push(format!("{failed} of the last {} rounds {how}", rounds.len()));
     }
     if state.missed > 0 {
         notes.push(match state.missed {
