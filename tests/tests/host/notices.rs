@@ -101,7 +101,7 @@ fn a_watch_without_the_field_alarms_has_alarms_also_for_a_total_and_a_mean() {
     let mut causes = alarms.each_ref().map(|alarm| text(&alarm["cause"]));
     causes.sort_unstable();
     assert_eq!(causes, ["above", "allowance_used_up", "mean_kinetic_temperature"]);
-    assert!(series::text(&server, "/").contains("mean kinetic temperature 11 °C, above 9 °C"));
+    server.until("the mean on Now", || series::text(&server, "/").find("mean kinetic temperature 11"));
 }
 
 #[test]

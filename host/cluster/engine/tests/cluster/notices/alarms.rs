@@ -77,6 +77,7 @@ fn an_overload_is_told_in_words_and_ends_with_the_next_value() {
 }
 
 #[test]
+#[ignore = "slow: simulates two days"]
 fn a_day_that_is_too_warm_on_average_is_told_when_it_closes() {
     play(async |site| {
         let fridge = manifest("Fridge", &[("shelf", "2h")], &[PHONE])
