@@ -11,6 +11,7 @@ def test_the_demo_has_one_alarm_no_warning_and_a_procedure_that_passes(visitor, 
         page = visitor(host)
         page.goto("/")
         expect(page.locator(".tile.good")).to_have_count(7)
+        expect(page.locator(".tile", has_text="Simulated")).to_have_count(8)
         expect(page.locator(".matters li")).to_contain_text(["Vaccine fridge"])
         until("the notice", lambda: "the demo's receiver got a notice" in (tmp_path / "log").read_text())
         for path in ["/sensors", "/host", "/"]:

@@ -511,7 +511,7 @@ mod tests {
     #[test]
     fn what_is_beyond_the_bound_is_counted_and_errors_win() {
         let mut diagnostics = Diagnostics::default();
-        diagnostics.push(diagnostic(Code::UnknownPhase));
+        diagnostics.push(diagnostic(Code::LateStep));
         for _ in 0..MAX_DIAGNOSTICS + 4 {
             diagnostics.push(diagnostic(Code::UnknownField));
         }

@@ -4,7 +4,7 @@
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use crate::diagnostic::list;
+use crate::diagnostic::{list, quote};
 
 const KEYWORD: &str = "x-inquisitor-simulates";
 
@@ -27,6 +27,7 @@ impl Simulation {
     }
 
     pub(crate) fn parameters_in_words(&self) -> String {
-        list(self.0.iter().map(String::as_str))
+        let quoted: Vec<String> = self.0.iter().map(|name| quote(name)).collect();
+        list(quoted.iter().map(String::as_str))
     }
 }

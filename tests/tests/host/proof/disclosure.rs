@@ -11,7 +11,9 @@ pub(super) const WARM: &str = "time,sensor,temperature\n2026-03-02T10:00:00Z,a,5
 
 /// The changes, after one object of the manifest got further fields.
 fn changes(desk: &Desk, pointer: &str, fields: &Value, options: &[&str]) -> String {
-    desk.write("warm.csv", WARM);
+    // A second sensor would be a channel of its own, unless a parameter selects the first.
+    let rows = if fields.get("sensor").is_some() { WARM.to_owned() } else { WARM.replace(",b,", ",a,") };
+    desk.write("warm.csv", &rows);
     let mut manifest = json!({
         "instruments": [{ "id": "probe", "type": "thermal", "source": { "type": "file", "path": "warm.csv" }, "parameters": { "accuracy": 0.3 } }],
         "requirements": [{ "quantity": "temperature", "unit": "Cel", "min": 2, "max": 8, "max_gap": "1h", "of": "each_instrument" }],

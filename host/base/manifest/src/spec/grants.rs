@@ -89,7 +89,7 @@ pub(crate) struct HttpGrant {
     /// The user name for a server that asks for a login, by Digest or Basic authentication.
     #[field(value = TextRule::Key)]
     user: Option<String>,
-    /// That user's password, best as a secret reference such as `${NAME}`. The default is empty.
+    /// That user's password. The default is empty.
     #[field(value = TextRule::Key)]
     password: Option<String>,
     #[field(flatten)]

@@ -451,11 +451,9 @@ fn every_cycle_is_reported() {
 
 #[test]
 fn warnings_do_not_stop_a_plan() {
-    let validated =
-        validate("m.yaml", &good_but("    - name: p", "    - warmup\n    - name: p"), &Installed::new());
+    let validated = validate("m.yaml", &good_but("name: A", "name: ${A}"), &Installed::new());
     assert_eq!(validated.diagnostics.summary(), "1 warning");
-    let plan = validated.plan.unwrap();
-    assert_eq!(plan.steps[0].name, "warmup/t");
+    assert_eq!(validated.plan.unwrap().name, "${A}");
 }
 
 #[test]

@@ -69,7 +69,7 @@ fn it_refuses_what_the_parser_refuses_and_accepts_what_it_accepts() {
         ("/protocol/phases", json!([]), false),
         ("/protocol/phases/0", json!("execution"), true),
         ("/protocol/phases/1/steps", json!([]), false),
-        ("/protocol/phases/1/steps/1/type", json!("an own word"), true),
+        ("/protocol/phases/1/steps/1/type", json!("an own word"), false),
         ("/protocol/phases/1/steps/1/depends", json!([]), false),
         ("/substrate/source/type", json!("kafka"), false),
         ("/substrate/source", json!({ "type": "synthetic", "generator": "echo" }), true),

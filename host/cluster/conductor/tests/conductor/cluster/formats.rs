@@ -137,8 +137,11 @@ async fn a_new_cluster_has_the_newest_format_even_if_a_member_is_missing() {
 async fn the_command_names_a_member_that_is_old_or_down() {
     let mut cluster = Cluster::of_release(PREVIOUS).await;
     cluster.replace_all(&["a", "b"], NEWEST).await;
-    let message = refused_switch(cluster.member("b")).await;
-    assert!(message.contains("member `c` reads formats up to 12, so upgrade it first"), "{message}");
+    for leader in ["c", "a"] {
+        cluster.member("b").transfer_leader(Some(leader)).await.unwrap();
+        let message = refused_switch(cluster.member("b")).await;
+        assert!(message.contains("member `c` reads formats up to 12, so upgrade it first"), "{message}");
+    }
     let formats: Vec<_> = cluster.member("a").members().iter().map(|member| member.newest_format).collect();
     assert_eq!(formats, [NEWEST, NEWEST, PREVIOUS].map(|format| Some(format.0)));
     cluster.has_format(PREVIOUS).await;

@@ -41,6 +41,8 @@ pub struct Gauge {
     pub requirement: Option<String>,
     /// Whether its alarms are paused.
     pub is_paused: bool,
+    /// Whether its value rests on readings that were made up.
+    pub is_simulated: bool,
     /// The current state. `None` if a value is present but has no limits to be compared with.
     pub state: Option<State>,
     /// Whether the finding is too old to say anything about the present.
@@ -116,6 +118,7 @@ pub(super) fn of(
             state: if is_silent { Some(State::NoData) } else { None },
             notes: if is_unwatched { vec!["No requirement covers it".to_owned()] } else { Vec::new() },
             is_outdated: false,
+            is_simulated: false,
             is_paused: false,
             value: latest.usable.map(|spot| {
                 (reading_in_words(finding, &latest.quantity, spot.value), format::unit(&latest.unit))
@@ -133,10 +136,8 @@ pub(super) fn of(
     }
     let simulated: HashSet<&String> = finding.simulated_instruments().iter().collect();
     for gauge in &mut gauges {
-        if simulated.contains(&gauge.instrument) || gauge.inputs.iter().any(|input| simulated.contains(input))
-        {
-            gauge.notes.insert(0, "Simulated".to_owned());
-        }
+        let has_simulated_input = gauge.inputs.iter().any(|input| simulated.contains(input));
+        gauge.is_simulated = has_simulated_input || simulated.contains(&gauge.instrument);
     }
     gauges
 }
@@ -226,6 +227,7 @@ fn watched(
         state: subject.present.map(|present| present.state),
         notes,
         is_outdated: false,
+        is_simulated: false,
         is_paused,
         value: subject.latest.map(|value| match ContactWords::of_unit(&asked.unit) {
             Some(words) => (words.word(value).to_owned(), String::new()),
