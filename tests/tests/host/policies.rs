@@ -15,12 +15,12 @@ fn a_policy_cannot_forbid_what_a_running_watch_uses() {
         format!("alarms: {{ notify: [{{ type: webhook, url: 'http://{}/team' }}] }}\n", hook.address);
     let id = submit(&server, &format!("{FRIDGE}{alarms}"), &[]);
 
-    for narrowed in [&["--allow-http"][..], &["--plugins", "thermal"]] {
-        let refused = set(narrowed);
+    for narrowed in [["--allow-http", "127.0.0.1:1"], ["--plugins", "thermal"]] {
+        let refused = set(&narrowed);
         assert!(refused.code == 1 && refused.stderr.contains("`fridge`"), "{refused:?}");
     }
-    succeeded(set(&["--allow-tcp"]));
+    succeeded(set(&["--allow-tcp", "127.0.0.1:1"]));
     succeeded(server.run(["inquiry", "cancel", &id]));
     server.until("the end", || (json(&server, "inquiry show fridge")["status"] != "running").then_some(()));
-    succeeded(set(&["--allow-http"]));
+    succeeded(set(&["--allow-http", "127.0.0.1:1"]));
 }
