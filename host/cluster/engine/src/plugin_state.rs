@@ -3,10 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use inquisitor_decision::revisions::keeps_source;
 use inquisitor_journal::lineage::SuccessionKind;
 use inquisitor_journal::{Inquiry, Journal, JournalError, KeptState, StepRecord};
 use inquisitor_manifest::plan::{Action, Plan};
-use inquisitor_manifest::spec::{Parameters, Substrate};
+use inquisitor_manifest::spec::Parameters;
 use inquisitor_runtime::without_checkpoint;
 use inquisitor_values::InstrumentId;
 use semver::Version;
@@ -42,7 +43,7 @@ fn loss(before: &Plan, after: &Plan, id: &InstrumentId) -> Option<StateLoss> {
         return Some(StateLoss::OtherPlugin);
     };
     let has_same_settings = old.parameters == new.parameters
-        && is_same_source(before.source_of(old), after.source_of(new))
+        && keeps_source(before, after, id)
         && rounds(before, id).map(|(_, given)| given).eq(rounds(after, id).map(|(_, given)| given));
     if old.plugin != new.plugin {
         Some(StateLoss::OtherPlugin)
@@ -53,19 +54,6 @@ fn loss(before: &Plan, after: &Plan, id: &InstrumentId) -> Option<StateLoss> {
     } else {
         None
     }
-}
-
-/// Instruments share the columns of their pushes and streams. A column that is added or removed for another instrument does
-/// not change what this one reads.
-fn is_same_source(before: Option<&Substrate>, after: Option<&Substrate>) -> bool {
-    let without_columns = |source: &Substrate| {
-        let mut source = source.clone();
-        if let Substrate::Push { parameters } | Substrate::Stream { parameters, .. } = &mut source {
-            parameters.remove("types");
-        }
-        source
-    };
-    before.map(without_columns) == after.map(without_columns)
 }
 
 /// Returns the position and the parameters of each repeated step of an instrument.

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument};
-use inquisitor_manifest::spec::{Arbitration, Axiom, Calibration, Derived, Requirement, Subject};
+use inquisitor_manifest::spec::{Arbitration, Axiom, Calibration, Derived, Requirement, Subject, Substrate};
 use inquisitor_model::subject::{Instruments as _, PRIME};
 use inquisitor_values::{InstrumentId, SubjectName, TimeSpan, Timestamp};
 
@@ -146,6 +146,19 @@ pub fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
         Some((&one.plugin, &one.parameters, units, &plan.site))
     });
     before.is_some() && before == after
+}
+
+/// Returns whether an instrument has the same source after an edit, and so the same sensors. Instruments share the columns of
+/// their pushes and streams, and one that is added or removed for another instrument changes nothing.
+pub fn keeps_source(before: &Plan, after: &Plan, id: &str) -> bool {
+    let [before, after] = [before, after].map(|plan| {
+        let mut source = plan.source_of_id(id)?.clone();
+        if let Substrate::Push { parameters } | Substrate::Stream { parameters, .. } = &mut source {
+            parameters.remove("types");
+        }
+        Some(source)
+    });
+    before == after
 }
 
 /// Whether two instruments read the same value of the same pushed or published messages.
@@ -341,11 +354,11 @@ impl Combined {
         for (position, Replaced { plan: before, until }) in replaced.iter().enumerate() {
             let after = replaced.get(position + 1).map_or(&self.plan, |next| &next.plan);
             for (id, old) in &before.instruments {
-                if after
-                    .instruments
-                    .get(id)
-                    .is_some_and(|new| new.digest != old.digest || new.parameters != old.parameters)
-                {
+                if after.instruments.get(id).is_some_and(|new| {
+                    new.digest != old.digest
+                        || new.parameters != old.parameters
+                        || !keeps_source(before, after, id)
+                }) {
                     all.entry(id.to_string()).or_default().push(*until);
                 }
             }

@@ -28,11 +28,10 @@ pub(super) fn of(content: &Content, syntax: &Syntax, dialect: &Dialect, time: i6
         }
     }
     let [late, early] = guesses;
-    // The wrong guess makes the rows jump by an hour.
-    if early.distance < late.distance {
+    if early.detour() < late.detour() {
         return Some(early.arrival);
     }
-    let is_open = late.distance == early.distance && late.latest != early.latest;
+    let is_open = late.detour() == early.detour() && late.latest != early.latest;
     let is_old = late.latest.is_some_and(|latest| time.saturating_sub(latest) > MAX_AGE);
     if is_open && is_old { None } else { Some(late.arrival) }
 }
@@ -43,15 +42,21 @@ struct Guess {
     states: Vec<ColumnState>,
     previous: Option<i64>,
     latest: Option<i64>,
-    /// The sum of the differences between consecutive times.
-    distance: u64,
+    /// The sums of the steps from one time to a later one, and to an earlier one.
+    forward: u64,
+    back: u64,
 }
 
 impl Guess {
     fn new(dialect: &Dialect, time: i64, begins_in_first_pass: bool) -> Self {
         let arrival = Arrival { time, begins_in_first_pass };
         let states = vec![ColumnState::new(Some(arrival)); dialect.columns.len()];
-        Self { arrival, states, previous: None, latest: None, distance: 0 }
+        Self { arrival, states, previous: None, latest: None, forward: 0, back: 0 }
+    }
+
+    /// Returns the length of all steps, and then of those against the rows' order. A wrong guess adds a jump by an hour.
+    fn detour(&self) -> (u64, u64) {
+        (self.forward.saturating_add(self.back), self.forward.min(self.back))
     }
 
     /// Returns the time of the next row, if it has one.
@@ -64,8 +69,9 @@ impl Guess {
                 _ => None,
             }
         })?;
-        let step = self.previous.replace(time).map_or(0, |previous| previous.abs_diff(time));
-        self.distance = self.distance.saturating_add(step);
+        let previous = self.previous.replace(time).unwrap_or(time);
+        let sum = if previous < time { &mut self.forward } else { &mut self.back };
+        *sum = sum.saturating_add(previous.abs_diff(time));
         self.latest = self.latest.max(Some(time));
         Some(time)
     }

@@ -64,7 +64,8 @@ fn an_empty_frame_is_an_empty_cell_and_one_above_the_limit_is_a_loss() {
 fn text_formats_have_base64() {
     let decode = |body: &str| of_frames().decode(&Message::new(body.as_bytes(), NOW)).unwrap();
     for body in [r#"{"value":"+/8="}"#, r#"{"value":"-_8"}"#, "port,value\n1,+/8=\n", "up value=\"+/8=\""] {
-        assert_eq!(decode(body).lines, "{\"value\":\"+/8=\"}\n", "{body}");
+        let row: serde_json::Value = serde_json::from_str(&decode(body).lines).unwrap();
+        assert_eq!(row["value"], "+/8=", "{body}");
     }
     assert_eq!(decode(r#"{"value":"NULL"}"#).lines, "{}\n");
     assert!(sentence(&decode(r#"{"value":"cb f6"}"#).faults[0]).contains("is not base64"));

@@ -111,8 +111,11 @@ fn every_format_comes_to_the_same_row() {
         &utf_16,
         &gzip(b"time;site;v\n2026-03-02 09:00;a;4,5"),
     ] {
-        let expected = "{\"site\":\"a\",\"time\":\"2026-03-02T08:00:00Z\",\"v\":4.5}\n";
-        assert_eq!(push(&decoder, body).lines, expected, "{}", body.escape_ascii());
+        let mut row: Value = serde_json::from_str(&push(&decoder, body).lines).unwrap();
+        // Only a point has a measurement, which is noted.
+        row.as_object_mut().unwrap().remove("inquisitor:notes");
+        let expected = json!({ "site": "a", "time": "2026-03-02T08:00:00Z", "v": 4.5 });
+        assert_eq!(row, expected, "{}", body.escape_ascii());
     }
 }
 

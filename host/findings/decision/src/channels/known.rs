@@ -9,7 +9,7 @@ use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{SubjectName, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use crate::revisions::{name_after_edit, reads_alike};
+use crate::revisions::{keeps_source, name_after_edit, reads_alike};
 use crate::table::{Row, Table};
 
 /// The most channels of an inquiry, beside the first of each instrument. A finding has to fit into one log entry.
@@ -156,7 +156,7 @@ impl Channels {
     /// Keeps the channels that go on after an edit, with the names that they have in the plan `after`.
     pub(crate) fn hand_over(&mut self, before: &Plan, after: &Plan) {
         for instruments in self.0.values_mut() {
-            instruments.retain(|id, _| reads_alike(before, after, id));
+            instruments.retain(|id, _| reads_alike(before, after, id) && keeps_source(before, after, id));
             for own in instruments.values_mut() {
                 let subjects = own.subjects.iter();
                 own.subjects =

@@ -18,7 +18,7 @@ use crate::channels::Channels;
 use crate::dissent::Dissenters;
 use crate::exclusions::Judged;
 use crate::part::Part;
-use crate::revisions::{Stints, Terms, is_calibrated_alike, name_after_edit, reads_alike};
+use crate::revisions::{Stints, Terms, is_calibrated_alike, keeps_source, name_after_edit, reads_alike};
 use crate::table::Table;
 
 /// The start time and the current time of a running inquiry.
@@ -205,6 +205,7 @@ impl Carryover {
             for (subject, tally) in self.courses.get(&asked.id).into_iter().flatten() {
                 let instrument = before.instrument_of(subject);
                 let goes_on = match before.instruments.contains_key(instrument) {
+                    true if before.is_channel(subject) && !keeps_source(before, after, instrument) => false,
                     true => reads_alike(before, after, instrument),
                     false => self.witnesses.values().flatten().any(|id| reads_alike(before, after, id)),
                 };

@@ -7,7 +7,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_model::finding::Combination;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::limits::Limits;
 use super::record::Record;
@@ -57,6 +57,7 @@ pub(super) fn follow(
             return;
         }
         was_lost |= !is_seen(&cursors);
+        let age = cursors.iter().flatten().filter_map(|cursor| cursor.unknown_age(time)).max();
         let mut parts: Vec<Vec<Part<'_>>> = cursors
             .iter_mut()
             .map(|cursors| cursors.iter_mut().filter_map(|one| one.advance(time, period)).collect())
@@ -73,6 +74,9 @@ pub(super) fn follow(
         }
         let sample = Sample { time, value, uncertainty: uncertainty.max(0.0) };
         tallies.push(sample, &[], !uncertainty.is_nan(), may_be_seen);
+        if let Some(age) = age {
+            tallies.may_be_older(sample, age);
+        }
         if time >= tallies.period.from {
             each(&sample);
         }
@@ -101,6 +105,13 @@ impl<'t> Cursor<'_, 't, '_> {
         let from = last.unwrap_or(start);
         let until = next.unwrap_or(period.until);
         last.or(next).is_some() && until <= from + self.record.max_gap
+    }
+
+    /// Returns how old the next reading may be, if it is dated at `time` and a broker has kept it.
+    fn unknown_age(&self, time: Timestamp) -> Option<TimeSpan> {
+        self.rest.first().filter(|next| next.time == time)?;
+        let moment = self.rest.chunk_by(|a, b| a.time == b.time).next()?;
+        self.record.of_unknown_age(moment).into_iter().map(|(_, age)| age).max()
     }
 
     /// Returns the record's value at `time`, which must not be after its next reading. Returns `None` if that

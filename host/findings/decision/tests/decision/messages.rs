@@ -1,10 +1,12 @@
 //! Readings that say more about themselves: that they may be older, are faulty, or are of a second sensor.
 
+use inquisitor_decision::revisions::keeps_source;
 use inquisitor_decision::{Carryover, Clock, Draft, conclude_running};
 use inquisitor_manifest::spec::{Allowance, Requirement, Subject, Substrate};
 use inquisitor_model::finding::{Decision, Verdict};
 use inquisitor_model::reading::{Observed, Series, Value};
 use inquisitor_values::TimeSpan;
+use serde_json::json;
 
 use crate::common::{SECOND, START, of_series, plan, shifted_by, strict_consensus, temperatures, why};
 
@@ -23,8 +25,9 @@ fn reading(second: i64, value: f64, attributes: &[(&str, Value)]) -> Series {
 }
 
 /// Watches an instrument for 2 to 8 °C, with excursions of up to `allowed`. `readings` gives those of each second.
-fn watch(allowed: TimeSpan, max_gap: TimeSpan, readings: impl Fn(i64) -> Vec<Series>) -> Draft {
+fn watch(of: Subject, allowed: TimeSpan, max_gap: TimeSpan, readings: impl Fn(i64) -> Vec<Series>) -> Draft {
     let mut plan = plan(&["a"]);
+    plan.arbitration.max_faulty = 0;
     let allowance = Allowance {
         up_to: Some(15.0),
         down_to: None,
@@ -34,7 +37,7 @@ fn watch(allowed: TimeSpan, max_gap: TimeSpan, readings: impl Fn(i64) -> Vec<Ser
         kinetic: None,
     };
     plan.requirements = vec![Requirement {
-        of: Some(Subject::EachInstrument),
+        of: Some(of),
         max_gap: Some(max_gap),
         allow: vec![allowance],
         ..strict_consensus()
@@ -63,10 +66,14 @@ fn watch(allowed: TimeSpan, max_gap: TimeSpan, readings: impl Fn(i64) -> Vec<Ser
 
 #[test]
 fn a_kept_reading_may_have_lasted_for_the_whole_outage() {
-    for (value, allowed, verdict) in
-        [(5.0, 8, Verdict::Verified), (9.5, 8, Verdict::Inconclusive), (9.5, 20, Verdict::Verified)]
-    {
-        let finding = watch(allowed * SECOND, 100 * SECOND, |second| match second {
+    for (of, value, allowed, verdict) in [
+        (Subject::EachInstrument, 5.0, 8, Verdict::Verified),
+        (Subject::EachInstrument, 9.5, 8, Verdict::Inconclusive),
+        (Subject::EachInstrument, 9.5, 20, Verdict::Verified),
+        (Subject::Consensus, 5.0, 8, Verdict::Verified),
+        (Subject::Consensus, 9.5, 8, Verdict::Inconclusive),
+    ] {
+        let finding = watch(of, allowed * SECOND, 100 * SECOND, |second| match second {
             11..28 => Vec::new(),
             28 => {
                 let since = Value::Integer(shifted_by(START, 10).as_nanos());
@@ -83,7 +90,7 @@ fn a_kept_reading_may_have_lasted_for_the_whole_outage() {
 #[test]
 fn a_faulty_reading_counts_only_as_bad_news() {
     for (value, verdict) in [(5.0, Verdict::Inconclusive), (12.0, Verdict::Falsified)] {
-        let finding = watch(8 * SECOND, 5 * SECOND, |second| match second {
+        let finding = watch(Subject::EachInstrument, 8 * SECOND, 5 * SECOND, |second| match second {
             20..40 => vec![reading(second, value, &[("faulty", Value::Boolean(true))])],
             _ => vec![reading(second, 5.0, &[])],
         });
@@ -99,7 +106,7 @@ fn the_first_sensor_keeps_its_past_when_a_second_one_appears() {
         (60, 5.0, [Decision::Conforms, Decision::Undecided]),
         (60, 20.0, [Decision::DoesNotConform, Decision::Undecided]),
     ] {
-        let finding = watch(8 * SECOND, 5 * SECOND, |second| {
+        let finding = watch(Subject::EachInstrument, 8 * SECOND, 5 * SECOND, |second| {
             if second < second_appears {
                 vec![reading(second, if second == 1 { past } else { 5.0 }, &[])]
             } else if second == second_appears {
@@ -112,4 +119,18 @@ fn the_first_sensor_keeps_its_past_when_a_second_one_appears() {
         let found = Vec::from_iter(subjects.map(|subject| (subject.subject.as_str(), subject.decision)));
         assert_eq!(found, [("a@[x]", expected[0]), ("a@[y]", expected[1])], "{}", why(&finding));
     }
+}
+
+#[test]
+fn only_the_columns_of_a_source_may_change_without_changing_its_sensors() {
+    let with = |parameters: serde_json::Value| {
+        let mut plan = plan(&["a"]);
+        let parameters = serde_json::from_value(parameters).unwrap();
+        plan.instruments.get_mut("a").unwrap().source =
+            Some(Substrate::Stream { url: "mqtt://broker".to_owned(), parameters });
+        plan
+    };
+    let before = with(json!({ "topics": ["x", "y"] }));
+    assert!(keeps_source(&before, &with(json!({ "topics": ["x", "y"], "types": { "v": "number" } })), "a"));
+    assert!(!keeps_source(&before, &with(json!({ "topics": ["x"] })), "a"));
 }

@@ -11,6 +11,7 @@ use inquisitor_model::legacy::losses::sentence;
 use inquisitor_model::loss::Loss;
 use inquisitor_substrate::message::ExpectedUnit;
 use inquisitor_values::Failure;
+use serde_json::Value;
 
 use super::decode::{Noting, RowsSoFar};
 use super::endpoint::Endpoint;
@@ -41,6 +42,9 @@ pub(crate) async fn listen<P: Protocol>(
     if asked.fixed_id.is_some() {
         refuse_shared_id(&context.request.inquiry.plan)?;
     }
+    if asked.topics.iter().any(|topic| is_shared(topic)) {
+        refuse_shared_group(&context.request.inquiry.plan, context.request.source)?;
+    }
     let (file, losses) = match context.request.wanted {
         Wanted::Rows(round) => messages::<P>(context, listeners, &endpoint, &asked, round).await?,
         Wanted::Access => {
@@ -69,6 +73,36 @@ fn refuse_shared_id(plan: &Plan) -> Result<(), Failure> {
                 "the instruments `{first}` and `{name}` have the same `client_id`, so each would disconnect the other; \
                  give each its own source and id"
             )));
+        }
+    }
+    Ok(())
+}
+
+fn is_shared(topic: &str) -> bool {
+    topic.starts_with("$share/") || topic.starts_with("$queue/")
+}
+
+/// A broker gives each message of a shared subscription to only one client, and each instrument of a watch is a client.
+/// Only the instruments that read `own`, or the same subscription at its broker, are refused.
+fn refuse_shared_group(plan: &Plan, own: &Substrate) -> Result<(), Failure> {
+    let mut readers = HashMap::new();
+    for (name, instrument) in
+        plan.instruments.iter().filter(|(_, instrument)| instrument.probe_interval.is_some())
+    {
+        let Some(source @ Substrate::Stream { parameters, .. }) = plan.source_of(instrument) else {
+            continue;
+        };
+        let parameters = if source.is_of_instrument() { &instrument.parameters } else { parameters };
+        let entries = parameters.get("topics").and_then(Value::as_array).into_iter().flatten();
+        let topics = entries.filter_map(|entry| entry.as_str().or_else(|| entry["topic"].as_str()));
+        for topic in topics.filter(|topic| is_shared(topic)) {
+            let (first, its_source) = *readers.entry((source.authority(), topic)).or_insert((name, source));
+            if first != name && (std::ptr::eq(source, own) || std::ptr::eq(its_source, own)) {
+                return Err(invalid(format!(
+                    "the instruments `{first}` and `{name}` both subscribe to `{topic}`, so each would get only some of its \
+                     messages; give each its own group, or subscribe without one"
+                )));
+            }
         }
     }
     Ok(())
@@ -185,4 +219,29 @@ fn no_rows(endpoint: &Endpoint, asked: &Topics, so_far: RowsSoFar) -> Failure {
             format!("{url} passed on no message of `{topics}` within {seconds} s")
         }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn two_instruments_of_a_watch_must_not_divide_a_shared_subscription() {
+        for (other_topic, is_refused) in
+            [("$share/lab/tank", true), ("$share/other/tank", false), ("tank", false)]
+        {
+            let mut plan = inquisitor_testing::plan(", probeInterval: 1s", "");
+            let template = std::mem::take(&mut plan.instruments).into_values().next().unwrap();
+            for (id, topic) in [("a", "$share/lab/tank"), ("b", other_topic)] {
+                let parameters = [("topics".to_owned(), json!([topic]))].into_iter().collect();
+                let mut instrument = template.clone();
+                instrument.source = Some(Substrate::Stream { url: "mqtt://broker".to_owned(), parameters });
+                plan.instruments.insert(id.into(), instrument);
+            }
+            let own = plan.instruments["a"].source.as_ref().unwrap();
+            assert_eq!(refuse_shared_group(&plan, own).is_err(), is_refused, "{other_topic}");
+        }
+    }
 }
