@@ -25,7 +25,14 @@ fn restore(format: u16) -> TempDir {
     let folder = unpack(format);
     let (backup, data) = (folder.path().join("backup.tar"), folder.path().join("data"));
     std::fs::remove_dir_all(&data).unwrap();
-    let restored = run(["backup", "restore", backup.to_str().unwrap(), "--resume", "--data-dir", data.to_str().unwrap()]);
+    let restored = run([
+        "backup",
+        "restore",
+        backup.to_str().unwrap(),
+        "--resume",
+        "--data-dir",
+        data.to_str().unwrap(),
+    ]);
     assert_eq!(restored.code, 0, "{}", restored.stderr);
     folder
 }
@@ -165,14 +172,17 @@ fn assert_whole(folder: TempDir, format: u16) {
     let id = text("running").rsplit('/').next().unwrap();
     let watch = document(&server, &format!("/v1/inquiries/{id}"))["manifest_id"].clone();
     let running = &format!("/v1/inquiries/{}", watch.as_str().unwrap());
-    let drawn = document(&server, &format!("{running}/findings"))["at"].clone();
+    let drawn = server.until("a finding after the move", || {
+        let findings = server.ask("GET", &format!("{running}/findings"), b"")?;
+        Some(serde_json::from_slice::<Value>(&findings).unwrap()["at"].clone())
+    });
     server.until("a new finding of the continuous inquiry", || {
         (document(&server, &format!("{running}/findings"))["at"] != drawn).then_some(())
     });
     if format >= 3 {
-        // The summary of the forgotten rounds goes on.
-        let subject =
-            &document(&server, &format!("{running}/findings"))["finding"]["requirements"][0]["subjects"][0];
+        // The move has concluded the old inquiry, with the summary of its forgotten rounds.
+        let findings = document(&server, &format!("{}/findings", text("running")));
+        let subject = &findings["finding"]["requirements"][0]["subjects"][0];
         assert!(subject["assessed"].as_u64() > Some(12_000_000_000), "{subject}");
         // The release of format 3 kept no sums for a mean, so that mean begins later than the period.
         assert!(subject["mean"]["value"].is_number(), "{subject}");

@@ -1,13 +1,16 @@
 //! A host moves running watches to its own builds of the built-in plugins.
 
+use std::io::{Read as _, Write as _};
+
+use inquisitor_tests::fixture;
 use inquisitor_tests::server::Server;
 use serde_json::{Value, json};
 
-use crate::devices::json_of;
+use crate::devices::{device, json_of};
 use crate::formats::unpack;
 use crate::fridge::{document, json, submit, succeeded};
 use crate::hook::{DOWN, Hook, OK, OPTIONS};
-use crate::proof::support::{assert_agrees, export, text};
+use crate::proof::support::{assert_agrees, export, text, verify};
 
 /// The build of `json` in the fixture of format 11.
 const OLD_JSON: &str = "1bfb928a7da6281df9bf3b1567ea7d6eeb8c3780224fcba1411176d6f933f480";
@@ -121,4 +124,102 @@ fn receivers_hear_of_a_watch_that_has_gone_back_or_cannot_move() {
     let rollout = server.run(["plugin", "rollout", "json"]);
     assert!(rollout.stdout.contains("unlucky has moved"), "{rollout:?}");
     until_told(&server, &receiver, "trouble.ended", "unlucky runs the host's plugins now");
+}
+
+#[test]
+fn a_trial_goes_on_through_an_edit_and_the_way_back_keeps_that_edit() {
+    let device = Hook::start((
+        "200 OK",
+        json!({ "level": 1, "at": jiff::Timestamp::now().to_string() }).to_string().leak(),
+    ));
+    let receiver = Hook::start(OK);
+    let server = old_host(&[&device, &receiver], &[]);
+    let mut manifest = tank("tank", &device, &receiver, "1h");
+    manifest["instruments"][0]["parameters"]["values"][0]["time"] = json!("/at");
+    submit(&server, &manifest.to_string(), &[]);
+    server.until("a reading", || (shown(&server, "tank")["step_details"][0]["readings"] == 1).then_some(()));
+
+    // The new build gets the old one's state, so it knows the reading. A round without a reading leaves the trial open.
+    let server = Server::on(server.stop("TERM"), &OPTIONS);
+    server.until("a round of the new build", || {
+        let has_moved = !runs_old_build(&server, "tank");
+        (has_moved && shown(&server, "tank")["step_details"][0]["outcome"] == "completed").then_some(())
+    });
+    device.answer(DOWN);
+    manifest["name"] = json!("Edited");
+    submit(&server, &manifest.to_string(), &["--replace"]);
+    server.until("the way back", || runs_old_build(&server, "tank").then_some(()));
+    assert_eq!(shown(&server, "tank")["name"], "Edited");
+}
+
+/// Starts a Modbus device whose registers all hold 5.
+fn modbus_device() -> String {
+    device(|stream| {
+        let mut request = [0; 12];
+        loop {
+            stream.read_exact(&mut request)?;
+            let count = request[11];
+            let head = [0, 3 + 2 * count, request[6], request[7], 2 * count];
+            stream.write_all(&[&request[..4], &head, &[0, 5].repeat(count.into())].concat())?;
+        }
+    })
+}
+
+#[test]
+fn only_a_watch_whose_line_is_too_slow_goes_on_reading_between_its_registers() {
+    let folder = tempfile::tempdir().unwrap();
+    let old = folder.path().join("modbus.wasm");
+    let packed = std::fs::File::open(fixture("formats/modbus-0b2be3d.wasm.zst")).unwrap();
+    std::fs::write(&old, zstd::decode_all(packed).unwrap()).unwrap();
+    let manifests = tempfile::tempdir().unwrap();
+    let declared = [&OPTIONS[..], &["--manifest-dir", text(manifests.path())]].concat();
+    let server = Server::on(folder, &[&declared[..], &["--plugin", text(&old)]].concat());
+    let receiver = Hook::start(OK);
+    succeeded(server.run(["tenant", "set", "default", "--add", "--allow-http", &receiver.address]));
+    // One request fits in a second, and two do not.
+    let meter = |id: &str, interval: &str| {
+        let address = modbus_device();
+        succeeded(server.run(["tenant", "set", "default", "--add", "--allow-tcp", &address]));
+        format!(
+            "id: {id}
+instruments:
+  - id: meter # in the cellar
+    type: modbus
+    probeInterval: {interval}
+    capabilities: {{ tcp: ['{address}'] }}
+    parameters:
+      address: '{address}'
+      pause_between_requests: 0.6
+      registers: [{{ at: 0, quantity: voltage, unit: V }}, {{ at: 4, quantity: current, unit: A }}]
+requirements: [{{ quantity: voltage, unit: V, max: 9, max_gap: 1h }}]
+alarms: {{ notify: [{{ url: 'http://{}/', events: [trouble] }}] }}
+",
+            receiver.address
+        )
+    };
+    let hurried = meter("hurried", "1s");
+    let calm = meter("calm", "1min");
+    submit(&server, &hurried, &[]);
+    submit(&server, &calm, &[]);
+    std::fs::write(manifests.path().join("meter.yaml"), meter("declared", "1s")).unwrap();
+    server.until("the declared watch", || server.ask("GET", "/v1/inquiries/declared", b""));
+
+    let server = Server::on(server.stop("TERM"), &declared);
+    let moved_text = |watch: &str| {
+        server.until("the move", || shown(&server, watch)["predecessor"].is_object().then_some(()));
+        String::from_utf8(server.ask("GET", &format!("/v1/inquiries/{watch}/manifest"), b"").unwrap())
+            .unwrap()
+    };
+    assert_eq!(moved_text("calm"), calm);
+    assert_eq!(
+        moved_text("hurried"),
+        hurried.replace("parameters:\n", "parameters:\n      read_gaps: true\n")
+    );
+    until_told(&server, &receiver, "trouble.began", "too slow without `read_gaps: true`");
+    assert_eq!(shown(&server, "declared")["predecessor"], Value::Null);
+
+    let moved = shown(&server, "hurried")["id"].as_str().unwrap().to_owned();
+    succeeded(server.run(["inquiry", "cancel", &moved]));
+    server.until("its end", || (shown(&server, &moved)["status"] == "concluded").then_some(()));
+    assert_eq!(verify(&export(&server, &moved, &[]), &[])["differences"], json!([]));
 }

@@ -148,12 +148,12 @@ fn an_edit_keeps_the_inputs_and_the_layouts_that_it_does_not_name() {
     };
     desk.write("logger.csv", "Time,Temp\n01/02/2026 10:00,4\n");
     save_layout("dmy");
-    edit("first", "--input room=attic");
+    edit("first", "--set room=attic");
     save_layout("mdy");
-    assert_eq!(edit("second", "--replace"), json!(["name: first → second"]));
+    assert_eq!(edit("second", "--replace"), json!(["name: changed"]));
     let changes = edit("second", "--replace").to_string();
     assert!(changes.contains("layout") && !changes.contains("inputs"), "{changes}");
-    assert!(edit("second", "--replace --input room=hall").to_string().contains("inputs"));
+    assert!(edit("second", "--replace --set room=hall").to_string().contains("inputs"));
 }
 
 #[test]

@@ -164,14 +164,15 @@ impl Catalogue {
         built_in.chain(now.unloaded_names()).map(str::to_owned).collect()
     }
 
-    /// Returns the built-in plugin with this name, whether it is loaded or not. A file that was named in its place hides it.
-    pub fn built_in(&self, name: &str) -> Option<&'static BuiltIn> {
+    /// Returns the digest of the plugin with this name that ships with the host, as a file or inside the program. A built-in
+    /// plugin need not be loaded.
+    pub fn shipped_digest(&self, name: &str) -> Option<Digest> {
         let now = self.now();
-        let loaded = now.files.iter().filter_map(|installed| match installed.source {
-            Source::BuiltIn(built_in) => Some(built_in),
-            Source::File(_) | Source::Uploaded { .. } => None,
-        });
-        loaded.chain(now.deferred.iter().copied()).find(|built_in| built_in.name == name)
+        if let Some(installed) = now.files.iter().find(|installed| installed.info.name == name) {
+            return Some(installed.info.digest.clone());
+        }
+        let built_in = now.deferred.iter().find(|built_in| built_in.name == name)?;
+        Some(Digest::of(built_in.bytes))
     }
 
     /// A catalogue of one plugin.

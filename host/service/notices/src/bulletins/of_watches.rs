@@ -141,7 +141,7 @@ fn outdated_plugins(watch: &Watch) -> Bulletin {
         return Bulletin::over(id, Urgency::Warning, format!("{name} runs the host's plugins now"));
     };
     let advice = format!(
-        "The watch goes on, without the fixes of the host's newer build. Mend the cause, and run `inquisitor plugin rollout NAME`.\nCause: {}",
+        "The watch goes on, without the fixes of the host's newer build. To move it, run `inquisitor plugin rollout NAME`.\nCause: {}",
         cut(&printable(&outdated.problem), MAX_PROBLEM)
     );
     let subject = format!("{name} stays on an older build of {}", outdated.plugins());

@@ -5,6 +5,7 @@
 //! (`watch`). Each move is a stored `trial`, so the leader takes a failing watch back even if this member has died.
 //! `withdrawal` keeps new watches away from a version that was taken back. `upgrade` is the move that the host makes by itself.
 
+mod earlier_defaults;
 mod evidence;
 pub(in crate::admission) mod recompile;
 mod replay;

@@ -41,6 +41,27 @@ pub(in crate::admission) async fn recompile_with_files(
     app: &App,
     inquiry: &Inquiry,
     wanted: &BTreeMap<InstrumentId, Digest>,
+    paths: BTreeSet<String>,
+) -> Result<(Plan, Diagnostics)> {
+    let text = app.conductor.blob(&inquiry.manifest).await?;
+    compile(app, inquiry, text, wanted, paths).await
+}
+
+/// Like [`recompile`], with `text` in place of the inquiry's manifest.
+pub(super) async fn recompile_text(
+    app: &App,
+    inquiry: &Inquiry,
+    text: Vec<u8>,
+    wanted: &Components,
+) -> Result<(Plan, Diagnostics)> {
+    compile(app, inquiry, text, wanted, BTreeSet::new()).await
+}
+
+async fn compile(
+    app: &App,
+    inquiry: &Inquiry,
+    text: Vec<u8>,
+    wanted: &Components,
     mut paths: BTreeSet<String>,
 ) -> Result<(Plan, Diagnostics)> {
     paths.extend(inquiry.plan.sources().flat_map(Substrate::files).map(|file| file.path));
@@ -51,7 +72,6 @@ pub(in crate::admission) async fn recompile_with_files(
         Origin::Declared { file } => file.clone(),
         Origin::Local | Origin::Key { .. } => "manifest".to_owned(),
     };
-    let text = app.conductor.blob(&inquiry.manifest).await?;
     let (catalogue, preferred) = catalogue(app, &inquiry.plan, text.clone(), wanted).await?;
     let view = catalogue.everything().choosing(VersionChoice { preferred, ..VersionChoice::default() });
     let before = inquiry.plan.clone();
@@ -121,7 +141,7 @@ async fn catalogue(
     Ok((Catalogue::of_all(plugins), unnamed))
 }
 
-async fn load(app: &App, digest: &Digest) -> Result<Plugin> {
+pub(super) async fn load(app: &App, digest: &Digest) -> Result<Plugin> {
     app.execution.executor.plugin(digest).await.map_err(AppError::conflict)
 }
 

@@ -12,14 +12,14 @@ use inquisitor_engine::Submission;
 use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::saved::Saved;
 use inquisitor_journal::{Command, Inquiry};
-use inquisitor_manifest::Code;
-use inquisitor_manifest::plan::PlannedInstrument;
+use inquisitor_manifest::plan::{Action as StepAction, Plan, PlannedInstrument};
 use inquisitor_notices::{NewBuild, OutdatedWatch};
 use inquisitor_policy::Role;
 use inquisitor_report::changes::release_order;
 use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 
-use super::recompile::{Components, recompile, submission};
+use super::earlier_defaults::recompile_keeping_pace;
+use super::recompile::{Components, submission};
 use crate::admission::succession::takeover;
 use crate::saved::{Trial, Upgrade};
 use crate::state::App;
@@ -33,8 +33,8 @@ pub(crate) struct OwnBuilds {
     /// If this process has found data in an older format, the time of its start. An older release has accepted every inquiry
     /// from before that time.
     pub(crate) upgraded_at: Option<Timestamp>,
-    /// The digest of each built-in plugin that a watch has used, by name.
-    pub(crate) digests: HashMap<&'static str, Digest>,
+    /// The digest of each of the host's plugins that a watch has used, by name.
+    pub(crate) digests: HashMap<String, Digest>,
 }
 
 impl OwnBuilds {
@@ -53,8 +53,10 @@ impl OwnBuilds {
             if visible.installed().any(|installed| installed.info.digest == *digest) {
                 continue;
             }
-            let Some(built_in) = catalogue.built_in(plugin) else { continue };
-            let own = self.digests.entry(built_in.name).or_insert_with(|| Digest::of(built_in.bytes));
+            if !self.digests.contains_key(plugin) {
+                self.digests.extend(catalogue.shipped_digest(plugin).map(|own| (plugin.clone(), own)));
+            }
+            let Some(own) = self.digests.get(plugin) else { continue };
             let is_from_older_release = self.upgraded_at.is_some_and(|at| inquiry.submitted < at)
                 || outdated.is_some_and(|watch| watch.builds.iter().any(|build| build.old == *digest));
             if is_older(digest, own, is_from_older_release) {
@@ -68,11 +70,11 @@ impl OwnBuilds {
 /// A watch only ever moves forward, so members of different releases cannot take it back and forth.
 fn is_older(build: &Digest, own: &Digest, is_from_older_release: bool) -> bool {
     match (release_order(build), release_order(own)) {
-        _ if build == own => false,
+        // The host's plugin is the operator's own file.
+        (_, None) => false,
         (Some(build), Some(own)) => build < own,
-        (Some(_), None) => true,
         // The list lacks the builds of the first releases, and those of all later ones.
-        (None, _) => is_from_older_release,
+        (None, Some(_)) => is_from_older_release,
     }
 }
 
@@ -94,6 +96,7 @@ pub(crate) fn is_held_back(
 /// # Errors
 /// [`AppError::Loading`] while a driver is being compiled.
 pub(crate) async fn move_on(app: &App, before: &Inquiry, upgrade: Upgrade) -> Result<InquiryId> {
+    check_unattended(&before.plan)?;
     let is_needed = |name: &str| upgrade.builds.iter().any(|build| build.plugin == name);
     app.plugins.load_on_demand(is_needed, Duration::ZERO).await?;
     let mut wanted = Components::new();
@@ -102,7 +105,7 @@ pub(crate) async fn move_on(app: &App, before: &Inquiry, upgrade: Upgrade) -> Re
             wanted.insert(id.clone(), build.new.clone());
         }
     }
-    let (plan, warnings) = recompile(app, before, &wanted).await?;
+    let (manifest, plan) = recompile_keeping_pace(app, before, &wanted).await?;
     wanted.retain(|id, digest| plan.instruments.get(id).is_some_and(|planned| planned.digest == *digest));
     let Some(digest) = wanted.into_values().next() else {
         return Err(AppError::conflict(
@@ -115,22 +118,33 @@ pub(crate) async fn move_on(app: &App, before: &Inquiry, upgrade: Upgrade) -> Re
     let host = Principal::new("host", Role::Operator, &request)
         .because("The host was upgraded, and has newer builds of its plugins.")?;
     let permit = app.gate.permit(&host, Action::InquirySubmit, &plan.manifest_id, Some(tenant)).await?;
-    let mut edit = takeover(app, before, &plan).await?;
-    // An older build may have saved time by reading registers that nobody listed. Only a person can allow that.
-    for warning in warnings.iter().filter(|warning| warning.code == Code::LineTooSlow) {
-        let text = format!("{}; {}", warning.message, warning.help.as_deref().unwrap_or_default());
-        tracing::warn!(watch = plan.manifest_id, "{text}");
-        edit.changes.push(format!("warning: {text}"));
-    }
-    let succession = Succession::Takeover(edit);
+    let succession = Succession::Takeover(takeover(app, before, &plan).await?);
     // A site runs its own builds and moves by itself, so its rounds say nothing about the builds of its centre.
     if plan.site.is_none() {
         let trial = Trial { digest, withdraws: false, upgrade: Some(upgrade) };
         app.gate.propose(Command::save(tenant, &before.id, &trial)).await?;
     }
-    let submission =
-        Submission { access: Some(permit.into_access()), ..submission(app, before, plan, succession).await? };
+    let access = Some(permit.into_access());
+    let submission = Submission { manifest, access, ..submission(app, before, plan, succession).await? };
     Ok(app.execution.engine.submit(submission).await?.inquiry)
+}
+
+/// A move ends one inquiry and begins another. For some plans that is more than a change of plugins, so a person must ask for it.
+pub(in crate::admission) fn check_unattended(plan: &Plan) -> Result<()> {
+    if plan.execution.timeout.is_some() {
+        return Err(AppError::conflict("a move would end its verdict early, and start its `timeout` again"));
+    }
+    for step in &plan.steps {
+        let has_effect = match &step.action {
+            StepAction::Observe { parameters, .. } => step.is_cleanup || !parameters.is_empty(),
+            StepAction::Ask { .. } => true,
+            _ => false,
+        };
+        if has_effect && plan.probe_interval(step).is_none() {
+            return Err(AppError::conflict(format!("a move would run its step `{}`", step.name)));
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -146,11 +160,23 @@ mod tests {
         let [early, late] = [EARLY, LATE].map(Digest::from_hex);
         let unlisted = Digest::of("a build of another release");
         assert!(is_older(&early, &late, false));
-        assert!(is_older(&early, &unlisted, false));
+        assert!(!is_older(&early, &unlisted, true));
         assert!(is_older(&unlisted, &late, true));
         assert!(!is_older(&late, &early, true));
         assert!(!is_older(&late, &late, true));
         assert!(!is_older(&unlisted, &late, false));
+    }
+
+    #[test]
+    fn the_host_cuts_no_timed_watch_short_and_runs_no_cleanup() {
+        let watch = inquisitor_testing::plan(", probeInterval: 1s", "");
+        assert!(check_unattended(&watch).is_ok());
+        let mut timed = watch.clone();
+        timed.execution.timeout = Some(3600);
+        assert!(check_unattended(&timed).is_err());
+        let mut with_cleanup = watch;
+        with_cleanup.steps[0].is_cleanup = true;
+        assert!(check_unattended(&with_cleanup).is_err());
     }
 
     #[test]
