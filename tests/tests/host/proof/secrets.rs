@@ -133,6 +133,14 @@ fn a_manifest_with_a_password_stays_the_same_manifest_and_the_password_stays_wit
     assert_eq!(violations(&server, &stored), "[]");
     assert!(violations(&server, &stored.replace(&address, &other)).contains("was not typed for"));
 
+    // A plugin that gets a secret could send it to every server that the whole manifest is granted.
+    let with_token = manifest(&address, None).to_string().replace("/\",", "/?token=hunter22\",");
+    let mut widened: Value =
+        serde_json::from_str(&stored_manifest(&server, &server.submit_and_finish(&with_token))).unwrap();
+    assert_eq!(violations(&server, &widened.to_string()), "[]");
+    widened["capabilities"] = json!({ "http": [other] });
+    assert!(violations(&server, &widened.to_string()).contains("was not typed for"));
+
     let auditor = json(&server, "key create reader --role auditor --tenant default")["secret"].take();
     let auditor = auditor.as_str().unwrap();
     assert!(!Members::read(&export(&server, &id, &["--key", auditor])).hold(WIFI_KEY));
@@ -177,7 +185,7 @@ fn a_password_in_a_stored_manifest_is_masked_and_an_edit_keeps_it() {
     assert!(masked.contains("user: admin, password: \"${SAVED_") && !masked.contains("made-up"), "{masked}");
     let bundle = export(&server, &id, &["--whole-answers"]);
     assert!(!Members::read(&bundle).hold("made-up"));
-    assert_gap(&bundle, "That plan.json, manifest.yaml are what was submitted");
+    assert_gap(&bundle, "those that were submitted: plan.json, manifest.yaml");
     let verification = verify(&bundle, &[]);
     assert_eq!(verification["subject"]["verdict_now"], verification["subject"]["verdict"]);
 

@@ -332,6 +332,7 @@ pub fn uses_of_secrets(plan: &Plan) -> BTreeMap<String, SecretUse> {
         let used = uses.entry(name).or_default();
         used.plugins.insert(instrument.plugin.clone());
         used.through_plugins.extend(instrument.capabilities.all_addresses().cloned());
+        used.through_plugins.extend(plan.capabilities.all_addresses().cloned());
         used.through_plugins.extend(plan.source_of(instrument).and_then(Substrate::authority));
     }
     uses

@@ -150,8 +150,8 @@ async fn examine(
     Ok((bounds, Obstacles::of(tenant, all)))
 }
 
-/// Returns an obstacle if the plan would let a saved secret reach a server or a plugin for which it was not typed. If an
-/// earlier release has saved a plugin's secret without `servers`, it may go only where running watches send it.
+/// Returns an obstacle if the plan would let a saved secret reach a server or a plugin for which it was not typed. A
+/// plugin's secret may also go where running watches already send it, because earlier releases saved no or fewer `servers`.
 async fn stray_secret(
     app: &App,
     tenant: &TenantName,
@@ -160,7 +160,7 @@ async fn stray_secret(
     used: &SecretUse,
 ) -> Result<Option<Obstacle>> {
     let mut allowed = BTreeSet::from_iter(secret.servers.iter().flatten().cloned());
-    if secret.servers.is_none() && !used.plugins.is_empty() {
+    if !used.through_plugins.is_subset(&allowed) {
         for watch in watches::running(app, Some(tenant)).await? {
             let name = name.to_owned();
             let used = from_plan(app, &watch.id, move |plan| policy::servers_of_secret(&plan, &name));

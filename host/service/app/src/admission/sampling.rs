@@ -23,11 +23,12 @@ use inquisitor_net::secrets::MIN_SECRET_BYTES;
 use inquisitor_net::{HostHeaders, Login};
 use inquisitor_policy::{Bounds, SECRET_PREFIX};
 use inquisitor_values::text::cut;
-use inquisitor_values::{TenantName, Timestamp};
+use inquisitor_values::{TenantName, Timestamp, WatchId};
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use super::{Draft, Replaces, admit_addresses, forms, sites, until_ended};
+use crate::queries::plan::from_plan;
 pub use crate::saved::Sampling;
 use crate::saved::{Sample, SensorDraft, SiteTrial};
 use crate::{App, samples};
@@ -90,9 +91,12 @@ impl Contact<'_> {
     ) -> BoxFuture<'a, Result<String>> {
         Box::pin(async move {
             let name = uuid::Uuid::new_v4().simple().to_string();
+            let mut reachable = servers(&draft.instrument);
+            if !secrets.0.is_empty() {
+                reachable.extend(self.shared_grants(&draft).await?);
+            }
             for (name, secret) in secrets.0 {
-                let secret =
-                    SavedSecret { servers: Some(servers(&draft.instrument)), site: site.clone(), ..secret };
+                let secret = SavedSecret { servers: Some(reachable.clone()), site: site.clone(), ..secret };
                 self.commit(&draft, Command::save(self.tenant, &name, &secret)).await?;
             }
             draft.channel.clone_from(&name);
@@ -135,6 +139,15 @@ impl Contact<'_> {
             samples::keep(&self.app.conductor, self.tenant, &draft.channel, found).await?;
             Ok(draft.channel)
         })
+    }
+
+    /// Returns the addresses that the sensor's watch grants to all its instruments.
+    async fn shared_grants(&self, draft: &SensorDraft) -> Result<Vec<String>> {
+        let watch = WatchId::new(self.tenant, &draft.watch.0);
+        let Some(running) = self.app.conductor.running_of(&watch)? else { return Ok(Vec::new()) };
+        let granted =
+            from_plan(self.app, &running, |plan| Vec::from_iter(plan.capabilities.all_addresses().cloned()));
+        Ok(granted.await?.unwrap_or_default())
     }
 
     async fn commit(&self, draft: &SensorDraft, change: Command) -> Result<()> {
