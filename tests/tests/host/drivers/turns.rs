@@ -165,7 +165,7 @@ fn instruments_share_a_login_beside_a_dead_probe_whose_capture_has_no_keys() {
         let host = watch_on_one_login(connection).host;
         let file = host.folder().join("dead.yaml");
         let path = file.to_str().unwrap();
-        host.run(["plugin", "capture", "plant", "--instrument", "dead", "--out", path]);
+        host.run(["plugin", "capture", "plant", "--instrument", "dead", "--whole-answers", "--out", path]);
         std::fs::read_to_string(&file).unwrap()
     };
     let plain = json!({ "url": encrypted["url"], "security": "none", "timeout": LONG_TIMEOUT });

@@ -210,7 +210,10 @@ impl Planter<'_> {
 }
 
 fn plugins(server: &Server) -> BTreeSet<String> {
-    let list = document(server, "/v1/plugins");
+    let list = server.until("all plugins", || {
+        let list = document(server, "/v1/plugins");
+        list["loading"].as_array().is_none_or(Vec::is_empty).then_some(list)
+    });
     list["items"]
         .as_array()
         .unwrap()
@@ -315,7 +318,7 @@ fn no_planted_secret_is_in_an_answer_a_log_a_bundle_or_a_backup() {
     let udp = agent.local_addr().unwrap().to_string();
     let folder = tempfile::tempdir().unwrap();
     let names = Vec::from_iter((0..NAMES).map(|number| format!("S{number}")));
-    let mut options = vec!["--secret-dir", text(folder.path())];
+    let mut options = vec!["--plugin-dir", "@shipped", "--secret-dir", text(folder.path())];
     options.extend(names.iter().flat_map(|name| ["--allow-secret", name]));
     let server = Server::with(&options);
     succeeded(server.run([

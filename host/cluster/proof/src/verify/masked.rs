@@ -30,8 +30,8 @@ pub(super) fn check(audit: &mut Audit, is_period: bool) -> Result<()> {
     }
     if !questions.is_empty() {
         audit.found.gaps.push(format!(
-            "That {} are what was submitted, and that the steps and limits follow from the manifest. The export has masked \
-             the passwords in them, so they lack the ledger's digests. The finding has its digest, and is drawn again from the masked plan.",
+            "That the steps and limits in these files are those that were submitted: {}. The export has masked the passwords \
+             in them, so they lack the ledger's digests. The finding has its digest, and is drawn again with the masked files.",
             questions.join(", ")
         ));
     }
