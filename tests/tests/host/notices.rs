@@ -88,6 +88,24 @@ fn each_service_gets_its_own_shape_and_a_name_stays_text() {
 }
 
 #[test]
+fn a_watch_without_the_field_alarms_has_no_twin_and_overwrites_no_report() {
+    let server = Server::start();
+    let reporting =
+        "reporting: { artifacts: [{ type: executive_summary }], destinations: [{ type: file, path: out }] }";
+    let manifest = format!("{FRIDGE}{reporting}");
+    let first = submit(&server, &manifest, &[]);
+    let twin = server.run(["submit", server.file("twin.yaml", &manifest).to_str().unwrap()]);
+    assert!(twin.code != 0 && twin.stderr.contains("--replace"), "{}", twin.stderr);
+
+    let second = submit(&server, &manifest, &["--replace"]);
+    succeeded(server.run(["inquiry", "cancel", &second]));
+    let destination = server.folder().join("data/artifacts/default/out");
+    for id in [first, second] {
+        server.until("its own report", || std::fs::read_dir(destination.join(&id)).ok()?.next()?.ok());
+    }
+}
+
+#[test]
 fn a_watch_without_the_field_alarms_has_alarms_also_for_a_total_and_a_mean() {
     let server = Server::start();
     let more = "  - { id: doors, quantity: temperature, unit: Cel, max: 8, max_gap: 1h, \

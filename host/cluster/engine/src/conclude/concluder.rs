@@ -159,8 +159,7 @@ impl Concluder {
             Occasion { now: self.clock.now(), has_ended: true, behind, pauses, ..Occasion::default() };
         // Write the reports of a watch into a subfolder that is named after the inquiry. The inquiry that
         // takes over after an edit has the same destinations, and must not overwrite these reports.
-        let has_subfolder = is_continuous && inquiry.plan.monitoring.is_some();
-        let subfolder = if has_subfolder { Some(inquiry.id.as_str()) } else { None };
+        let subfolder = if is_continuous { Some(inquiry.id.as_str()) } else { None };
         let checkpoint = self.journal.checkpoint().await?;
         let signer = self.journal.verifier_key();
         let outcomes = outcomes(&inquiry);

@@ -23,6 +23,7 @@ use tokio::time::Instant;
 
 use super::authorize::admit;
 use super::plugins::rollout::recompile::{recompile_with_files, submission};
+use super::plugins::rollout::upgrade::check_unattended;
 use super::succession::takeover;
 use crate::queries::plan::from_plan;
 use crate::queries::{inquiries, watches};
@@ -159,6 +160,7 @@ async fn edit(app: &App, watch: &Summary, files: &BTreeSet<String>) -> Result<()
         return Err(AppError::conflict("a manifest cannot spell its name; rename it"));
     }
     check_ids(&before.plan, &plan)?;
+    check_unattended(&plan)?;
     let principal = Principal::new(EDITOR, Role::Operator, &format!("files-{}", uuid::Uuid::now_v7()))
         .because("A pattern of the watch matches a new file.")?;
     let (permit, bounds) = admit(app, &principal, &watch.tenant, &plan, &Secrets::new(), 0).await?;

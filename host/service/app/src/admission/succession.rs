@@ -26,7 +26,7 @@ const MAX_RUNNING: usize = 16;
 
 /// Which inquiry a submission takes over from.
 pub enum Replaces {
-    /// The submission replaces no inquiry. It resumes its watch, if that has ended. If the plan has monitoring and an inquiry with the same manifest
+    /// The submission replaces no inquiry. It resumes its watch, if that has ended. If the plan has alarms and an inquiry with the same manifest
     /// id is running, the submission is refused. Otherwise the new inquiry would receive the rows that are
     /// pushed to the running inquiry.
     Nothing,
@@ -157,7 +157,7 @@ pub async fn until_ended(app: &App, id: &InquiryId, timeout: Duration) -> bool {
 }
 
 async fn refuse_twin(app: &App, watch: &WatchId, plan: &Plan) -> Result<()> {
-    if plan.monitoring.is_some()
+    if plan.has_alarms()
         && let Some(inquiry) = app.conductor.running_of(watch)?
         && app.conductor.summary(&inquiry).await?.is_some_and(|summary| summary.cancel_requested.is_none())
     {
