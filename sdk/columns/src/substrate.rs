@@ -65,10 +65,10 @@ pub fn measuring<'c>(
 /// The unit of a column's values: `given`, or else the one that the source states.
 ///
 /// # Errors
-/// An invalid parameter `/unit`, if `given` and the source name different scales of temperature.
+/// An invalid parameter `/unit`, if `given` and the source name different scales of one quantity.
 pub fn unit_or<'a>(column: &'a ColumnInfo, given: Option<&'a str>) -> Result<Option<&'a str>, Error> {
     match (given, column.unit.as_deref()) {
-        (Some(given), Some(stated)) if given != stated && are_temperatures(given, stated) => {
+        (Some(given), Some(stated)) if given != stated && are_scales_of_one_quantity(given, stated) => {
             let name = &column.name;
             let message = format!(
                 "the source says that column `{name}` is in `{stated}`, and `unit` says `{given}`; leave out the wrong one: \
@@ -80,7 +80,31 @@ pub fn unit_or<'a>(column: &'a ColumnInfo, given: Option<&'a str>) -> Result<Opt
     }
 }
 
-/// A value such as 5 is plausible on each scale of temperature, so a wrong scale would go unnoticed.
-fn are_temperatures(one: &str, other: &str) -> bool {
-    is_temperature(one) && is_temperature(other)
+/// A value such as 5 is plausible in volts and in millivolts, and on each scale of temperature, so a wrong scale would go unnoticed.
+fn are_scales_of_one_quantity(first: &str, second: &str) -> bool {
+    let has_same_base = bases(first).iter().any(|base| bases(second).contains(base));
+    has_same_base || (is_temperature(first) && is_temperature(second))
+}
+
+/// Returns a code as it is, and without a letter that may be a prefix.
+fn bases(code: &str) -> [&str; 2] {
+    let without_prefix = code.strip_prefix(['p', 'n', 'u', 'm', 'c', 'd', 'h', 'k', 'M', 'G']);
+    [code, without_prefix.filter(|base| !base.is_empty()).unwrap_or(code)]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_unit_cannot_relabel_another_scale_of_the_same_quantity() {
+        for (given, stated) in
+            [("mV", "V"), ("g", "kg"), ("bar", "mbar"), ("hPa", "kPa"), ("mm", "m"), ("Cel", "K")]
+        {
+            assert!(are_scales_of_one_quantity(given, stated), "{given} for {stated}");
+        }
+        for (given, stated) in [("%", "1"), ("Cel", "V"), ("m", "h"), ("L", "l")] {
+            assert!(!are_scales_of_one_quantity(given, stated), "{given} for {stated}");
+        }
+    }
 }
