@@ -26,12 +26,11 @@ impl Instrument for PowerMeter {
         let mut meter = tcp::connect(context, "10.0.0.7:5025", Duration::from_secs(2))?;
         meter.send("MEAS:VOLT:DC?\n")?;
         let voltage: f64 = meter.line()?.parse()?;
+        let mut observation = context.observation();
+        observation.push(Reading::of("voltage", voltage).at(context.now()))?;
 
         let page = http::get("http://10.0.0.8/power").send(context)?;
         let power: f64 = page.text()?.parse()?;
-
-        let mut observation = context.observation();
-        observation.push(Reading::of("voltage", voltage).at(context.now()))?;
         observation.push(Reading::of("power", power).at(context.now()))?;
         Ok(observation)
     }
