@@ -133,7 +133,7 @@ fn a_second_device_is_a_channel_and_the_first_keeps_its_readings() {
     let until =
         |expected: Value| server.until("the decisions", || decisions().filter(|found| *found == expected));
     push(&server, rows, JSON, r#"{"device":"warm","Temperature":12}"#);
-    until(json!([["shelf", "does_not_conform"]]));
+    until(json!([["shelf", "does not conform"]]));
     push(&server, rows, JSON, r#"{"device":"cold","Temperature":4}"#);
-    until(json!([["shelf@[cold]", "conforms"], ["shelf@[warm]", "does_not_conform"]]));
+    until(json!([["shelf@[cold]", "conforms"], ["shelf@[warm]", "does not conform"]]));
 }
