@@ -16,16 +16,17 @@ const SENSORS: &[&str] = &["sensor", "probe", "fühler", "sonde"];
 /// These may also describe one sensor that is moved, or hold the reading of a place.
 #[rustfmt::skip]
 const PLACES: &[&str] = &[
-    "channel", "location", "position", "site", "room", "zone", "shelf", "fridge", "freezer", "tank", "machine", "asset", "node",
+    "channel", "location", "position", "site", "room", "zone", "shelf", "fridge", "freezer", "tank", "machine", "asset",
     "host", "tag", "measurement",
 ];
 /// Beside a word for a device, these words identify it. Alone, they may also identify a message.
 const IDS: &[&str] = &["id", "uuid", "uid", "serial", "sn"];
 /// A name may be edited, and an address may be assigned anew.
-const NAMES: &[&str] = &["name", "devicename", "sensorname", "address", "addr"];
+const NAMES: &[&str] =
+    &["name", "devicename", "sensorname", "address", "addr", "node", "client", "src", "label"];
 /// These words say nothing by themselves. Most of them name objects that group a message's ids.
 const FILLERS: &[&str] =
-    &["ids", "no", "nr", "number", "info", "end", "tags", "meta", "metadata", "data", "payload"];
+    &["ids", "no", "nr", "number", "info", "end", "tags", "meta", "metadata", "data", "payload", "friendly"];
 
 #[rustfmt::skip]
 const STATUSES: &[&str] = &[
@@ -258,6 +259,9 @@ mod tests {
             ("Serial Number", Some(Possible)),
             ("DS18B20.Id", Some(Possible)),
             ("location", Some(Possible)),
+            ("friendly_name", Some(Possible)),
+            ("client_id", Some(Possible)),
+            ("src", Some(Possible)),
             ("AM2301.Id", None),
             ("gateway_id", None),
             ("message_id", None),
@@ -270,6 +274,11 @@ mod tests {
             let found = IdField::of(name, "DS18B20.Temperature").map(|field| field.likelihood);
             assert_eq!(found, expected, "{name}");
         }
+    }
+
+    #[test]
+    fn the_number_of_a_node_is_no_reading() {
+        assert!(IdField::of("node", "t").is_some_and(|field| !field.may_hold_readings));
     }
 
     #[test]

@@ -83,7 +83,11 @@ pub fn unit_or<'a>(column: &'a ColumnInfo, given: Option<&'a str>) -> Result<Opt
 /// A value such as 5 is plausible in volts and in millivolts, and on each scale of temperature, so a wrong scale would go unnoticed.
 fn are_scales_of_one_quantity(first: &str, second: &str) -> bool {
     let has_same_base = bases(first).iter().any(|base| bases(second).contains(base));
-    has_same_base || (is_temperature(first) && is_temperature(second))
+    has_same_base || are_temperatures(first, second)
+}
+
+fn are_temperatures(first: &str, second: &str) -> bool {
+    is_temperature(first) && is_temperature(second)
 }
 
 /// Returns a code as it is, and without a letter that may be a prefix.
