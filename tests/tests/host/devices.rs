@@ -27,7 +27,7 @@ pub(crate) fn mosquitto() -> (Peer, u16) {
 }
 
 /// The component of the `mqtt` plugin that connects to the broker itself. The plans of running inquiries may name it.
-pub(crate) fn mqtt_with_own_client() -> String {
+fn mqtt_with_own_client() -> String {
     fixture("mqtt-with-own-client.wasm").to_str().unwrap().to_owned()
 }
 

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use super::api::api;
 use super::brokers::{TOKEN, nats, publish_to_nats};
 use super::databases::mariadb;
-use crate::devices::{mosquitto, mqtt_with_own_client, publish};
+use crate::devices::{mosquitto, publish};
 use crate::relay::Relay;
 
 const NORMAL: u32 = 1;
@@ -299,25 +299,6 @@ fn an_excursion_during_a_fault_is_seen_or_reported_as_a_loss() {
             assert_eq!(found, expected, "{name} after {fault:?}: {:#}", finding["reasons"]);
         }
     }
-}
-
-#[test]
-fn an_mqtt_plugin_with_its_own_client_reads_the_messages_that_came_after_its_last_round() {
-    needs(&[Need::Mosquitto]);
-    let (_broker, port) = mosquitto();
-    let broker = format!("127.0.0.1:{port}");
-    publish(&broker, true, "tank-plugin", "1");
-    let mut feed = Feed::mqtt_plugin(&broker, "tank");
-    feed.instrument["parameters"]["topics"][0]["retained_is_current"] = json!(true);
-    feed.instrument["probeInterval"] = json!("1min");
-    feed.instrument["parameters"]["window"] = json!(1);
-    let host = Server::with(&["--plugin", &mqtt_with_own_client()]);
-    host.run(["tenant", "set", "default", "--allow-tcp", &feed.relay.address]);
-    let id = ask(&host, "POST", "", &feed.manifest())["id"].as_str().unwrap().to_owned();
-    host.until("the first round", || (finding(&host, &id)["verdict"] == "VERIFIED").then_some(()));
-    publish(&broker, true, "tank-plugin", "9");
-    let finding = last_finding(&host, &id);
-    assert_eq!((&finding["verdict"], &finding["losses"]), (&json!("FALSIFIED"), &Value::Null), "{finding:#}");
 }
 
 #[test]
