@@ -186,7 +186,8 @@ fn a_step_that_is_handed_back_runs_elsewhere_unless_it_must_not_be_repeated() {
     cluster.until_concluded(0, std::slice::from_ref(&id));
     let steps = shown(&cluster, &id)["step_details"].clone();
     assert!(
-        steps[0]["message"].to_string().contains("may have had its effect") && steps[1]["outcome"] == "completed",
+        steps[0]["message"].to_string().contains("may have had its effect")
+            && steps[1]["outcome"] == "completed",
         "{steps}"
     );
     assert_eq!([&steps[0]["executor"], &steps[1]["executor"]], ["worker/leaving", "worker/next"]);
