@@ -151,7 +151,10 @@ fn assert_whole(folder: TempDir, format: u16) {
         assert!(body(&server, text("pdf")) == then, "the PDF report has changed");
     }
     // An old finding can be exported. What its release did not record is a gap, and no difference.
-    let id = document(&server, "/v1/inquiries?state=concluded")["items"][0]["id"].clone();
+    let concluded = document(&server, "/v1/inquiries?state=concluded");
+    // The move concludes a watch at any moment, and its finding is then a new one.
+    let id = &concluded["items"].as_array().unwrap().iter().find(|item| item["continuous"] == false).unwrap()
+        ["id"];
     let verification = verify(&export(&server, id.as_str().unwrap(), &[]), &[]);
     assert_eq!(verification["differences"], serde_json::json!([]));
     let limited = (format >= 9).then_some(("limited_key", 403));

@@ -152,7 +152,7 @@ fn inquiries_that_run_together_under_one_id_stay_separate() {
     let server = Server::start();
     let ended = stop_after_a_reading(&server, FRIDGE);
     let resumed = submit(&server, FRIDGE, &[]);
-    let twin = submit(&server, FRIDGE, &[]);
+    let twin = submit(&server, crate::fridge::unjudged_fridge(), &[]);
     assert_eq!(json(&server, &format!("inquiry show {resumed}"))["predecessor"]["id"], ended);
     assert_eq!(json(&server, &format!("inquiry show {twin}"))["predecessor"], Value::Null);
 }

@@ -351,6 +351,18 @@ impl Parsed {
         Some(self.location(instrument.get(Instrument::PARAMETERS).unwrap_or(instrument).pointer(pointer)))
     }
 
+    /// Returns where the object with an instrument's parameters begins: at its brace, or else at its first key.
+    pub fn start_of_parameters(&self, id: &str) -> Option<Location> {
+        let index = self.manifest.as_ref()?.instruments.iter().position(|instrument| instrument.id == id)?;
+        let parameters = self.body()?.get(Manifest::INSTRUMENTS)?.item(index)?.get(Instrument::PARAMETERS)?;
+        let mut span = parameters.whole_span();
+        if !self.source.slice(span).starts_with('{') {
+            span = parameters.entries().next()?.key_span();
+        }
+        let position = self.source.position(span.start);
+        Some(Location { line: position.line, column: position.column, span })
+    }
+
     /// Like [`Self::instrument_parameter`], for the parameters of a step.
     pub fn step_parameter(&self, name: &str, pointer: &str) -> Option<Location> {
         let phases = self.body()?.at(&[Manifest::PROTOCOL, Protocol::PHASES])?;

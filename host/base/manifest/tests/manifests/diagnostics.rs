@@ -247,6 +247,7 @@ fn samples() -> Vec<(Code, String, &'static str, &'static str, &'static str)> {
         (Code::MisplacedSecret, good_but("name: A", "name: ${A}"), "name", "${A}", "literally"),
         (Code::UnknownStepType, good_but("measurement", "mesurement"), "protocol.phases[0].steps[0].type", "mesurement", "did you mean `measurement`?"),
         (Code::UnknownPhase, good_but("    - name: p", "    - warmup\n    - name: p"), "protocol.phases[0]", "warmup", "or give it steps"),
+        (Code::UnsupportedOption, good_with("substrate: { source: { type: database, url: \"postgres://db/plant?dbname=other\", parameters: { query: SELECT 1 } } }"), "substrate.source.url", "\"postgres://db/plant?dbname=other\"", "write the address as"),
         (Code::UnaskedSimulation, "instruments: [{ type: hygrometer }]\nrequirements: [{ quantity: humidity, max: 60 }]".to_owned(), "instruments[0]", "{ type: hygrometer }", "`source` or `baseline`"),
         (Code::IgnoredField, good_but("measurement, instrument: t }", "reporting, parameters: { a: 1 } }"), "protocol.phases[0].steps[0].parameters", "parameters", "takes no parameters"),
         (Code::IgnoredField, good_but("measurement", "reporting"), "protocol.phases[0].steps[0].instrument", "t", "asks no instrument"),

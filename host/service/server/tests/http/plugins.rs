@@ -350,8 +350,11 @@ async fn nothing_stays_of_an_upload_that_breaks_off() {
 
 #[tokio::test]
 async fn a_client_that_asks_first_is_told_to_go_on_or_not() {
-    let host =
-        Setup::new().configure(|config| config.max_plugin_bytes = 500_000).shipping(&["echo"]).start().await;
+    let host = Setup::new()
+        .configure(|config| config.max_plugin_bytes = 1_000_000)
+        .shipping(&["echo"])
+        .start()
+        .await;
     let head = |length: usize| {
         format!(
             "POST /v1/plugins HTTP/1.1\r\nhost: x\r\nauthorization: Bearer {API_KEY}\r\nexpect: 100-continue\r\nconnection: close\r\n\
@@ -365,7 +368,7 @@ async fn a_client_that_asks_first_is_told_to_go_on_or_not() {
     let answer = good.answer().await;
     assert!(answer.starts_with("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 201"), "{answer}");
     let mut large = connect(&host).await;
-    large.send(head(500_001).as_bytes()).await;
+    large.send(head(1_000_001).as_bytes()).await;
     let answer = large.answer().await;
     assert!(answer.starts_with("HTTP/1.1 413"), "{answer}");
 }

@@ -102,7 +102,7 @@ impl EarlierDefault {
     /// Returns the manifest's text with this value as the first parameter of each instrument. Comments stay.
     fn written_into(&self, parsed: &Parsed) -> String {
         let Self { name, value, instruments } = self;
-        let locations = instruments.iter().filter_map(|id| parsed.instrument_parameter(id, ""));
+        let locations = instruments.iter().filter_map(|id| parsed.start_of_parameters(id));
         let starts: BTreeSet<_> = locations.map(|location| (location.span.start, location.column)).collect();
         let mut text = parsed.text().to_owned();
         // The last insertion comes first, so that the other offsets stay valid.

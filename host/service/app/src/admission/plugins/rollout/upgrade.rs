@@ -175,7 +175,9 @@ mod tests {
         timed.execution.timeout = Some(3600);
         assert!(check_unattended(&timed).is_err());
         let mut with_cleanup = watch;
-        with_cleanup.steps[0].is_cleanup = true;
+        for step in &mut with_cleanup.steps {
+            step.is_cleanup = true;
+        }
         assert!(check_unattended(&with_cleanup).is_err());
     }
 
