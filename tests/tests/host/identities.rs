@@ -151,7 +151,7 @@ fn a_stop_is_no_edit_and_an_earlier_edit_is_not_blamed_for_it() {
 fn inquiries_that_run_together_under_one_id_stay_separate() {
     let server = Server::start();
     let ended = stop_after_a_reading(&server, FRIDGE);
-    let resumed = submit(&server, FRIDGE, &[]);
+    let resumed = submit(&server, crate::fridge::unjudged_fridge(), &[]);
     let twin = submit(&server, crate::fridge::unjudged_fridge(), &[]);
     assert_eq!(json(&server, &format!("inquiry show {resumed}"))["predecessor"]["id"], ended);
     assert_eq!(json(&server, &format!("inquiry show {twin}"))["predecessor"], Value::Null);
