@@ -22,7 +22,7 @@ pub(crate) struct LayoutStore {
     pub(crate) in_folder: Vec<FileLayout>,
     pub(crate) on_host: Vec<FileLayout>,
     /// Whether the command uses a host that cannot keep layouts yet.
-    pub(crate) has_older_host: bool,
+    has_older_host: bool,
 }
 
 impl LayoutStore {

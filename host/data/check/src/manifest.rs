@@ -157,7 +157,7 @@ pub(crate) fn compose(purpose: Purpose, files: &Files) -> anyhow::Result<(Writte
             .map(|asked| json!({ "quantity": asked.quantity, "frozen": show_duration(longest) }));
         json!({ "axioms": Vec::from_iter(axioms) })
     };
-    let report = |format| json!({ "artifacts": [artifact(format, files, &not_read, purpose)] });
+    let report = |format| json!({ "artifacts": [artifact(format, files, &not_read)] });
     let author = options.author.clone().map(|author| ("author", author.into()));
     let manifest = Manifest {
         name: name(exports),
@@ -185,7 +185,7 @@ pub(crate) fn compose(purpose: Purpose, files: &Files) -> anyhow::Result<(Writte
 
 /// Builds the manifest's entry for the report. If every time in the files has its own UTC offset,
 /// `--time-zone` sets the zone in which the report shows times. The report would otherwise show them in UTC.
-fn artifact(format: &str, files: &Files, not_read: &[String], purpose: Purpose) -> Value {
+fn artifact(format: &str, files: &Files, not_read: &[String]) -> Value {
     let Files { options, exports, assumed, .. } = files;
     let has_offsets = exports.iter().all(|export| export.description.zone == Zone::InEachTime);
     let is_zone = |name: &String| has_offsets && DateTimeParser::new().parse_time_zone(name).is_ok();
@@ -199,7 +199,7 @@ fn artifact(format: &str, files: &Files, not_read: &[String], purpose: Purpose) 
         ("product", options.product.clone()),
         ("note", options.note.clone()),
         ("limits", options.limits.map(|named| named.source().to_owned())),
-        ("layout", Some(layouts(exports).join("; ")).filter(|_| !purpose.is_for_older_host)),
+        ("layout", Some(layouts(exports).join("; "))),
         ("not_read", not_read.reduce(|a, b| format!("{a}, {b}"))),
         ("assumed", assumed.iter().map(|one| as_name(one)).reduce(|a, b| format!("{a}; {b}"))),
     ];

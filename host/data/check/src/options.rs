@@ -290,8 +290,6 @@ pub struct Purpose {
     pub tag: Option<&'static str>,
     /// Whether the user wants a verdict. Otherwise the readings themselves are kept, so every guess matters.
     pub wants_verdict: bool,
-    /// Whether the manifest may be run by a release without layouts, whose reports cannot name one.
-    pub is_for_older_host: bool,
 }
 
 /// Whether several files come from one logger.

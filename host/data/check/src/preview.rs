@@ -29,8 +29,7 @@ use crate::manifest::compose;
 use crate::options::Purpose;
 use crate::reader;
 
-pub(crate) const PURPOSE: Purpose =
-    Purpose { report: None, is_saved: false, tag: None, wants_verdict: true, is_for_older_host: false };
+pub(crate) const PURPOSE: Purpose = Purpose { report: None, is_saved: false, tag: None, wants_verdict: true };
 
 /// The number of readings beyond the limits that a preview lists.
 const MAX_ROWS: usize = 3;

@@ -129,13 +129,8 @@ async fn prepare(
     if report.zip(carrier).is_some_and(|(report, carrier)| report != carrier) {
         bail!("--bundle names a PDF, which is the report; leave out --report, or let it name a PDF too");
     }
-    let purpose = Purpose {
-        report: report.or(carrier),
-        is_saved: args.save.is_some(),
-        tag: None,
-        wants_verdict: true,
-        is_for_older_host: layouts.has_older_host,
-    };
+    let purpose =
+        Purpose { report: report.or(carrier), is_saved: args.save.is_some(), tag: None, wants_verdict: true };
     let files = open(global, args, &inputs, purpose, layouts, host).await?;
     let Written { text, assumptions, notes } = inquisitor_check::write(purpose, &files)?;
     let differs =

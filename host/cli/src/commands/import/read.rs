@@ -83,8 +83,7 @@ async fn manifest(
     let name =
         file.file_name().and_then(|name| name.to_str()).context("the file's name is not UTF-8")?.to_owned();
     let inputs = [Input { file: file.clone(), name: name.clone(), path_in_manifest: name }];
-    let purpose =
-        Purpose { report: None, is_saved: false, tag: None, wants_verdict: false, is_for_older_host: false };
+    let purpose = Purpose { report: None, is_saved: false, tag: None, wants_verdict: false };
     let files = match inquisitor_check::open(&inputs, &options, purpose).await {
         Ok(files) => files,
         Err(questions) => bail!(questions.iter().join("\nerror: ")),

@@ -23,8 +23,7 @@ use tempfile::TempDir;
 
 use self::truth::{Dice, Truth};
 
-const PURPOSE: Purpose =
-    Purpose { report: None, is_saved: false, tag: None, wants_verdict: true, is_for_older_host: false };
+const PURPOSE: Purpose = Purpose { report: None, is_saved: false, tag: None, wants_verdict: true };
 
 /// Columns that state another quantity than any subject has.
 const NEVER_OFFERED: [&str; 5] =

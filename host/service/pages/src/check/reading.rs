@@ -16,13 +16,7 @@ const MAX_RECORDS: usize = 8;
 pub(crate) const TAG: &str = "check";
 
 pub(super) fn purpose() -> Purpose {
-    Purpose {
-        report: Some("pdf"),
-        is_saved: false,
-        tag: Some(TAG),
-        wants_verdict: true,
-        is_for_older_host: false,
-    }
+    Purpose { report: Some("pdf"), is_saved: false, tag: Some(TAG), wants_verdict: true }
 }
 
 /// A description of how an uploaded file was interpreted.
