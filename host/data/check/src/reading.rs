@@ -78,7 +78,9 @@ pub(crate) async fn read(
         open(inputs, options, purpose.is_saved).await.map_err(|question| vec![question])?;
     let is_alone = exports.len() + questions.len() == 1;
     for export in &mut exports {
-        let question = export.find_records(&asked, options, is_alone, purpose).err();
+        let question = check_width(export, &asked, options)
+            .and_then(|()| export.find_records(&asked, options, is_alone, purpose))
+            .err();
         questions.extend(question.map(|question| or_skip(question, &export.input, inputs)));
     }
     if !questions.is_empty() {
@@ -107,6 +109,22 @@ pub(crate) async fn read(
         coverage::check(&exports, options).map_err(|question| vec![question])?;
     }
     Ok(Files { exports, not_read, assumed: Vec::new(), options: options.clone() })
+}
+
+/// Refuses to search for the columns of a quantity if the reader has not made a column of every value.
+fn check_width(export: &Export, asked: &[Asked<'_>], options: &Options) -> Result<(), Question> {
+    let Some(name) = &export.description.hints.left_out else { return Ok(()) };
+    if asked.iter().all(|one| !one.columns.1.is_empty()) {
+        return Ok(());
+    }
+    Err(Question::new(format!(
+        "{}: only {} of the values in its rows can be read at once, so \"{}\" and later ones would not be judged. List the \
+         time and the readings with {}, as in columns=[time, room.temperature]",
+        export.shown,
+        export.columns.len(),
+        printable(name),
+        options.name("read")
+    )))
 }
 
 /// Returns an error if an option names something, such as a column, that none of the files contains.

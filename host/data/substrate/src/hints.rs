@@ -26,6 +26,8 @@ pub struct Hints {
     pub unexplained: Vec<(u64, String)>,
     /// The `skip_rows` of another table, which is treated as a part of the preamble.
     pub earlier_table: Option<u64>,
+    /// The first name in the rows that is no column, because there are too many.
+    pub left_out: Option<String>,
 }
 
 /// What a file states as the unit of a column.

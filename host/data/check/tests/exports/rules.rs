@@ -188,3 +188,23 @@ async fn a_probe_that_begins_after_the_first_rows_is_judged() {
         assert!(found.iter().any(|way| way.ends_with("FALSIFIED")), "{found:?}");
     }
 }
+
+#[tokio::test]
+async fn values_beyond_the_last_column_are_not_passed() {
+    let counters = Vec::from_iter((0..520).map(|number| format!("\"c{number}\":\"on\""))).join(",");
+    let row = |number: usize| {
+        let door = near(5.0, 0.5, number);
+        format!(
+            "{{\"time\":\"2026-03-14T08:{number}0:00Z\",\"door\":{{\"temperature\":\"{door} °C\"}},\"relays\":{{{counters}}},\
+             \"back\":{{\"temperature\":\"12.{number} °C\"}}}}\n"
+        )
+    };
+    let text = String::from_iter((0..6).map(row));
+    let limits = "--min 2 --max 8 --unit °C";
+    let refusal = outcome(text.as_bytes(), limits).await.unwrap_err();
+    assert!(refusal.contains("\"relays.c510\" and later ones") && refusal.contains("--read"), "{refusal}");
+    let listed = format!("{limits} --read columns=[time,door.temperature,back.temperature]");
+    let both = "--column door.temperature --column back.temperature FALSIFIED";
+    assert!(ways(&text, &listed).await.contains(&both.to_owned()));
+    assert_eq!(ways(&text, &format!("{limits} --column back.temperature")).await, ["FALSIFIED"]);
+}

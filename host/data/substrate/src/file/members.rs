@@ -4,12 +4,17 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use inquisitor_columns::quantity_in;
+
 use super::limits::MAX_COLUMNS;
 use super::record::Record;
 
 /// Nested values automatically become columns only while there are fewer columns than this. That leaves room
 /// for the values that are not nested.
 const MAX_FOUND_NESTED: usize = MAX_COLUMNS / 2;
+/// The same limit for names that mention a quantity. An instrument may search for its column by the quantity, and must
+/// then see that there are several.
+const MAX_FOUND_QUANTITIES: usize = MAX_COLUMNS / 4 * 3;
 
 /// The number of columns of a preview. It suffices for a list of some hundred sensors in one message.
 const MAX_PREVIEWED: usize = 4096;
@@ -36,6 +41,8 @@ pub(super) struct Members {
     is_preview: bool,
     /// The columns that were found inside of an object or a list.
     pub(super) nested: HashSet<usize>,
+    /// The first name for which there was no room among the columns.
+    pub(super) left_out: Option<String>,
     /// The indexes of the value columns, which are the columns that are neither times nor labels.
     pub(super) values: HashSet<usize>,
     /// Whether numbers in quotes have a decimal comma.
@@ -74,22 +81,33 @@ impl Members {
         is_nested: bool,
         record: &mut Record,
     ) -> Option<usize> {
-        let (known, next) = (self.position(name), self.names.len());
-        let most = if self.is_preview {
-            MAX_PREVIEWED
-        } else if is_nested {
-            MAX_FOUND_NESTED
-        } else {
-            MAX_COLUMNS
-        };
-        if known.is_some() || !self.is_open || next >= most {
+        let known = self.position(name);
+        if known.is_some() || !self.is_open {
             return known;
         }
+        if !self.has_room_for(name, is_nested) {
+            if self.left_out.is_none() {
+                Arc::make_mut(self).left_out = Some(name.to_owned());
+            }
+            return None;
+        }
+        let next = self.names.len();
         let members = Arc::make_mut(self);
         members.add(name);
         members.nested.extend(is_nested.then_some(next));
         record.resize(next + 1);
         Some(next)
+    }
+
+    fn has_room_for(&self, name: &str, is_nested: bool) -> bool {
+        let count = self.names.len();
+        if self.is_preview {
+            count < MAX_PREVIEWED
+        } else if is_nested {
+            count < MAX_FOUND_NESTED || (count < MAX_FOUND_QUANTITIES && quantity_in(name).is_some())
+        } else {
+            count < MAX_COLUMNS
+        }
     }
 
     /// Returns whether a value with this name is a column, or may be the unit of one.

@@ -95,6 +95,7 @@ pub(super) fn dialect(
     }
     if let Syntax::Named { members, .. } = &syntax {
         members.nested.iter().for_each(|column| table.columns[*column].is_nested = true);
+        table.hints.left_out.clone_from(&members.left_out);
     }
     if origin == Origin::Finished && !options.is_message {
         table.find_unit_words(settings);
