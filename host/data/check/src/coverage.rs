@@ -4,12 +4,15 @@
 //! can be checked together. A logger that has died on the way would pass like that. Its file looks just like that of a
 //! shorter trip, so only the user can tell.
 
+use std::collections::BTreeMap;
+
 use inquisitor_decision::INTERVALS_SEEN;
 use inquisitor_model::format::elapsed;
 use inquisitor_substrate::batch::SourceError;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::export::{Export, Record};
+use crate::cells::Sensor;
+use crate::export::Export;
 use crate::instruments::Named;
 use crate::options::Options;
 use crate::question::{Choice, Question};
@@ -46,6 +49,9 @@ impl Span {
     }
 }
 
+/// The span of each sensor, by the name of its file and its labels. It is `None` if the rows have no times.
+type Spans<'a> = BTreeMap<(&'a str, &'a Sensor), Option<Span>>;
+
 /// The time that one logger has recorded.
 struct Coverage<'a> {
     logger: &'a Named<'a>,
@@ -65,13 +71,18 @@ pub(crate) fn check(exports: &[Export], options: &Options) -> Result<(), Questio
     if chosen.len() < 2 {
         return Ok(());
     }
+    let mut spans = Spans::new();
     let mut all = Vec::new();
     for logger in &chosen {
-        let mut spans = Vec::new();
+        let mut own = Vec::new();
         for (export, record) in &logger.logger.0 {
-            spans.extend(span_of(export, record)?);
+            let key = (export.input.name.as_str(), &record.sensor);
+            if !spans.contains_key(&key) {
+                add_spans(&mut spans, export, &record.sensor)?;
+            }
+            own.extend(spans.get(&key).copied().flatten());
         }
-        all.extend(spans.into_iter().reduce(Span::join).map(|span| Coverage { logger, span }));
+        all.extend(own.into_iter().reduce(Span::join).map(|span| Coverage { logger, span }));
     }
     // The question then names the shortest record, and compares it with the longest.
     all.sort_by_key(|coverage| coverage.span.length());
@@ -88,26 +99,39 @@ pub(crate) fn check(exports: &[Export], options: &Options) -> Result<(), Questio
     Ok(())
 }
 
-/// Returns `None` if the record has no times.
-fn span_of(export: &Export, record: &Record) -> Result<Option<Span>, Question> {
-    if record.sensor.is_empty() {
+/// Reads a file once, and adds the spans of all sensors that the same columns identify as they identify `sensor`.
+fn add_spans<'a>(spans: &mut Spans<'a>, export: &'a Export, sensor: &'a Sensor) -> Result<(), Question> {
+    let file = export.input.name.as_str();
+    if sensor.is_empty() {
         let read = export.read_through()?;
-        return Ok(read.period.map(|(from, until)| Span {
+        let span = read.period.map(|(from, until)| Span {
             from: Timestamp::from_nanos(from),
             until: Timestamp::from_nanos(until),
             rows: read.rows,
-        }));
+        });
+        spans.insert((file, sensor), span);
+        return Ok(());
     }
-    let mut span: Option<Span> = None;
-    let read = export.each_cell(record, |cell| {
-        if let Some(time) = cell.time.map(Timestamp::from_nanos) {
+    let mut by_labels = BTreeMap::<Vec<String>, (&Sensor, Option<Span>)>::new();
+    for record in export.records.iter().filter(|record| record.sensor.keys().eq(sensor.keys())) {
+        by_labels.insert(record.sensor.values().cloned().collect(), (&record.sensor, None));
+    }
+    // A spelling that is no sensor of its own belongs to the sensor whose labels differ from it only in case.
+    let lower = |labels: &[String]| labels.join("\n").to_lowercase();
+    let spellings = BTreeMap::from_iter(by_labels.keys().map(|labels| (lower(labels), labels.clone())));
+    let columns = Vec::from_iter(sensor.keys().map(String::as_str));
+    let read = export.each_time(&columns, |time, labels| {
+        let own =
+            if by_labels.contains_key(&labels) { Some(&labels) } else { spellings.get(&lower(&labels)) };
+        if let Some((_, span)) = own.and_then(|own| by_labels.get_mut(own)) {
             let row = Span { from: time, until: time, rows: 1 };
-            span = Some(span.map_or(row, |span| span.join(row)));
+            *span = Some(span.map_or(row, |span| span.join(row)));
         }
     });
+    spans.extend(by_labels.into_values().map(|(sensor, span)| ((file, sensor), span)));
     match read {
         // The run reports the rest of a malformed file as a loss.
-        Ok(()) | Err(SourceError::Malformed(_)) => Ok(span),
+        Ok(()) | Err(SourceError::Malformed(_)) => Ok(()),
         Err(error) => Err(reader::unreadable(&export.shown, error, export.audience)),
     }
 }

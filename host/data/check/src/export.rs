@@ -10,10 +10,11 @@ use inquisitor_report::{Audience, printable};
 use inquisitor_substrate::batch::{ColumnInfo, ColumnType, MAX_BATCH_ROWS, Selection, Source, SourceError};
 use inquisitor_substrate::description::Description;
 use inquisitor_substrate::layout::ColumnUse;
+use inquisitor_values::Timestamp;
 use serde_json::Value;
 
 use crate::asked::{Asked, HUMIDITY};
-use crate::cells::{Cell, Sensor, each_cell};
+use crate::cells::Sensor;
 use crate::columns::{Columns, is_numeric};
 use crate::far_values::Readings;
 use crate::files::Input;
@@ -392,11 +393,15 @@ impl Export {
         Question { text: format!("{}: {}", self.shown, question.text), ..question }
     }
 
-    /// Calls `visit` with each cell of a record. This function blocks.
-    pub(crate) fn each_cell(&self, record: &Record, mut visit: impl FnMut(Cell)) -> Result<(), SourceError> {
-        let time = self.description.time_column.as_deref();
-        each_cell(self.source.as_ref(), time, &record.column, &record.sensor, |cell| {
-            visit(cell);
+    /// Calls `visit` with the time of each row that has one, and with its labels in `columns`. This function blocks.
+    pub(crate) fn each_time(
+        &self,
+        columns: &[&str],
+        mut visit: impl FnMut(Timestamp, Vec<String>),
+    ) -> Result<(), SourceError> {
+        let Some(time) = &self.description.time_column else { return Ok(()) };
+        sensors::each_row(self.source.as_ref(), &[time], columns, |row| {
+            visit(Timestamp::from_nanos(row.time), row.labels);
             true
         })
     }

@@ -30,10 +30,10 @@ const SAMPLE_ROWS: usize = 8192;
 /// The first and the last time of the rows with each combination of labels.
 type Spans = BTreeMap<Vec<String>, (i64, i64)>;
 
-/// A row that has a reading, with its time and its label in each candidate column.
-struct Row {
-    time: i64,
-    labels: Vec<String>,
+/// A row's time, and its label in each candidate column.
+pub(crate) struct Row {
+    pub(crate) time: i64,
+    pub(crate) labels: Vec<String>,
 }
 
 /// Returns the sensors whose readings are in the column `value`, each with its unit. Sensors that measure a
@@ -204,23 +204,34 @@ impl Table<'_> {
     }
 
     /// Calls `visit` with each row that has a time and a reading. Stops when `visit` returns false.
-    fn each_row(&self, labels: &[&str], mut visit: impl FnMut(Row) -> bool) -> Result<(), SourceError> {
-        let columns = [self.time, self.value].iter().chain(labels).map(|name| (*name).to_owned()).collect();
-        let mut rows = self.source.open(&Selection { columns, ..Selection::default() })?;
-        while let Some(Batch { rows: count, columns, .. }) = rows.next(SAMPLE_ROWS)? {
-            let [times, values, labels @ ..] = columns.as_slice() else { continue };
-            let ColumnValues::Timestamp(moments) = &times.values else { continue };
-            for row in (0..count).filter(|row| is_present(times, *row) && is_present(values, *row)) {
-                if !visit(Row {
-                    time: moments[row],
-                    labels: labels.iter().map(|column| label(column, row)).collect(),
-                }) {
-                    return Ok(());
-                }
+    fn each_row(&self, labels: &[&str], visit: impl FnMut(Row) -> bool) -> Result<(), SourceError> {
+        each_row(self.source, &[self.time, self.value], labels, visit)
+    }
+}
+
+/// Calls `visit` with each row that has a cell in all `needed` columns, of which the first has the times. Stops when
+/// `visit` returns false.
+pub(crate) fn each_row(
+    source: &dyn Source,
+    needed: &[&str],
+    labels: &[&str],
+    mut visit: impl FnMut(Row) -> bool,
+) -> Result<(), SourceError> {
+    let columns = needed.iter().chain(labels).map(|name| (*name).to_owned()).collect();
+    let mut rows = source.open(&Selection { columns, ..Selection::default() })?;
+    while let Some(Batch { rows: count, columns, .. }) = rows.next(SAMPLE_ROWS)? {
+        let Some((needed @ [times, ..], labels)) = columns.split_at_checked(needed.len()) else { continue };
+        let ColumnValues::Timestamp(moments) = &times.values else { continue };
+        for row in (0..count).filter(|row| needed.iter().all(|column| is_present(column, *row))) {
+            if !visit(Row {
+                time: moments[row],
+                labels: labels.iter().map(|column| label(column, row)).collect(),
+            }) {
+                return Ok(());
             }
         }
-        Ok(())
     }
+    Ok(())
 }
 
 /// Returns whether labels are a flag such as `Sensor OK`. Two channels would take turns, or come one after the other.

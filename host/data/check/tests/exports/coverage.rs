@@ -62,7 +62,11 @@ async fn a_sensor_that_stops_within_a_file_is_a_question() {
             writeln!(text, "{},back,{}", time(minute), value(minute + 3)).unwrap();
         }
     }
-    assert_eq!(ways(&[text], "").await, ASKED);
+    assert_eq!(ways(std::slice::from_ref(&text), "").await, ASKED);
+    for minute in (120..DAY).step_by(10) {
+        writeln!(text, "{},BACK,{}", time(minute), value(minute + 3)).unwrap();
+    }
+    assert_eq!(ways(&[text], "").await, ["VERIFIED"], "another spelling continues the record");
 }
 
 #[tokio::test]
