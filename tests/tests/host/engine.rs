@@ -178,10 +178,18 @@ fn reports_are_written_where_the_manifest_and_the_user_say() {
         names.sort();
         names
     };
-    let written = names(&folder.path().join("out"));
-    assert_eq!(written.len(), 4, "{written:?}");
     let inquiry = ended.json()["inquiry"].as_str().unwrap().to_owned();
-    assert_eq!(names(&mine.join(inquiry)), written);
+    let out = folder.path().join("out");
+    let written = names(&out.join(&inquiry));
+    assert_eq!(written.len(), 4, "{written:?}");
+    assert_eq!(names(&mine.join(&inquiry)), written);
+
+    let next = run_manifest(folder.path(), &manifest, &[]).json();
+    assert_eq!(
+        names(&out),
+        [inquiry.as_str(), next["inquiry"].as_str().unwrap()],
+        "a second run overwrites nothing"
+    );
 }
 
 /// Run an inquiry in which the hostile test component shows these behaviours, one in each step.

@@ -369,7 +369,8 @@ fn reports_go_to_an_object_store_signed() {
         "{request}"
     );
     assert_eq!(header(request, "content-md5").map(str::len), Some(24), "{request}");
-    assert!(request.starts_with("PUT /lab/reports/executive_summary.md?"), "{request}");
+    let inquiry = ended.json()["inquiry"].as_str().unwrap().to_owned();
+    assert!(request.starts_with(&format!("PUT /lab/reports/{inquiry}/executive_summary.md?")), "{request}");
     assert!(
         request.contains("X-Amz-Credential=AKIDEXAMPLE%2F") && request.contains("X-Amz-Signature="),
         "{request}"

@@ -157,9 +157,6 @@ impl Concluder {
         let pauses = log.as_ref().map(|log| log.pauses.clone()).unwrap_or_default();
         let occasion =
             Occasion { now: self.clock.now(), has_ended: true, behind, pauses, ..Occasion::default() };
-        // Write the reports of a watch into a subfolder that is named after the inquiry. The inquiry that
-        // takes over after an edit has the same destinations, and must not overwrite these reports.
-        let subfolder = if is_continuous { Some(inquiry.id.as_str()) } else { None };
         let checkpoint = self.journal.checkpoint().await?;
         let signer = self.journal.verifier_key();
         let outcomes = outcomes(&inquiry);
@@ -207,7 +204,7 @@ impl Concluder {
         let written = tokio::select! {
             biased;
             stop = signals.stopped() => return Ok(Some(stop)),
-            written = self.destinations.deliver(&inquiry, &kept, subfolder) => written,
+            written = self.destinations.deliver(&inquiry, &kept, inquiry.id.as_str()) => written,
         };
         let KeptReports { artifacts, inline, .. } = kept;
         let command = Command::Conclude {

@@ -58,8 +58,8 @@ impl Destinations {
         }
     }
 
-    /// Writes the reports to every destination, inside `subfolder` if that is given. A failure of one
-    /// destination does not affect the others.
+    /// Writes the reports to every destination, inside `subfolder`. That name must be unique to the finding, because
+    /// other inquiries have the same destinations. A failure of one destination does not affect the others.
     ///
     /// # Errors
     /// The error of the first destination that cannot be written to. It shows the path as written in the
@@ -68,15 +68,13 @@ impl Destinations {
         &self,
         inquiry: &Inquiry,
         reports: &KeptReports,
-        subfolder: Option<&str>,
+        subfolder: &str,
     ) -> Result<(), EngineError> {
         let of_all =
             |message| EngineError::Destination { path: "reporting.destinations".to_owned(), message };
         let mut places = inquiry.plan.reporting.destinations.clone();
         for Destination::File { path, .. } | Destination::S3 { path, .. } in &mut places {
-            if let Some(subfolder) = subfolder {
-                *path = format!("{}/{subfolder}", path.trim_end_matches('/'));
-            }
+            *path = format!("{}/{subfolder}", path.trim_end_matches('/'));
         }
         let mut destinations: Vec<(usize, &Destination)> = places.iter().enumerate().collect();
         let mut all = Ok(());

@@ -99,7 +99,7 @@ pub(super) async fn deliver(concluder: &Concluder, id: &InquiryId) -> Result<(),
         let folder = format!("{}_{}", period.name, period.inquiry);
         let reports = KeptReports { artifacts: period.artifacts, inline, bytes: period.report_bytes };
         // Continue after a failure, so that the other destinations still get the later periods.
-        outcome = outcome.and(concluder.destinations.deliver(&inquiry, &reports, Some(&folder)).await);
+        outcome = outcome.and(concluder.destinations.deliver(&inquiry, &reports, &folder).await);
         until = outcome.is_ok().then_some(period.until).or(until);
     }
     if let Some(until) = until {
