@@ -7,15 +7,17 @@ use std::path::Path;
 use anyhow::Context as _;
 use inquisitor_report::printable;
 
+use crate::print;
+
 /// Ends the name of a file that was moved aside. No pattern such as `*.xml` matches that name.
 const ENDING: &str = "earlier";
 
-/// Renames the regular file at `path`, if there is one with content. Returns a note for the user if it did. The new name
+/// Renames the regular file at `path`, if there is one with content. Tells the user if it did. The new name
 /// has the time at which the file was written, as in `record.tar.20260302T081500Z.earlier`.
-pub(crate) fn move_aside(path: &Path) -> anyhow::Result<Option<String>> {
-    let Ok(metadata) = path.symlink_metadata() else { return Ok(None) };
+pub(crate) fn move_aside(path: &Path) -> anyhow::Result<()> {
+    let Ok(metadata) = path.symlink_metadata() else { return Ok(()) };
     if !metadata.is_file() || metadata.len() == 0 {
-        return Ok(None);
+        return Ok(());
     }
     let written = metadata.modified().ok().and_then(|time| jiff::Timestamp::try_from(time).ok());
     let written = written.unwrap_or_else(jiff::Timestamp::now).strftime("%Y%m%dT%H%M%SZ").to_string();
@@ -27,13 +29,14 @@ pub(crate) fn move_aside(path: &Path) -> anyhow::Result<Option<String>> {
     }
     std::fs::rename(path, &aside)
         .with_context(|| format!("cannot move the earlier {} aside", path.display()))?;
-    Ok(Some(printable(&format!("moved the earlier {} to {}", path.display(), aside.display())).into_owned()))
+    print::note(&printable(&format!("moved the earlier {} to {}", path.display(), aside.display())));
+    Ok(())
 }
 
 /// Like [`move_aside`], unless the file already has the content that is about to replace it.
-pub(crate) fn move_aside_unless_equal(path: &Path, content: impl Read) -> anyhow::Result<Option<String>> {
+pub(crate) fn move_aside_unless_equal(path: &Path, content: impl Read) -> anyhow::Result<()> {
     if !path.is_file() || is_equal(path, content).unwrap_or(false) {
-        return Ok(None);
+        return Ok(());
     }
     move_aside(path)
 }

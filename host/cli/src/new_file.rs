@@ -9,7 +9,8 @@ use inquisitor_proof::Bundle;
 use inquisitor_report::printable;
 use tempfile::NamedTempFile;
 
-use crate::{earlier_file, print};
+use crate::earlier_file::{move_aside, move_aside_unless_equal};
+use crate::print;
 
 pub(crate) struct NewFile {
     draft: NamedTempFile,
@@ -72,20 +73,22 @@ impl NewFile {
     /// Moves an earlier file aside, renames this one to its final name, and tells the user that it was written.
     pub(crate) fn finish(self) -> anyhow::Result<()> {
         let content = self.draft.reopen().with_context(|| cannot(&self.path))?;
-        if let Some(moved) = earlier_file::move_aside_unless_equal(&self.path, content)? {
-            print::note(&moved);
-        }
-        print::note(&printable(&format!("wrote {}", self.persist()?.display())));
+        move_aside_unless_equal(&self.path, content)?;
+        note_written(&self.persist()?);
         Ok(())
     }
 }
 
-/// Moves the file at `path` aside, and tells the user where it is.
-pub(crate) fn move_aside(path: &Path) -> anyhow::Result<()> {
-    if let Some(moved) = earlier_file::move_aside(path)? {
-        print::note(&moved);
-    }
+/// Like [`NewFile::finish`], but writes straight to `path`, which may therefore be a link or a device.
+pub(crate) fn write_in_place(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+    move_aside_unless_equal(path, bytes)?;
+    std::fs::write(path, bytes).with_context(|| cannot(path))?;
+    note_written(path);
     Ok(())
+}
+
+fn note_written(path: &Path) {
+    print::note(&printable(&format!("wrote {}", path.display())));
 }
 
 /// Returns whether a file is a bundle, or a report that can carry one.

@@ -139,19 +139,6 @@ pub(crate) fn finding(global: &Global, summary: &Summary<'_>, view: View) -> any
     })
 }
 
-/// Writes a file that the user asked for, and prints a note with its path. An earlier file is moved aside.
-///
-/// # Errors
-/// Fails if the file cannot be written.
-pub(crate) fn write_file(path: &std::path::Path, bytes: &[u8]) -> anyhow::Result<()> {
-    if let Some(moved) = crate::earlier_file::move_aside_unless_equal(path, bytes)? {
-        note(&moved);
-    }
-    std::fs::write(path, bytes).with_context(|| format!("cannot write {}", path.display()))?;
-    note(&inquisitor_report::printable(&format!("wrote {}", path.display())));
-    Ok(())
-}
-
 /// Prints the final error of a command as JSON or YAML. Does nothing in the text format, or if anything was
 /// already written to standard output. `problem` is the host's own error document, if there is one.
 pub(crate) fn error_document(output: Output, error: &anyhow::Error, problem: Option<&Problem>) {

@@ -4,8 +4,9 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
+use crate::earlier_file::move_aside;
 use crate::input;
-use crate::new_file::{is_bundle, move_aside};
+use crate::new_file::is_bundle;
 
 /// The number of bytes in which a CSV or JUnit file shows what it is.
 const HEAD_BYTES: u64 = 128;

@@ -30,7 +30,7 @@ use crate::args::remote::Remote;
 use crate::args::{Global, Run};
 use crate::connection::connect;
 use crate::layouts::LayoutStore;
-use crate::new_file::{NewFile, is_pdf};
+use crate::new_file::{NewFile, is_pdf, write_in_place};
 use crate::print::View;
 use crate::settings::Settings;
 use crate::{exit, input, print};
@@ -59,7 +59,7 @@ pub(crate) async fn run(
         }
     };
     if let Some(path) = &args.save {
-        print::write_file(path, manifest.text.as_bytes())?;
+        write_in_place(path, manifest.text.as_bytes())?;
     }
     let report = outputs.report.as_ref().map(|(path, _)| path.as_path());
     let is_kept = remote.is_named() || args.data_dir.is_some() || settings.data_dir.is_some();

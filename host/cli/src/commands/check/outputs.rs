@@ -8,7 +8,8 @@ use inquisitor_os::path::with_slashes;
 use inquisitor_report::printable;
 
 use crate::args::check::Check;
-use crate::new_file::{is_bundle, move_aside};
+use crate::earlier_file::move_aside;
+use crate::new_file::is_bundle;
 
 /// Moves the report and the bundle of an earlier check aside, so that a check that asks or fails leaves neither under its
 /// name. A file that is also among the arguments stays until the new one replaces it.

@@ -13,6 +13,7 @@ use serde::Serialize;
 
 use super::drive::Driven;
 use crate::args::{Global, Output};
+use crate::new_file::write_in_place;
 use crate::{exit, print};
 
 /// How the results of a run reach the user.
@@ -81,7 +82,7 @@ pub(super) async fn show(
             }
             // Write the files after printing the finding, so that a write error cannot hide the finding.
             if let Some((file, (_, digest))) = delivery.report.zip(artifacts.first()) {
-                print::write_file(file, &conductor.artifact(&inquiry.id, digest).await?)?;
+                write_in_place(file, &conductor.artifact(&inquiry.id, digest).await?)?;
             }
             if let Some(folder) = artifact_dir {
                 write_artifacts(conductor, inquiry, folder).await?;
@@ -114,7 +115,7 @@ async fn write_artifacts(conductor: &Conductor, inquiry: &Inquiry, folder: &Path
     std::fs::create_dir_all(&folder)
         .with_context(|| format!("cannot make the folder {}", folder.display()))?;
     for (name, digest) in artifacts {
-        print::write_file(&folder.join(name), &conductor.artifact(&inquiry.id, digest).await?)?;
+        write_in_place(&folder.join(name), &conductor.artifact(&inquiry.id, digest).await?)?;
     }
     Ok(())
 }
