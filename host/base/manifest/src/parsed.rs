@@ -346,21 +346,24 @@ impl Parsed {
     /// is a JSON Pointer (RFC 6901). If the value does not exist, the result is the location of its nearest
     /// existing ancestor. Returns `None` if there is no such instrument.
     pub fn instrument_parameter(&self, id: &str, pointer: &str) -> Option<Location> {
-        let index = self.manifest.as_ref()?.instruments.iter().position(|instrument| instrument.id == id)?;
-        let instrument = self.body()?.get(Manifest::INSTRUMENTS)?.item(index)?;
+        let instrument = self.instrument(id)?;
         Some(self.location(instrument.get(Instrument::PARAMETERS).unwrap_or(instrument).pointer(pointer)))
     }
 
     /// Returns where the object with an instrument's parameters begins: at its brace, or else at its first key.
     pub fn start_of_parameters(&self, id: &str) -> Option<Location> {
-        let index = self.manifest.as_ref()?.instruments.iter().position(|instrument| instrument.id == id)?;
-        let parameters = self.body()?.get(Manifest::INSTRUMENTS)?.item(index)?.get(Instrument::PARAMETERS)?;
+        let parameters = self.instrument(id)?.get(Instrument::PARAMETERS)?;
         let mut span = parameters.whole_span();
         if !self.source.slice(span).starts_with('{') {
             span = parameters.entries().next()?.key_span();
         }
         let position = self.source.position(span.start);
         Some(Location { line: position.line, column: position.column, span })
+    }
+
+    fn instrument(&self, id: &str) -> Option<At<'_>> {
+        let index = self.manifest.as_ref()?.instruments.iter().position(|instrument| instrument.id == id)?;
+        self.body()?.get(Manifest::INSTRUMENTS)?.item(index)
     }
 
     /// Like [`Self::instrument_parameter`], for the parameters of a step.

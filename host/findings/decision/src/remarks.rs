@@ -16,13 +16,15 @@ const MAX_INSTRUMENTS: usize = 10;
 
 /// Names the instruments whose readings a plugin or a generator has made up.
 pub(crate) fn simulated(plan: &Plan, table: &Table<'_>) -> Option<Remark> {
+    let is_synthetic = |id: &&str| matches!(plan.source_of_id(id), Some(Substrate::Synthetic { .. }));
+    let synthetic: Vec<bool> = table.instruments.iter().map(is_synthetic).collect();
     let mut instruments = BTreeSet::new();
     for run in table.runs() {
-        let id = table.instruments[table.instrument(run.start) as usize];
+        let rank = table.instrument(run.start) as usize;
         let is_declared =
             Reserved(table.attributes(run.start)).change().is_some_and(|change| change.is_simulated);
-        if is_declared || matches!(plan.source_of_id(id), Some(Substrate::Synthetic { .. })) {
-            instruments.insert(id);
+        if is_declared || synthetic[rank] {
+            instruments.insert(table.instruments[rank]);
         }
     }
     if instruments.is_empty() {

@@ -36,19 +36,19 @@ pub(crate) async fn record(
     state_place: StatePlace,
     (attempt, started): (u32, Timestamp),
 ) -> Result<StepRecord, AttemptError> {
+    // The readings of a poll are encoded only once, as a part of their record.
+    let readings = match report.readings() {
+        Some(observation) if !is_surely_inline(observation) => {
+            encode_readings(observation, Encoding::of(observation.len()))
+        }
+        _ => Some(Vec::new()),
+    };
     let Report { result, salvaged, usage, logs, transcript, state, denials, .. } = report;
     // If the readings cannot be stored, nothing else is stored either. The log lines and the transcript are
     // useless without the readings.
     let not_kept = |failure| {
         let record = StepRecord::without_call(StepResult::Failed(failure), started, Timestamp::now());
         Ok(StepRecord { usage, denials: denials.clone(), ..record })
-    };
-    // The readings of a poll are encoded only once, as a part of their record.
-    let readings = match result.as_ref().ok().or(salvaged.as_ref()) {
-        Some(observation) if !is_surely_inline(observation) => {
-            encode_readings(observation, Encoding::of(observation.len()))
-        }
-        _ => Some(Vec::new()),
     };
     let Some(readings) = readings else {
         let what = "bytes of stored readings".to_owned();
