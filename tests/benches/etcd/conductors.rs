@@ -138,6 +138,7 @@ fn submit(inquiry: InquiryId, manifest: Digest) -> Command {
     let plan = Plan {
         names: Default::default(),
         earlier: Default::default(),
+        edition: Default::default(),
         requirements: Vec::new(),
         derived: Vec::new(),
         notify: Vec::new(),

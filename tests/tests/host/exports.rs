@@ -179,6 +179,21 @@ fn a_watch_reads_each_new_file_of_its_pattern_and_misses_one_that_has_gone() {
     let shown = fridge::json(&host, &format!("inquiry show {second}"));
     assert_eq!(shown["step_details"].as_array().unwrap().len(), 3, "{shown:#}");
 
+    // The excursion counts, and the next file does not make the watch forget it.
+    let subjects = |id: &str| {
+        let finding = fridge::json(&host, &format!("inquiry show {id}"))["interim"]["finding"].take();
+        Some((
+            finding["requirements"][0]["subjects"].as_array()?.len(),
+            finding["verdict"].as_str()?.to_owned(),
+        ))
+    };
+    host.until("the verdict", || (subjects(second)? == (3, "FALSIFIED".to_owned())).then_some(()));
+    std::fs::write(data.path().join("d.csv"), rows(4.8)).unwrap();
+    let third = host.until("the next edit", || {
+        Some(fridge::json(&host, &format!("inquiry show {second}"))["successor"].as_str()?.to_owned())
+    });
+    assert_eq!(host.until("its verdict", || subjects(&third)), (4, "FALSIFIED".to_owned()));
+
     // The new file sorts first, and would get the id of the old one.
     std::fs::write(data.path().join("a.CSV"), rows(4.7)).unwrap();
     host.until("the refusal", || {

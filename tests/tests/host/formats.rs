@@ -190,9 +190,16 @@ fn assert_whole(folder: TempDir, format: u16) {
         // The release of format 3 kept no sums for a mean, so that mean begins later than the period.
         assert!(subject["mean"]["value"].is_number(), "{subject}");
         assert_eq!(subject["mean"]["since"].is_i64(), format == 3, "{subject}");
+        let continued = document(&server, &format!("{running}/findings"));
+        assert_eq!(
+            continued["finding"]["requirements"][0]["from"],
+            findings["finding"]["requirements"][0]["from"]
+        );
     }
     server.ask("POST", &format!("{running}/cancel"), b"").unwrap();
     server.until("its conclusion", || (document(&server, running)["status"] == "concluded").then_some(()));
+    // This release has concluded the inquiry that an earlier one has planned.
+    assert_eq!(verify(&export(&server, id, &[]), &[])["differences"], serde_json::json!([]));
     let new = server.submit_and_finish(text("manifest"));
     assert_eq!(document(&server, &format!("/v1/inquiries/{new}"))["status"], "concluded");
 

@@ -7,16 +7,15 @@ use inquisitor_values::Digest;
 
 use crate::catalogue::{PluginReference, Selector};
 use crate::certificate::CertificateError;
-use crate::edition::Edition;
 use crate::parsed::{Parsed, parse_stored};
 use crate::pattern::{folder_of, name_of};
 use crate::plan::Plan;
 use crate::spec::{Manifest, Substrate};
 
-/// Parses a manifest, and gives it what its submission gave it: the names of its files, the values of its inputs, its
-/// layouts and the data of its certificates. All of these come from the plan.
-pub fn parse_as_planned(name: &str, text: &[u8], edition: Edition, plan: &Plan) -> Parsed {
-    let paths: BTreeSet<String> = plan.sources().flat_map(Substrate::files).map(|file| file.path).collect();
+/// Parses a manifest, and gives it what its submission gave it: its edition, the names of its files, the values of its inputs,
+/// its layouts and the data of its certificates. All of these come from the plan. Patterns also match the `new_paths`.
+pub fn parse_as_planned(name: &str, text: &[u8], plan: &Plan, new_paths: &BTreeSet<String>) -> Parsed {
+    let paths = &plan.paths() | new_paths;
     let names_in = |folder: &str| {
         paths.iter().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
     };
@@ -27,7 +26,7 @@ pub fn parse_as_planned(name: &str, text: &[u8], edition: Edition, plan: &Plan) 
     };
     let inputs = plan.inputs.iter().map(|input| (input.name.clone(), input.text())).collect();
     let layouts = plan.layouts();
-    parse_stored(name, text, edition)
+    parse_stored(name, text, plan.edition)
         .with_files(names_in)
         .with_certificates(certificate)
         .with_layouts(|name| layouts.get(name).cloned())
@@ -50,6 +49,11 @@ impl Manifest {
 }
 
 impl Plan {
+    /// Returns the paths of the files that the plan reads.
+    pub fn paths(&self) -> BTreeSet<String> {
+        self.sources().flat_map(Substrate::files).map(|file| file.path).collect()
+    }
+
     /// Returns the layouts that the plan has copied from the host, by name.
     pub fn layouts(&self) -> BTreeMap<String, serde_json::Value> {
         let mut layouts = BTreeMap::new();

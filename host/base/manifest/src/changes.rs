@@ -72,6 +72,7 @@ pub fn changes(before: &Plan, after: &Plan) -> Vec<String> {
 fn outline(plan: &Plan, other: &Plan) -> Value {
     let mut outline = json!(plan);
     outline["manifest_digest"] = Value::Null;
+    outline["edition"] = Value::Null;
     // Leave out the steps of an added or removed instrument. They are not a separate change, and they would
     // shift the positions of the other steps.
     let is_common = |at: &usize| {

@@ -157,6 +157,8 @@ codes! {
     UnlistedInstruments = "unlisted-instruments", Warning;
     /// No requirement covers a continuously observed instrument.
     UnwatchedInstrument = "unwatched-instrument", Warning;
+    /// No requirement judges an instrument, because its `quantity` is misspelt.
+    MisspeltQuantity = "misspelt-quantity", Error;
     /// Two instruments read the very same data.
     DuplicateInstrument = "duplicate-instrument", Warning;
     /// An axiom states a limit that was probably meant as a requirement.
@@ -195,6 +197,7 @@ impl Code {
                     | Self::UnknownPhase
                     | Self::UnaskedSimulation
                     | Self::UnsupportedOption
+                    | Self::MisspeltQuantity
             )
     }
 }

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::earlier::EarlierVersions;
+use crate::edition::Edition;
 use crate::named_device::NamedDevice;
 use crate::spec::{
     Analysis, Arbitration, Axiom, Belief, Calendar, Calibration, Capabilities, Derived, Execution,
@@ -26,6 +27,9 @@ pub struct Plan {
     pub name: String,
     /// SHA-256 of the manifest's text, lower-case hex.
     pub manifest_digest: String,
+    /// The edition in which the manifest's text gives this plan.
+    #[serde(default = "Edition::first", skip_serializing_if = "Edition::is_first")]
+    pub edition: Edition,
     /// The tenant named in the manifest, if any.
     pub tenant: Option<TenantName>,
     /// The author named in the manifest, if any. Reports print it.
@@ -415,6 +419,24 @@ pub struct PlannedInstrument {
 }
 
 impl PlannedInstrument {
+    /// Returns the parameters that decide what the instrument reads. They lack its accuracy, and that of each listed value.
+    fn selection(&self) -> Parameters {
+        let mut parameters = self.parameters.clone();
+        for name in ACCURACY_PARAMETERS {
+            parameters.remove(name);
+            let listed = parameters.values_mut().filter_map(Value::as_array_mut).flatten();
+            for value in listed.filter_map(Value::as_object_mut) {
+                value.remove(name);
+            }
+        }
+        parameters
+    }
+
+    /// Whether the parameters of both instruments are the same, apart from their accuracies.
+    pub fn selects_alike(&self, other: &Self) -> bool {
+        self.parameters == other.parameters || self.selection() == other.selection()
+    }
+
     /// Whether the instrument declares this quantity.
     pub fn declares(&self, quantity: &str) -> bool {
         self.quantities.iter().any(|declared| declared == quantity)
@@ -524,9 +546,10 @@ impl Action {
     }
 }
 
+/// The parameters that only say how good the readings are.
+const ACCURACY_PARAMETERS: [&str; 3] = ["accuracy", "uncertainty", "confidence"];
+
 /// Returns the parameters, except those that only describe the accuracy of the readings.
 fn without_accuracy(parameters: &Parameters) -> Vec<(&String, &Value)> {
-    let says_what =
-        |(name, _): &(&String, &Value)| !["accuracy", "uncertainty", "confidence"].contains(&name.as_str());
-    parameters.iter().filter(says_what).collect()
+    parameters.iter().filter(|(name, _)| !ACCURACY_PARAMETERS.contains(&name.as_str())).collect()
 }

@@ -42,7 +42,7 @@ fn loss(before: &Plan, after: &Plan, id: &InstrumentId) -> Option<StateLoss> {
     let (Some(old), Some(new)) = (before.instruments.get(id), after.instruments.get(id)) else {
         return Some(StateLoss::OtherPlugin);
     };
-    let has_same_settings = old.parameters == new.parameters
+    let has_same_settings = old.selects_alike(new)
         && keeps_source(before, after, id)
         && rounds(before, id).map(|(_, given)| given).eq(rounds(after, id).map(|(_, given)| given));
     if old.plugin != new.plugin {
@@ -128,8 +128,8 @@ pub(crate) async fn inherited(
                 continue;
             };
             let state = match record.state {
-                Some(state) if has_other_component(&before, inquiry, &id) => {
-                    for_another_version(journal, state).await?
+                Some(state) if !fits_checkpoint(&before, inquiry, &id) => {
+                    drop_checkpoint(journal, state).await?
                 }
                 state => state,
             };
@@ -146,16 +146,20 @@ fn has_other_component(before: &Inquiry, after: &Inquiry, id: &InstrumentId) -> 
     old != new
 }
 
+/// A checkpoint is a plugin's own memory, so it fits only the same component with the same parameters.
+fn fits_checkpoint(before: &Inquiry, after: &Inquiry, id: &InstrumentId) -> bool {
+    let [old, new] =
+        [before, after].map(|one| one.plan.instruments.get(id).map(|instrument| &instrument.parameters));
+    old == new && !has_other_component(before, after, id)
+}
+
 /// Returns whether a state is in a blob of which no member has a sound copy.
 pub(crate) async fn is_damaged(journal: &dyn Journal, state: Option<&KeptState>) -> bool {
     let Some(KeptState::Blob(digest)) = state else { return false };
     matches!(journal.blob(digest).await, Err(JournalError::Damaged { .. }))
 }
 
-async fn for_another_version(
-    journal: &dyn Journal,
-    state: KeptState,
-) -> Result<Option<KeptState>, JournalError> {
+async fn drop_checkpoint(journal: &dyn Journal, state: KeptState) -> Result<Option<KeptState>, JournalError> {
     if is_damaged(journal, Some(&state)).await {
         // The first round records the loss.
         return Ok(Some(state));

@@ -37,6 +37,8 @@ pub enum Succession {
     Resumption(Takeover),
     /// It takes over to undo a rollout. The plugins that go back get the state from before that rollout.
     Reversal(Takeover),
+    /// It takes over with the same question, for another version of a plugin or a new file. It also inherits the verdict.
+    Continuation(Takeover),
 }
 
 /// The variant of a [`Succession`], as links and commands store it.
@@ -50,6 +52,8 @@ pub enum SuccessionKind {
     Resumption,
     /// See [`Succession::Reversal`].
     Reversal,
+    /// See [`Succession::Continuation`].
+    Continuation,
 }
 
 impl SuccessionKind {
@@ -71,6 +75,7 @@ impl Succession {
             SuccessionKind::Takeover => Self::Takeover,
             SuccessionKind::Resumption => Self::Resumption,
             SuccessionKind::Reversal => Self::Reversal,
+            SuccessionKind::Continuation => Self::Continuation,
         })
     }
 
@@ -80,12 +85,14 @@ impl Succession {
             Self::Takeover(_) => SuccessionKind::Takeover,
             Self::Resumption(_) => SuccessionKind::Resumption,
             Self::Reversal(_) => SuccessionKind::Reversal,
+            Self::Continuation(_) => SuccessionKind::Continuation,
         }
     }
 
     /// Returns the inquiry before the new one, and what has changed since.
     pub fn earlier(&self) -> &Takeover {
-        let (Self::Takeover(from) | Self::Resumption(from) | Self::Reversal(from)) = self;
+        let (Self::Takeover(from) | Self::Resumption(from) | Self::Reversal(from) | Self::Continuation(from)) =
+            self;
         from
     }
 
@@ -102,7 +109,9 @@ impl Succession {
     /// Returns the earlier inquiry if it was still running, so that the new one has ended it.
     pub fn replaced(&self) -> Option<&InquiryId> {
         match self {
-            Self::Takeover(earlier) | Self::Reversal(earlier) => Some(&earlier.predecessor),
+            Self::Takeover(earlier) | Self::Reversal(earlier) | Self::Continuation(earlier) => {
+                Some(&earlier.predecessor)
+            }
             Self::Resumption(_) => None,
         }
     }

@@ -1,5 +1,7 @@
 //! One requirement in one call of the judge.
 
+use std::collections::BTreeMap;
+
 use inquisitor_decision::requirements::{Courses, Limits};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
@@ -29,6 +31,8 @@ pub(super) struct Context<'a> {
     /// The time before which the earlier calls have judged all readings for good.
     pub(super) settled: Option<Timestamp>,
     pub(super) timeline: &'a Timeline,
+    /// The instruments that have joined the running verdict.
+    pub(super) joined: &'a BTreeMap<String, Timestamp>,
     pub(super) purpose: Purpose,
 }
 

@@ -22,6 +22,9 @@ struct LastBeyond {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Excursion {
     pub(super) episode: Episode,
+    /// The earliest time at which the excursion may have begun, if a broker has kept one of its values during an outage.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) not_before: Option<Timestamp>,
     /// The time of the last value that was not back within the limit.
     pub(super) until: Timestamp,
     /// The time of the last value before the excursion, if one is known to be fine.
@@ -51,6 +54,7 @@ impl Excursion {
     pub(super) fn new(episode: Episode, until: Timestamp, fine_before: Option<Timestamp>) -> Self {
         Self {
             episode,
+            not_before: None,
             until,
             fine_before,
             end: None,
@@ -61,6 +65,11 @@ impl Excursion {
             news: None,
             raised: None,
         }
+    }
+
+    /// Returns the time from which the delay counts. If the start is unknown, that is the earliest one, so that no alarm is missed.
+    pub(super) fn start(&self) -> Timestamp {
+        self.not_before.map_or(self.episode.since, |not_before| not_before.min(self.episode.since))
     }
 
     pub(super) fn includes(&self, sample: Sample) -> bool {
@@ -115,6 +124,7 @@ impl Excursion {
         self.episode.peak = side.worse(self.episode.peak, other.episode.peak);
         self.last_beyond =
             self.last_beyond.into_iter().chain(other.last_beyond).max_by_key(|last| last.sample.time);
+        self.not_before = self.not_before.into_iter().chain(other.not_before).min();
         self.is_told |= other.is_told;
         self.has_open_alarm |= other.has_open_alarm;
         self.has_dip |= other.has_dip;
@@ -137,7 +147,7 @@ impl Excursion {
         limit: &Limit<'_>,
         alarms: &TopicAlarms<'_>,
     ) {
-        let due = alarms.due(self.episode.since, limit.delay_at(sample.value));
+        let due = alarms.due(self.start(), limit.delay_at(sample.value));
         // A pause may have begun since then.
         let time = alarms.due(due.max(sample.time), TimeSpan::ZERO);
         if self.raised.is_none() && time <= until {

@@ -144,7 +144,8 @@ impl Excursions {
             let near = if is_first { news.start_of_line_to(&sample) } else { None };
             let episode = Episode::after(None, limit.limits, limit.side, near, sample)
                 .unwrap_or(Episode { since: sample.time, peak: sample.value });
-            let own = Excursion::new(episode, sample.time, fine_before);
+            let mut own = Excursion::new(episode, sample.time, fine_before);
+            own.not_before = news.values.not_before.get(&sample.time).copied();
             let mut excursion = known.into_iter().fold(own, |own, known| known.merge(&own, limit.side));
             excursion.news = Some(sample.value);
             if limit.is_beyond(&sample) {
@@ -185,12 +186,7 @@ impl Excursions {
             // Dates before the watch began come from a wrong clock, so the alarm shows the times of arrival instead.
             let behind =
                 if excursion.until < news.began { news.now.since(excursion.until) } else { TimeSpan::ZERO };
-            alarms.open(
-                excursion.episode.since + behind,
-                raised.time + behind,
-                written_limit,
-                Some(raised.value),
-            );
+            alarms.open(excursion.start() + behind, raised.time + behind, written_limit, Some(raised.value));
             alarms.note(readings);
             // An excursion between two fine values has ended, however old they are.
             if let Some(end) = excursion.end
@@ -227,14 +223,14 @@ impl Excursions {
     }
 }
 
-/// Gives the open alarm the length of its excursions, unless their dates come from a wrong clock.
+/// Gives the open alarm the length of its excursions, unless their dates come from a wrong clock or are unknown.
 fn measure<'e>(
     excursions: impl IntoIterator<Item = &'e Excursion>,
     news: &News<'_>,
     limit: &Limit<'_>,
     alarms: &mut TopicAlarms<'_>,
 ) {
-    let dated = excursions.into_iter().filter(|one| one.until >= news.began);
+    let dated = excursions.into_iter().filter(|one| one.until >= news.began && one.not_before.is_none());
     if let Some(beyond) = dated.filter_map(|one| one.time_beyond(news, limit)).reduce(TimeBeyond::joined_with)
     {
         alarms.measure(beyond);

@@ -52,7 +52,7 @@ pub struct Conditions<'a> {
     pub elapsed: Option<TimeSpan>,
     /// The alarms and pauses, or `None` if the inquiry has no alarms.
     pub watch: Option<&'a Watch>,
-    /// The summary of the verdict. The judge reads only its losses.
+    /// The summary of the verdict. The judge reads only its losses, and which instruments have joined.
     pub unread: &'a Carryover,
 }
 
@@ -212,6 +212,7 @@ impl Summary {
                 window: &window,
                 settled,
                 timeline: &self.timeline,
+                joined: &conditions.unread.joined,
                 purpose,
             };
             judge_subjects(self.subjects.entry(asked.id.clone()).or_default(), &context, &mut outcome);

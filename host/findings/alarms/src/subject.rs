@@ -265,8 +265,7 @@ impl Subject {
         let was_swapped =
             values.instruments.iter().any(|id| context.timeline.swaps.contains_key(id.as_str()));
         // The pattern that has matched a new file has asked for its rows since the watch began.
-        let is_new_file =
-            values.instruments.iter().any(|id| context.timeline.new_files.contains(id.as_str()));
+        let is_new_file = values.instruments.iter().any(|id| context.joined.contains_key(id));
         if (was_swapped || is_new_file) && context.asked.from.is_none() {
             answers_from = answers_from.min(news.began);
         }

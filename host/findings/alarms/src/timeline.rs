@@ -1,12 +1,11 @@
 //! The watch's own time. It equals the host's calendar until the host's clock is set, and then goes on without the
 //! step. The difference of two such times is therefore elapsed time.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use inquisitor_decision::requirements::ClockSet;
 use inquisitor_decision::revisions::{reads_same_probe, swapped_with};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::reading::CLOCK_TOLERANCE;
 use inquisitor_values::{InstrumentId, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -57,9 +56,6 @@ pub(super) struct Timeline {
     /// For each instrument that got its probe in a swap, all swaps of that probe, oldest first.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) swaps: BTreeMap<InstrumentId, Vec<Swap>>,
-    /// The instruments for the files that a pattern has matched since the manifest was last changed.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub(super) new_files: BTreeSet<InstrumentId>,
 }
 
 /// Where a probe was before a swap, in the watch's time.
@@ -96,7 +92,6 @@ impl Timeline {
             skew: Skew::default(),
             steps: Vec::new(),
             swaps: BTreeMap::new(),
-            new_files: BTreeSet::new(),
         }
     }
 
@@ -113,16 +108,7 @@ impl Timeline {
                 swaps.insert(id.clone(), of_probe);
             }
         }
-        let mut new_files = BTreeSet::new();
-        if before.manifest_digest == after.manifest_digest {
-            new_files.clone_from(&self.new_files);
-            for id in after.instruments.keys().filter(|id| !before.instruments.contains_key(*id)) {
-                if after.source_of_id(id).is_some_and(Substrate::reads_host_files) {
-                    new_files.insert(id.clone());
-                }
-            }
-        }
-        Self { since, stopped: None, steps: Vec::new(), swaps, new_files, ..*self }
+        Self { since, stopped: None, steps: Vec::new(), swaps, ..*self }
     }
 
     /// Moves on to the calendar time `now`. Returns the step if the clock was set.

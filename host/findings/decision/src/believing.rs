@@ -229,7 +229,10 @@ fn unassessed(
     carryover: &Carryover,
 ) -> (TimeSpan, TimeSpan) {
     let max_gap = seen.iter().map(|trace| trace.max_gap).min().unwrap_or(LONGEST_GAP);
-    let began = clock.map(|clock| clock.since);
+    let held_until = carryover.held.map(|(until, _)| until);
+    // A continued verdict also answers for the time that the predecessor has left undecided.
+    let inherited = carryover.began.map(|began| held_until.unwrap_or(began));
+    let began = clock.map(|clock| clock.since).into_iter().chain(inherited);
     let Some(first) = seen.iter().map(|trace| trace.span.0).chain(began).min() else {
         return (TimeSpan::ZERO, TimeSpan::ZERO);
     };
@@ -237,7 +240,6 @@ fn unassessed(
     let last = seen.iter().map(|trace| trace.span.1).chain(ended).max().unwrap_or(first);
     // Find where the kept readings overlap the time that is already decided. If they do not overlap, some
     // readings may have been dropped from the history while they were still undecided.
-    let held_until = carryover.held.map(|(until, _)| until);
     let overlap = moments.iter().rposition(|(time, moment)| moment.is_some() && Some(*time) <= held_until);
     let (first, moments) = overlap.map_or((first, moments), |at| (moments[at].0, &moments[at..]));
     let mut known = first;

@@ -31,7 +31,9 @@ impl Refill {
     /// Returns the time that the windows must cover together.
     pub fn times(&self, plan: &Plan) -> Range<Timestamp> {
         let starts = plan.requirements.iter().filter_map(|asked| asked.from);
-        let from = starts.chain(self.rewound.earliest_end()).fold(self.since, Ord::min);
+        // An instrument that has joined may have rows from any time of the verdict.
+        let first_row = self.rewound.began.filter(|_| !self.rewound.joined.is_empty());
+        let from = starts.chain(self.rewound.earliest_end()).chain(first_row).fold(self.since, Ord::min);
         from..self.outdated.0.unwrap_or(from) + plan.settling() + TimeSpan::NANOSECOND
     }
 

@@ -140,12 +140,12 @@ pub(crate) fn is_calibrated_alike(before: &Plan, after: &Plan, id: &str) -> bool
 
 /// Whether an instrument reads the same values, in the same units, in two plans.
 pub fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
-    let [before, after] = [before, after].map(|plan| {
-        let one = plan.instruments.get(id)?;
-        let units = plan.source_of(one).and_then(|source| source.parameters().get("units"));
-        Some((&one.plugin, &one.parameters, units, &plan.site))
-    });
-    before.is_some() && before == after
+    let (Some(old), Some(new)) = (before.instruments.get(id), after.instruments.get(id)) else {
+        return false;
+    };
+    let [old_units, new_units] = [(before, old), (after, new)]
+        .map(|(plan, instrument)| plan.source_of(instrument)?.parameters().get("units"));
+    old.plugin == new.plugin && old.selects_alike(new) && old_units == new_units && before.site == after.site
 }
 
 /// Returns whether an instrument has the same source after an edit, and so the same sensors. Instruments share the columns of

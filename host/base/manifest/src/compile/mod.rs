@@ -16,6 +16,7 @@ mod hooks;
 mod inputs;
 mod instruments;
 mod lines;
+mod misspelt;
 mod names;
 mod order;
 mod parameters;
@@ -86,6 +87,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
     compiler.ask_catalogue();
     compiler.check_quantities(&resolved);
     compiler.questions(&resolved);
+    compiler.check_spelling_of_quantities();
     compiler.check_simulations(&resolved);
     compiler.check_names(&resolved);
     compiler.check_expectations(&resolved);
@@ -149,6 +151,7 @@ impl Compiler<'_> {
             manifest_id: id.clone(),
             name: name.clone(),
             manifest_digest: self.parsed.digest.clone(),
+            edition: self.parsed.edition(),
             tenant: tenant.as_deref().map(TenantName::from),
             author: Some(metadata.author.clone()).filter(|author| !author.is_empty()),
             kind: kind.clone(),

@@ -1,6 +1,8 @@
 //! Safe defaults and refusals apply to new manifests. A stored manifest keeps its meaning.
 
+use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::{Code, Edition, Validated, parse_stored, validate_parsed};
+use inquisitor_values::json::Json as _;
 
 use crate::common::Installed;
 
@@ -28,6 +30,37 @@ fn a_misspelt_step_type_or_phase_is_refused() {
     assert_is_refused_unless_stored(&with_steps("{ type: rfid, id: a }", step), Code::UnknownStepType);
     let phase = "instruments: [{ type: rfid }]\nprotocol: { type: sequential, phases: [execution, cleanpu] }";
     assert_is_refused_unless_stored(phase, Code::UnknownPhase);
+}
+
+#[test]
+fn a_misspelt_quantity_takes_no_instrument_out_of_a_requirement() {
+    let manifest = |parameters: &str, scope: &str| {
+        format!(
+            "instruments:
+  - {{ type: table, id: a, source: a.csv, parameters: {{ quantity: temperature }} }}
+  - {{ type: table, id: b, source: b.csv, parameters: {parameters} }}
+requirements: [{{ quantity: temperature, max: 8, {scope} }}]"
+        )
+    };
+    for parameters in ["{ quantity: temprature }", "{ read: [{ quantity: Temperature }] }"] {
+        assert_is_refused_unless_stored(&manifest(parameters, "of: each_instrument"), Code::MisspeltQuantity);
+        assert!(validated(&manifest(parameters, "instruments: [a]"), Edition::Current).plan.is_some());
+    }
+    assert!(
+        validated(&manifest("{ quantity: humidity }", "of: each_instrument"), Edition::Current)
+            .plan
+            .is_some()
+    );
+}
+
+#[test]
+fn a_plan_names_its_edition_unless_that_is_the_first() {
+    for (edition, stored) in [(Edition::First, None), (Edition::Current, Some("2"))] {
+        let plan = validated("instruments: [{ type: rfid }]", edition).plan.unwrap();
+        let json = serde_json::to_value(&plan).unwrap();
+        assert_eq!(json["edition"].as_str(), stored);
+        assert_eq!(Plan::from_json(json.to_string().as_bytes()).unwrap().edition, edition);
+    }
 }
 
 #[test]

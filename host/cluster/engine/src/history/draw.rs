@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_alarms::{Conditions, Outcome, Status, Summary, without_repeats};
-use inquisitor_decision::{Carryover, Clock, conclude_unless, summarize};
+use inquisitor_decision::{Carryover, Clock, conclude_running, conclude_unless, summarize};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::alarm::{Pause, Transition, Watch, mark_pauses};
 use inquisitor_model::finding::{Finding, Verdict};
@@ -38,6 +38,15 @@ pub(crate) struct Occasion {
     pub(crate) watch: Option<Watch>,
     /// The pauses that the finding shows.
     pub(crate) pauses: Vec<Pause>,
+}
+
+/// The moment at which a successor takes over.
+pub(super) struct Handover<'a> {
+    pub(super) before: &'a Plan,
+    pub(super) after: &'a Plan,
+    pub(super) at: Timestamp,
+    /// Whether the successor continues the verdict, instead of starting a new one.
+    pub(super) keeps_verdict: bool,
 }
 
 impl Occasion {
@@ -235,13 +244,9 @@ impl History {
         self.last_finding.is_some()
     }
 
-    /// Returns the initial summaries for a successor inquiry that took over at the time `at`.
-    pub(super) fn hand_over(
-        mut self,
-        (before, after): (&Plan, &Plan),
-        at: Timestamp,
-        occasion: &Occasion,
-    ) -> (Carryover, Summary) {
+    /// Returns the initial summaries for a successor inquiry.
+    pub(super) fn hand_over(mut self, handover: &Handover<'_>, occasion: &Occasion) -> (Carryover, Summary) {
+        let Handover { before, after, at, keeps_verdict } = *handover;
         let since = self.since.unwrap_or(at);
 
         let judge = self.judge.unwrap_or_else(|| Summary::new(since, &self.memory));
@@ -250,6 +255,13 @@ impl History {
         // Set the clock ahead by the plan's settling time, so that the summary covers all readings up to the
         // takeover.
         let clock = Clock { since, now: at + before.settling(), has_ended: false };
+        if keeps_verdict {
+            // Only a whole finding brings the belief up to date.
+            let (_, memory) = self.kept.with_observed(&[], |all| {
+                conclude_running(before, &without_repeats(before, all), &[], clock, &self.memory)
+            });
+            return (memory.continued(before, after, since, at), judge);
+        }
         let memory = self.kept.with_observed(&[], |all| summarize(before, all, clock, &self.memory));
         (memory.handed_over(before, after), judge)
     }

@@ -7,13 +7,14 @@ use std::num::NonZeroUsize;
 
 use inquisitor_alarms::Summary;
 use inquisitor_decision::Carryover;
-use inquisitor_journal::lineage::Succession;
+use inquisitor_journal::lineage::{Succession, SuccessionKind};
 use inquisitor_journal::{Inquiry, Journal, Status};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::{InquiryId, Timestamp};
 use lru::LruCache;
 use parking_lot::Mutex;
 
+use super::draw::Handover;
 use super::load::{read_rounds, read_watch};
 use super::{History, Occasion};
 use crate::clock::Clock;
@@ -39,7 +40,10 @@ impl Default for Inheritances {
 }
 
 fn has_own_summary(inquiry: &Inquiry, history: &History) -> bool {
-    history.memory.has_courses() || inquiry.plan.requirements.is_empty()
+    if inquiry.plan.requirements.is_empty() {
+        return inquiry.plan.belief.is_none() || history.memory.settled().is_some();
+    }
+    history.memory.has_courses()
 }
 
 impl History {
@@ -137,6 +141,19 @@ async fn stop_before(journal: &dyn Journal, id: &InquiryId) -> Result<Option<Tim
     Ok(journal.definition(&earlier.predecessor).await?.and_then(|predecessor| predecessor.status.ended()))
 }
 
+/// Returns whether `successor` asks what its predecessor has asked. So does a reversal, unless it undoes somebody's edit.
+async fn keeps_verdict(
+    journal: &dyn Journal,
+    predecessor: &InquiryId,
+    successor: &InquiryId,
+) -> Result<bool, EngineError> {
+    let mut kind = journal.lineage(successor).await?.0.kind;
+    if kind == SuccessionKind::Reversal {
+        kind = journal.lineage(predecessor).await?.0.kind;
+    }
+    Ok(kind == SuccessionKind::Continuation)
+}
+
 async fn hand_over(
     journal: &dyn Journal,
     predecessor: Inquiry,
@@ -148,7 +165,10 @@ async fn hand_over(
     let at = successor.submitted;
     let watch = read_watch(journal, &predecessor, clock.now()).await?;
     let occasion = Occasion { now: clock.now(), last_step: clock.last_step(), watch, ..Occasion::default() };
-    let summaries = spawn_blocking(move || history.hand_over((&predecessor.plan, &plan), at, &occasion));
+    let keeps_verdict = keeps_verdict(journal, &predecessor.id, &successor.id).await?;
+    let summaries = spawn_blocking(move || {
+        history.hand_over(&Handover { before: &predecessor.plan, after: &plan, at, keeps_verdict }, &occasion)
+    });
     let (memory, judge) =
         summaries.await.map_err(|error| EngineError::Defect { message: error.to_string() })?;
     Ok(Inheritance { memory, judge })

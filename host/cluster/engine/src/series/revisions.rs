@@ -133,7 +133,7 @@ impl Revisions {
         let ended = before.status.ended()?;
         match self.succession(after)? {
             Succession::Resumption(_) => Some(ended..after.submitted.max(ended)),
-            Succession::Takeover(_) | Succession::Reversal(_) => None,
+            Succession::Takeover(_) | Succession::Reversal(_) | Succession::Continuation(_) => None,
         }
     }
 }

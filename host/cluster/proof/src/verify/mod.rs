@@ -28,6 +28,7 @@ mod steps;
 mod verification;
 
 use futures::future::BoxFuture;
+use inquisitor_manifest::Edition;
 use inquisitor_model::format::counted;
 use inquisitor_runtime::Runtime;
 
@@ -113,6 +114,12 @@ async fn check(
         _ if audit.masked.contains(PLAN) => {}
         (None, _) => {
             audit.found.proved.push("The steps and limits are those that the manifest asks for.".to_owned());
+        }
+        // A watch can be older than the rules that judge it, and a plan of the first edition does not name its release.
+        (Some(mismatch), true) if question.plan.edition == Edition::First => {
+            audit.found.gaps.push(format!(
+                "An earlier release has made the plan. This program makes another plan of the manifest: {mismatch}."
+            ));
         }
         (Some(mismatch), true) => audit.differs(PLAN, mismatch),
         (Some(mismatch), false) => {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use inquisitor_executor::catalogue::{Catalogue, VersionChoice};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_manifest::{Edition, parse_as_planned, validate_parsed};
+use inquisitor_manifest::{parse_as_planned, validate_parsed};
 use inquisitor_runtime::{Plugin, Runtime};
 use inquisitor_values::Digest;
 
@@ -75,22 +75,15 @@ pub(super) async fn check(
     let catalogue = Catalogue::of_all(
         plugins.iter().map(|(digest, plugin)| (plugin.clone(), PathBuf::from(layout::plugin(digest)))),
     );
-    let mismatch_in = |edition| {
-        // The verification prints what the plan gives to the manifest here.
-        let parsed = parse_as_planned(MANIFEST, &manifest, edition, &plan);
-        // An instrument that names no version may have kept an older one than another instrument names.
-        let preferred = parsed.manifest.iter().flat_map(|written| plan.unnamed_components(written)).collect();
-        let view = catalogue.everything().choosing(VersionChoice { preferred, ..VersionChoice::default() });
-        match validate_parsed(parsed, &view).plan {
-            Some(compiled) => first_difference(&unsent(plan.clone()), &unsent(compiled), "the manifest"),
-            None => Some(format!("{MANIFEST} is not a valid manifest")),
-        }
+    // The verification prints what the plan gives to the manifest here.
+    let parsed = parse_as_planned(MANIFEST, &manifest, &plan, &BTreeSet::new());
+    // An instrument that names no version may have kept an older one than another instrument names.
+    let preferred = parsed.manifest.iter().flat_map(|written| plan.unnamed_components(written)).collect();
+    let view = catalogue.everything().choosing(VersionChoice { preferred, ..VersionChoice::default() });
+    let mismatch = match validate_parsed(parsed, &view).plan {
+        Some(compiled) => first_difference(&unsent(plan.clone()), &unsent(compiled), "the manifest"),
+        None => Some(format!("{MANIFEST} is not a valid manifest")),
     };
-    // A finding does not tell its manifest's edition, because a watch can be older than the rules that judge it.
-    let mut mismatch = mismatch_in(Edition::Current);
-    if mismatch.is_some() && mismatch_in(Edition::First).is_none() {
-        mismatch = None;
-    }
     Ok(Some(Question { plan, plugins, mismatch }))
 }
 

@@ -1,7 +1,9 @@
 //! Buffers and backlogs, whose rows arrive in any order.
 
-use inquisitor_manifest::spec::Requirement;
+use inquisitor_manifest::spec::{Requirement, Substrate};
 use inquisitor_model::alarm::AlarmCause::{Above, NoData};
+use inquisitor_model::reading::Value;
+use inquisitor_values::TimeSpan;
 
 use crate::common::{MINUTE, START, fridge, of_readings};
 use crate::watch::{Fridge, after, delayed, pushed, with_door};
@@ -95,4 +97,30 @@ fn a_late_row_does_not_stand_while_fresh_ones_are_fine() {
     let mut fridge = after(pushed(asked), &[(0, 5.0), (100, 5.0)]);
     fridge.round(101, &[(50, 11.0)]);
     assert!(!fridge.has_running_delay);
+}
+
+#[test]
+fn an_excursion_that_a_broker_has_kept_may_have_lasted_the_whole_outage() {
+    for (outage, kept_value, expected) in [(20, 11.0, vec![Above]), (5, 11.0, vec![]), (20, 5.0, vec![])] {
+        let mut fridge = after(pushed(with_door()), &[(1, 5.0)]);
+        fridge.plan.substrate =
+            Some(Substrate::Stream { url: "mqtt://broker".to_owned(), parameters: Default::default() });
+        let back = 1 + outage;
+        fridge.receive(back, &[(back, 5.0), (back, kept_value), (back, 5.0)]);
+        let stopped = Value::Integer(fridge.calendar(1).as_nanos());
+        let kept = &mut fridge.kept.last_mut().unwrap().1.observation.series[0];
+        kept.attributes.insert("inquisitor:not-before".to_owned(), stopped);
+        for (time, early) in kept.times.iter_mut().zip([3, 2, 1]) {
+            *time -= TimeSpan::from_nanos(early);
+        }
+        fridge.round(back, &[]);
+        let fridge = after(fridge, &[(back + 1, 5.0)]);
+        assert_eq!(
+            Vec::from_iter(fridge.alarms.iter().map(|alarm| alarm.0)),
+            expected,
+            "{outage}, {kept_value}"
+        );
+        assert!(!fridge.is_open(Above) && fridge.times_beyond.is_empty());
+        assert!(fridge.incidents.iter().all(|incident| incident.since == fridge.calendar(1)));
+    }
 }

@@ -2,6 +2,7 @@
 
 use inquisitor_alarms::Summary;
 use inquisitor_model::alarm::AlarmCause::{Above, NoData};
+use serde_json::json;
 
 use crate::common::{MINUTE, START, fridge, over_a_file, record};
 use crate::watch::{Fridge, after, delayed, pushed, with_door};
@@ -61,6 +62,25 @@ fn another_device_inherits_no_delay() {
     let mut plan = fridge.plan.clone();
     plan.instruments.get_mut("a").unwrap().parameters.insert("address".into(), 2.into());
     assert_eq!(fridge.with_plan(8, plan, &[11.0; 12]).alarms, [(Above, 18, None)]);
+}
+
+#[test]
+fn another_accuracy_is_no_other_device() {
+    for (name, old, new) in [
+        ("accuracy", json!(0.3), json!(0.5)),
+        ("confidence", json!(1), json!(0.9)),
+        ("registers", json!([{ "at": 0 }]), json!([{ "at": 0, "accuracy": 0.5 }])),
+    ] {
+        let mut fridge = Fridge::new(delayed(10));
+        fridge.plan.instruments.get_mut("a").unwrap().parameters.insert(name.into(), old);
+        let mut plan = fridge.plan.clone();
+        plan.instruments.get_mut("a").unwrap().parameters.insert(name.into(), new);
+        assert_eq!(
+            fridge.reads(&[11.0; 8]).with_plan(8, plan, &[11.0; 12]).alarms,
+            [(Above, 10, None)],
+            "{name}"
+        );
+    }
 }
 
 #[test]

@@ -48,6 +48,12 @@ pub struct ClockSet {
 pub struct Carryover {
     /// The time up to which the summaries cover the readings, or `None` for a new inquiry.
     pub(super) settled: Option<Timestamp>,
+    /// When the verdict began, if the inquiry has [continued](Self::continued) it from its predecessor.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) began: Option<Timestamp>,
+    /// When each instrument was added that has joined since then, such as one for a new file of a pattern.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub joined: BTreeMap<String, Timestamp>,
     /// For each instrument, the start time of the latest call to it whose readings were judged. This is used
     /// to detect late readings. A reading is late if a later call returns it and the summaries already cover
     /// its time.
@@ -218,6 +224,21 @@ impl Carryover {
             }
         }
         next
+    }
+
+    /// Returns the carryover for an inquiry that takes over at the time `at`, and asks the same question. Nothing that was found
+    /// is forgotten. The inquiry with the plan `before` began at `since`.
+    #[must_use]
+    pub fn continued(mut self, before: &Plan, after: &Plan, since: Timestamp, at: Timestamp) -> Self {
+        self.began.get_or_insert(since);
+        for id in after.instruments.keys().filter(|id| !before.instruments.contains_key(*id)) {
+            self.joined.insert(id.to_string(), at);
+        }
+        // Each summary knows where it ends. So a reading from before the takeover still counts if it arrives afterwards.
+        for tally in self.courses.values_mut().flat_map(BTreeMap::values_mut) {
+            tally.origin = Some(tally.until);
+        }
+        Self { settled: None, called: BTreeMap::new(), first_call: None, ..self }
     }
 
     /// Passes the summaries of one part of an edited requirement on to the next part. Edits split a

@@ -50,6 +50,8 @@ pub struct Values {
     pub samples: Vec<Sample>,
     /// The overloads that may lie beyond a limit and that nothing has outvoted, in the order of their times.
     pub overloads: Vec<Sample>,
+    /// For each value whose time is only that of its arrival, the earliest time at which it may have been taken.
+    pub not_before: BTreeMap<Timestamp, Timestamp>,
     /// The longest time between two values that is no gap.
     pub max_gap: TimeSpan,
     /// Whether each value holds until the next one. Otherwise the course between two values is straight.

@@ -44,7 +44,7 @@ fn follow_requirement<'t>(
 ) -> Courses {
     let Evidence { plan, table, channels, .. } = *evidence;
     let inputs = evidence.inputs(asked, carryover);
-    let (from, until) = evidence.period(asked, &inputs);
+    let (from, until) = evidence.period(asked, &inputs, carryover);
     let no_data = Present { state: State::NoData, since: from };
     let unjudged = |name| SubjectCourse {
         name,

@@ -141,7 +141,7 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         let formula = self.pairing.formulas.get(&asked.quantity);
         let variable = self.pairing.variable(Term::of(&asked.quantity));
         let mut inputs = self.inputs(asked, carryover);
-        let (from, until) = self.period(asked, &inputs);
+        let (from, until) = self.period(asked, &inputs, carryover);
         inputs
             .iter_mut()
             .flat_map(|input| &mut input.records)
@@ -363,13 +363,18 @@ impl<'t, 'a: 't> Evidence<'t, 'a> {
         Input::new(self.plan, subjects, false, records)
     }
 
-    fn period(&self, asked: &Requirement, inputs: &[Input<'_, '_>]) -> (Timestamp, Timestamp) {
+    fn period(
+        &self,
+        asked: &Requirement,
+        inputs: &[Input<'_, '_>],
+        carryover: &Carryover,
+    ) -> (Timestamp, Timestamp) {
         let records = || inputs.iter().flat_map(|input| &input.records);
         let timed = records().filter(|record| record.kind != Kind::Untimed).map(|record| record.span);
         let untimed = || records().map(|record| (record.span.1, record.span.1)).max();
         let recorded = timed.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))).or_else(untimed);
         let (since, now) = self.clock.map(|clock| (clock.since, clock.now)).or(recorded).unzip();
-        let from = asked.from.or(since).unwrap_or(Timestamp::EPOCH);
+        let from = asked.from.or(carryover.began).or(since).unwrap_or(Timestamp::EPOCH);
         let until = match (asked.until, self.clock) {
             (Some(until), Some(clock)) if !clock.has_ended => until.min(clock.now),
             (until, _) => until.or(now).unwrap_or(from),

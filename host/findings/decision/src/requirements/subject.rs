@@ -303,6 +303,12 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             period.from = period.from.max(time.start).min(period.until);
             period.until = period.until.min(time.end - TimeSpan::NANOSECOND).max(period.from);
         }
+        // A new file is judged from its first row, which may be older than its instrument.
+        if let Some(joined) = self.carryover.joined.get(id).filter(|_| self.asked.from.is_none()) {
+            let first_rows = records.iter().filter_map(|record| record.within(period).iter().next());
+            let start = first_rows.map(|row| row.time).fold(*joined, Ord::min);
+            period.from = period.from.max(start).min(period.until);
+        }
         let mut earlier = self
             .courses
             .get(name)
@@ -313,6 +319,8 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         // the edit may arrive after it.
         period.from =
             earlier.origin.map_or(period.from, |origin| period.from.min(origin + TimeSpan::NANOSECOND));
+        // A source may deliver the rows again that the predecessor has summarized.
+        period.known_until = period.known_until.max(earlier.origin);
         // If the course does not continue across the edit, such readings are not judged. But they shorten the gap.
         let last_before =
             |record: &&Record<'_, '_>| Some(record.points().split_at_time(period.from).0.last()?.time);
@@ -360,6 +368,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             tallies.watched = Some(Values {
                 samples: Vec::new(),
                 overloads: Vec::new(),
+                not_before: BTreeMap::new(),
                 max_gap,
                 holds: matches!(records, [only] if only.holds),
                 instruments: records.iter().map(|record| record.id.to_owned()).collect(),

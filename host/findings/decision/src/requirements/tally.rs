@@ -137,6 +137,9 @@ impl Tallies<'_> {
 
     /// Notes that a reading of the latest moment may have been taken up to `age` before its time.
     pub(super) fn may_be_older(&mut self, reading: Sample, age: TimeSpan) {
+        if let Some(watched) = &mut self.watched {
+            watched.not_before.insert(reading.time, reading.time - age);
+        }
         let limits = self.limits;
         self.at(reading.time, |tally| {
             for (side, of) in tally.sides.iter_mut().zip(&limits.sides) {
@@ -208,7 +211,7 @@ pub(crate) struct Tally {
     /// The end of the time that this summary covers.
     pub(super) until: Timestamp,
     pub(super) last: Option<Sample>,
-    /// The time of the last sample before an edit, if the course continues from that sample.
+    /// The time up to which the predecessor has summarized the course, if the course continues from there.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) origin: Option<Timestamp>,
     /// The least and the greatest reading at the moment of `last`, if that moment had several readings.

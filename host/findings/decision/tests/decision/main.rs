@@ -12,6 +12,7 @@
 mod advice;
 mod checks;
 mod common;
+mod continuation;
 mod coverage;
 mod derived;
 mod dissent;

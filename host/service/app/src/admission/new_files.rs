@@ -1,9 +1,9 @@
 //! Adds a file to a running watch as soon as a pattern of the watch matches it.
 //!
 //! A plan names its files, so the leader submits the same manifest again, as a recorded edit. That edit changes nothing
-//! else: the watch keeps its plugins, layouts and certificates, and also the files that have gone in the meantime.
+//! else: the watch keeps its verdict, plugins, layouts and certificates, and also the files that have gone in the meantime.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,13 +16,13 @@ use inquisitor_journal::{AttemptStore as _, LineageStore as _};
 use inquisitor_manifest::pattern::folder_of;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_manifest::{Edition, Parsed, parse_stored};
+use inquisitor_manifest::{Parsed, parse_stored};
 use inquisitor_policy::{Origin, Role};
 use inquisitor_values::InquiryId;
 use tokio::time::Instant;
 
 use super::authorize::admit;
-use super::plugins::rollout::recompile::{recompile_with_files, submission};
+use super::plugins::rollout::recompile::{Change, recompile, submission};
 use super::plugins::rollout::upgrade::check_unattended;
 use super::succession::takeover;
 use crate::queries::plan::from_plan;
@@ -97,7 +97,7 @@ impl Patterns {
         let text = app.conductor.blob(&inquiry.manifest).await?;
         off_thread(move || {
             let mut has_patterns = false;
-            let manifest = parse_stored("manifest", &text, Edition::First).with_files(|_| {
+            let manifest = parse_stored("manifest", &text, inquiry.plan.edition).with_files(|_| {
                 has_patterns = true;
                 Vec::new()
             });
@@ -106,7 +106,7 @@ impl Patterns {
             }
             let sent = inquiry.plan.sent_files();
             let sent_folders = sent.keys().map(|path| folder_of(path).to_owned()).collect();
-            Some(Self { manifest, read: paths_in(&inquiry.plan), sent_folders, failure: None })
+            Some(Self { manifest, read: inquiry.plan.paths(), sent_folders, failure: None })
         })
         .await
     }
@@ -149,14 +149,10 @@ impl Patterns {
     }
 }
 
-fn paths_in(plan: &Plan) -> BTreeSet<String> {
-    plan.sources().flat_map(Substrate::files).map(|file| file.path).collect()
-}
-
 async fn edit(app: &App, watch: &Summary, files: &BTreeSet<String>) -> Result<()> {
     let before = app.conductor.definition(&watch.id).await?.ok_or_else(|| inquiries::missing(&watch.id))?;
-    let (plan, _) = recompile_with_files(app, &before, &BTreeMap::new(), files.clone()).await?;
-    if !files.is_subset(&paths_in(&plan)) {
+    let (plan, _) = recompile(app, &before, Change { new_paths: files.clone(), ..Change::default() }).await?;
+    if !files.is_subset(&plan.paths()) {
         return Err(AppError::conflict("a manifest cannot spell its name; rename it"));
     }
     check_ids(&before.plan, &plan)?;
@@ -164,7 +160,7 @@ async fn edit(app: &App, watch: &Summary, files: &BTreeSet<String>) -> Result<()
     let principal = Principal::new(EDITOR, Role::Operator, &format!("files-{}", uuid::Uuid::now_v7()))
         .because("A pattern of the watch matches a new file.")?;
     let (permit, bounds) = admit(app, &principal, &watch.tenant, &plan, &Secrets::new(), 0).await?;
-    let succession = Succession::Takeover(takeover(app, &before, &plan).await?);
+    let succession = Succession::Continuation(takeover(app, &before, &plan).await?);
     let mut submission = submission(app, &before, plan, succession).await?;
     submission.bounds = bounds;
     submission.access = Some(permit.into_access());

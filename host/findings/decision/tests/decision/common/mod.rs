@@ -72,6 +72,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
         falsification: Falsification::default(),
         arbitration: Arbitration::default(),
         earlier: Default::default(),
+        edition: Default::default(),
         requirements: Vec::new(),
         derived: Vec::new(),
         belief: None,

@@ -153,6 +153,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         falsification: Falsification::default(),
         arbitration: Arbitration::default(),
         earlier: Default::default(),
+        edition: Default::default(),
         requirements: Vec::new(),
         derived: Vec::new(),
         belief: None,

@@ -56,6 +56,7 @@ fn plan() -> Plan {
         falsification: Falsification::default(),
         arbitration: Arbitration::default(),
         earlier: Default::default(),
+        edition: Default::default(),
         requirements: Vec::new(),
         derived: Vec::new(),
         belief: None,

@@ -12,7 +12,7 @@ use inquisitor_policy::Origin;
 use inquisitor_values::InstrumentId;
 use serde_json::{Value, json};
 
-use super::recompile::{Components, load, recompile_text};
+use super::recompile::{Change, Components, load, recompile};
 use crate::state::{App, off_thread};
 
 /// The earlier default of a parameter, for the instruments of one line that do not set it.
@@ -32,7 +32,7 @@ pub(super) async fn recompile_keeping_pace(
     wanted: &Components,
 ) -> Result<(String, Plan)> {
     let mut text = String::from_utf8_lossy(&app.conductor.blob(&before.manifest).await?).into_owned();
-    let (mut plan, mut warnings) = recompile_text(app, before, text.clone().into(), wanted).await?;
+    let (mut plan, mut warnings) = recompile(app, before, Change::of_components(wanted)).await?;
     if slow_lines(&warnings).is_empty() {
         return Ok((text, plan));
     }
@@ -40,7 +40,8 @@ pub(super) async fn recompile_keeping_pace(
         let bytes = text.clone().into_bytes();
         let parsed = off_thread(move || parse_stored("manifest", &bytes, Edition::First)).await?;
         let edited = default.written_into(&parsed);
-        let compiled = recompile_text(app, before, edited.clone().into(), wanted).await;
+        let change = Change { text: Some(edited.clone()), ..Change::of_components(wanted) };
+        let compiled = recompile(app, before, change).await;
         let Ok((new_plan, new_warnings)) = compiled else { return Err(default.refusal()) };
         // The warnings state each slow line's time, so they stay the same if the parameter does not matter.
         if slow_lines(&new_warnings) == slow_lines(&warnings) {

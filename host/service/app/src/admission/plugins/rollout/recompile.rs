@@ -10,12 +10,9 @@ use inquisitor_engine::Submission;
 use inquisitor_executor::catalogue::{Catalogue, VersionChoice};
 use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::{AttemptStore as _, Inquiry};
-use inquisitor_manifest::pattern::{folder_of, name_of};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::Substrate;
-use inquisitor_manifest::{
-    Diagnostics, Edition, Selector, Validated, differences, parse_as_planned, parse_stored, validate_parsed,
-};
+use inquisitor_manifest::spec::{Manifest, Substrate};
+use inquisitor_manifest::{Diagnostics, Selector, parse_as_planned, validate_parsed};
 use inquisitor_policy::Origin;
 use inquisitor_runtime::Plugin;
 use inquisitor_values::{Digest, InstrumentId};
@@ -24,65 +21,48 @@ use crate::admission::submit::invalid;
 use crate::state::{App, off_thread};
 
 /// The component that each of some instruments should get.
-pub(super) type Components = BTreeMap<InstrumentId, Digest>;
+pub(in crate::admission) type Components = BTreeMap<InstrumentId, Digest>;
 
-/// Returns the plan of `inquiry` with the `wanted` components, and its warnings. An instrument keeps its own component if the
-/// manifest names that one.
-pub(super) async fn recompile(
-    app: &App,
-    inquiry: &Inquiry,
-    wanted: &Components,
-) -> Result<(Plan, Diagnostics)> {
-    recompile_with_files(app, inquiry, wanted, BTreeSet::new()).await
+/// What should be different in the new plan.
+#[derive(Default)]
+pub(in crate::admission) struct Change {
+    /// An instrument keeps its own component if the manifest names that one.
+    pub(in crate::admission) components: Components,
+    /// The paths of further files that the manifest's patterns match.
+    pub(in crate::admission) new_paths: BTreeSet<String>,
+    /// The text that replaces the manifest.
+    pub(in crate::admission) text: Option<String>,
 }
 
-/// Like [`recompile`], but the manifest's patterns also match the files at these `paths`.
-pub(in crate::admission) async fn recompile_with_files(
-    app: &App,
-    inquiry: &Inquiry,
-    wanted: &BTreeMap<InstrumentId, Digest>,
-    paths: BTreeSet<String>,
-) -> Result<(Plan, Diagnostics)> {
-    let text = app.conductor.blob(&inquiry.manifest).await?;
-    compile(app, inquiry, text, wanted, paths).await
+impl Change {
+    pub(super) fn of_components(components: &Components) -> Self {
+        Self { components: components.clone(), ..Self::default() }
+    }
 }
 
-/// Like [`recompile`], with `text` in place of the inquiry's manifest.
-pub(super) async fn recompile_text(
+/// Returns the plan of `inquiry` with the change, and its warnings.
+pub(in crate::admission) async fn recompile(
     app: &App,
     inquiry: &Inquiry,
-    text: Vec<u8>,
-    wanted: &Components,
+    change: Change,
 ) -> Result<(Plan, Diagnostics)> {
-    compile(app, inquiry, text, wanted, BTreeSet::new()).await
-}
-
-async fn compile(
-    app: &App,
-    inquiry: &Inquiry,
-    text: Vec<u8>,
-    wanted: &Components,
-    mut paths: BTreeSet<String>,
-) -> Result<(Plan, Diagnostics)> {
-    paths.extend(inquiry.plan.sources().flat_map(Substrate::files).map(|file| file.path));
-    let names_in = move |folder: &str| {
-        paths.iter().filter(|path| folder_of(path) == folder).map(|path| name_of(path).to_owned()).collect()
+    let Change { components, new_paths, text } = change;
+    let text = match text {
+        Some(text) => text.into_bytes(),
+        None => app.conductor.blob(&inquiry.manifest).await?,
     };
     let name = match &inquiry.origin {
         Origin::Declared { file } => file.clone(),
         Origin::Local | Origin::Key { .. } => "manifest".to_owned(),
     };
-    let (catalogue, preferred) = catalogue(app, &inquiry.plan, text.clone(), wanted).await?;
-    let view = catalogue.everything().choosing(VersionChoice { preferred, ..VersionChoice::default() });
     let before = inquiry.plan.clone();
     let ports = app.execution.executor.serial_ports().settings();
-    let compile = move || {
-        in_own_edition(&before, |edition| {
-            let parsed = parse_as_planned(&name, &text, edition, &before).with_serial_ports(ports.clone());
-            validate_parsed(parsed.with_files(&names_in), &view)
-        })
-    };
-    let validated = off_thread(compile).await?;
+    let parsed =
+        off_thread(move || parse_as_planned(&name, &text, &before, &new_paths).with_serial_ports(ports))
+            .await?;
+    let (catalogue, preferred) = catalogue(app, &inquiry.plan, parsed.manifest.as_ref(), &components).await?;
+    let view = catalogue.everything().choosing(VersionChoice { preferred, ..VersionChoice::default() });
+    let validated = off_thread(move || validate_parsed(parsed, &view)).await?;
     let tenant = &inquiry.bounds.tenant;
     let validated = catalogue.check_scripts(&app.plugins.runtime, tenant, validated).await;
     let Some(mut plan) = validated.plan else { return Err(invalid(&validated.diagnostics)) };
@@ -119,11 +99,10 @@ pub(in crate::admission) async fn submission(
 async fn catalogue(
     app: &App,
     before: &Plan,
-    text: Vec<u8>,
+    manifest: Option<&Manifest>,
     wanted: &Components,
 ) -> Result<(Catalogue, BTreeSet<Digest>)> {
-    let manifest = off_thread(move || parse_stored("manifest", &text, Edition::First).manifest).await?;
-    let named = manifest.as_ref().map(|manifest| manifest.named_versions()).unwrap_or_default();
+    let named = manifest.map(Manifest::named_versions).unwrap_or_default();
     let mut plugins = Vec::new();
     let mut unnamed = BTreeSet::new();
     for (id, instrument) in &before.instruments {
@@ -143,16 +122,6 @@ async fn catalogue(
 
 pub(super) async fn load(app: &App, digest: &Digest) -> Result<Plugin> {
     app.execution.executor.plugin(digest).await.map_err(AppError::conflict)
-}
-
-/// No inquiry stores the edition that has accepted its manifest. It is the edition that changes the least in the plan.
-fn in_own_edition(before: &Plan, compile: impl Fn(Edition) -> Validated) -> Validated {
-    let current = compile(Edition::Current);
-    let first = compile(Edition::First);
-    let distance = |validated: &Validated| {
-        validated.plan.as_ref().map_or(usize::MAX, |plan| differences(before, plan).len())
-    };
-    if distance(&current) < distance(&first) { current } else { first }
 }
 
 /// Lets the plan read the stored files that came with the manifest.

@@ -18,7 +18,7 @@ use inquisitor_values::text::bounded;
 use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 
 use super::evidence::{Evidence, Rounds};
-use super::recompile::{Components, has_all, recompile, submission};
+use super::recompile::{Change, Components, has_all, recompile, submission};
 use super::withdrawal::withdraw;
 use crate::queries::failures::StepOf;
 use crate::saved::{Trial, Upgrade};
@@ -137,7 +137,7 @@ impl Move {
     /// the edit that made the move names them or needs them. Returns `None` if going back would undo a later edit too.
     async fn way_back(&self, app: &App) -> Option<(Plan, &Inquiry)> {
         let components = self.old_components();
-        match recompile(app, &self.after, &components).await {
+        match recompile(app, &self.after, Change::of_components(&components)).await {
             Ok((plan, _)) if has_all(&plan, &components) => Some((plan, &self.after)),
             _ if self.is_edited => None,
             _ => Some((self.before.plan.clone(), &self.before)),

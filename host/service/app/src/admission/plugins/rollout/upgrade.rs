@@ -118,7 +118,7 @@ pub(crate) async fn move_on(app: &App, before: &Inquiry, upgrade: Upgrade) -> Re
     let host = Principal::new("host", Role::Operator, &request)
         .because("The host was upgraded, and has newer builds of its plugins.")?;
     let permit = app.gate.permit(&host, Action::InquirySubmit, &plan.manifest_id, Some(tenant)).await?;
-    let succession = Succession::Takeover(takeover(app, before, &plan).await?);
+    let succession = Succession::Continuation(takeover(app, before, &plan).await?);
     // A site runs its own builds and moves by itself, so its rounds say nothing about the builds of its centre.
     if plan.site.is_none() {
         let trial = Trial { digest, withdraws: false, upgrade: Some(upgrade) };
@@ -132,7 +132,7 @@ pub(crate) async fn move_on(app: &App, before: &Inquiry, upgrade: Upgrade) -> Re
 /// A move ends one inquiry and begins another. For some plans that is more than a change of plugins, so a person must ask for it.
 pub(in crate::admission) fn check_unattended(plan: &Plan) -> Result<()> {
     if plan.execution.timeout.is_some() {
-        return Err(AppError::conflict("a move would end its verdict early, and start its `timeout` again"));
+        return Err(AppError::conflict("a move would start its `timeout` again"));
     }
     for step in &plan.steps {
         let has_effect = match &step.action {

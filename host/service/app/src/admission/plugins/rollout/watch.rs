@@ -13,7 +13,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_values::{Digest, InquiryId};
 
-use super::recompile::{Components, has_all, recompile, submission};
+use super::recompile::{Change, Components, has_all, recompile, submission};
 use super::trial::{Move, Progress};
 use crate::admission::authorize::admit;
 use crate::admission::succession::takeover;
@@ -112,7 +112,7 @@ async fn plan_with(target: &Target, before: &Inquiry) -> Result<Plan> {
             wanted.insert(id.clone(), Digest::from_hex(&plugin.digest));
         }
     }
-    let (plan, _) = recompile(app, before, &wanted).await?;
+    let (plan, _) = recompile(app, before, Change::of_components(&wanted)).await?;
     if !has_all(&plan, &wanted) {
         let place = match &before.origin {
             Origin::Declared { file } => format!(" in `{file}`"),
@@ -134,7 +134,7 @@ async fn take_over(target: &Target, before: &Inquiry, is_trial: bool) -> Result<
     app.gate.require_watch(&principal, Action::InquirySubmit, &plan.manifest_id).await?;
     // The manifest, its files and its secrets are stored already.
     let (permit, bounds) = admit(app, &principal, tenant, &plan, &Secrets::new(), 0).await?;
-    let succession = Succession::Takeover(takeover(app, before, &plan).await?);
+    let succession = Succession::Continuation(takeover(app, before, &plan).await?);
     // The trial is saved first, so that no watch ever runs the version without it.
     if is_trial {
         let digest = Digest::from_hex(&plugin.digest);
