@@ -63,6 +63,27 @@ fn a_watch_cleans_up_when_it_ends_and_not_at_an_edit_or_a_restart() {
 }
 
 #[test]
+fn an_edit_sends_only_the_commands_that_it_changes() {
+    let bench = Bench::new();
+    let cluster = cluster_for(1, &bench);
+    let text = manifest(&bench);
+    let times_sent =
+        || bench.with(|state| state.commands.iter().filter(|command| *command == "OUTP ON").count());
+    let mut running = submit(&cluster, &text, &[]);
+    until_next_reading(&bench);
+    for (edited, expected) in [
+        (format!("{text}name: Edited\n"), 1),
+        (format!("{text}name: Again\n"), 1),
+        (text.replace(r#"["OUTP ON"]"#, r#"["VOLT 5", "OUTP ON"]"#), 2),
+    ] {
+        let replaced = std::mem::replace(&mut running, submit(&cluster, &edited, &["--replace"]));
+        until_ended(&cluster, 0, &replaced);
+        until_next_reading(&bench);
+        assert_eq!(times_sent(), expected, "{edited}");
+    }
+}
+
+#[test]
 fn an_edit_that_removes_the_cleanup_sends_it() {
     let bench = Bench::new();
     let cluster = cluster_for(1, &bench);
@@ -82,8 +103,8 @@ fn an_edited_watch_that_has_run_no_step_cleans_up_for_its_predecessor() {
     let text = manifest(&bench);
     let first = submit(&cluster, &text, &[]);
     until_next_reading(&bench);
-    let second =
-        submit(&cluster, &text.replace("type: diagnostic", "type: diagnostic, wait: 1h"), &["--replace"]);
+    let waiting = text.replace("type: diagnostic", "type: diagnostic, wait: 1h").replace("OUTP ON", "VOLT 5");
+    let second = submit(&cluster, &waiting, &["--replace"]);
     until_ended(&cluster, 0, &first);
     assert!(bench.with(|state| state.is_on));
     cancel(&cluster, &second);

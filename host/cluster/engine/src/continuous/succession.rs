@@ -20,7 +20,7 @@ use super::ending::last_rounds;
 use crate::error::EngineError;
 use crate::placement::Home;
 use crate::plugin_state;
-use crate::run::{Inherited, Progress, Run};
+use crate::run::{Inherited, Progress, Run, sent_before};
 
 /// The time that a predecessor waits for its successor's [`Request`]. The same timeout then applies to the
 /// last rounds of the predecessor's listeners.
@@ -71,6 +71,7 @@ impl Successions {
                 run.inherited.insert(position, Inherited { predecessor: predecessor.clone(), subscription });
             }
         }
+        run.sent_before = sent_before(run.journal, run.inquiry).await?;
         inherit_states(run, progress, &predecessor).await
     }
 }

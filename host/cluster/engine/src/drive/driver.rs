@@ -194,6 +194,7 @@ impl Driver {
             homes: Mutex::default(),
             inherited: Default::default(),
             inherited_states: Default::default(),
+            sent_before: Default::default(),
         };
         if let Some(interim) = inquiry.interim.as_ref().filter(|_| continuous) {
             notices.queue(Some((interim.finding.verdict, interim.at))).await?;

@@ -192,14 +192,14 @@ pub(crate) async fn call_unrecorded(
 
 /// Returns whether the plan `next` has a cleanup for the device that `step` of `plan` cleans up. If an edit has
 /// removed that cleanup, the end of the old plan is the last chance to send it.
-fn cleans_up_too(next: &Plan, plan: &Plan, step: &PlannedStep) -> bool {
+pub(super) fn cleans_up_too(next: &Plan, plan: &Plan, step: &PlannedStep) -> bool {
     let devices = Devices::of_step(plan, step);
     cleanup_steps(next).any(|(_, other)| {
         other.action.instrument() == step.action.instrument() && Devices::of_step(next, other) == devices
     })
 }
 
-fn cleanup_steps(plan: &Plan) -> impl Iterator<Item = (usize, &PlannedStep)> {
+pub(super) fn cleanup_steps(plan: &Plan) -> impl Iterator<Item = (usize, &PlannedStep)> {
     plan.steps.iter().enumerate().filter(|(_, step)| step.is_cleanup)
 }
 

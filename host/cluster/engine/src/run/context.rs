@@ -6,7 +6,7 @@ use std::sync::Arc;
 use inquisitor_executor::LocalExecutor;
 
 use inquisitor_journal::events::{Event, Observer};
-use inquisitor_journal::{Inquiry, Journal, KeptState};
+use inquisitor_journal::{Inquiry, Journal, KeptState, StepResult};
 use inquisitor_values::{InquiryId, InstrumentId};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
@@ -58,6 +58,8 @@ pub(crate) struct Run<'a> {
     pub(crate) inherited: BTreeMap<usize, Inherited>,
     /// The state with which each instrument begins, until it stores one in this inquiry.
     pub(crate) inherited_states: BTreeMap<InstrumentId, KeptState>,
+    /// The results of the one-time steps that ran before an edit, by position.
+    pub(crate) sent_before: BTreeMap<usize, StepResult>,
 }
 
 /// The predecessor inquiry from which a step took over its connections.

@@ -61,6 +61,11 @@ impl Run<'_> {
                 .await
                 .map(Some);
         }
+        if let Some(result) = self.sent_before.get(&position) {
+            return Box::pin(self.record_without_call(position, round, so_far, result.clone()))
+                .await
+                .map(Some);
+        }
         if let Some(wait) = step.wait.filter(|_| round == 0) {
             self.emit(Event::StepWaiting { step: step.name.clone(), wait_ms: wait.as_millis() });
             if !self.pause(wait.into()).await {
@@ -487,7 +492,7 @@ impl Run<'_> {
 }
 
 /// The failure of a step that is not repeatable, and whose attempt was lost.
-fn not_repeated(cause: &str) -> Failure {
+pub(super) fn not_repeated(cause: &str) -> Failure {
     let message = format!(
         "the step may have had its effect, and only a step with `repeatable: true` is run again; {cause}"
     );

@@ -88,6 +88,9 @@ pub(super) async fn replay(
         {
             return Ok(Shown::EndedByHost);
         }
+        (StepResult::Inline(readings), None) if readings.is_empty() && record.transcript.is_none() => {
+            return Ok(Shown::NotReplayed("it ran before an edit of the watch".to_owned()));
+        }
         (_, None) => return Ok(Shown::NotReplayed("the host that ran it did not record yet".to_owned())),
         (_, Some(Recording::Missing { why, .. })) => return Ok(Shown::NotReplayed(why.clone())),
         (_, Some(Recording::Kept { tape, session, earlier, files })) => (tape, *session, *earlier, files),
