@@ -88,7 +88,8 @@ impl Devices {
         loop {
             for found in all.iter().filter(|found| !found.notes.fields.is_empty()) {
                 let sensors = self.0.entry(found.key()).or_insert_with(|| Sensors::named(of_topic(found)));
-                sensors.note(&found.labels(parameters), found.reading.time.unwrap_or_default());
+                let time = found.reading.time.unwrap_or_default();
+                sensors.note(&found.labels(parameters), time, found.reading.value.as_f64());
             }
             let mut has_split = false;
             for sensors in self.0.values_mut() {

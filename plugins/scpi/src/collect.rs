@@ -1,5 +1,8 @@
 //! Collects the readings of one step.
 
+use std::collections::BTreeSet;
+
+use inquisitor_columns::notes::FAULTY;
 use inquisitor_payload::OVERLOAD;
 use inquisitor_sdk::{Channel, Context, Error, Observation, Poll, Reading, Series};
 
@@ -62,20 +65,30 @@ impl<'a> Collector<'a> {
             || observation.series().iter().any(|series| first_overload(series).is_some())
     }
 
-    /// Takes the confidence from all readings but overloads, because the device may have had the wrong settings. Such a
-    /// reading confirms nothing, but the host still notices if it is beyond a limit.
-    pub(crate) fn distrust(&mut self) -> Result<(), Error> {
+    /// Marks the readings as faulty and their true values as lost, because the device may have had the wrong settings.
+    /// Such a reading confirms nothing, but counts if it is beyond a limit.
+    pub(crate) fn distrust(&mut self, error: &Error) -> Result<(), Error> {
         let observation = self.poll.observation_mut();
         let (readings, series) = observation.take_readings();
+        let mut lost = BTreeSet::new();
         for reading in readings {
-            observation.push(if is_overload(&reading) { reading } else { reading.confidence(0.0) })?;
+            if is_overload(&reading) {
+                observation.push(reading)?;
+            } else if reading.value.as_f64().is_some() {
+                lost.insert(reading.quantity.clone());
+                observation.push(reading.attribute(FAULTY, true))?;
+            } else {
+                // A text is beyond no limit, and no later step may use it.
+                observation.push(reading.confidence(0.0))?;
+            }
         }
         for series in series {
-            if let Some(overload) = first_overload(&series) {
-                observation.push(overload)?;
-            } else {
-                observation.push_series(series.confidence(0.0))?;
-            }
+            lost.insert(series.quantity.clone());
+            observation.push_series(series.attribute(FAULTY, true))?;
+        }
+        let now = self.context.now();
+        for quantity in lost {
+            observation.note_loss(&quantity, now, now, error.message())?;
         }
         Ok(())
     }

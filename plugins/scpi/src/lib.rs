@@ -128,7 +128,7 @@ impl Scpi {
         match (meter.reported_errors(context), failure) {
             (Ok(None), None) => Ok((collector.finish()?, Some(meter))),
             (Ok(Some(error)), failure) => {
-                collector.distrust()?;
+                collector.distrust(&error)?;
                 // Many meters report an error with each overload, which is then the result of the step.
                 if failure.is_none() && collector.has_overload() {
                     log::warn!("only the overloads are trusted: {error}");

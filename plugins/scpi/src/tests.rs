@@ -164,7 +164,7 @@ fn what_is_no_number_is_no_reading() {
 }
 
 #[test]
-fn a_reading_of_a_device_that_reports_an_error_has_no_confidence() {
+fn a_reading_of_a_device_that_reports_an_error_counts_only_as_bad_news() {
     let errors = RefCell::new(vec!["0\n", "-222,\"Data out of range\"\n", "0\n", "0\n"]);
     let bench = Bench::<Scpi>::new().parameters(voltage()).tcp(ADDRESS, move |sent| match sent {
         b"SYST:ERR?\n" => errors.borrow_mut().pop().unwrap().into(),
@@ -172,7 +172,10 @@ fn a_reading_of_a_device_that_reports_an_error_has_no_confidence() {
     });
     assert_eq!(message(&bench), "failed: the device reports -222,\"Data out of range\"");
     let salvaged = bench.salvaged().unwrap();
-    assert_eq!((salvaged.readings()[0].value.as_f64(), salvaged.readings()[0].confidence), (Some(1.0), 0.0));
+    let reading = &salvaged.readings()[0];
+    assert_eq!((reading.value.as_f64(), reading.confidence), (Some(1.0), 1.0));
+    assert!(reading.attributes.contains(&("inquisitor:faulty".to_owned(), true.into())));
+    assert_eq!(salvaged.losses()[0].why, "the device reports -222,\"Data out of range\"");
 }
 
 #[test]

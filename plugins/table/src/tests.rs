@@ -330,6 +330,8 @@ fn each_sensor_of_a_table_is_a_channel() {
     let together = vec![(None, vec![0.5, 1.5, 2.5, 3.5])];
     for (column, labels, parameters, expected) in [
         ("device", ["a", "b", "a", "b"], json!({ "value": "t" }), &apart),
+        ("unit_id", ["a", "b", "a", "b"], json!({ "value": "t" }), &apart),
+        ("source", ["a", "b", "a", "b"], json!({ "value": "t" }), &apart),
         ("rack", ["a", "b", "a", "b"], json!({ "value": "t", "channel": "rack" }), &apart),
         ("device", ["a", "b", "a", "b"], json!({ "value": "t", "ignore": ["device"] }), &together),
         ("device", ["a", "a", "a", "a"], json!({ "value": "t" }), &together),
@@ -400,4 +402,26 @@ fn a_status_that_reports_a_fault_is_a_loss_and_marks_its_reading() {
         [("row 2 has 1.5 in column \"t\" and the status \"Sensor fault\"".into(), vec![1, 1])]
     );
     assert!(losses(&observe(&csv, json!({ "value": "t", "ignore": ["status"] })).unwrap()).is_empty());
+}
+
+#[test]
+fn a_flag_or_a_code_reports_a_fault_and_a_deviation_does_not() {
+    for (column, labels, faults) in [
+        ("fault", ["false", "true", "false", "false"], 1),
+        ("Error code", ["0", "17", "0", "0"], 1),
+        ("Error", ["0", "1", "-1", "0"], 0),
+    ] {
+        let observation = observe(&with_labels(column, labels), json!({ "value": "t" })).unwrap();
+        assert_eq!(losses(&observation).len(), faults, "{column}");
+    }
+}
+
+#[test]
+fn a_selected_sensor_stays_whole_behind_changing_hosts() {
+    for (sensor, channels) in [("fridge", 1), ("1", 2)] {
+        let labels = ["g", "h", "g", "h"].map(|host| format!("{host},{sensor}"));
+        let csv = with_labels("host,sensor", labels.each_ref().map(String::as_str));
+        let observation = observe(&csv, json!({ "value": "t", "where": { "sensor": sensor } })).unwrap();
+        assert_eq!(observation.series().len(), channels, "{sensor}");
+    }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::labels::{Fault, IdField, StatusField, may_group_ids, may_label_values};
+use crate::labels::{IdField, StatusField, is_healthy_entry, may_group_ids, may_label_values};
 
 /// The column of text that holds the [`Notes`] of each row as JSON. A row without notes lacks it.
 pub const COLUMN: &str = "inquisitor:notes";
@@ -63,10 +63,12 @@ impl Notes {
             return;
         }
         // A fault is noted even if many ids came before it.
-        let has_room = if Fault::of(text).is_some() {
+        let has_room = if StatusField::of(name, name).is_some_and(|status| status.reports_fault(text)) {
             self.fields.len() < 2 * MAX_FIELDS
         } else {
-            self.fields.len() < MAX_FIELDS && IdField::of(name, name).is_some()
+            self.fields.len() < MAX_FIELDS
+                && !["true", "false"].contains(&text)
+                && IdField::of(name, name).is_some()
         };
         if has_room {
             self.fields.insert(name.to_owned(), text.to_owned());
@@ -78,6 +80,10 @@ impl Notes {
         match value {
             serde_json::Value::String(text) => self.add(path, || text.clone()),
             serde_json::Value::Number(number) => self.add(path, || number.to_string()),
+            serde_json::Value::Bool(is_set) => self.add(path, || is_set.to_string()),
+            serde_json::Value::Array(entries) if IdField::of(path, path).is_none() => {
+                self.add_faults(path, entries);
+            }
             // The length of such a path is limited, which bounds the recursion.
             serde_json::Value::Object(members) if may_group_ids(path) => {
                 for (name, member) in members {
@@ -85,6 +91,16 @@ impl Notes {
                 }
             }
             _ => {}
+        }
+    }
+
+    /// Notes one entry of a list under a name such as `errors`, if the list reports a fault.
+    fn add_faults(&mut self, path: &str, entries: &[serde_json::Value]) {
+        /// So many characters fit into a note even if each is escaped.
+        const SHOWN: usize = 20;
+        if let Some(first) = entries.iter().find(|entry| !is_healthy_entry(entry)) {
+            let text = first.as_str().map_or_else(|| first.to_string(), str::to_owned);
+            self.add(path, || serde_json::json!([format!("{text:.SHOWN$}")]).to_string());
         }
     }
 

@@ -12,13 +12,16 @@
 //!
 //! So neither the places of a shipment nor the ids of messages split a record. A channel may split again by another field,
 //! as if the topic names a gateway and a field names the probe.
+//!
+//! A field that [only relays](IdField::only_relays) splits a record only if the values show two sensors. That
+//! happens if two machines both call their sensor `cpu`.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::labels::{IdField, Likelihood};
+use crate::labels::{IdField, Likelihood, Role, is_random_id};
 
 /// The attribute of a reading that holds [`Sensors::successor`].
 pub const FIRST_CHANNEL: &str = "inquisitor:first-channel";
@@ -31,6 +34,8 @@ const KEPT_LABELS: usize = 8;
 const BRIEF_ROWS: u32 = 2;
 /// A label of this length is probably the UUID of a message.
 const MESSAGE_ID_BYTES: usize = 20;
+/// After this many changes of the gateway, the values may show that each gateway has a sensor of its own.
+const MIN_CHANGES: u32 = 8;
 
 /// The label that a row has in one field.
 #[derive(Debug, Clone)]
@@ -41,6 +46,12 @@ pub struct Label<'a> {
     pub field: IdField,
     /// The label, which is not empty.
     pub text: Cow<'a, str>,
+}
+
+struct Row<'a> {
+    labels: &'a [Label<'a>],
+    time: i64,
+    value: Option<f64>,
 }
 
 /// The sensors behind the readings of one quantity. A plugin keeps this in its state.
@@ -81,8 +92,22 @@ struct Field {
     /// Whether the field has held a number with a fraction, which is a reading.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     holds_readings: bool,
+    /// What the values have shown, if the field only relays.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    relay: Option<Relay>,
     #[serde(skip)]
     pass: Pass,
+}
+
+/// How the values behave when the gateway changes. The values of one sensor continue, and those of two jump to and fro.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+struct Relay {
+    /// The changes to a gateway that has had a value before.
+    changes: u32,
+    /// Those at which the value was much closer to that gateway's last value than to the previous row's.
+    jumps: u32,
+    /// Whether two gateways have had different values for one time.
+    has_conflict: bool,
 }
 
 /// What a field has shown since the last look for a split.
@@ -97,6 +122,10 @@ struct Pass {
     previous: Option<(i64, String)>,
     has_message_id: bool,
     has_too_many_labels: bool,
+    /// Whether a label was a UUID under a name that a message may have.
+    has_random_id: bool,
+    /// Whether the field did more than relay in some row.
+    identifies: bool,
 }
 
 /// The rows with one label.
@@ -112,6 +141,9 @@ struct Seen {
     /// The value of `last` before this pass. A source may deliver the rows up to that time again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     known_until: Option<i64>,
+    /// The value of its latest row, if the field only relays.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    value: Option<f64>,
     /// Whether this call has first seen the label, so that no earlier reading has it.
     #[serde(skip)]
     is_new: bool,
@@ -123,14 +155,19 @@ impl Sensors {
         Self { name, ..Self::default() }
     }
 
-    /// Notes a row that has a reading.
-    pub fn note(&mut self, labels: &[Label<'_>], time: i64) {
+    /// Notes a row that has a reading. `value` is that reading, if it is a number.
+    pub fn note(&mut self, labels: &[Label<'_>], time: i64, value: Option<f64>) {
+        self.note_in_part(labels, &Row { labels, time, value });
+    }
+
+    /// `labels` lacks the fields by which the record has been split on the way to this part.
+    fn note_in_part(&mut self, labels: &[Label<'_>], row: &Row<'_>) {
         let Some(split) = &mut self.split else {
             self.rows += 1;
             for label in labels {
                 match self.fields.get_mut(label.name) {
-                    Some(field) => field.note(label, time),
-                    None => self.fields.entry(label.name.to_owned()).or_default().note(label, time),
+                    Some(field) => field.note(label, row),
+                    None => self.fields.entry(label.name.to_owned()).or_default().note(label, row),
                 }
             }
             return;
@@ -144,7 +181,7 @@ impl Sensors {
         if let Some(part) = split.parts.get_mut(&*key) {
             let mut others = labels.to_vec();
             others.retain(|label| label.name != split.field);
-            part.note(&others, time);
+            part.note_in_part(&others, row);
         }
     }
 
@@ -159,8 +196,9 @@ impl Sensors {
         }
         let rows = std::mem::take(&mut self.rows);
         let telling = self.fields.iter().filter(|(_, field)| field.shows_several(rows));
-        let Some((name, field)) =
-            telling.rev().max_by_key(|(_, field)| (field.pass.likelihood, field.labels.len()))
+        let Some((name, field)) = telling
+            .rev()
+            .max_by_key(|(_, field)| (field.pass.identifies, field.pass.likelihood, field.labels.len()))
         else {
             self.fields.values_mut().for_each(Field::end_pass);
             return false;
@@ -223,7 +261,9 @@ impl Sensors {
 }
 
 impl Field {
-    fn note(&mut self, label: &Label<'_>, time: i64) {
+    fn note(&mut self, label: &Label<'_>, row: &Row<'_>) {
+        let time = row.time;
+        let only_relays = label.field.only_relays(row.labels.iter().map(|id| (id.field, &*id.text)));
         let number = label.text.parse::<f64>().ok().filter(|number| number.is_finite());
         let mut likelihood = label.field.likelihood;
         if let Some(number) = number.filter(|_| label.field.may_hold_readings) {
@@ -235,6 +275,8 @@ impl Field {
         let pass = &mut self.pass;
         pass.likelihood = Some(pass.likelihood.map_or(likelihood, |least| least.min(likelihood)));
         pass.rows += 1;
+        pass.identifies |= !only_relays;
+        pass.has_random_id |= label.field.role == Role::Anything && is_random_id(&label.text);
         match &mut pass.previous {
             Some((previous, own)) if *own == key => *previous = time,
             previous => {
@@ -250,6 +292,9 @@ impl Field {
                 return;
             }
             self.labels.insert(key.to_string(), Seen::new(&label.text, time));
+        }
+        if let Some(value) = row.value.filter(|_| only_relays) {
+            self.note_relayed(&key, time, value);
         }
         let Some(seen) = self.labels.get_mut(&*key) else { return };
         seen.first = seen.first.min(time);
@@ -268,6 +313,22 @@ impl Field {
         }
     }
 
+    fn note_relayed(&mut self, key: &str, time: i64, value: f64) {
+        let previous = self.labels.get(&self.latest.0).and_then(|seen| Some((seen.last, seen.value?)));
+        let Some(seen) = self.labels.get_mut(key).filter(|seen| Some(time) > seen.known_until) else {
+            return;
+        };
+        let own_value = seen.value.replace(value);
+        let Some((previous_time, previous_value)) = previous.filter(|_| self.latest.0 != key) else { return };
+        let relay = self.relay.get_or_insert_default();
+        let step = (value - previous_value).abs();
+        relay.has_conflict |= previous_time == time && step > 0.0;
+        if let Some(own_value) = own_value {
+            relay.changes = relay.changes.saturating_add(1);
+            relay.jumps = relay.jumps.saturating_add(u32::from(step > 2.0 * (value - own_value).abs()));
+        }
+    }
+
     /// `rows` counts the rows of this pass, with or without a label in this field.
     fn shows_several(&self, rows: u64) -> bool {
         let Some(likelihood) = self.pass.likelihood else { return false };
@@ -282,14 +343,21 @@ impl Field {
         if 2 * self.pass.rows < rows || counts_rows {
             return false;
         }
+        if overlap(self.labels.values().filter(|seen| seen.runs == 1)) {
+            return true;
+        }
+        if !self.pass.identifies {
+            return self.relay.as_ref().is_some_and(Relay::shows_several);
+        }
         (likelihood == Likelihood::Likely && overlap(self.labels.values()))
             || (likelihood >= Likelihood::Possible && self.takes_turns())
-            || overlap(self.labels.values().filter(|seen| seen.runs == 1))
             || self.shares_times(likelihood)
     }
 
     fn takes_turns(&self) -> bool {
-        self.labels.values().any(|seen| seen.brief_runs >= 2)
+        // The id of a message returns once if the message is delivered twice.
+        let turns = if self.pass.has_random_id { 3 } else { 2 };
+        self.labels.values().any(|seen| seen.brief_runs >= turns)
             && self.labels.values().filter(|seen| seen.runs >= 2).count() >= 2
     }
 
@@ -323,6 +391,12 @@ impl Field {
     }
 }
 
+impl Relay {
+    fn shows_several(&self) -> bool {
+        self.has_conflict || (self.changes >= MIN_CHANGES && self.jumps >= self.changes - self.changes / 4)
+    }
+}
+
 impl Seen {
     fn new(text: &str, time: i64) -> Self {
         Self {
@@ -332,6 +406,7 @@ impl Seen {
             runs: 0,
             brief_runs: 0,
             known_until: None,
+            value: None,
             is_new: true,
         }
     }
@@ -370,11 +445,11 @@ mod tests {
                 text: text.into(),
             }
         };
-        names.iter().zip(row.split('/')).map(label).collect()
+        names.iter().zip(row.split(['/', '='])).map(label).collect()
     }
 
     /// Reads rows whose labels are separated by `/`, in calls that are separated by `|`. Returns the channel of each row.
-    /// If `is_read_again`, each call also gets the rows of the earlier ones.
+    /// A row may end in `=` and its value. If `is_read_again`, each call also gets the rows of the earlier ones.
     fn channels(names: &[&str], calls: &str, is_read_again: bool) -> String {
         let mut state = "{}".to_owned();
         let mut rows: Vec<(i64, &str)> = Vec::new();
@@ -385,7 +460,8 @@ mod tests {
             let mut sensors: Sensors = serde_json::from_str(&state).unwrap();
             loop {
                 for (time, row) in &rows[if is_read_again { 0 } else { known }..] {
-                    sensors.note(&labels(names, row), *time);
+                    let value = row.split_once('=').map_or(4.0, |(_, value)| value.parse().unwrap());
+                    sensors.note(&labels(names, row), *time, Some(value));
                 }
                 if !sensors.split() {
                     break;
@@ -414,6 +490,11 @@ mod tests {
             ("id", "1|2|3 4|5|6", "-,-,-,-,-,-"),
             ("location", "a a a|b|b|b|a a a|b b b|a", "-,-,-,-,-,-,-,-,-,-,-,-,-"),
             ("probe", "5|6|5.5|5|6|5|6", "-,-,-,-,-,-,-"),
+            ("source", "a|b|a|b|a", "-,-,-,(a),b,a"),
+            ("host", "a|b|a|b|a", "-,-,-,(a),b,a"),
+            ("gateway", "a|b|a|b|a", "-,-,-,-,-"),
+            ("node", "1|2|1", "-,-,(1),1"),
+            ("unit_id", "1|2|1", "-,-,(1),1"),
             ("room", "21 22 21 22 21", "-,-,-,-,-"),
         ] {
             for is_read_again in [false, true] {
@@ -429,10 +510,46 @@ mod tests {
     }
 
     #[test]
+    fn a_gateway_is_part_of_the_id_only_if_the_sensor_has_no_name_of_its_own() {
+        for (names, turn, is_split) in [
+            (["host", "sensor"], "g/fridge|h/fridge", false),
+            (["gateway_id", "device"], "g/a=4.0|h/a=4.1|g/a=4.3|h/a=4.2", false),
+            (["host", "id"], "g/fridge|h/fridge", false),
+            (["host", "name"], "g/mem|h/mem", true),
+            (["host", "sensor"], "g/1|h/1", true),
+            (["gateway", "probe"], "g/top|h/top", true),
+            (["host", "sensor"], "g/cpu=41|h/cpu=55|g/cpu=43|h/cpu=54", true),
+        ] {
+            for is_read_again in [false, true] {
+                let found = channels(&names, &[turn; 10].join("|"), is_read_again);
+                assert!(found.ends_with(if is_split { "g,h" } else { "-,-" }), "{turn}: {found}");
+            }
+        }
+    }
+
+    #[test]
+    fn two_gateways_with_different_values_for_one_time_have_two_sensors() {
+        for (second, is_split) in [(4.0, false), (4.5, true)] {
+            let mut sensors = Sensors::default();
+            sensors.note(&labels(&["host", "sensor"], "g/cpu"), 1, Some(4.0));
+            sensors.note(&labels(&["host", "sensor"], "h/cpu"), 1, Some(second));
+            assert_eq!(sensors.split(), is_split);
+        }
+    }
+
+    #[test]
+    fn messages_that_are_delivered_twice_are_no_sensors() {
+        for (calls, is_split) in [("a|b|a|b|c|d", false), ("a|b|a|b|a|b", true)] {
+            let with_uuids = Vec::from_iter(calls.split('|').map(|id| id.repeat(32))).join("|");
+            assert_eq!(!channels(&["id"], &with_uuids, false).ends_with('-'), is_split, "{calls}");
+        }
+    }
+
+    #[test]
     fn the_ids_of_many_messages_leave_a_small_state() {
         let mut sensors = Sensors::default();
         for time in 0..5000 {
-            sensors.note(&labels(&["id"], &time.to_string()), time / 3);
+            sensors.note(&labels(&["id"], &time.to_string()), time / 3, None);
             assert!(time % 2000 != 1999 || !sensors.split());
         }
         assert!(!sensors.split());

@@ -9,7 +9,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_columns::labels::{IdField, StatusField};
+use inquisitor_columns::labels::{IdField, Role, StatusField};
 use inquisitor_columns::notes::{self, FAULTY, NOT_BEFORE, Notes};
 use inquisitor_columns::quantity_in;
 use inquisitor_columns::sensors::{FIRST_CHANNEL, Label, Sensors};
@@ -198,14 +198,16 @@ impl<'a> Labels<'a> {
                 let Some(time) = times.as_ref().map_or(Some(&now), |times| times.get(row)) else { continue };
                 let notes = self.notes(&batch, row)?;
                 for own in &self.of_values {
-                    if batch.value(own.name, row)?.is_none() {
-                        continue;
-                    }
+                    let Some(value) = batch.value(own.name, row)? else { continue };
                     self.matter |=
                         notes.kept.is_some() || own.fault(&self.reader, &batch, row, &notes)?.is_some();
                     if own.shows_sensors {
-                        let labels = own.labels(&self.reader, &batch, row, &notes)?;
-                        self.sensors.entry(own.quantity.to_owned()).or_default().note(&labels, *time);
+                        let mut labels = own.labels(&self.reader, &batch, row, &notes)?;
+                        if labels.iter().any(|label| matches!(label.field.role, Role::Gateway | Role::Host)) {
+                            labels.extend(self.reader.selected_ids(own.name));
+                        }
+                        let sensors = self.sensors.entry(own.quantity.to_owned()).or_default();
+                        sensors.note(&labels, *time, value.as_f64());
                     }
                 }
             }
@@ -258,9 +260,13 @@ impl<'a> OfValue<'a> {
             return;
         }
         let is_text = column.kind == ColumnType::Text;
-        if let Some(status) = StatusField::of(&column.name, self.name).filter(|_| is_text) {
+        let is_whole = column.kind == ColumnType::Integer && column.unit.is_none();
+        let may_report = |status: &StatusField| {
+            is_text || column.kind == ColumnType::Boolean || (is_whole && status.is_column_of_codes())
+        };
+        if let Some(status) = StatusField::of(&column.name, self.name).filter(may_report) {
             self.statuses.push((column, status));
-        } else if has_ids && (is_text || (column.kind == ColumnType::Integer && column.unit.is_none())) {
+        } else if has_ids && (is_text || is_whole) {
             let field = self.id_field(reader, &column.name, has_notes && column.name == TOPIC);
             self.ids.extend(field.map(|field| (column, field)));
         }
@@ -284,11 +290,7 @@ impl<'a> OfValue<'a> {
     ) -> Result<Vec<Label<'r>>, SubstrateError> {
         let mut labels = Vec::new();
         for (column, field) in &self.ids {
-            let text = match column.kind {
-                ColumnType::Integer => batch.i64_column(&column.name)?.get(row).map(i64::to_string),
-                _ => batch.text_column(&column.name)?.get(row).map(|text| text.trim().to_owned()),
-            };
-            if let Some(text) = text.filter(|text| !text.is_empty()) {
+            if let Some(text) = batch.value(&column.name, row)?.as_ref().and_then(label_of) {
                 labels.push(Label { name: &column.name, field: *field, text: text.into() });
             }
         }
@@ -309,17 +311,35 @@ impl<'a> OfValue<'a> {
         notes: &Notes,
     ) -> Result<Option<String>, SubstrateError> {
         for (column, status) in &self.statuses {
-            if let Some(text) = batch.text_column(&column.name)?.get(row)
-                && status.reports_fault(text)
+            if let Some(text) = batch.value(&column.name, row)?.as_ref().and_then(label_of)
+                && status.reports_fault(&text)
             {
-                return Ok(Some(text.trim().to_owned()));
+                return Ok(Some(text));
             }
         }
         Ok(notes.fault(self.name, |name| reader.is_free(name)).map(str::to_owned))
     }
 }
 
+/// Returns a cell as a label, unless it is empty.
+fn label_of(cell: &Value) -> Option<String> {
+    match cell {
+        Value::Text(text) if !text.trim().is_empty() => Some(text.trim().to_owned()),
+        Value::Integer(number) => Some(number.to_string()),
+        Value::Number(number) => Some(number.to_string()),
+        Value::Boolean(is_set) => Some(is_set.to_string()),
+        _ => None,
+    }
+}
+
 impl Reader<'_> {
+    /// Returns the ids that the conditions select. They decide whether a gateway matters, like the ids in a row.
+    fn selected_ids(&self, value: &str) -> impl Iterator<Item = Label<'_>> {
+        self.conditions.iter().filter_map(move |(name, wanted)| {
+            Some(Label { name, field: IdField::of(name, value)?, text: label_of(wanted)?.into() })
+        })
+    }
+
     fn is_value(&self, name: &str) -> bool {
         self.values.iter().any(|(column, _)| *column == name)
     }
@@ -340,6 +360,7 @@ impl Reader<'_> {
             column.kind == ColumnType::Text
                 && self.is_free(&column.name)
                 && ["unit", "uom", "einheit"].iter().any(|word| name.contains(word))
+                && IdField::of(&column.name, "").is_none()
         };
         columns.iter().any(|column| self.is_value(&column.name) && column.unit.is_none())
             && columns.iter().any(names_units)

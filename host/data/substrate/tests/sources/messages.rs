@@ -389,7 +389,7 @@ fn undeclared_ids_and_faults_are_noted_in_every_format() {
     let decoder = fridge(json!({}));
     let both = json!({ "fields": { "device": "a", "status": "Sensor fault" } });
     for (body, expected) in [
-        (r#"{"v":4,"device":"a","status":"Sensor fault","gateway_id":"g"}"#, &both),
+        (r#"{"v":4,"device":"a","status":"Sensor fault","message_id":"g"}"#, &both),
         ("v,device,status\n4,a,Sensor fault\n", &both),
         (
             r#"m,device=a v=4,status="Sensor fault""#,
@@ -400,6 +400,13 @@ fn undeclared_ids_and_faults_are_noted_in_every_format() {
             &json!({ "fields": { "deviceInfo.devEui": "a" } }),
         ),
         (r#"{"v":4,"site":"a","status":"OK","id":null}"#, &Value::Null),
+        (r#"{"v":4,"fault":true,"room":true}"#, &json!({ "fields": { "fault": "true" } })),
+        (r#"{"v":4,"errors":[0,"probe open"]}"#, &json!({ "fields": { "errors": r#"["probe open"]"# } })),
+        (r#"{"v":4,"fault":false,"error":0,"err":null,"errors":[],"sensor":[1]}"#, &Value::Null),
+        (
+            "m,unit_id=7 v=4,error=t",
+            &json!({ "fields": { "error": "true", "measurement": "m", "unit_id": "7" } }),
+        ),
     ] {
         let row: Value = serde_json::from_str(&push(&decoder, body).lines).unwrap();
         let notes: Value = serde_json::from_str(row["inquisitor:notes"].as_str().unwrap_or("null")).unwrap();

@@ -1,32 +1,10 @@
 //! What the name of a field says about it. A name is a path with dots, or a JSON Pointer.
 
-/// What a field identifies.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Role {
-    Device,
-    Sensor,
-    /// A plain `id` or `name`, which may also be that of a message.
-    Anything,
-    Probe,
-    /// A socket of the device, unless it belongs to a radio.
-    Channel,
-    /// What a field named `value` measures.
-    Quantity,
-}
+use inquisitor_columns::labels::IdField;
+pub(super) use inquisitor_columns::labels::Role;
 
-/// The usual names for each role, in order of preference.
-#[rustfmt::skip]
-const ROLES: [(Role, &[&str]); 6] = [
-    (Role::Device, &[
-        "deviceid", "devid", "deveui", "deviceeui", "eui", "loggerid", "nodeid", "devicename", "device", "logger", "mac",
-        "macaddress", "imei", "serial", "serialnumber", "sn", "src",
-    ]),
-    (Role::Sensor, &["sensorid", "entityid", "sensorname", "sensor"]),
-    (Role::Anything, &["id", "name", "rom", "label"]),
-    (Role::Probe, &["probeid", "probeno", "probenumber", "probeindex", "probe", "probename", "compartment", "zone", "shelf"]),
-    (Role::Channel, &["channelid", "channelno", "channelnumber", "channel", "chan", "ch", "channelname", "portid", "port", "slot"]),
-    (Role::Quantity, &["quantity", "measurement", "metric", "parameter", "variable", "type", "key"]),
-];
+/// The names of a field that says what a field named `value` measures, in order of preference.
+const QUANTITIES: [&str; 7] = ["quantity", "measurement", "metric", "parameter", "variable", "type", "key"];
 
 /// Objects whose fields describe the object around them.
 const DESCRIPTIONS: [&str; 9] =
@@ -44,9 +22,9 @@ const RADIO: [&str; 9] =
 
 /// Parts of names for things that change while the probe stays the same.
 #[rustfmt::skip]
-const CHANGING: [&str; 27] = [
+const CHANGING: [&str; 26] = [
     "stat", "alarm", "alert", "error", "event", "mode", "trend", "type", "reason", "trigger", "quality", "signal", "rssi", "batt",
-    "count", "seq", "uid", "msg", "message", "raw", "data", "payload", "crc", "unit", "note", "comment", "host",
+    "count", "seq", "uid", "msg", "message", "raw", "data", "payload", "crc", "unit", "note", "comment",
 ];
 
 /// The letters and digits of the last part of a path, in lower case.
@@ -107,18 +85,27 @@ pub(super) fn is_in_entry(field: &str, entry: &str) -> bool {
     entry.split(separator(entry)).all(|own| parts.next().is_some_and(|part| part == own || part == "*"))
 }
 
-/// Returns what a field identifies, and the rank of its name among those for that role.
-pub(super) fn role(field: &str) -> Option<(Role, usize)> {
-    let find = |name: &str| {
-        ROLES.iter().find_map(|(role, names)| Some((*role, names.iter().position(|known| *known == name)?)))
-    };
-    let name = leaf(field);
-    let own = find(&name)?;
+/// Returns what the instruments make of a field's name.
+pub(super) fn id_field(field: &str) -> Option<IdField> {
+    let mut parts = field.rsplit(separator(field));
+    let name = parts.next()?;
+    let own = IdField::of(name, "")?;
+    // `device.id` means the same as `device_id`.
+    let object = parts.next().filter(|_| own.role == Role::Anything);
+    let joined = object.and_then(|object| IdField::of(&format!("{object} {name}"), ""));
+    Some(joined.filter(|joined| joined.role != Role::Other).unwrap_or(own))
+}
+
+/// Returns the role and the rank of a field by which a sensor may select its probe. A place may change, so it has none.
+pub(super) fn role(field: &str) -> Option<(Role, (u8, usize))> {
     if is_transport(field) {
         return None;
     }
-    // `device.id` means the same as `device_id`.
-    Some(find(&(leaf(parent(field)) + &name)).unwrap_or(own))
+    if let Some(rank) = QUANTITIES.iter().position(|name| *name == leaf(field)) {
+        return Some((Role::Quantity, (0, rank)));
+    }
+    let id = id_field(field)?;
+    if matches!(id.role, Role::Gateway | Role::Host | Role::Other) { None } else { Some((id.role, id.rank)) }
 }
 
 pub(super) fn is_transport(field: &str) -> bool {
@@ -131,5 +118,7 @@ pub(super) fn is_radio(field: &str) -> bool {
 
 pub(super) fn is_changing(field: &str) -> bool {
     let name = leaf(field);
-    CHANGING.iter().any(|part| name.contains(part)) || is_transport(field)
+    CHANGING.iter().any(|part| name.contains(part))
+        || is_transport(field)
+        || id_field(field).is_some_and(|id| id.role == Role::Host)
 }

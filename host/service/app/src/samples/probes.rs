@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use inquisitor_columns::labels::is_random_id;
 use serde_json::json;
 
 use super::cells::{Cell, is_number, may_be_time};
@@ -40,7 +41,7 @@ impl ProbeIds {
 struct Candidate<'a> {
     cell: &'a Cell,
     role: Role,
-    rank: usize,
+    rank: (u8, usize),
     /// The innermost object that holds both the field and the value.
     scope: &'a str,
     /// Whether the field describes that object, and not a neighbour of the value.
@@ -66,8 +67,24 @@ impl Sample {
                 of_object.iter().filter(|one| one.role != Role::Anything || first.role == Role::Anything);
             ids.0.extend(needed.map(|one| one.cell.clone()));
         }
+        if let Some(gateway) = self.gateway(value, &found) {
+            ids.0.insert(0, gateway.clone());
+        }
         self.add_ids(&self.further_ids, value, &mut ids);
         ids
+    }
+
+    /// Returns the gateway or the host, if the other ids need it to tell the probe from those elsewhere.
+    fn gateway(&self, value: &str, found: &[Candidate<'_>]) -> Option<&Cell> {
+        let ids = found.iter().filter_map(|one| Some((names::id_field(&one.cell.0)?, one.cell.1.as_str())));
+        self.cells.iter().find(|(name, text)| {
+            let Some(id) = names::id_field(name) else { return false };
+            matches!(id.role, Role::Gateway | Role::Host)
+                && name != value
+                && is_inside(value, names::described(name))
+                && !(id.may_hold_readings && is_number(text))
+                && !id.only_relays(ids.clone())
+        })
     }
 
     fn add_ids(&self, fields: &BTreeSet<String>, value: &str, ids: &mut ProbeIds) {
@@ -95,10 +112,12 @@ impl Sample {
             let is_direct = is_inside(value, names::described(name));
             let fits = match role {
                 Role::Device | Role::Sensor => is_direct || names::entries_around(name).is_empty(),
-                Role::Anything => is_direct,
+                // The UUID of an entry is that of a probe. That of a whole message counts only once it has come again.
+                Role::Anything => is_direct && (is_of_entry(name) || !is_random_id(text)),
                 Role::Probe => is_direct && !text.starts_with('-'),
                 Role::Channel => is_direct && !radios.contains(parent(name)),
                 Role::Quantity => is_direct && leaf(value) == "value",
+                Role::Gateway | Role::Host | Role::Other => false,
             };
             let mut scope = parent(name);
             while !is_inside(value, scope) {
@@ -106,7 +125,7 @@ impl Sample {
             }
             // Beside a name, the id of a whole message may be a counter.
             if role == Role::Anything && scope.is_empty() && leaf(name) == "id" {
-                rank = usize::MAX;
+                rank = (u8::MAX, 0);
             }
             if fits {
                 found.push(Candidate { cell, role, rank, scope, is_direct });
@@ -150,6 +169,10 @@ impl Sample {
         let values = BTreeSet::from_iter(self.values().filter(|name| !names::is_transport(name)));
         json!([self.topic, self.entry, ids, values]).to_string()
     }
+}
+
+fn is_of_entry(field: &str) -> bool {
+    field.contains('*') || !names::entries_around(field).is_empty()
 }
 
 /// Returns the ids for the cell `value` of each sample, such that none selects the rows of another probe.
@@ -219,14 +242,18 @@ fn further_id(rows: &[Row]) -> Option<String> {
         let is_word = text.starts_with(char::is_alphabetic) && !is_state(name, text);
         let is_position = is_number(text)
             && ["id", "index", "idx", "input", "address", "position"].contains(&leaf(name).as_str());
-        if !(is_word || is_position) || names::is_changing(name) || may_be_time(cell) {
+        let is_random = is_random_id(text);
+        if !(is_word || is_position || is_random) || names::is_changing(name) || may_be_time(cell) {
             continue;
         }
         let texts = Vec::from_iter(rows.iter().map(|row| row.sample.text(name)));
         let mut at_moment = HashMap::new();
         let are_simultaneous =
             moments.iter().zip(&texts).any(|(moment, text)| *at_moment.entry(moment).or_insert(text) != text);
-        if are_simultaneous || take_turns(&texts) {
+        // Each message of a batch may have a UUID. Only a plain `id` in rows without another id may be that of a device.
+        let is_of_message = is_random
+            && (names::role(name).is_none() || first.sample.all_ids().iter().any(|ids| !ids.0.is_empty()));
+        if (are_simultaneous && !is_of_message) || take_turns(&texts) {
             return Some(name.clone());
         }
     }

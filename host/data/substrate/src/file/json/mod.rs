@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 
-use inquisitor_columns::labels::may_group_ids;
+use inquisitor_columns::labels::{may_group_ids, may_label_values};
 use inquisitor_model::cause::{Excerpt, RowFault};
 use inquisitor_model::legacy;
 use serde::Deserialize;
@@ -162,7 +162,11 @@ impl Walk<'_> {
             {
                 self.inside(json, level + 1);
             } else if self.members.notes_units
-                && may_group_ids(&self.path)
+                && if json.starts_with('[') {
+                    may_label_values(&self.path)
+                } else {
+                    may_group_ids(&self.path)
+                }
                 && let Ok(object) = serde_json::from_str(json)
             {
                 self.record.notes.add_json(&self.path, &object);
@@ -178,7 +182,7 @@ impl Walk<'_> {
             if self.members.notes_units {
                 self.record.has_other_numbers |= json.trim_matches('"').parse().is_ok_and(f64::is_finite);
                 self.record.notes.add(&self.path, || match json {
-                    "null" | "true" | "false" => String::new(),
+                    "null" => String::new(),
                     _ => serde_json::from_str(json).unwrap_or_else(|_| json.to_owned()),
                 });
             }

@@ -101,11 +101,12 @@ impl<'a> Parser<'a, '_> {
     /// with the same name.
     fn keep(&mut self, name: Cow<'a, str>, kind: Kind, value: Cow<'a, str>) -> bool {
         let has_room = self.columns.is_open && self.point.members.len() < MAX_COLUMNS;
+        // A name such as `unit_id` is wanted as a possible unit, and is an id too.
+        if self.columns.notes_units && !has_room && self.columns.position(&name).is_none() {
+            self.point.notes.add(&name, || value.to_string());
+        }
         if has_room || self.columns.is_wanted(&name) {
             return self.point.members.insert(name, (kind, value)).is_some();
-        }
-        if self.columns.notes_units {
-            self.point.notes.add(&name, || value.into_owned());
         }
         false
     }

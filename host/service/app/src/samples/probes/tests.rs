@@ -65,3 +65,36 @@ fn entries_without_ids_of_their_own_keep_their_positions() {
         assert_eq!(offered("all.1.t", &[message]).len(), 1, "{message}");
     }
 }
+
+#[test]
+fn the_uuid_of_a_message_is_no_device() {
+    let message = |fields: &str, digit: &str| format!(r#"{{{fields}:"{}","t":4}}"#, digit.repeat(32));
+    for (fields, expected) in
+        [(r#""id""#, ""), (r#""messageId""#, ""), (r#""device":"L","deduplicationId""#, "L")]
+    {
+        assert_eq!(offered("t", &[&message(fields, "a"), &message(fields, "b")]), [expected], "{fields}");
+    }
+    for fields in [r#""deduplicationId""#, r#""device":"L","id""#] {
+        let batch = format!("[{},{}]", message(fields, "a"), message(fields, "b"));
+        assert_eq!(offered("t", &[&batch]).len(), 1, "{fields}");
+    }
+    let [one, other] = ["1a", "b"].map(|digit| message(r#""id""#, digit));
+    assert_eq!(offered("t", &[&one, &other, &one, &other]).len(), 2);
+    assert_eq!(offered("t", &[&format!("[{one},{other}]")]).len(), 2);
+}
+
+#[test]
+fn the_form_knows_the_ids_that_the_instruments_know() {
+    for (fields, expected) in [
+        (r#""node":"?""#, "a, b"),
+        (r#""unit_id":"?""#, "a, b"),
+        (r#""source":"?""#, "a, b"),
+        (r#""host":"?","sensor":1"#, "a 1, b 1"),
+        (r#""gateway":"?","probe":1"#, "a 1, b 1"),
+        (r#""host":"?","sensor":"fridge""#, "fridge"),
+        (r#""location":"?""#, ""),
+    ] {
+        let [one, other] = ["a", "b"].map(|id| format!(r#"{{{},"t":4}}"#, fields.replace('?', id)));
+        assert_eq!(offered("t", &[&one, &other]).join(", "), expected, "{fields}");
+    }
+}
