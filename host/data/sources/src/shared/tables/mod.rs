@@ -3,6 +3,7 @@
 
 mod parquet;
 mod pdf;
+mod percent;
 mod sqlite;
 mod workbook;
 

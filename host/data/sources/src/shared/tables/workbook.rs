@@ -7,10 +7,7 @@ use std::io::{Read, Seek, Write};
 use calamine::{Data, ExcelDateTime, Reader as _, SheetType, Sheets, Style};
 use inquisitor_substrate::table::SheetChoice;
 
-/// The size of the largest sheet that a spreadsheet can have. A cell beyond these limits would only produce a
-/// huge file of empty lines.
-const MAX_ROWS: u32 = 1 << 20;
-const MAX_COLUMNS: u32 = 1 << 14;
+use super::percent::{self, MAX_COLUMNS, MAX_ROWS, shows_percent};
 
 /// Converts a workbook to CSV. Writes the [`SheetChoice`] to `output` as one line of JSON. If exactly one
 /// sheet was chosen, that sheet's rows follow.
@@ -19,7 +16,7 @@ pub(crate) fn write(
     sheet: Option<&str>,
     output: &mut impl Write,
 ) -> Result<(), String> {
-    let mut workbook = calamine::open_workbook_auto_from_rs(file).map_err(|_| {
+    let mut workbook = calamine::open_workbook_auto_from_rs(file.clone()).map_err(|_| {
         "the file is not a workbook that can be read. It may be damaged, protected by a password, or an archive; save it as CSV"
     })?;
     let choice = choose(&mut workbook, sheet)?;
@@ -27,6 +24,9 @@ pub(crate) fn write(
     serde_json::to_writer(&mut *output, &choice).map_err(|error| written(error.into()))?;
     output.write_all(b"\n").map_err(written)?;
     let [sheet] = choice.chosen.as_slice() else { return Ok(()) };
+    let percent_cells = percent::cells(&workbook, file, sheet).map_err(|error| {
+        format!("the number formats of the sheet {sheet:?} cannot be read: {error}. Save the workbook as xlsx or CSV")
+    })?;
     // The row and the column that the output has reached.
     let mut at = None;
     each_cell(&mut workbook, sheet, |(row, column), value| {
@@ -39,7 +39,9 @@ pub(crate) fn write(
         let (last_row, last_column) = at.replace((row, column)).unwrap_or((0, 0));
         let commas = if row == last_row { column - last_column } else { column };
         let gap = "\n".repeat((row - last_row) as usize) + &",".repeat(commas as usize);
-        write!(output, "{gap}{}", field(value)).map_err(written)
+        let text =
+            if percent_cells.contains(&(row, column)) { field(&in_percent(value)) } else { field(value) };
+        write!(output, "{gap}{text}").map_err(written)
     })?;
     output.write_all(b"\n").map_err(written)
 }
@@ -184,11 +186,8 @@ fn each_cell<F: Read + Seek>(
         while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(|error| broken(&error))? {
             match Data::from(cell.get_value().clone()) {
                 Data::Empty => {}
-                Data::Float(share) if is_percent.get(style) == Some(&true) => {
-                    visit(
-                        cell.get_position(),
-                        &Data::String(format!("{} %", field(&Data::Float(100.0 * share)))),
-                    )?;
+                value if is_percent.get(style) == Some(&true) => {
+                    visit(cell.get_position(), &in_percent(&value))?;
                 }
                 value => visit(cell.get_position(), &value)?,
             }
@@ -202,9 +201,14 @@ fn each_cell<F: Read + Seek>(
         .try_for_each(|(row, column, value)| visit((top + row as u32, left + column as u32), value))
 }
 
-/// Whether a number format shows 0.71 as 71 %. A percent sign in quotes or after a backslash is only text.
-fn shows_percent(format: &str) -> bool {
-    format.split('"').step_by(2).any(|code| code.replace("\\%", "").replace("_%", "").contains('%'))
+/// Returns a cell as a percent format shows it.
+fn in_percent(value: &Data) -> Data {
+    let share = match value {
+        Data::Float(share) => *share,
+        Data::Int(share) => *share as f64,
+        other => return other.clone(),
+    };
+    Data::String(format!("{} %", field(&Data::Float(100.0 * share))))
 }
 
 fn field(value: &Data) -> String {
@@ -270,10 +274,21 @@ mod tests {
         }
     }
 
+    fn rows_of(fixture: &str, sheet: &str) -> String {
+        let path = format!("{}/../../../tests/fixtures/files/percent/{fixture}", env!("CARGO_MANIFEST_DIR"));
+        let mut output = Vec::new();
+        write(std::io::Cursor::new(std::fs::read(path).unwrap()), Some(sheet), &mut output).unwrap();
+        String::from_utf8(output).unwrap().split_once('\n').unwrap().1.replace('"', "")
+    }
+
     #[test]
-    fn only_a_bare_percent_sign_scales_a_number() {
-        let formats = ["0%", "0.0\\ %", "0\" %\"", "0\\%", "General"];
-        assert_eq!(formats.map(shows_percent), [true, true, false, false, false]);
+    fn a_cell_in_percent_is_read_as_it_is_shown_in_every_kind_of_workbook() {
+        for fixture in ["book.ods", "book.xls", "excel-95.xls", "book.xlsb"] {
+            let expected = "Built-in,Plain,Custom,Text\n55 %,0.55,71.25 %,55\n100 %,1,0.5 %,56\n";
+            assert_eq!(rows_of(fixture, "Log"), expected, "{fixture}");
+            assert_eq!(rows_of(fixture, "Other"), "Note\n0.5\n0.25\n", "{fixture}");
+        }
+        assert_eq!(rows_of("book.ods", "Repeated"), "\n,,50 %,50 %,0.5\n,,50 %,50 %,0.5\n,25 %,0.25\n");
     }
 
     #[test]
