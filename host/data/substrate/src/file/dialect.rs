@@ -11,7 +11,7 @@ use super::members::Members;
 use super::points::PointRows;
 use super::record::Record;
 use super::time::{Clock, History};
-use super::value::Value;
+use super::value::{Value, is_absent};
 use super::window::Window;
 use crate::batch::{ColumnInfo, SourceError};
 use crate::description::Skipped;
@@ -190,6 +190,21 @@ impl RawRows {
         let taken = rows.offer_plain(most, take);
         self.count += taken as u64;
         taken
+    }
+
+    /// Skips rows of which a glance shows that they have no new name, and no value in `columns`. The latest row must have
+    /// had no value in them either. [`Self::count`] does not include the skipped rows.
+    pub(super) fn skip_rows_without(&mut self, columns: &[usize]) -> Result<(), SourceError> {
+        match &mut self.parser {
+            Parser::Delimited(rows) => {
+                rows.offer_plain(usize::MAX, |fields| {
+                    columns.iter().all(|column| is_absent(fields.get(*column).trim_ascii()))
+                });
+                Ok(())
+            }
+            Parser::Json(rows) => rows.skip_alike(),
+            Parser::Points(_) => Ok(()),
+        }
     }
 
     /// Returns the columns found so far, or `None` for delimited text.

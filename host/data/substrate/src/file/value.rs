@@ -19,6 +19,11 @@ pub(super) enum Value {
     Other,
 }
 
+/// Returns whether a trimmed field is empty or a placeholder.
+pub(super) fn is_absent(text: &[u8]) -> bool {
+    text.is_empty() || Value::of(text, b'.') == Value::Placeholder
+}
+
 impl Value {
     /// Parses a field that has already been trimmed. `mark` is the decimal mark.
     pub(super) fn of(text: &[u8], mark: u8) -> Self {

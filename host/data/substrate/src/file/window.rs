@@ -55,6 +55,11 @@ impl Window {
         &rest[..rest.len().min(MAX_LINE_BYTES)]
     }
 
+    /// Returns the last `length` bytes that were consumed. They are kept only until the next call of [`Self::skip`].
+    pub(super) fn consumed(&self, length: usize) -> &[u8] {
+        &self.bytes[self.start - length..self.start]
+    }
+
     /// Returns an error if more input follows [`Self::rest`]. This is called when a row does not end within
     /// `rest`, so any further input means that the row is too long.
     pub(super) fn check_end(&self) -> Result<(), SourceError> {

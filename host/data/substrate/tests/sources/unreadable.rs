@@ -40,6 +40,10 @@ fn a_name_that_first_occurs_after_the_sample_is_a_column() {
     for (early, late) in [
         ("{\"a\":1.5}\n", "{\"a\":1.5,\"v\":20}\n{\"v\":20.5}\n"),
         ("{\"a\":1.5,\"v\":null}\n", "{\"v\":20}\n{\"v\":20.5}\n"),
+        (
+            "{\"a\":1.5,\"v\":\"---\"}\n{\"b\":2}\n",
+            "{\"a\":1.5,\"v\":\"20\"}\n{\"b\":2}\n{\"a\":1,\"v\":20.5}\n",
+        ),
         ("room a=1.5 1772442000\n", "room v=20 1772442001\nroom v=20.5 1772442002\n"),
     ] {
         let text = early.repeat(SAMPLE_ROWS + 200) + late;

@@ -12,7 +12,7 @@ use crate::file::content::Content;
 use crate::file::dialect::{RawRows, Syntax};
 use crate::file::limits::SAMPLE_ROWS;
 use crate::file::record::Record;
-use crate::file::value::Value;
+use crate::file::value::is_absent;
 
 /// The maximum memory for the sample, in bytes. This limit reduces the number of sampled rows only if the
 /// rows are very long.
@@ -111,8 +111,11 @@ fn late_cells(reader: &mut RawRows, syntax: &Syntax, sampled: &[Record]) -> Resu
     let mut late = LateCells::new();
     let mut bytes = 0;
     let mut record = Record::default();
+    let mut has_late_cell = true;
     while is_open || !lacking.is_empty() {
-        match reader.read(&mut record, &[]) {
+        // Nearly all rows of an ordinary file are skipped here, without being parsed.
+        let skipped = if has_late_cell { Ok(()) } else { reader.skip_rows_without(&lacking) };
+        match skipped.and_then(|()| reader.read(&mut record, &[])) {
             Ok(true) => {}
             // The error is reported when the file is read, after the good rows.
             Ok(false) | Err(SourceError::Malformed(_)) => break,
@@ -122,10 +125,12 @@ fn late_cells(reader: &mut RawRows, syntax: &Syntax, sampled: &[Record]) -> Resu
             lacking.extend(width..found.names.len());
             width = found.names.len();
         }
+        has_late_cell = false;
         lacking.retain(|column| {
             if record.fault.is_some() || !has_value(&record, *column) {
                 return true;
             }
+            has_late_cell = true;
             let cells = late.entry(*column).or_default();
             let text = record.trimmed(*column);
             bytes += text.len();
@@ -137,6 +142,5 @@ fn late_cells(reader: &mut RawRows, syntax: &Syntax, sampled: &[Record]) -> Resu
 }
 
 fn has_value(row: &Record, column: usize) -> bool {
-    row.why_unreadable(column).is_none()
-        && !matches!(Value::of(row.trimmed(column), b'.'), Value::Empty | Value::Placeholder)
+    row.why_unreadable(column).is_none() && !is_absent(row.trimmed(column))
 }

@@ -2,6 +2,7 @@
 //! text field, as in delimited files.
 
 mod entries;
+mod pattern;
 mod split;
 
 use std::borrow::Cow;
@@ -16,6 +17,7 @@ use serde::de::{Deserializer as _, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
 use self::entries::{Entries, Entry};
+use self::pattern::Pattern;
 use self::split::{End, MAX_DEPTH, end_of_damage, end_of_object};
 use super::members::Members;
 use super::record::{Fault, FieldFault, Record, decoded};
@@ -26,6 +28,8 @@ use crate::lost::{self, Marker};
 /// The maximum nesting depth, and the maximum length in bytes, of a path that names a column.
 const MAX_PATH_LEVELS: usize = 16;
 const MAX_PATH_BYTES: usize = 1024;
+/// The number of kinds of rows that can be skipped. Each row may be compared with all of them.
+const MAX_PATTERNS: usize = 8;
 
 /// Returns whether `text` begins with a JSON object or a list of objects. `text` may continue beyond its
 /// first line.
@@ -43,15 +47,28 @@ pub(super) struct JsonRows {
     /// Whether the file is still being written, so that its last row may be incomplete.
     is_growing: bool,
     entries: Entries,
+    /// The length of the latest row, if that was a whole object without a fault.
+    latest_length: Option<usize>,
+    /// The rows that [`Self::skip_alike`] skips.
+    patterns: Vec<Pattern>,
 }
 
 impl JsonRows {
     pub(super) fn new(window: Window, members: Arc<Members>, is_growing: bool) -> Self {
-        Self { window, members, items: None, is_growing, entries: Entries::default() }
+        Self {
+            window,
+            members,
+            items: None,
+            is_growing,
+            entries: Entries::default(),
+            latest_length: None,
+            patterns: Vec::new(),
+        }
     }
 
     /// Reads the next row into `record`. Returns false at the end of the input.
     pub(super) fn read(&mut self, record: &mut Record) -> Result<bool, SourceError> {
+        self.latest_length = None;
         if self.entries.read(record, &mut self.members) {
             return Ok(true);
         }
@@ -70,6 +87,9 @@ impl JsonRows {
         let fault: fn(Excerpt) -> RowFault = match end {
             End::After(length) if read_object(&text[..length], &mut self.members, record, &mut entries) => {
                 self.window.consume(length);
+                if entries.is_empty() && record.fault.is_none() {
+                    self.latest_length = Some(length);
+                }
                 let is_own_row = self.entries.begin(entries, record, &self.members);
                 if !is_own_row {
                     self.entries.read(record, &mut self.members);
@@ -92,6 +112,25 @@ impl JsonRows {
         record.lose(fault(Excerpt::of(&decoded(damage))));
         self.window.consume(damage.len().max(1));
         Ok(true)
+    }
+
+    /// Skips the following rows while they have the same [`Pattern`] as the latest row, or as that of an earlier call.
+    pub(super) fn skip_alike(&mut self) -> Result<(), SourceError> {
+        let Some(length) = self.latest_length.take() else { return Ok(()) };
+        let latest = self.window.consumed(length);
+        if self.patterns.len() < MAX_PATTERNS && self.known_length(latest).is_none() {
+            self.patterns.push(Pattern::of(latest));
+        }
+        while self.skip_to_row()?
+            && let Some(length) = self.known_length(self.window.rest())
+        {
+            self.window.consume(length);
+        }
+        Ok(())
+    }
+
+    fn known_length(&self, text: &[u8]) -> Option<usize> {
+        self.patterns.iter().find_map(|pattern| pattern.length_at_start(text))
     }
 
     /// Skips the separators between rows. Returns false at the end.
