@@ -165,7 +165,10 @@ fn an_edit_does_not_forget_a_silent_channel() {
     let mut watch = Fridge::new(fridge());
     poll(&mut watch, 0..2, &[named("x", 0, 5.0), named("y", 0, 5.0)]);
     poll(&mut watch, 2..30, &[named("x", 0, 5.0)]);
-    let mut watch = watch.edited(30, Requirement { max: Some(9.0), ..fridge() }, &[]);
+    let mut edited = watch.plan.clone();
+    edited.requirements[0].max = Some(9.0);
+    edited.instruments.get_mut("a").unwrap().parameters.insert("accuracy".to_owned(), 0.5.into());
+    let mut watch = watch.with_plan(30, edited, &[]);
     poll(&mut watch, 30..32, &[named("x", 0, 5.0)]);
     assert_eq!(open_alarms(&watch), [("a@[y]", NoData)]);
 }
