@@ -84,6 +84,7 @@ pub fn elapsed(span: TimeSpan) -> String {
         |amount: u64, unit: &str| if amount == 0 { String::new() } else { format!(" {amount} {unit}") };
     match seconds {
         0 if nanoseconds >= 1_000_000 => format!("{} ms", nanoseconds / 1_000_000),
+        0 if nanoseconds >= 10_000 => format!("{} µs", nanoseconds / 1_000),
         0 if nanoseconds == 0 => "0 s".to_owned(),
         0 => duration(span),
         1..60 => format!("{seconds} s"),
@@ -117,6 +118,13 @@ pub fn elapsed_in_full(span: TimeSpan) -> String {
         (amount > 0).then(|| format!("{amount} {name}"))
     });
     parts.collect::<Vec<_>>().join(" ")
+}
+
+/// Formats the longest gap that is permitted. A manifest's value is shown in full. The default is a multiple of a measured
+/// interval, whose last digits mean nothing.
+pub fn gap_limit(max_gap: TimeSpan) -> String {
+    let is_measured = max_gap > TimeSpan::MILLISECOND && max_gap != max_gap.round_down(TimeSpan::MILLISECOND);
+    if is_measured { elapsed(max_gap) } else { elapsed_in_full(max_gap) }
 }
 
 /// Like [`elapsed`], but more precise if that is needed to distinguish the duration from `limit`.
@@ -323,6 +331,13 @@ mod tests {
         assert_eq!(elapsed_beside(3 * TimeSpan::HOUR + TimeSpan::NANOSECOND, 2 * TimeSpan::HOUR), "3 h");
         assert_eq!(elapsed_in_full(72 * TimeSpan::HOUR + TimeSpan::HOUR / 6), "3 d 10 min");
         assert_eq!(elapsed_in_full(24 * TimeSpan::HOUR), "24 h");
+    }
+
+    #[test]
+    fn measured_durations_show_no_stray_nanoseconds() {
+        assert_eq!(elapsed(TimeSpan::from_nanos(412_345)), "412 µs");
+        assert_eq!(gap_limit(TimeSpan::from_nanos(3_012_045_123)), "3 s");
+        assert_eq!(gap_limit(TimeSpan::from_secs(3608)), "1 h 8 s");
     }
 
     #[test]

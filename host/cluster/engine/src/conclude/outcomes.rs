@@ -1,8 +1,10 @@
 //! Summarizes how each step of an inquiry ended.
 
 use inquisitor_journal::{Inquiry, StepRecord, StepResult, StepState};
+use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_model::files::FileRead;
 use inquisitor_report::{StepOutcome, StepStatus};
+use inquisitor_sources::keeps_listening;
 
 /// Returns how each step ended, for reports and for displays of the inquiry. For a repeated step, the outcome
 /// is that of the last round. The step's attempts are counted over all rounds, and its readings over the
@@ -12,7 +14,9 @@ pub fn outcomes(inquiry: &Inquiry) -> Vec<StepOutcome> {
     steps
         .map(|(position, step)| {
             let state = inquiry.steps.get(&position);
-            let (outcome, message, readings) = state.map_or((StepStatus::NotRun, None, 0), outcome);
+            let (outcome, message, readings) = state.map_or((StepStatus::NotRun, None, 0), |state| {
+                outcome(state, rows_wait_for(&inquiry.plan, step))
+            });
             StepOutcome {
                 step: step.name.clone(),
                 phase: step.phase.clone(),
@@ -28,7 +32,13 @@ pub fn outcomes(inquiry: &Inquiry) -> Vec<StepOutcome> {
         .collect()
 }
 
-fn outcome(state: &StepState) -> (StepStatus, Option<String>, usize) {
+/// Returns whether the rows of a step wait for its next round. A missed round then loses nothing, and the source itself
+/// reports the rows that it has lost.
+fn rows_wait_for(plan: &Plan, step: &PlannedStep) -> bool {
+    keeps_listening(plan, step) || plan.only_reads_pushed_rows(step)
+}
+
+fn outcome(state: &StepState, rows_wait: bool) -> (StepStatus, Option<String>, usize) {
     let rounds: Vec<&StepRecord> =
         state.history.iter().map(|(_, record)| record).chain(&state.record).collect();
     let Some(last) = rounds.last() else { return (StepStatus::NotRun, None, 0) };
@@ -50,7 +60,7 @@ fn outcome(state: &StepState) -> (StepStatus, Option<String>, usize) {
         let how = if empty == failed { "brought no readings" } else { "did not complete" };
         notes.push(format!("{failed} of the last {} rounds {how}", rounds.len()));
     }
-    if state.missed > 0 {
+    if state.missed > 0 && !rows_wait {
         notes.push(match state.missed {
             1 => "1 round was missed".to_owned(),
             missed => format!("{missed} rounds were missed"),

@@ -115,6 +115,12 @@ async fn it_goes_on_with_the_round_of_the_hour_after_a_pause_and_the_others_are_
     assert_eq!(rounds(&ended), [0, 1, 2, 6, 7, 8]);
     assert_eq!(ended.steps[&OBSERVED].missed, 3);
     assert!(outcomes(&ended)[OBSERVED].message.as_ref().unwrap().contains("3 rounds were missed"));
+
+    // Messages wait for the next round, so the same rounds of a listening step lose nothing.
+    let stream =
+        "substrate: { source: { type: stream, url: \"mqtt://192.0.2.1\", parameters: { topics: [t] } } }";
+    let listening = Inquiry { plan: plan(", probeInterval: 10s", stream), ..ended };
+    assert!(!outcomes(&listening)[OBSERVED].message.as_ref().unwrap().contains("missed"));
 }
 
 #[tokio::test(start_paused = true)]

@@ -7,7 +7,7 @@ use inquisitor_manifest::spec::WaveformFigure;
 use inquisitor_model::finding::{
     ACTIVATION_ENERGY, Combination, PairedBy, Permitted, RequirementFinding, SubjectFinding, rise_time,
 };
-use inquisitor_model::format::{elapsed_in_full, plain, significant, with_unit};
+use inquisitor_model::format::{elapsed_in_full, gap_limit, plain, significant, with_unit};
 use inquisitor_statistics::coverage;
 use inquisitor_values::TimeSpan;
 
@@ -119,7 +119,7 @@ pub(crate) fn terms(finding: &RequirementFinding, subject: &SubjectFinding) -> [
     let is_direct = finding.expression.is_none() && finding.combination.is_none();
     let record = finding.records.iter().find(|record| is_direct && record.subject == subject.subject);
     let gap = match record.map(|record| record.max_gap) {
-        Some(Some(max_gap)) => Term::stated(format!("longest gap {}", elapsed_in_full(max_gap))),
+        Some(Some(max_gap)) => Term::stated(format!("longest gap {}", gap_limit(max_gap))),
         Some(None) => Term::stated("rows without times, judged one by one"),
         None => Term::stated(format!("see the decision rule of {}", finding.id)),
     };
@@ -317,7 +317,7 @@ fn gaps(finding: &RequirementFinding) -> Vec<String> {
     let mut gaps: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for record in &finding.records {
         let Some(max_gap) = record.max_gap else { continue };
-        let ids = gaps.entry(elapsed_in_full(max_gap)).or_default();
+        let ids = gaps.entry(gap_limit(max_gap)).or_default();
         if !ids.contains(&record.subject.as_str()) {
             ids.push(&record.subject);
         }

@@ -5,7 +5,9 @@ use inquisitor_model::finding::{
     Counted, Decision, Exceedance, ExcludedBy, InstrumentReading, JudgedReading, NoReadingCause, Overload,
     Side, SilentInput, SubjectFinding, SubjectReason,
 };
-use inquisitor_model::format::{counted, elapsed, elapsed_beside, elapsed_in_full, plain, with_unit};
+use inquisitor_model::format::{
+    counted, elapsed, elapsed_beside, elapsed_in_full, gap_limit, plain, with_unit,
+};
 use inquisitor_model::units::UnitError;
 use inquisitor_values::{Parameter, Setting, TimeSpan, Timestamp};
 
@@ -314,11 +316,8 @@ impl Writer<'_> {
             details += &format!("; the {which} lasted {length} from {}", self.reader.time(longest.from));
         }
         if let Some(max_gap) = max_gap {
-            details += &format!(
-                ", and {} is {}",
-                self.reader.parameter(Parameter::MaxGap),
-                elapsed_in_full(max_gap)
-            );
+            details +=
+                &format!(", and {} is {}", self.reader.parameter(Parameter::MaxGap), gap_limit(max_gap));
         }
         Sentence::new(fact, details + &self.exclusions(excluded_by))
     }
