@@ -2,7 +2,6 @@
 # Do not use it in production, because all members stop if the machine fails.
 #
 #   export INQUISITOR_API_KEY=$(openssl rand -hex 24) INQUISITOR_CLUSTER_SECRET=$(openssl rand -hex 32)
-#   export INQUISITOR_LEDGER_KEY=$(openssl rand -base64 32)
 #   docker compose -f deployments/docker/compose.yaml up --build --detach --wait
 name: inquisitor
 
@@ -15,7 +14,7 @@ x-member: &member
     LOG_FORMAT: json
     API_KEY: ${INQUISITOR_API_KEY:?set it to a random text, for example with openssl rand -hex 24}
     CLUSTER_SECRET: ${INQUISITOR_CLUSTER_SECRET:?set it to a random text, for example with openssl rand -hex 32}
-    # If this is empty, each member signs the ledger with its own key.
+    # If this is empty, the members make one key for the ledger, and share it.
     LEDGER_KEY: ${INQUISITOR_LEDGER_KEY:-}
     RAFT_PEERS: inquisitor-0:4321,inquisitor-1:4321,inquisitor-2:4321
     SHUTDOWN_TIMEOUT: 25s

@@ -53,6 +53,9 @@ Examples:
     Revoke {
         /// Id of the key.
         id: String,
+        /// Do not also revoke the keys that were created with this key. Keys that only push rows always stay.
+        #[arg(long)]
+        keep_created_keys: bool,
     },
     /// Bar a person who uses single sign-on from every tenant.
     Bar {

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use inquisitor_api_types::keys::{CreatedKey, Key, NewKey};
+use inquisitor_api_types::keys::{CreatedKey, Key, NewKey, Revocation};
 use inquisitor_client::Client;
 use inquisitor_policy::Role;
 use reqwest::Method;
@@ -42,10 +42,7 @@ pub(crate) async fn run(
             };
             create(global, &client, &key).await?;
         }
-        KeyCommand::Revoke { id } => {
-            client.answer(&client.request(Method::DELETE, &["v1", "keys", id], &[])?).await?;
-            print::note(&format!("revoked the key {id}"));
-        }
+        KeyCommand::Revoke { id, keep_created_keys } => revoke(&client, id, *keep_created_keys).await?,
         KeyCommand::Bar { id } => {
             client.answer(&client.request(Method::POST, &["v1", "keys", id, "bar"], &[])?).await?;
             print::note(&format!("barred the person with the account {id} from every tenant"));
@@ -85,6 +82,21 @@ async fn create(global: &Global, client: &Client, key: &NewKey) -> anyhow::Resul
         print::note("this is the secret; it is shown this once, and the host keeps only a hash of it:");
     }
     print::result(global.output, &answer.value, || Ok(created.secret.clone()))
+}
+
+async fn revoke(client: &Client, id: &str, keeps_created_keys: bool) -> anyhow::Result<()> {
+    let mut query = Vec::new();
+    if keeps_created_keys {
+        query.push(("keep_created_keys", "true".to_owned()));
+    }
+    let answer = client.answer(&client.request(Method::DELETE, &["v1", "keys", id], &query)?).await?;
+    print::note(&format!("revoked the key {id}"));
+    if let Some(revocation) = answer.typed::<Option<Revocation>>()? {
+        for key in revocation.also_revoked {
+            print::note(&format!("revoked the key {} ({}), which was created with it", key.id, key.name));
+        }
+    }
+    Ok(())
 }
 
 fn of_name(role: RoleName) -> Role {

@@ -436,7 +436,7 @@ impl Journal for Conductor {
     }
 
     fn verifier_key(&self) -> Option<String> {
-        self.signer.verifier_keys().next().map(ToString::to_string)
+        self.signer().verifier_keys().next().map(ToString::to_string)
     }
 
     fn failed_cleanups(&self, tenant: &TenantName) -> Result<Vec<Saved<FailedCleanup>>, JournalError> {

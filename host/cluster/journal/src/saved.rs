@@ -72,6 +72,10 @@ pub enum SavedKind {
     AgeClock,
     /// Keys for saved secrets that the cluster has made itself. No backup contains them.
     OwnKeys,
+    /// The key that signs the ledger of a cluster, if the operator has given none. No backup contains it.
+    LedgerKey,
+    /// The key or the person that has created a key.
+    KeyCreator,
 }
 
 impl SavedKind {
@@ -83,6 +87,8 @@ impl SavedKind {
             Self::Secret => MAX_SAVED * 10,
             // These belong to watches and their readings, which the tenant's quota limits.
             Self::LastDelivery | Self::Seals | Self::Trial | Self::OutdatedWatch => usize::MAX,
+            // There is at most one for each key, and the keys have a limit of their own.
+            Self::KeyCreator => usize::MAX,
             _ => MAX_SAVED,
         }
     }
@@ -120,6 +126,8 @@ impl SavedKind {
             Self::Seals => "seals",
             Self::AgeClock => "age clocks",
             Self::OwnKeys => "own keys",
+            Self::LedgerKey => "ledger keys",
+            Self::KeyCreator => "creators of keys",
         }
     }
 }

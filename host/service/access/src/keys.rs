@@ -1,6 +1,6 @@
 //! Finds, creates, changes and revokes keys.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use inquisitor_api_types::keys::{CreatedKey, Key, NewKey};
 use inquisitor_api_types::time::Rfc3339;
@@ -12,7 +12,7 @@ use inquisitor_values::{TenantName, TimeSpan, Timestamp};
 use crate::error::{AppError, Result};
 use crate::gate::person::home;
 use crate::gate::{Action, Gate, Permit, Principal, hash_secret, still_good, still_holds};
-use crate::saved::{Account, Invitation};
+use crate::saved::{Account, Invitation, KeyCreator};
 use crate::secret::draw_secret;
 
 /// The maximum number of characters in the name of a key.
@@ -84,6 +84,12 @@ pub(crate) async fn permitted(
 /// Creates a key. The returned value holds the only copy of the key's secret.
 pub async fn create(gate: &Gate, principal: &Principal, new: NewKey) -> Result<CreatedKey> {
     let (permit, record) = permitted(gate, principal, new).await?;
+    // A key that only pushes outlives its creator: it reads nothing, and its gateway must not fall silent.
+    let is_revocable = gate.conductor.registry().key(&principal.key).is_some();
+    if is_revocable && record.push_to.is_none() {
+        let creator = KeyCreator(principal.key.clone());
+        gate.propose(Command::save(home(record.tenant.as_ref()), &record.id, &creator)).await?;
+    }
     let secret = draw_secret();
     let key = view(&record, record.created);
     let at = record.created;
@@ -95,8 +101,74 @@ pub async fn create(gate: &Gate, principal: &Principal, new: NewKey) -> Result<C
     Ok(CreatedKey { secret, key })
 }
 
+/// The keys that each key or person has created.
+pub struct CreatedKeys {
+    by_creator: HashMap<String, Vec<KeyRecord>>,
+}
+
+impl CreatedKeys {
+    /// Reads the keys that the principal sees. Its own key is left out, so that it does not lock itself out by revoking
+    /// another.
+    pub fn read(gate: &Gate, principal: &Principal) -> Result<Self> {
+        let registry = gate.conductor.registry();
+        let mut by_creator: HashMap<String, Vec<KeyRecord>> = HashMap::new();
+        for Saved { name, value: KeyCreator(creator), .. } in gate.conductor.all_saved(principal.sees())? {
+            if let Some(key) = registry.key(&name)
+                && principal.sees_of(key.tenant.as_ref())
+                && key.id != principal.key
+            {
+                by_creator.entry(creator).or_default().push(key.clone());
+            }
+        }
+        Ok(Self { by_creator })
+    }
+
+    /// Returns the working keys that were created with this key, directly or through other keys.
+    pub fn ending_with(&self, id: &str) -> Vec<&KeyRecord> {
+        let now = Timestamp::now();
+        let mut ending = Vec::new();
+        let mut creators = vec![id];
+        while let Some(creator) = creators.pop() {
+            for key in self.by_creator.get(creator).into_iter().flatten() {
+                creators.push(&key.id);
+                if still_good(key, now) {
+                    ending.push(key);
+                }
+            }
+        }
+        ending
+    }
+}
+
+/// Like [`revoke_alone`], but also revokes the keys that were created with this one, and returns those. Repeating the call
+/// completes one that has failed midway.
+pub async fn revoke(gate: &Gate, principal: &Principal, id: String) -> Result<Vec<Key>> {
+    if id == principal.key {
+        // The principal's own key goes last, because a revoked key can change nothing.
+        let revoked = revoke_created(gate, principal, &id).await?;
+        revoke_alone(gate, principal, id).await?;
+        return Ok(revoked);
+    }
+    revoke_alone(gate, principal, id.clone()).await?;
+    revoke_created(gate, principal, &id).await
+}
+
+async fn revoke_created(gate: &Gate, principal: &Principal, creator: &str) -> Result<Vec<Key>> {
+    // Another member may have created a key a moment ago.
+    gate.conductor.linearize().await?;
+    let created = CreatedKeys::read(gate, principal)?;
+    let mut revoked = Vec::new();
+    for key in created.ending_with(creator) {
+        let permit = gate.permit(principal, Action::KeyManage, &key.id, key.tenant.as_ref()).await?;
+        let at = Timestamp::now();
+        gate.commit(permit, Command::RevokeKey { id: key.id.clone(), at }).await?;
+        revoked.push(view(&KeyRecord { revoked: Some(at), ..key.clone() }, at));
+    }
+    Ok(revoked)
+}
+
 /// Revokes a key, or withdraws the invitation that would create it. Either ends the person's other invitations.
-pub async fn revoke(gate: &Gate, principal: &Principal, id: String) -> Result<()> {
+pub async fn revoke_alone(gate: &Gate, principal: &Principal, id: String) -> Result<()> {
     let mut open = invitations(gate, principal)?;
     open.retain(|invitation| !invitation.value.renews);
     let Some(invited) = open.iter().map(|invitation| &invitation.value.key).find(|key| key.id == id) else {

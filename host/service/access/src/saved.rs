@@ -1,5 +1,5 @@
-//! The invitations, accounts, sessions and bars that a host [saves](inquisitor_journal::saved). Their JSON encoding is part
-//! of the data format.
+//! The invitations, accounts, sessions, bars and creators of keys that a host [saves](inquisitor_journal::saved). Their JSON
+//! encoding is part of the data format.
 
 use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_policy::{Access, KeyRecord};
@@ -55,6 +55,14 @@ pub struct Bar {
     pub person: String,
     /// The tenant of the account through which the person was barred.
     pub(crate) tenant: Option<TenantName>,
+}
+
+/// The id of the key or the person that has created a key, and so knows its secret. It is saved under the new key's id.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct KeyCreator(pub(crate) String);
+
+impl Savable for KeyCreator {
+    const KIND: SavedKind = SavedKind::KeyCreator;
 }
 
 impl Savable for Bar {

@@ -53,6 +53,23 @@ pub struct ListQuery {
     pub cursor: Option<String>,
 }
 
+/// The query parameters for revoking a key.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct RevokeQuery {
+    /// Whether the keys that were created with this key keep working.
+    #[serde(default)]
+    pub keep_created_keys: bool,
+}
+
+/// The keys that a revocation has ended besides the named one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Revocation {
+    /// The keys that were created with the revoked key, directly or through other keys.
+    pub also_revoked: Vec<Key>,
+}
+
 /// A key that was just created.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CreatedKey {

@@ -98,6 +98,15 @@ fn a_host_makes_a_key_that_no_backup_has_and_a_restored_host_has_another_origin(
 }
 
 #[test]
+fn members_without_a_ledger_key_publish_the_same_verifier_key() {
+    let cluster = Cluster::prepare(3).started();
+    let submitted = cluster.run(0, ["submit", text(&repository().join("examples/cold-chain/inquiry.yaml"))]);
+    cluster.until_concluded(0, &[succeeded(submitted).stdout.trim().to_owned()]);
+    let keys = [0, 1, 2].map(|member| succeeded(cluster.run(member, ["ledger", "key"])).stdout);
+    assert!(keys.iter().all(|key| *key == keys[0]), "{keys:?}");
+}
+
+#[test]
 fn all_members_sign_the_same_checkpoint_and_any_exports_a_bundle() {
     let mut cluster = Cluster::prepare(3);
     cluster.add_option(&format!("--ledger-key={}", private(1)));

@@ -43,9 +43,7 @@ fn until_sound(cluster: &Cluster, member: usize) {
 #[ignore = "slow: damages a member sixty times"]
 fn all_data_come_back_to_a_damaged_member() {
     let mut cluster = Cluster::start(MEMBERS.len());
-    let mut answers = fill(cluster.address(cluster.leader()), FRIDGE);
-    // Without `LEDGER_KEY`, each member has a key of its own.
-    answers.remove("/v1/ledger/key");
+    let answers = fill(cluster.address(cluster.leader()), FRIDGE);
     for member in MEMBERS {
         until_sound(&cluster, member);
     }

@@ -52,12 +52,6 @@ pub(super) async fn conductor(effective: &Settings) -> anyhow::Result<ConductorC
         return Ok(config);
     };
     let peers: PeerList = peers.parse().context("RAFT_PEERS")?;
-    if config.signer.is_none() {
-        tracing::warn!(
-            "LEDGER_KEY is not set, so each member signs the ledger with a key of its own; set the same on all, as \
-             `openssl rand -base64 32` prints one"
-        );
-    }
     let listen = effective.raft_listen.unwrap_or((Ipv4Addr::UNSPECIFIED, RAFT_PORT).into());
     let mut cluster = ClusterConfig::new(peers, listen, member_credentials(effective).await?);
     cluster.rejoins = effective.raft_rejoin.unwrap_or(false);

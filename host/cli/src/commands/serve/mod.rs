@@ -53,6 +53,9 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
         print_config(global, &effective)?;
         return Ok(ExitCode::SUCCESS);
     }
+    if is_data_ephemeral {
+        volumes::refuse_new_data(&effective, Path::new(volumes::IMAGE_DATA_DIR))?;
+    }
     if SYSTEM != System::Linux && (is_worker || effective.raft_peers.is_some()) {
         anyhow::bail!(
             "clusters and workers run only on Linux; for a single host on {SYSTEM}, leave out --raft-peers and --role"
@@ -181,11 +184,14 @@ async fn member_parts(
     let plugins = plugins(&args.sources, effective)?;
     let mut config = cluster::conductor(effective).await?;
     config.is_restart = is_restart;
+    // A new member gets its cluster's key only after it has joined.
+    let knows_ledger_key = config.signer.is_some() || config.cluster.is_none();
     let conductor = host::member_of(config).await?;
-    conductor
-        .signer()
-        .verifier_keys()
-        .for_each(|key| tracing::info!(%key, "the ledger is signed with this key"));
+    if knows_ledger_key {
+        for key in conductor.signer().verifier_keys() {
+            tracing::info!(%key, "the ledger is signed with this key");
+        }
+    }
     // Keep temporary files in the data directory, because uploaded rows pass through them and `/tmp` is in
     // memory on many systems. The call fails harmlessly after a restart, when the folder is already set.
     let _ = tempfile::env::override_temp_dir(&data_dir.join(INCOMING));

@@ -65,6 +65,25 @@ pub(super) fn data_place(
     Ok(DataPlace { dir, is_ephemeral: !is_on_volume && (is_default || mounts.is_container) })
 }
 
+/// Keeps a new host from starting in the image's default directory if that is on no volume. A host that already has its
+/// data there must start, so that it can be backed up. Any other directory is the operator's own choice.
+///
+/// `VOLUME` in the image would not do: the next container gets another anonymous volume, and the host would take that
+/// for a lasting one and pass over the artifacts volume.
+///
+/// # Errors
+/// If the data directory is the image's default, and is empty.
+pub(super) fn refuse_new_data(effective: &Settings, image_default: &Path) -> anyhow::Result<()> {
+    if effective.data_dir.as_deref() == Some(image_default) && !holds_data(image_default) {
+        let dir = image_default.display();
+        bail!(
+            "{dir} is on no volume, so all data would be lost with the container; mount one, as with \
+             `docker run -v inquisitor:{dir}`, or set DATA_DIR=/tmp/data for a trial that keeps nothing"
+        );
+    }
+    Ok(())
+}
+
 fn holds_data(dir: &Path) -> bool {
     std::fs::read_dir(dir)
         .is_ok_and(|entries| entries.flatten().any(|entry| entry.file_name() != "lost+found"))
@@ -191,6 +210,16 @@ mod tests {
         let container = Container::new();
         let settings = Settings { data_dir: Some(container.path("mine")), ..container.settings() };
         assert_eq!(container.place(&settings, &["artifacts"]).unwrap(), (container.path("mine"), true));
+    }
+
+    #[test]
+    fn a_new_host_does_not_start_on_the_images_own_file_system_unless_it_is_told_to() {
+        let container = Container::new();
+        let start = |settings: &Settings| refuse_new_data(settings, &container.path("data"));
+        assert!(start(&container.settings()).unwrap_err().to_string().contains("is on no volume"));
+        start(&Settings { data_dir: Some(container.path("trial")), ..container.settings() }).unwrap();
+        container.fill("data");
+        start(&container.settings()).unwrap();
     }
 
     #[test]

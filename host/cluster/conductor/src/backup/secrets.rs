@@ -1,4 +1,4 @@
-//! Keeps readable secrets, and the key that would make them readable, out of a backup.
+//! Keeps readable secrets, the key that would make them readable, and the ledger key out of a backup.
 
 use std::path::Path;
 
@@ -15,8 +15,10 @@ use crate::storage::vault::{Key, is_sealed, read_key_file, write_key_file};
 /// plain text. Afterwards, the key file in `data_dir` has each own key that the backup needs. Blocking.
 pub(super) fn protect(view: &View, data_dir: &Path) -> Result<SavedEdits> {
     let mut edits = SavedEdits::new();
-    for own in stored(view, SavedKind::OwnKeys, &[])? {
-        edits.insert(own.value.key, None);
+    for kind in [SavedKind::OwnKeys, SavedKind::LedgerKey] {
+        for own in stored(view, kind, &[])? {
+            edits.insert(own.value.key, None);
+        }
     }
     let mut vault = saved::vault(view)?;
     write_key_file(data_dir, &vault.own)?;

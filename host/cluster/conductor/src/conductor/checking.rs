@@ -83,7 +83,7 @@ impl Progress {
 /// The state of the checks.
 pub(super) struct Checks {
     /// Whether the ledger's key comes from the data directory.
-    has_key_file: bool,
+    pub(super) has_key_file: bool,
     progress: watch::Sender<Progress>,
     repaired_files: AtomicU64,
     /// The descriptions of lost blobs are kept, because finding them reads much of the state.

@@ -1,5 +1,4 @@
-//! The file with a ledger's private key. It is separate from the log and the state, so no snapshot or backup
-//! contains it.
+//! The file with a ledger's private key. No backup contains the key.
 
 use std::io::{self, ErrorKind, Write as _};
 use std::path::Path;
@@ -9,10 +8,13 @@ use inquisitor_os::file::sync_dir;
 use inquisitor_os::private;
 
 use crate::error::{ConductorError, Result};
+use crate::storage::files::{none_if_missing, replace};
 use crate::storage::spare;
 
 /// The name of the file that holds the ledger's signing keys.
 pub const KEY_FILE: &str = "ledger.key";
+/// The file with the keys that a member had before it took its cluster's.
+const FORMER_KEYS_FILE: &str = "ledger.key.former";
 
 /// Loads the signing keys from a folder's key file. If the file does not exist, creates it with a new key,
 /// readable only by the file's owner.
@@ -27,6 +29,30 @@ pub fn own_signer(folder: &Path) -> Result<Signer> {
     }
     let read = std::fs::read_to_string(path).and_then(|text| text.parse().map_err(io::Error::other));
     read.map_err(ConductorError::io("read the ledger key", path))
+}
+
+/// Returns the text of a folder's key file, after any repair.
+pub(crate) fn key_text(folder: &Path) -> Result<String> {
+    let path = &folder.join(KEY_FILE);
+    repair_key(folder)?;
+    std::fs::read_to_string(path).map_err(ConductorError::io("read the ledger key", path))
+}
+
+/// Writes the cluster's key into the key file. The former key is kept, because it may have signed bundles.
+pub(crate) fn adopt_key(folder: &Path, shared: &str) -> Result<()> {
+    let own = key_text(folder)?;
+    if own == shared {
+        return Ok(());
+    }
+    let former = &folder.join(FORMER_KEYS_FILE);
+    let known =
+        none_if_missing(std::fs::read_to_string(former)).map_err(ConductorError::io("read", former))?;
+    let keys = format!("{}{}\n", known.unwrap_or_default(), own.trim());
+    replace(former, keys.as_bytes()).map_err(ConductorError::io("write", former))?;
+    let path = &folder.join(KEY_FILE);
+    replace(path, shared.as_bytes()).map_err(ConductorError::io("write", path))?;
+    spare::renew(path);
+    Ok(())
 }
 
 /// Restores a damaged or missing key file from its spare copy, and returns whether it did.

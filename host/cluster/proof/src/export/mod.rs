@@ -143,7 +143,7 @@ async fn tar(
     }
     ledger.add(&mut export.members, closing).await?;
     ledger.add_steps(&mut export.members, id, attempts).await?;
-    export.members.finish(conductor.signer()).await.map(|()| export.pdf)
+    export.members.finish(&conductor.signer()).await.map(|()| export.pdf)
 }
 
 struct Export<'a> {

@@ -38,7 +38,7 @@ pub fn export_signed<'a>(
         ledger.add_sign_offs(&mut members, &sign_offs).await?;
         members.add(layout::signed_report(&last.report.name), report.clone()).await?;
         let pdf = if is_pdf { Some(copy(&mut members, report, title, sign_offs).await?) } else { None };
-        members.finish(conductor.signer()).await?;
+        members.finish(&conductor.signer()).await?;
         Ok(pdf)
     };
     Box::pin(async move { if is_pdf { in_pdf(output, tar).await } else { tar(output).await.map(drop) } })

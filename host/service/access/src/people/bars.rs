@@ -68,10 +68,7 @@ pub async fn bar(gate: &Gate, principal: &Principal, id: &str) -> Result<()> {
             gate.propose(Command::discard(SavedKind::Session, &session.tenant, &session.name)).await?;
         }
     }
-    if person.revoked.is_none() {
-        keys::revoke(gate, principal, person.id).await?;
-    }
-    Ok(())
+    keys::revoke(gate, principal, person.id).await.map(drop)
 }
 
 /// Lets the person with this account sign in again. Only the host's administrator can do that for a barred account.

@@ -36,6 +36,10 @@ async fn lead(app: Arc<App>, mut upgrades: Upgrades) {
             next = *app.conductor.subscribe().borrow();
         }
         leading = *leads.borrow_and_update();
+        if leading {
+            // Before the first report names a key.
+            keep_ledger_key(&app).await;
+        }
         leading &= !app.conductor.is_rehearsal();
         if leading {
             upgrades.before_first_rounds(&app).await;
@@ -55,6 +59,15 @@ async fn lead(app: Arc<App>, mut upgrades: Upgrades) {
             () = upgrades.follow(&app), if leading => {}
             () = send_notices(&app), if leading => {}
         }
+    }
+}
+
+/// Lets all members of a cluster sign with one key.
+pub(super) async fn keep_ledger_key(app: &App) {
+    if app.conductor.has_writable_format()
+        && let Err(error) = app.conductor.keep_ledger_key().await
+    {
+        tracing::warn!(%error, "the cluster's ledger key cannot be stored now");
     }
 }
 

@@ -51,6 +51,7 @@ impl Duties {
         duties.spawn(every(SWEEP_EVERY, app.clone(), async |app| expiry::run(app).await));
         duties.spawn(every(gate::LEARNS_KEYS_EVERY, app.clone(), async |app| {
             expiry::encrypt_secrets(app).await;
+            leadership::keep_ledger_key(app).await;
         }));
         duties
     }

@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, HashMap};
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use inquisitor_access::gate::Action;
-use inquisitor_access::keys;
+use inquisitor_access::keys::{self, CreatedKeys};
 use inquisitor_access::people::{self, bars, invitations};
 use inquisitor_access::saved::{Account, Bar, Invitation};
 use inquisitor_api_types::keys::{Key, ListQuery, NewKey};
@@ -37,6 +37,7 @@ struct People {
     /// The ids of the revoked accounts whose people can be readmitted.
     readmissible: BTreeSet<String>,
     bars: Vec<Saved<Bar>>,
+    created: CreatedKeys,
     own_key: String,
 }
 
@@ -60,6 +61,10 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
         app.gate.require(&principal, Action::KeyManage).await?;
         if let Some(id) = form.filled("revoke") {
             keys::revoke(&app.gate, &principal, id.to_owned()).await?;
+            return Ok(Redirect::to("/people").into_response());
+        }
+        if let Some(id) = form.filled("revoke_alone") {
+            keys::revoke_alone(&app.gate, &principal, id.to_owned()).await?;
             return Ok(Redirect::to("/people").into_response());
         }
         if let Some(id) = form.filled("readmit") {
@@ -128,6 +133,7 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
         ways,
         readmissible,
         bars,
+        created: CreatedKeys::read(&app.gate, &principal)?,
         own_key: principal.key,
     })
 }

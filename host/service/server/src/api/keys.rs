@@ -6,7 +6,7 @@ use axum::response::{IntoResponse as _, Response};
 use http::{StatusCode, header};
 use inquisitor_access::keys;
 use inquisitor_access::people::bars;
-use inquisitor_api_types::keys::{CreatedKey, Key, ListQuery, NewKey};
+use inquisitor_api_types::keys::{CreatedKey, Key, ListQuery, NewKey, Revocation, RevokeQuery};
 use inquisitor_api_types::page::Page;
 use inquisitor_api_types::problem::Problem;
 use inquisitor_app::App;
@@ -75,18 +75,31 @@ async fn show(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery
 
 /// Revoke a key.
 ///
-/// The key stops working immediately, but remains in the list of keys.
+/// The key stops working immediately, but remains in the list of keys. The keys that were created with it are
+/// revoked too, except for those that only push rows, and the key that sends this request.
 #[utoipa::path(
     delete, path = "/v1/keys/{id}", tag = "keys",
-    params(("id" = String, Path, description = "Id of the key.")),
+    params(("id" = String, Path, description = "Id of the key."), RevokeQuery),
     responses(
+        (status = 200, description = "It is revoked, and so are keys that were created with it.", body = Revocation),
         (status = 204, description = "It is revoked, now or before."),
         OfSomething,
     )
 )]
-async fn revoke(Caller(app, principal): Caller, Path(id): Path<String>, _: NoQuery) -> Result<StatusCode> {
-    keys::revoke(&app.gate, &principal, id).await?;
-    Ok(StatusCode::NO_CONTENT)
+async fn revoke(
+    Caller(app, principal): Caller,
+    Path(id): Path<String>,
+    Query(query): Query<RevokeQuery>,
+) -> Result<Response> {
+    if query.keep_created_keys {
+        keys::revoke_alone(&app.gate, &principal, id).await?;
+        return Ok(StatusCode::NO_CONTENT.into_response());
+    }
+    let also_revoked = keys::revoke(&app.gate, &principal, id).await?;
+    if also_revoked.is_empty() {
+        return Ok(StatusCode::NO_CONTENT.into_response());
+    }
+    Ok(axum::Json(Revocation { also_revoked }).into_response())
 }
 
 /// Bar a person from every tenant.

@@ -312,3 +312,39 @@ async fn a_tenants_rate_bounds_it_and_nobody_else() {
     assert!(statuses.starts_with(&[200, 200]) && statuses.contains(&429), "{statuses:?}");
     assert_eq!(host.get("/v1/me").await.status, 200);
 }
+
+#[tokio::test]
+async fn created_keys_end_with_their_creator_unless_they_only_push_or_are_kept() {
+    let host = Setup::new().start().await;
+    let create = async |creator: &str, new: Value| {
+        let created =
+            TestResponse::of(host.with_key(creator, Method::POST, "/v1/keys").json(&new)).await.body;
+        (created["id"].as_str().unwrap().to_owned(), created["secret"].as_str().unwrap().to_owned())
+    };
+    let admin = |name: &str| json!({ "name": name, "role": "admin" });
+    let works = async |id: &str| host.get(&format!("/v1/keys/{id}")).await.body["works"] == true;
+    let (ada, adas_secret) = create(API_KEY, admin("Ada")).await;
+    let (spare, spare_secret) = create(&adas_secret, admin("spare")).await;
+    let (reader, _) = create(&spare_secret, json!({ "name": "reader", "role": "auditor" })).await;
+    let (gateway, _) = create(&adas_secret, json!({ "name": "gateway", "push_to": "fridge" })).await;
+    let (bo, bos_secret) = create(&adas_secret, admin("Bo")).await;
+    let (nightly, _) = create(&bos_secret, admin("nightly")).await;
+
+    let revoked =
+        TestResponse::of(host.with_key(&bos_secret, Method::DELETE, &format!("/v1/keys/{ada}"))).await;
+    let names = revoked.body["also_revoked"].as_array().unwrap().iter().map(|key| &key["name"]);
+    assert_eq!(Vec::from_iter(names), ["spare", "reader"]);
+    for (id, should_work) in [(&ada, false), (&spare, false), (&reader, false), (&gateway, true), (&bo, true)]
+    {
+        assert_eq!(works(id).await, should_work, "{id}");
+    }
+
+    assert_eq!(host.delete(&format!("/v1/keys/{bo}?keep_created_keys=true")).await.status, 204);
+    assert!(!works(&bo).await && works(&nightly).await);
+
+    let (cleo, cleos_secret) = create(API_KEY, admin("Cleo")).await;
+    let (laptop, _) = create(&cleos_secret, admin("laptop")).await;
+    let own = host.with_key(&cleos_secret, Method::DELETE, &format!("/v1/keys/{cleo}"));
+    assert_eq!(TestResponse::of(own).await.status, 200);
+    assert!(!works(&cleo).await && !works(&laptop).await);
+}

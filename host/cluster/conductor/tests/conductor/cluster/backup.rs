@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use inquisitor_conductor::{Backup, LeftOut, SECRETS_KEY_FILE, restore, verify};
-use inquisitor_journal::saved::{SavedSecret, SecretHolder};
+use inquisitor_conductor::{Backup, KEY_FILE, LeftOut, SECRETS_KEY_FILE, restore, verify};
+use inquisitor_journal::saved::{SavedKind, SavedSecret, SecretHolder};
 use inquisitor_journal::{AttemptStore as _, Command, Journal};
 use inquisitor_policy::default_tenant_name;
 use inquisitor_values::{InquiryId, Timestamp};
@@ -29,6 +29,37 @@ async fn members_without_a_given_key_read_each_others_secrets_and_have_the_same_
         cluster.give_disk(name, disk);
     }
     assert!(files.iter().all(|file| *file == files[0]));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn members_without_a_given_ledger_key_sign_with_one_key_that_no_backup_has() {
+    let mut cluster = Cluster::three().await;
+    let leader = cluster.leader().await;
+    let first_key = Vec::from_iter(cluster.member(&leader).signer().verifier_keys().cloned());
+    cluster.member(&leader).keep_ledger_key().await.unwrap();
+    cluster.agree().await;
+    let mut files = Vec::new();
+    for name in THREE {
+        assert!(cluster.member(name).signer().verifier_keys().eq(&first_key), "{name}");
+        cluster.member(name).keep_ledger_key().await.unwrap();
+        let disk = cluster.take_disk(name);
+        files.push(std::fs::read(disk.path().join("data").join(KEY_FILE)).unwrap());
+        assert_eq!(disk.path().join("data/ledger.key.former").exists(), name != leader);
+        cluster.give_disk(name, disk);
+    }
+    assert!(files.iter().all(|file| *file == files[0]));
+
+    let mut backup = cluster.member(&leader).backup(Timestamp::from_nanos(1)).await.unwrap();
+    let mut bytes = Vec::new();
+    while let Some(piece) = backup.next().await.unwrap() {
+        bytes.extend_from_slice(&piece);
+    }
+    let disk = tempfile::tempdir().unwrap();
+    restore(bytes.as_slice(), &disk.path().join("data"), None).unwrap();
+    let mut restored = Cluster::new(&THREE);
+    restored.give_disk("a", disk);
+    restored.start("a").await;
+    assert!(restored.member("a").saved_names(SavedKind::LedgerKey).await.unwrap().is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -83,7 +83,7 @@ async fn deliver(
             let shared = app.clone();
             let site = connection.site().to_owned();
             let next = move |outbox: &mut Outbox| {
-                let sealer = Sealer { site: &site, signer: shared.conductor.signer() };
+                let sealer = Sealer { site: &site, signer: &shared.conductor.signer() };
                 outbox.next_delivery(last_delivery, takes_backlog, sealer)
             };
             let Some(delivery) = outbox.with(next).await? else { break };
