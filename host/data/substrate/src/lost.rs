@@ -39,8 +39,10 @@ pub struct Marker {
     pub has_all_labels: bool,
     /// The columns whose values are lost. `None` means that any column may be affected.
     pub columns: Option<BTreeSet<String>>,
-    /// The numbers that the lost cells could stand for. They are not stored, because only the reader of stored rows
-    /// knows which columns its instrument uses.
+    /// The numbers that the lost cells of a message could stand for, by column.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub values: BTreeMap<String, PossibleValues>,
+    /// The same for the columns that one instrument uses. Only the reader of the rows knows those.
     #[serde(skip)]
     pub could_be: PossibleValues,
 }
@@ -56,6 +58,7 @@ impl Marker {
             labels: BTreeMap::new(),
             has_all_labels: false,
             columns: None,
+            values: BTreeMap::new(),
             could_be: PossibleValues::default(),
         }
     }
@@ -70,6 +73,9 @@ impl Marker {
         self.from = self.from.min(other.from);
         self.until = self.until.max(other.until);
         self.could_be.merge(&other.could_be);
+        for (column, values) in other.values {
+            self.values.entry(column).or_default().merge(&values);
+        }
         self.has_all_labels &= other.has_all_labels && self.labels == other.labels;
         self.labels.retain(|name, label| other.labels.get(name) == Some(&*label));
         match (&mut self.columns, other.columns) {
@@ -137,6 +143,8 @@ impl Markers {
         let Some(first) = markers.next() else { return lines };
         let mut any = Marker { labels: BTreeMap::new(), has_all_labels: false, columns: None, ..first };
         markers.for_each(|marker| any.absorb(marker));
+        // The room has no place for the names of all columns.
+        any.values.clear();
         any.line()
     }
 }
@@ -280,6 +288,7 @@ mod tests {
             labels: labels.into_iter().map(|(name, label)| (name.to_owned(), label.to_owned())).collect(),
             has_all_labels: true,
             columns: Some(BTreeSet::from(["level".to_owned()])),
+            values: BTreeMap::new(),
             could_be: PossibleValues::default(),
         }
     }

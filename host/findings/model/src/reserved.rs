@@ -134,6 +134,11 @@ impl<'a> Reserved<'a> {
         Some(ReportedLoss { from: from.min(until), until: from.max(until), is_row })
     }
 
+    /// Returns the number that went with the reported loss, and its unit.
+    pub fn lost_value(self) -> Option<(f64, Option<&'a str>)> {
+        Some((self.number("inquisitor:lost-value")?, self.text("inquisitor:lost-unit")))
+    }
+
     /// Returns the error that the reading reports, after which its plugin took no more readings. `message` is the reading's text.
     pub fn failure(self, message: &str) -> Option<Failure> {
         let kind = self.text("inquisitor:error")?;

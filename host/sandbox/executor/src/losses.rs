@@ -7,6 +7,9 @@ use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_model::reserved::{ReportedLoss, Reserved};
 use inquisitor_runtime::request::Report;
 
+/// The unit of a lost value goes into the record, and no real one is longer.
+const MAX_UNIT_BYTES: usize = 64;
+
 /// Leaves in a report only the readings that count, and returns the losses that the instrument has reported among them.
 pub(crate) fn take_from(report: &mut Report, step: &PlannedStep) -> Vec<Loss> {
     let losses = report.readings_mut().map(take_reported).unwrap_or_default();
@@ -26,9 +29,14 @@ fn take_reported(observation: &mut Observation) -> Vec<Loss> {
 
 fn reported(reading: &Reading) -> Option<Loss> {
     let Value::Text(message) = &reading.value else { return None };
-    let ReportedLoss { from, until, is_row } = Reserved(&reading.attributes).loss()?;
+    let reserved = Reserved(&reading.attributes);
+    let ReportedLoss { from, until, is_row } = reserved.loss()?;
     let what = if is_row { Part::Message } else { Part::Window };
-    Some(Loss::new(what, from, until, Cause::Reported { message: message.clone() }))
+    let mut loss = Loss::new(what, from, until, Cause::Reported { message: message.clone() });
+    if let Some((value, unit)) = reserved.lost_value() {
+        loss.could_be.add(value, unit.filter(|unit| unit.len() <= MAX_UNIT_BYTES));
+    }
+    Some(loss)
 }
 
 /// Shortens the cause of each loss, and limits the number of entries for lost rows. The losses need these
@@ -71,5 +79,18 @@ mod tests {
             ]
         );
         assert_eq!(observation.readings[0].value, Value::Text("half".to_owned()));
+    }
+
+    #[test]
+    fn a_loss_keeps_the_value_that_went_with_it() {
+        let mut observation = inquisitor_codec::decode_readings(
+            br#"{"readings": [{"quantity":"level","unit":"1","confidence":1,"value":{"text":"no time"},
+                 "attributes":{"inquisitor:lost-from":{"integer":5},"inquisitor:lost-until":{"integer":5},
+                               "inquisitor:lost-value":{"number":17.5},"inquisitor:lost-unit":{"text":"m"}}}]}"#,
+        )
+        .unwrap();
+        let losses = take_reported(&mut observation);
+        let range = &losses[0].could_be.ranges()[0];
+        assert_eq!((range.least, range.greatest, range.unit.as_deref()), (17.5, 17.5, Some("m")));
     }
 }

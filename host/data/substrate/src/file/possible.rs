@@ -4,7 +4,7 @@ use inquisitor_model::cause::{Cause, RowFault};
 use inquisitor_model::loss::PossibleValues;
 
 use super::dialect::Dialect;
-use super::record::Fault;
+use super::record::{Fault, StoredLoss};
 use super::value::{Value, integer};
 use crate::batch::ColumnType;
 
@@ -26,12 +26,8 @@ impl<'a> Search<'a> {
 
     /// Adds the cells of a row whose fields could not be told apart, or of a marker that stands for such a row.
     pub(super) fn add_fault(&mut self, fault: &Fault) {
-        if let Some((Cause::UnreadableRow(row), _)) = &fault.stored
-            && let RowFault::Cell { column, text, .. } = &row.fault
-            && let Some(column) =
-                self.used.iter().find(|at| self.dialect.columns[**at].info.name == column.text)
-        {
-            self.add_cell(*column, text.text.as_bytes());
+        if let Some(stored) = &fault.stored {
+            self.add_stored(stored);
         }
         let has_surplus =
             fault.fields.len() > self.dialect.columns.len() - usize::from(!self.dialect.join.is_empty());
@@ -43,6 +39,21 @@ impl<'a> Search<'a> {
                     self.add_cell(column, &[field.as_slice(), b",", next].concat());
                 }
                 _ => self.add_cell(column, field),
+            }
+        }
+    }
+
+    fn add_stored(&mut self, stored: &StoredLoss) {
+        for &column in self.used {
+            let name = &self.dialect.columns[column].info.name;
+            if let Some(values) = stored.values.get(name) {
+                self.found.merge(values);
+            } else if let Cause::UnreadableRow(row) = &stored.cause
+                && let RowFault::Cell { column: named, text, .. } = &row.fault
+                && named.text == *name
+            {
+                // A marker without `values` still quotes its first cell.
+                self.add_cell(column, text.text.as_bytes());
             }
         }
     }

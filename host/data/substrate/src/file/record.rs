@@ -1,10 +1,11 @@
 //! A record that holds its fields as text, and the code that splits a line into fields.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_columns::notes::Notes;
 use inquisitor_model::cause::{Cause, Excerpt, Place, RowFault};
+use inquisitor_model::loss::PossibleValues;
 
 use super::fields::{Fields, Span, split_first_line};
 
@@ -86,6 +87,15 @@ pub(super) fn decoded(text: &[u8]) -> Cow<'_, str> {
     Cow::Owned(decoded)
 }
 
+/// What a stored [`Marker`](crate::lost::Marker) says about its rows, beside their labels and columns.
+#[derive(Debug, Clone)]
+pub(super) struct StoredLoss {
+    /// The cause, with the original location.
+    pub(super) cause: Cause,
+    pub(super) span: (i64, i64),
+    pub(super) values: BTreeMap<String, PossibleValues>,
+}
+
 /// The reason that a record has no values. The fields of such a record hold only its time and its labels, as
 /// far as they are known.
 #[derive(Debug, Clone)]
@@ -95,9 +105,8 @@ pub(super) struct Fault {
     pub(super) columns: Option<BTreeSet<String>>,
     /// Whether all labels are known, so that an empty text column was also empty in the original row.
     pub(super) has_all_labels: bool,
-    /// Set if the record is a stored loss marker. Holds the marker's cause, with the original location, and
-    /// the marker's time span.
-    pub(super) stored: Option<(Cause, (i64, i64))>,
+    /// Set if the record is a stored loss marker.
+    pub(super) stored: Option<StoredLoss>,
     /// The fields as they were split, which may be in the wrong columns.
     pub(super) fields: Vec<Vec<u8>>,
 }

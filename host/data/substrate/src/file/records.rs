@@ -371,12 +371,12 @@ impl Records for FileRecords {
             if !self.used.iter().any(|column| fault.loses(&self.dialect.columns[*column].info.name)) {
                 return false;
             }
-            if let Some((cause, span)) = &fault.stored {
+            if let Some(stored) = &fault.stored {
                 self.losses.add(
                     self.record.number,
-                    cause.clone(),
+                    stored.cause.clone(),
                     self.possible_values(Some(fault)),
-                    Some(*span),
+                    Some(stored.span),
                 );
                 return false;
             }

@@ -148,6 +148,26 @@ fn good_rows_are_kept_beside_those_that_cannot_be_read() {
 }
 
 #[test]
+fn a_loss_knows_the_numbers_that_went_with_it() {
+    let decoder = decoder(&json!({ "types": { "time": "timestamp", "v": "number", "w": "number" } }));
+    for (body, expected) in [
+        (r#"{"time": "soon", "v": 17.5, "w": 99}"#, vec![(17.5, 17.5)]),
+        (r#"{"time": "soon", "w": 99}"#, vec![]),
+        (r#"{"time": 1772438400, "v": "HI 12.4", "w": "E04"}"#, vec![(12.4, 12.4)]),
+        (r#"{"time": 1772438400, "w": "*99", "v": "E04"}"#, vec![]),
+    ] {
+        let mut file = tempfile::tempfile().unwrap();
+        file.write_all(push(&decoder, body).lines.as_bytes()).unwrap();
+        let opened = Opened::new(file, "rows", Origin::Live);
+        let source = inquisitor_substrate::read(opened, &decoder.stored_parameters(), None).unwrap();
+        log_of(&*source, "v", Selection::default()).unwrap();
+        let lost = source.lost(NOW);
+        let ranges = lost.iter().flat_map(|marker| marker.could_be.ranges());
+        assert_eq!(Vec::from_iter(ranges.map(|range| (range.least, range.greatest))), expected, "{body}");
+    }
+}
+
+#[test]
 fn a_message_that_is_no_rows_is_a_loss() {
     let decoder = fridge(json!({}));
     for body in [

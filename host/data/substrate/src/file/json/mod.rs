@@ -20,7 +20,7 @@ use self::entries::{Entries, Entry};
 use self::pattern::Pattern;
 use self::split::{End, MAX_DEPTH, end_of_damage, end_of_object};
 use super::members::Members;
-use super::record::{Fault, FieldFault, Record, decoded};
+use super::record::{Fault, FieldFault, Record, StoredLoss, decoded};
 use super::window::Window;
 use crate::batch::SourceError;
 use crate::lost::{self, Marker};
@@ -251,7 +251,7 @@ impl Walk<'_> {
 
     /// Parses a stored loss marker, and turns the record into a faulty one that represents the lost rows.
     fn marker(&mut self, json: &str) {
-        let Ok(Marker { from, until, cause, labels, has_all_labels, columns, .. }) =
+        let Ok(Marker { from, until, cause, labels, has_all_labels, columns, values, .. }) =
             serde_json::from_str(json)
         else {
             return;
@@ -264,7 +264,7 @@ impl Walk<'_> {
         // `why` is used only if a client included the marker in its message. The marker then counts as an
         // unreadable row of that message.
         let why = RowFault::Refused { message: legacy::losses::sentence(&cause) };
-        let stored = Some((cause, (from, until)));
+        let stored = Some(StoredLoss { cause, span: (from, until), values });
         self.record.fault =
             Some(Box::new(Fault { why, columns, has_all_labels, stored, fields: Vec::new() }));
     }

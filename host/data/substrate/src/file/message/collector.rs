@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use inquisitor_columns::notes::{self, Kept, Notes};
 use inquisitor_model::cause::{Cause, CellProblem, Channel, Excerpt, RowFault, UnreadableRow};
 use inquisitor_model::contact::ContactWords;
+use inquisitor_model::loss::PossibleValues;
 use serde_json::{Map, Value as Json};
 
 use super::schema::{Declared, RECEIVED, Schema, TOPIC};
@@ -17,6 +18,7 @@ use crate::file::binary::to_base64;
 use crate::file::cells::{self, ColumnState, Unreadable};
 use crate::file::dialect::{Dialect, Notation, Syntax};
 use crate::file::members::may_name_unit;
+use crate::file::possible::Search;
 use crate::file::record::Record;
 use crate::file::time::rfc3339;
 use crate::file::time::zone::Arrival;
@@ -151,13 +153,14 @@ struct LostPart {
     labels: Labels,
     has_all_labels: bool,
     columns: Option<BTreeSet<String>>,
+    values: BTreeMap<String, PossibleValues>,
 }
 
 impl LostPart {
     /// Creates a `LostPart` for data that may have included any column, and may have had more labels than
     /// `labels`.
     fn any(fault: RowFault, labels: Labels) -> Self {
-        Self { fault, labels, has_all_labels: false, columns: None }
+        Self { fault, labels, has_all_labels: false, columns: None, values: BTreeMap::new() }
     }
 }
 
@@ -367,6 +370,7 @@ impl<'a> Collector<'a> {
             labels: row.labels.clone(),
             has_all_labels: true,
             columns: Some(columns.map(|column| column.info.name.clone()).collect()),
+            values: BTreeMap::new(),
         };
         if let Some(fault) = &record.fault {
             let lost = LostPart {
@@ -374,6 +378,7 @@ impl<'a> Collector<'a> {
                 labels: row.labels.clone(),
                 has_all_labels: fault.has_all_labels,
                 columns: fault.columns.clone(),
+                values: BTreeMap::new(),
             };
             self.mark(Some(record), lost, time);
             return Ok(());
@@ -389,6 +394,9 @@ impl<'a> Collector<'a> {
             true => lost_part(why, &mut row.named.iter().copied()),
             false => lost_part(why, &mut row.unreadable.iter().map(|(column, _)| *column)),
         });
+        if let Some(lost) = &mut lost {
+            lost.values = self.lost_values(&row, record, reading);
+        }
         let has_value = values().next().is_some() && !row.has_unreadable_time;
         let is_counted = has_value || lost.is_none();
         let mut arrival = self.message.received;
@@ -437,6 +445,36 @@ impl<'a> Collector<'a> {
         if self.decoded.lines.len() > MAX_BYTES - ROOM_FOR_MARKER { Err(Refused::TooLarge) } else { Ok(()) }
     }
 
+    /// Returns the numbers that the lost cells of a row could stand for. A row without a readable time loses all its cells.
+    fn lost_values(
+        &self,
+        row: &Row<'a>,
+        record: &Record,
+        reading: &Reading<'_>,
+    ) -> BTreeMap<String, PossibleValues> {
+        let mut lost = BTreeMap::new();
+        for (column, sources) in self.schema.columns.iter().zip(reading.sources) {
+            let name = &column.info.name;
+            let is_unreadable = row.unreadable.iter().any(|(other, _)| std::ptr::eq(*other, column));
+            if !column.is_value || !(is_unreadable || row.has_unreadable_time) {
+                continue;
+            }
+            let mut values = PossibleValues::default();
+            // A stored number is already converted from the unit that its row states.
+            if let Some(number) = row.members.get(name).and_then(Json::as_f64) {
+                values.add(number, column.info.unit.as_deref());
+            } else {
+                let mut search = Search::new(reading.dialect, sources);
+                sources.iter().for_each(|source| search.add_cell(*source, record.trimmed(*source)));
+                values = search.finish();
+            }
+            if !values.is_empty() {
+                lost.insert(name.clone(), values);
+            }
+        }
+        lost
+    }
+
     /// Adds a marker that reports the whole message, or the rest of it, as lost.
     pub(super) fn lose(&mut self, fault: RowFault) {
         let label = |column: &Declared| Some((column.info.name.clone(), self.of_topic(column)?.to_owned()));
@@ -445,7 +483,7 @@ impl<'a> Collector<'a> {
     }
 
     fn mark(&mut self, record: Option<&Record>, lost: LostPart, time: Option<i64>) {
-        let LostPart { fault, labels, has_all_labels, columns } = lost;
+        let LostPart { fault, labels, has_all_labels, columns, values } = lost;
         // Most messages from a broker have only one row, so the reason need not state its position.
         let is_alone =
             |record: &&Record| self.message.topic.is_some() && record.line <= 1 && record.item.is_none();
@@ -461,7 +499,7 @@ impl<'a> Collector<'a> {
         };
         let mut cause = Cause::from(UnreadableRow { channel: Some(channel), ..row });
         cause.shorten();
-        let marker = Marker { labels, has_all_labels, columns, ..Marker::new(cause) };
+        let marker = Marker { labels, has_all_labels, columns, values, ..Marker::new(cause) };
         self.timeline.add(marker, time.map(|time| (time, time)));
     }
 
