@@ -258,6 +258,8 @@ pub struct StatusField {
     is_of_reading: bool,
     /// Whether its name is a word for a fault, so that it needs no text to report one.
     is_flag: bool,
+    /// Whether it is an entry in a list of faults, as the column `errors.0` of a file is.
+    is_entry: bool,
     has_codes: bool,
     may_hold_deviations: bool,
 }
@@ -266,7 +268,10 @@ impl StatusField {
     /// Returns `None` unless the field `name` may state the condition of the sensor in the field `value`. So `T1 status`
     /// concerns `T1` and not `T2`, and `Battery status` concerns neither.
     pub fn of(name: &str, value: &str) -> Option<Self> {
-        let own = beside(name, value);
+        let list = name.rsplit_once('.').filter(|(list, position)| {
+            position.parse::<u32>().is_ok() && Words::of(leaf(list)).has_any(LISTS_OF_FAULTS)
+        });
+        let own = beside(list.map_or(name, |(list, _)| list), value);
         let words = Words::of(own);
         if !words.name_status() {
             return None;
@@ -296,7 +301,8 @@ impl StatusField {
         Some(Self {
             is_of_reading,
             is_flag,
-            has_codes: is_flag && words.has_any(FLAGS),
+            is_entry: list.is_some(),
+            has_codes: is_flag && (words.has_any(FLAGS) || list.is_some()),
             may_hold_deviations: words.has_any(&["error", "err", "fehler"]) && !is_qualified,
         })
     }
@@ -322,6 +328,7 @@ impl StatusField {
             Ok(Json::Bool(is_set)) => is_set,
             Ok(Json::Number(number)) => self.has_codes && number.as_i64().is_some_and(|code| code != 0),
             Ok(Json::Array(entries)) => !entries.iter().all(is_healthy_entry),
+            _ if self.is_entry => !is_healthy_entry(&text.into()),
             _ => text == "yes",
         }
     }
@@ -504,6 +511,8 @@ mod tests {
             ("hasError", "True", true),
             ("error_code", "17", true),
             ("errors", r#"["low supply"]"#, true),
+            ("errors.0", "low supply", true),
+            ("errors.0", "none", false),
             ("fault", "false", false),
             ("error", "0", false),
             ("error", "0.3", false),
