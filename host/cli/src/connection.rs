@@ -79,12 +79,13 @@ fn resolve(remote: &Remote, settings: &Settings) -> anyhow::Result<Target> {
 /// Fails if the text is not an HTTP or HTTPS URL, or if it has credentials, a query or a fragment.
 pub(crate) fn address(text: &str) -> anyhow::Result<Url> {
     const EXAMPLE: &str = "write it as `https://inquisitor.example:8000`";
+    // This comes first, because the other messages quote the text.
+    if text.contains('@') {
+        bail!("an address holds no key; {EXAMPLE}, and give the key with --key-file or INQUISITOR_KEY");
+    }
     let url = Url::parse(text).with_context(|| format!("`{text}` is no address of a host; {EXAMPLE}"))?;
     if !matches!(url.scheme(), "http" | "https") || url.host_str().is_none() {
         bail!("`{text}` is no address of a host; {EXAMPLE}");
-    }
-    if !url.username().is_empty() || url.password().is_some() {
-        bail!("an address holds no key; {EXAMPLE}, and give the key with --key-file or INQUISITOR_KEY");
     }
     if url.query().is_some() || url.fragment().is_some() {
         bail!("`{text}`: an address of a host ends before `?` and `#`; {EXAMPLE}");

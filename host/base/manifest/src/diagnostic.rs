@@ -1,6 +1,7 @@
 //! Diagnostics, which give the problem in a manifest, its location, and a suggested fix.
 
 use std::fmt;
+use std::ops::Range;
 
 use inquisitor_values::text::shorten;
 use serde::{Deserialize, Serialize};
@@ -490,7 +491,35 @@ fn join<'a>(words: impl IntoIterator<Item = &'a str>, conjunction: &str) -> Stri
 /// Quotes a word of the manifest for a message, in backquotes. A long word is truncated.
 pub(crate) fn quote(word: &str) -> String {
     const MOST: usize = 80;
-    format!("`{}`", shorten(word, MOST))
+    format!("`{}`", shorten(&without_logins(word), MOST))
+}
+
+/// Writes `*` for each byte of the user and the password in the addresses of a text, so that positions stay the same.
+/// An address that is refused may be no valid URL, so this does not parse it.
+pub(crate) fn without_logins(text: &str) -> String {
+    let mut hidden = String::with_capacity(text.len());
+    for word in text.split_inclusive(|one: char| one.is_whitespace() || one == '"') {
+        let Some(login) = login_in(word) else {
+            hidden.push_str(word);
+            continue;
+        };
+        hidden.push_str(&word[..login.start]);
+        hidden.push_str(&"*".repeat(login.len()));
+        hidden.push_str(&word[login.end..]);
+    }
+    hidden
+}
+
+fn login_in(word: &str) -> Option<Range<usize>> {
+    let end = word.rfind('@')?;
+    let start = word[..end].find("://").map_or(0, |scheme| scheme + "://".len());
+    let login = &word[start..end];
+    let (user, password) = login.split_once(':').unwrap_or((login, ""));
+    // A password may have a slash, but in `host:443/a@b` the `@` belongs to the path.
+    let has_path = user.contains(['/', '?', '#'])
+        || password.split_once('/').is_some_and(|(port, _)| port.parse::<u16>().is_ok());
+    let is_address = start > 0 || (!password.is_empty() && !user.ends_with("mailto"));
+    if is_address && !has_path { Some(start..end) } else { None }
 }
 
 #[cfg(test)]
@@ -499,6 +528,22 @@ mod tests {
 
     fn diagnostic(code: Code) -> Diagnostic {
         Diagnostic::new(&Source::new("f", "a: b"), code, Span { start: 0, end: 1 }, "a", "m")
+    }
+
+    #[test]
+    fn only_the_login_of_an_address_is_hidden() {
+        for (text, expected) in [
+            ("url: mqtt://bo:p@s/é@host/a", "url: mqtt://*********@host/a"),
+            ("nats://token@host", "nats://*****@host"),
+            (r#"["bo:pw@host:1"]"#, r#"["*****@host:1"]"#),
+        ] {
+            assert_eq!(without_logins(text), expected);
+        }
+        for text in
+            ["to: a@example.com", "mailto:a@example.com", "table@sha256:ab", "oci://host:5000/a@sha256:ab"]
+        {
+            assert_eq!(without_logins(text), text);
+        }
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Origin, Renderer, Snippet};
 
-use crate::diagnostic::{Diagnostic, Diagnostics, Severity};
+use crate::diagnostic::{Diagnostic, Diagnostics, Severity, without_logins};
 use crate::parsed::Parsed;
 use crate::source::{Source, Span};
 
@@ -31,9 +31,10 @@ pub fn render(parsed: &Parsed, diagnostics: &Diagnostics, style: Style) -> Strin
         Style::Plain => Renderer::plain(),
         Style::Coloured => Renderer::styled(),
     };
+    let source = Source::new(parsed.name(), &without_logins(parsed.source().text()));
     let mut out = String::new();
     for diagnostic in diagnostics {
-        out.push_str(&one(parsed.source(), diagnostic, &renderer));
+        out.push_str(&one(&source, diagnostic, &renderer));
         out.push_str("\n\n");
     }
     if diagnostics.omitted() > 0 {

@@ -88,7 +88,7 @@ impl TextRule {
             Self::Broker if is_server(text, BROKERS) => Ok(()),
             Self::Broker => fault(
                 "is no address of a broker or a WebSocket",
-                "write it as `mqtts://broker.example.com`, `nats://broker.example.com` or `wss://feed.example.com/prices`",
+                "write it as `mqtts://broker.example.com`, `nats://broker.example.com` or `wss://feed.example.com/prices`, and a login among the parameters",
             ),
             Self::Store
                 if (is_address(text, HTTP) || is_address(text, AMAZON)) && !text.contains(['?', '#']) =>

@@ -459,6 +459,21 @@ fn warnings_do_not_stop_a_plan() {
 }
 
 #[test]
+fn a_refused_address_shows_no_password() {
+    let password = "hunter2".repeat(15);
+    for line in [
+        "substrate: { source: { type: stream, url: 'mqtt://bob:?@broker', parameters: { topics: [a] } } }",
+        "substrate: { source: { type: http, url: 'https://bob:?@api.example.com/rows' } }",
+        "capabilities: { tcp: [\"bob:?@broker:1883\"] }",
+    ] {
+        let validated = validate("m.yaml", &good_with(&line.replace('?', &password)), &Installed::new());
+        assert!(validated.diagnostics.has_errors(), "{line}");
+        let shown = render(&validated.parsed, &validated.diagnostics, Style::Plain);
+        assert!(!shown.contains("hunter2"), "{shown}");
+    }
+}
+
+#[test]
 fn thousands_of_mistakes_are_counted() {
     let fields: String = (0..5000).map(|n| format!("unknown_{n}: 1\n")).collect();
     let validated = validate("m.yaml", &good_with(&fields), &Installed::new());
