@@ -50,6 +50,10 @@ pub(crate) struct Check {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) bundle: Option<PathBuf>,
 
+    /// Include a file in the bundle even if `--sensor` leaves some of its rows out, so that `verify` can parse it again.
+    #[arg(long, requires = "bundle")]
+    pub(crate) whole_answers: bool,
+
     /// Show how the files are read and ask for confirmation, also if a layout recognizes them.
     #[arg(long, help_heading = "Layouts")]
     pub(crate) review: bool,

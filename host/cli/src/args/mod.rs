@@ -320,7 +320,8 @@ pub(crate) struct Run {
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) bundle: Option<PathBuf>,
 
-    /// Include the whole answers of devices that need a login, so that `verify` can replay their steps.
+    /// Include the whole answers of devices that need a login, and files with rows that were not judged, so that `verify` can
+    /// replay their steps.
     #[arg(long, requires = "bundle")]
     pub(crate) whole_answers: bool,
 

@@ -30,7 +30,8 @@ pub(crate) struct Export {
     #[arg(short = 'o', long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) file: PathBuf,
 
-    /// Include the whole answers of devices that need a login, so that `verify` can replay their steps.
+    /// Include the whole answers of devices that need a login, and files with rows that were not judged, so that `verify` can
+    /// replay their steps.
     #[arg(long)]
     pub(crate) whole_answers: bool,
 

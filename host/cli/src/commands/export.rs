@@ -105,8 +105,14 @@ pub(super) async fn to_file(
     };
     let exported =
         inquisitor_proof::export(conductor, wanted, Box::new(BufWriter::new(file.handle()?))).await;
-    exported.context("cannot write the bundle")?;
+    let withheld = exported.context("cannot write the bundle")?;
     file.finish()?;
+    for path in withheld {
+        print::note(&printable(&format!(
+            "note: the bundle lacks {path}, which also has rows that were not judged, so it verifies as incomplete. If \
+             the reader may see those rows, add --whole-answers"
+        )));
+    }
     conductor.signer().verifier_keys().for_each(|key| print::note(&format!("signed with {key}")));
     Ok(())
 }

@@ -77,11 +77,8 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
     notes.extend(columns.iter().flat_map(cells_without_value).map(Explanation::from));
     let overruled = columns.iter().filter(|column| column.unit.is_some() && column.taken_as.is_some());
     let mut changes: Vec<String> = overruled.map(column_in_words).collect();
-    let mut seen = selected.clone();
-    let others: Vec<&Label> = labels().filter(|one| seen.insert(key(one))).collect();
-    // An instrument without a row selection reads every row, so rows are left over only if all instruments
-    // have a selection.
-    if !others.is_empty() && reads.iter().all(|read| !read.labels.is_empty()) {
+    let others = unselected_labels(reads);
+    if !others.is_empty() {
         let rows = |one: &&Label| {
             format!(
                 "{} with {} in {}",
@@ -103,6 +100,17 @@ fn account<'a>(reads: &[&'a FileRead], times: &Times) -> Account<'a> {
         notes,
         changes,
     }
+}
+
+/// Returns the labels whose rows no instrument selected. `reads` are all reads of one file.
+pub fn unselected_labels<'a>(reads: &[&'a FileRead]) -> Vec<&'a Label> {
+    // An instrument without a row selection reads every row.
+    if reads.iter().any(|read| read.labels.is_empty()) {
+        return Vec::new();
+    }
+    let labels = || reads.iter().flat_map(|read| &read.labels);
+    let mut seen: BTreeSet<(&str, &str)> = labels().filter(|one| one.is_selected).map(key).collect();
+    labels().filter(|one| seen.insert(key(one))).collect()
 }
 
 /// Returns labelled descriptions of a file's logger and of the roles of its columns. `reads` has one entry

@@ -78,7 +78,7 @@ pub use crate::checks::CheckTable;
 pub use crate::cleanup::{cleanup_failed_again, cleanup_needs_person, failed_cleanup, failed_cleanups};
 pub use crate::console::{console_summary, short_summary};
 use crate::document::Properties;
-pub use crate::files::about_file;
+pub use crate::files::{about_file, unselected_labels};
 pub use crate::losses::cause as cause_in_words;
 pub use crate::overview::{FileOverview, Overview, RequirementOverview, SubjectOverview, reading_in_words};
 pub use crate::points::{PointColumn, PointRow, PointTable, is_judged_by_point};

@@ -278,3 +278,42 @@ fn periods_are_drawn_again_with_their_lead_in_and_their_remarks() {
     concluded(&server, &new);
     assert_agrees(&export(&server, &new, &[]));
 }
+
+#[test]
+fn a_file_with_sensors_that_were_not_selected_is_exported_only_on_request() {
+    const SHARED: &str = "time,sensor,temperature (°C)\n2026-03-02T10:00:00Z,ours,4.5\n2026-03-02T10:00:00Z,theirs,7.777\n\
+        2026-03-02T10:05:00Z,ours,5.5\n2026-03-02T10:05:00Z,theirs,7.5\n";
+    let manifest = |sensors: &[&str]| {
+        let table = |id: &&str| json!({ "id": id, "type": "table", "parameters": { "value": "temperature", "where": { "sensor": id } } });
+        let instruments = Vec::from_iter(sensors.iter().map(table));
+        json!({ "substrate": { "source": { "type": "file", "path": "log.csv" } }, "instruments": instruments }).to_string()
+    };
+    let assert_withheld = |bundle: &std::path::Path| {
+        assert!(!Members::read(bundle).hold("7.777"));
+        assert_eq!(verify(bundle, &[])["outcome"], "incomplete");
+    };
+    let folder = tempfile::tempdir().unwrap();
+    let log = folder.path().join("log.csv");
+    std::fs::write(&log, SHARED).unwrap();
+    assert_withheld(&bundle_of(folder.path(), &manifest(&["ours"]), &[]).0);
+    assert_agrees(&bundle_of(folder.path(), &manifest(&["ours", "theirs"]), &[]).0);
+
+    let server = Server::start();
+    server.file("log.csv", SHARED);
+    let id = submit(&server, &manifest(&["ours"]), &[]);
+    concluded(&server, &id);
+    assert_withheld(&export(&server, &id, &[]));
+    assert_agrees(&export(&server, &id, &["--whole-answers"]));
+
+    let bundle = folder.path().join("check.tar");
+    let check = |more: &[&str]| {
+        succeeded(run(["check", text(&log), "--max", "8", "--bundle", text(&bundle)].iter().chain(more)))
+    };
+    assert!(check(&["--sensor", "ours"]).stderr.contains("add --whole-answers"));
+    assert_withheld(&bundle);
+    let with_humidity =
+        SHARED.replace(" (°C)", "").replace("temperature", "value").replace("ours", "temperature");
+    std::fs::write(&log, with_humidity.replace("theirs", "humidity")).unwrap();
+    check(&["--unit", "°C"]);
+    assert_agrees(&bundle);
+}

@@ -25,7 +25,9 @@ fn changes(desk: &Desk, pointer: &str, fields: &Value, options: &[&str]) -> Stri
         .as_object_mut()
         .unwrap()
         .extend(fields.as_object().unwrap().clone());
-    let (bundle, run) = bundle_of(&desk.path(""), &manifest.to_string(), options);
+    // A file with another sensor is parsed again only if the bundle has it.
+    let options = [options, &["--whole-answers"]].concat();
+    let (bundle, run) = bundle_of(&desk.path(""), &manifest.to_string(), &options);
     let changes: Vec<String> = serde_json::from_value(assert_agrees(&bundle)["changes"].clone()).unwrap();
     let report =
         String::from_utf8_lossy(&Members::read(&bundle).0["reports/compliance_report.md"]).replace('\\', "");

@@ -66,6 +66,8 @@ pub(crate) async fn run(
     let view = if args.verbose { View::Full(Audience::Flags) } else { View::Short { is_kept } };
     // A terminal's progress bars vanish at the end. Lines of progress would stay, and bury a short answer.
     let quiet = args.quiet || !(args.verbose || std::io::stderr().is_terminal());
+    // The files are the evidence, unless the user has picked some sensors out of them.
+    let whole_answers = args.whole_answers || args.options.sensor.is_empty();
     let Some(client) = client else {
         let local = Run {
             manifest: manifest.name.clone().into(),
@@ -75,7 +77,7 @@ pub(crate) async fn run(
             data_dir: args.data_dir.clone(),
             artifact_dir: None,
             bundle: args.bundle.clone(),
-            whole_answers: false,
+            whole_answers,
             stamping: args.stamping.clone(),
             allow_secret: Vec::new(),
             secret_dir: None,
@@ -102,7 +104,7 @@ pub(crate) async fn run(
         download::to_file(&client, &["v1", "inquiries", &id, "artifacts", name], path).await?;
     }
     if let Some(file) = bundle.filter(|_| ended.has_finding) {
-        export::from_host(&client, &id, None, false, &args.stamping, file).await?;
+        export::from_host(&client, &id, None, whole_answers, &args.stamping, file).await?;
     }
     Ok(ended.code)
 }

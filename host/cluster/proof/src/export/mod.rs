@@ -4,6 +4,7 @@
 mod error;
 mod ledger;
 mod members;
+mod shared_files;
 mod signed;
 
 use std::collections::BTreeSet;
@@ -32,6 +33,8 @@ pub use self::error::ExportError;
 use self::error::Result;
 use self::ledger::{Found, Ledger};
 use self::members::Members;
+pub use self::shared_files::CHECK_TAG;
+use self::shared_files::shared_files;
 pub use self::signed::export_signed;
 use crate::archive::ArchiveError;
 use crate::entries::time;
@@ -55,8 +58,8 @@ pub struct Wanted<'a> {
     /// Whether the bundle may include complete files from the host. Such a file may contain more data than
     /// the inquiry read.
     pub with_host_files: bool,
-    /// Whether the bundle includes the whole answers of devices that need a login. Without them, those steps cannot be
-    /// replayed.
+    /// Whether the bundle includes the whole answers of devices that need a login, and the files with rows that no
+    /// instrument selected. Without them, those steps cannot be replayed.
     pub with_whole_answers: bool,
     /// The plugins whose schemas tell which parameters of a stored manifest are secret.
     pub plugins: Option<&'a View>,
@@ -64,7 +67,8 @@ pub struct Wanted<'a> {
     pub authority: Option<&'a Authority<'a>>,
 }
 
-/// Writes the bundle of an inquiry that has concluded, or of one of its closed periods.
+/// Writes the bundle of an inquiry that has concluded, or of one of its closed periods. Returns the paths of the input
+/// files that it lacks because they also hold other sensors.
 ///
 /// # Errors
 /// If there is no such finding, the bundle would exceed its limits, or something cannot be read or written.
@@ -72,12 +76,19 @@ pub fn export<'a>(
     conductor: &'a Conductor,
     wanted: Wanted<'a>,
     output: Box<dyn Write + Send>,
-) -> BoxFuture<'a, Result<()>> {
+) -> BoxFuture<'a, Result<BTreeSet<String>>> {
     Box::pin(async move {
-        if !wanted.as_pdf {
-            return tar(conductor, wanted, output).await.map(drop);
+        let mut withheld = BTreeSet::new();
+        if !wanted.with_whole_answers {
+            withheld =
+                shared_files(conductor, wanted.period.map_or(wanted.id, |period| &period.inquiry)).await?;
         }
-        in_pdf(output, |file| tar(conductor, wanted, file)).await
+        if wanted.as_pdf {
+            in_pdf(output, |file| tar(conductor, wanted, &withheld, file)).await?;
+        } else {
+            tar(conductor, wanted, &withheld, output).await?;
+        }
+        Ok(withheld)
     })
 }
 
@@ -96,6 +107,7 @@ async fn in_pdf<F: Future<Output = Result<Option<Vec<u8>>>>>(
 async fn tar(
     conductor: &Conductor,
     wanted: Wanted<'_>,
+    withheld: &BTreeSet<String>,
     output: Box<dyn Write + Send>,
 ) -> Result<Option<Vec<u8>>> {
     let Wanted { id, period, with_host_files, with_whole_answers, plugins, authority, as_pdf } = wanted;
@@ -117,6 +129,7 @@ async fn tar(
         members: Members::new(output, closed),
         pdf: None,
         searched: BTreeSet::new(),
+        withheld,
     };
 
     ledger.begin(&mut export.members, authority).await?;
@@ -158,6 +171,8 @@ struct Export<'a> {
     /// The paths of the input files that are safe to include, because a step searched them for secrets and
     /// found none.
     searched: BTreeSet<String>,
+    /// The paths of the input files that also hold other sensors.
+    withheld: &'a BTreeSet<String>,
 }
 
 impl Export<'_> {
@@ -257,11 +272,13 @@ impl Export<'_> {
         Ok(Some((plan, manifest)))
     }
 
-    /// Adds the files that came with the submission, unless they are databases or may hold a secret.
+    /// Adds the files that came with the submission, unless they are databases, are withheld, or may hold a secret.
     async fn sent_files(&mut self, plan: &Plan) -> Result<()> {
         let has_no_secret = plan.secret_names().is_empty();
         let mut files = plan.sent_files();
-        files.retain(|path, _| has_no_secret || self.searched.contains(path));
+        files.retain(|path, _| {
+            !self.withheld.contains(path) && (has_no_secret || self.searched.contains(path))
+        });
         for database in plan.sources().filter(|source| reads_database(source)).flat_map(Substrate::files) {
             files.remove(&database.path);
         }
@@ -316,7 +333,7 @@ impl Export<'_> {
         self.searched.extend(source.into_iter().flat_map(Substrate::files).map(|file| file.path));
         for file in files {
             let path = layout::input(&file.sha256, &file.path);
-            if self.with_host_files && !self.members.has(&path) {
+            if self.with_host_files && !self.withheld.contains(&file.path) && !self.members.has(&path) {
                 let compressed = without_tenant(self.conductor.blob(&file.blob).await?);
                 let content = spawn_blocking(move || decompress(&compressed, MAX_KEPT_FILE_BYTES));
                 self.members.add(path, content.await??).await?;

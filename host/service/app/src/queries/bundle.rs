@@ -97,7 +97,7 @@ async fn write(app: &App, principal: &Principal, content: Content<'_>) -> Result
     let authority = authority.as_ref();
     let exported = match content {
         Content::Finding(wanted) => {
-            inquisitor_proof::export(&app.conductor, Wanted { authority, ..wanted }, output).await
+            inquisitor_proof::export(&app.conductor, Wanted { authority, ..wanted }, output).await.map(drop)
         }
         Content::Signed { title, report, sign_offs } => {
             inquisitor_proof::export_signed(&app.conductor, &title, report, sign_offs, authority, output)

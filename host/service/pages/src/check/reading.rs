@@ -13,7 +13,7 @@ use inquisitor_values::Timestamp;
 /// The maximum number of a file's records that are listed.
 const MAX_RECORDS: usize = 8;
 /// The tag of the inquiries that this page submits.
-pub(crate) const TAG: &str = "check";
+pub(crate) const TAG: &str = inquisitor_proof::CHECK_TAG;
 
 pub(super) fn purpose() -> Purpose {
     Purpose { report: Some("pdf"), is_saved: false, tag: Some(TAG), wants_verdict: true }
