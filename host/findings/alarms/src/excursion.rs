@@ -39,6 +39,9 @@ pub(super) struct Excursion {
     /// Whether that alarm is still open.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_open_alarm: bool,
+    /// Whether it has become longer or worse since an alarm last covered it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_grown: bool,
     /// Whether the values have dipped within the limit, and left it again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_dip: bool,
@@ -61,6 +64,7 @@ impl Excursion {
             last_beyond: None,
             is_told: false,
             has_open_alarm: false,
+            has_grown: false,
             has_dip: false,
             news: None,
             raised: None,
@@ -127,9 +131,20 @@ impl Excursion {
         self.not_before = self.not_before.into_iter().chain(other.not_before).min();
         self.is_told |= other.is_told;
         self.has_open_alarm |= other.has_open_alarm;
+        self.has_grown |= other.has_grown;
         self.has_dip |= other.has_dip;
         self.raised = self.raised.or(other.raised);
         self
+    }
+
+    /// Lets the excursion open another alarm, if late values have shown that the first one understates it. That waits until
+    /// fine values lie on both sides, so that a buffer which arrives in many parts causes one further alarm.
+    pub(super) fn raise_again_if_understated(&mut self) {
+        if self.is_told && self.has_grown && self.fine_before.is_some() && self.end.is_some() {
+            self.is_told = false;
+            self.news = Some(self.episode.peak);
+            self.raised = Some(Sample { time: self.until, value: self.episode.peak, uncertainty: 0.0 });
+        }
     }
 
     /// Notes a value that is beyond the limit, and its age at its arrival.

@@ -146,8 +146,10 @@ impl Excursions {
                 .unwrap_or(Episode { since: sample.time, peak: sample.value });
             let mut own = Excursion::new(episode, sample.time, fine_before);
             own.not_before = news.values.not_before.get(&sample.time).copied();
+            let known_extent = known.as_ref().map(|known| (known.episode, known.until));
             let mut excursion = known.into_iter().fold(own, |own, known| known.merge(&own, limit.side));
             excursion.news = Some(sample.value);
+            excursion.has_grown |= known_extent != Some((excursion.episode, excursion.until));
             if limit.is_beyond(&sample) {
                 excursion.has_dip |= before.is_some_and(|before| {
                     !is_first && excursion.includes(before) && !limit.is_beyond(&before)
@@ -164,10 +166,14 @@ impl Excursions {
     fn tell(&mut self, news: &News<'_>, limit: &Limit<'_>, alarms: &mut TopicAlarms<'_>) {
         let written_limit = if limit.side.is_upper { limit.limits.max } else { limit.limits.min };
         for excursion in &mut self.0 {
+            if !alarms.is_open() {
+                excursion.raise_again_if_understated();
+            }
             let Some(latest) = excursion.news else { continue };
             let readings = Progress { latest, peak: excursion.episode.peak };
             if alarms.was_judged(excursion.until) {
                 excursion.is_told |= excursion.raised.is_some();
+                excursion.has_grown = false;
                 excursion.has_open_alarm |=
                     alarms.is_open() && excursion.end.is_none_or(|end| alarms.is_later(end.time));
                 continue;
@@ -175,11 +181,12 @@ impl Excursions {
             if alarms.is_open() {
                 alarms.note(readings);
                 excursion.is_told = true;
+                excursion.has_grown = false;
                 excursion.has_open_alarm = true;
                 continue;
             }
             let Some(raised) = excursion.raised else { continue };
-            // More rows of an excursion that was told are no news, as long as fresh values show that it is over.
+            // More rows of an excursion that was told wait for its end, as long as fresh values show that it is over.
             if excursion.is_told && news.is_fresh() && !excursion.lasts_at(news.latest()) {
                 continue;
             }
@@ -197,6 +204,7 @@ impl Excursions {
                 alarms.close(end);
             }
             excursion.is_told = true;
+            excursion.has_grown = false;
             excursion.has_open_alarm = alarms.is_open();
         }
     }

@@ -30,6 +30,27 @@ fn late_rows_are_one_excursion_unless_a_gap_or_a_fine_row_parts_them() {
 }
 
 #[test]
+fn a_buffer_that_drains_beside_live_readings_is_told_whole_in_the_end() {
+    let mut fridge = after(pushed(with_door()), &[(0, 5.0), (120, 5.0)]);
+    let value = |minute: u64| if (20..=75).contains(&minute) { 7.0 + minute as f64 / 10.0 } else { 5.0 };
+    let rows = Vec::from_iter((5..120).step_by(5).map(|minute| (minute, value(minute))));
+    for (turn, part) in (0..).zip(rows.chunks(4)) {
+        fridge.round(121 + 2 * turn, part);
+        fridge.round(122 + 2 * turn, &[(122 + 2 * turn, 5.0)]);
+    }
+    // The same rows again are no news.
+    fridge.round(140, &rows);
+    let peaks = fridge
+        .incidents
+        .iter()
+        .filter(|incident| incident.topic.cause == Above)
+        .map(|incident| incident.value);
+    assert_eq!(Vec::from_iter(peaks), [Some(10.0), Some(14.5)]);
+    let whole = fridge.times_beyond.last().unwrap();
+    assert!(whole.until.since(whole.from) > 55 * MINUTE && !fridge.is_open(Above));
+}
+
+#[test]
 fn the_latest_excursions_are_remembered_for_further_late_rows() {
     let mut doors = Vec::from_iter((1..12).flat_map(|turn| [(turn * 20, 11.0), (turn * 20 + 1, 5.0)]));
     doors.extend([(250, 11.0), (256, 11.0)]);
