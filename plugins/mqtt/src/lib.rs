@@ -97,23 +97,32 @@ impl Instrument for Mqtt {
                 };
                 let entry = &self.0.topics[position];
                 is_heard[position] = true;
-                match self.reading(entry, &row) {
+                let time = time_of(entry, &row);
+                match self.reading(entry, &row, *time.as_ref().unwrap_or(&received)) {
                     Ok(None) => {}
                     // It was published before the host listened, or it was lost when it was new.
                     Err(why) if row.is_retained => log::warn!("no reading of {}: {why}", entry.quantity),
+                    Ok(Some(_))
+                        if row.is_retained
+                            && let Err(why) = &time =>
+                    {
+                        log::warn!("no reading of {}: {why}", entry.quantity);
+                    }
                     Ok(Some(mut reading)) if found.len() < MAX_READINGS => {
                         // A retained message is sent again with each subscription, also one that was heard when it was new.
                         let is_new = entry.time.is_none()
+                            || time.is_err()
                             || state.seen.is_new(&format!("{} {}", row.topic, entry.value), &reading);
                         if !is_new && row.is_retained {
                             continue;
                         }
-                        if let Some(status) =
-                            row.notes.fault(&dotted(&entry.value), |name| self.0.heeds(name))
-                        {
+                        let status = row.notes.fault(&dotted(&entry.value), |name| self.0.heeds(name));
+                        let fault = status
+                            .map(|status| format!("a message of `{}` has the status `{status}`", row.topic));
+                        // Such a value confirms nothing, and still counts as bad news.
+                        if let Some(why) = time.err().or(fault) {
                             reading = reading.attribute(FAULTY, true);
                             if !row.is_retained && observation.losses().len() < MAX_LOSSES {
-                                let why = format!("a message of `{}` has the status `{status}`", row.topic);
                                 observation.note_loss(&entry.quantity, received, received, &why)?;
                             }
                         }
@@ -152,8 +161,7 @@ impl Instrument for Mqtt {
 
 impl Mqtt {
     /// The reading of a row, or `None` if the sensor says that it has none.
-    fn reading(&self, entry: &Topic, row: &Row<'_>) -> Result<Option<Reading>, String> {
-        let unreadable = |why: &str| format!("a message of `{}` cannot be read: {why}", row.topic);
+    fn reading(&self, entry: &Topic, row: &Row<'_>, time: i64) -> Result<Option<Reading>, String> {
         let is_missing =
             |text: &str| self.0.null_values.iter().any(|null| null.eq_ignore_ascii_case(text.trim()));
         if row.value.is_null() || row.value.as_str().is_some_and(is_missing) {
@@ -163,27 +171,37 @@ impl Mqtt {
             (Ok(reading), _) => reading,
             (Err(_), Some(text)) if Word::of(text) == Some(Word::Placeholder) => return Ok(None),
             (Err(_), Some(text)) => {
-                return Err(unreadable(&format!(
+                return Err(row.unreadable(&format!(
                     "`{text:.60}` is no number in {}; if it stands for a missing reading, list it in `null_values`",
                     entry.unit
                 )));
             }
-            (Err(_), None) => return Err(unreadable(&format!("`{}` is a list or an object", entry.value))),
+            (Err(_), None) => {
+                return Err(row.unreadable(&format!("`{}` is a list or an object", entry.value)));
+            }
         };
-        reading.time = Some(match &entry.time {
-            None => row.received,
-            Some(pointer) => inquisitor_payload::time(&row.measured).ok_or_else(|| {
-                unreadable(&format!(
-                    "`{pointer}` is no time; times are RFC 3339, or numbers since 1970-01-01T00:00:00Z"
-                ))
-            })?,
-        });
+        reading.time = Some(time);
         reading = reading.attribute("topic", row.topic);
         if let Some(kept) = row.notes.kept.filter(|_| entry.time.is_none()) {
             reading = reading.attribute(NOT_BEFORE, kept.from);
         }
         Ok(Some(if row.is_retained { reading.attribute("retained", true) } else { reading }))
     }
+}
+
+impl Row<'_> {
+    fn unreadable(&self, why: &str) -> String {
+        format!("a message of `{}` cannot be read: {why}", self.topic)
+    }
+}
+
+fn time_of(entry: &Topic, row: &Row<'_>) -> Result<i64, String> {
+    let Some(pointer) = &entry.time else { return Ok(row.received) };
+    inquisitor_payload::time(&row.measured).ok_or_else(|| {
+        row.unreadable(&format!(
+            "`{pointer}` is no time; times are RFC 3339, or numbers since 1970-01-01T00:00:00Z"
+        ))
+    })
 }
 
 fn json(cell: Option<&String>) -> Result<Json, Error> {

@@ -108,3 +108,26 @@ fn a_state_without_devices_is_only_the_last_measurements() {
     let stored = r#"{"tank/1 /v level":[5,18446744073709551615]}"#;
     assert_eq!(serde_json::to_string(&serde_json::from_str::<State>(stored).unwrap()).unwrap(), stored);
 }
+
+#[test]
+fn a_value_without_a_readable_time_is_a_loss_and_counts_as_bad_news() {
+    for (is_retained, expected) in [(false, 1), (true, 0)] {
+        let rows = Columns::new()
+            .integers("entry", [0])
+            .texts("topic", ["tank/1"])
+            .timestamps("received", [7])
+            .booleans("retained", [is_retained])
+            .texts("value", ["17.5"])
+            .texts("measured", ["null"]);
+        let observation =
+            bench(&json!({ "time": "/at" }), &[], false).substrate(rows).observe(json!({})).unwrap();
+        assert_eq!((observation.readings().len(), observation.losses().len()), (expected, expected));
+        let faulty = (FAULTY.to_owned(), true.into());
+        assert!(
+            observation
+                .readings()
+                .iter()
+                .all(|reading| reading.time == Some(7) && reading.attributes.contains(&faulty))
+        );
+    }
+}

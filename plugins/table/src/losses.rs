@@ -7,8 +7,13 @@ use inquisitor_sdk::{Error, Observation, Reading};
 /// Most losses of one column. The last one also stands for all further rows.
 const MAX_LOSSES: usize = 1000;
 
-/// The earliest and the latest time of a loss, and its cause.
-type Loss = (Option<(i64, i64)>, String);
+struct Loss {
+    /// The earliest and the latest time.
+    span: Option<(i64, i64)>,
+    why: String,
+    /// The least and the greatest number that went with it.
+    numbers: Option<(f64, f64)>,
+}
 
 /// The losses of one column.
 #[derive(Default)]
@@ -38,7 +43,7 @@ impl Losses {
         }
         self.note_steps(self.last.unwrap_or(next), times);
         let first = self.all.len() - std::mem::take(&mut self.waiting);
-        self.all[first..].iter_mut().for_each(|(span, _)| widen(span, next));
+        self.all[first..].iter_mut().for_each(|loss| widen(&mut loss.span, next));
         self.is_unordered |= self.last > Some(next) || !times.is_sorted();
         self.last = times.last().copied();
     }
@@ -59,27 +64,36 @@ impl Losses {
         self.waiting_rows += i64::from(time.is_none());
         if self.all.len() < MAX_LOSSES {
             let row = number.map_or_else(|| "a row".to_owned(), |number| format!("row {number}"));
-            self.all.push((None, format!("{row} has {value} and {flaw}")));
+            self.all.push(Loss { span: None, why: format!("{row} has {value} and {flaw}"), numbers: None });
             self.waiting += usize::from(time.is_none());
         } else if time.is_none() {
             self.waiting = self.waiting.max(1);
         }
-        if let Some(((span, _), time)) = self.all.last_mut().zip(time.or(self.last)) {
-            widen(span, time);
+        if let Some((loss, time)) = self.all.last_mut().zip(time.or(self.last)) {
+            widen(&mut loss.span, time);
+        }
+    }
+
+    /// Notes the number that the row of the latest [`Self::add`] held. The host tolerates no loss of one beyond a limit.
+    pub(crate) fn note_number(&mut self, number: f64) {
+        if let Some(loss) = self.all.last_mut() {
+            let (least, greatest) = loss.numbers.unwrap_or((number, number));
+            loss.numbers = Some((least.min(number), greatest.max(number)));
         }
     }
 
     /// Notes that the source failed before its end. Only rows in time order tell from when the rest is.
     pub(crate) fn add_rest(&mut self, why: &str, now: i64) {
         let from = self.last.filter(|_| !self.is_unordered).unwrap_or(0);
-        self.all
-            .insert(0, (Some((from, now.max(from))), format!("the rest of the rows was not read: {why}")));
+        let why = format!("the rest of the rows was not read: {why}");
+        self.all.insert(0, Loss { span: Some((from, now.max(from))), why, numbers: None });
     }
 
     /// Adds the losses to the observation. If no row has a time, they are at `now`.
     pub(crate) fn finish(
         mut self,
         quantity: &str,
+        unit: &str,
         now: impl Fn() -> i64,
         observation: &mut Observation,
     ) -> Result<(), Error> {
@@ -88,7 +102,7 @@ impl Losses {
             extend(&mut self.all[first..], last, self.step, self.waiting_rows);
         }
         let mut without_times = None;
-        for (span, why) in self.all {
+        for Loss { span, why, numbers } in self.all {
             let (from, until) = span.unwrap_or_else(|| {
                 let now = *without_times.get_or_insert_with(&now);
                 (now, now)
@@ -99,7 +113,15 @@ impl Losses {
                 .attribute("inquisitor:lost-from", from)
                 .attribute("inquisitor:lost-until", until)
                 .attribute("inquisitor:lost-row", true);
-            observation.push(loss)?;
+            let Some((least, greatest)) = numbers else {
+                observation.push(loss)?;
+                continue;
+            };
+            let loss = loss.attribute("inquisitor:lost-unit", unit);
+            if least < greatest {
+                observation.push(loss.clone().attribute("inquisitor:lost-value", least))?;
+            }
+            observation.push(loss.attribute("inquisitor:lost-value", greatest))?;
         }
         Ok(())
     }
@@ -127,7 +149,7 @@ pub(crate) fn note_outages(
 
 /// Extends losses from `time` by one `step` for each of `rows`.
 fn extend(losses: &mut [Loss], time: i64, step: i64, rows: i64) {
-    for (span, _) in losses {
+    for Loss { span, .. } in losses {
         widen(span, time.saturating_add(step.saturating_mul(rows)));
     }
 }

@@ -286,6 +286,9 @@ impl<'p> Output<'p> {
     /// A row with a value must also have its time and uncertainty. Leaving it out silently could hide the one reading beyond a limit.
     fn lose(&mut self, plan: &Plan<'_>, cell: &Cell<'_>, value: &Value, flaw: &str) {
         self.note_loss(plan, cell, value, flaw);
+        if let Some(number) = value.as_f64() {
+            self.losses.note_number(number);
+        }
         self.series.skip(cell.time.flatten());
         self.note_skipped(position(cell));
     }
@@ -377,7 +380,12 @@ impl<'p> Output<'p> {
             }
         }
         self.finish_singles(observation)?;
-        std::mem::take(&mut self.losses).finish(&column.quantity, || context.now(), observation)?;
+        std::mem::take(&mut self.losses).finish(
+            &column.quantity,
+            &column.unit,
+            || context.now(),
+            observation,
+        )?;
         if self.series.is_empty() && self.marked.is_empty() {
             return Ok(());
         }

@@ -251,6 +251,8 @@ fn a_value_without_its_time_is_a_loss_between_its_neighbours() {
             ("row 6 has 2.5 in column \"t\" and no time".into(), vec![30, 50]),
         ]
     );
+    let lost_value = ("inquisitor:lost-value".to_owned(), Value::Number(12.5));
+    assert!(observation.readings()[1].attributes.contains(&lost_value));
     let observation = observe(csv, json!({ "value": "open" })).unwrap();
     assert_eq!(observation.readings().len(), 3);
     assert_eq!(
@@ -278,7 +280,7 @@ fn the_rest_of_a_source_that_fails_follows_its_last_row_only_if_the_rows_are_in_
             (crate::losses::Losses::default(), observe("t\n1.5\n", json!({ "value": "t" })).unwrap());
         lost.pass_all(&times.map(|time| time * SECOND));
         lost.add_rest("a page is damaged", 99 * SECOND);
-        lost.finish("t", || 0, &mut observation).unwrap();
+        lost.finish("t", "Cel", || 0, &mut observation).unwrap();
         assert_eq!(
             losses(&observation),
             [("the rest of the rows was not read: a page is damaged".into(), vec![from, 99])]
