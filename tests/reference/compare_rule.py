@@ -166,8 +166,7 @@ def run(binary: Path, cases: list[Case], max_faulty: int) -> Json:
         done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
         if done.returncode not in (0, 3, 4):
             sys.exit(f"inquisitor exited with {done.returncode}:\n{done.stderr[:4000]}")
-        (path,) = folder.glob("out/*/compliance_report.json")
-        report: Json = json.loads(path.read_text())
+        report: Json = json.loads((folder / "out" / "compliance_report.json").read_text())
         return report
 
 

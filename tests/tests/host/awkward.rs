@@ -115,8 +115,7 @@ fn secrets_are_resolved_in_paths_and_never_shown() {
     };
     let good = ended(&manifest, &["--allow-secret", "FOLDER"]);
     assert_eq!(good.code, 0, "{}\n{}", good.stdout, good.stderr);
-    let reports = folder.path().join(secret).join("out").join(good.json()["inquiry"].as_str().unwrap());
-    assert!(reports.join("executive_summary.md").is_file());
+    assert!(folder.path().join(secret).join("out/executive_summary.md").is_file());
     let missing = ended(&manifest.replace("data.csv", "none.csv"), &["--allow-secret", "FOLDER"]);
     assert_eq!(missing.code, 3, "{}", missing.stderr);
     for shown in [&good.stdout, &good.stderr, &missing.stdout, &missing.stderr] {

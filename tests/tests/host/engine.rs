@@ -185,11 +185,9 @@ fn reports_are_written_where_the_manifest_and_the_user_say() {
     assert_eq!(names(&mine.join(&inquiry)), written);
 
     let next = run_manifest(folder.path(), &manifest, &[]).json();
-    assert_eq!(
-        names(&out),
-        [inquiry.as_str(), next["inquiry"].as_str().unwrap()],
-        "a second run overwrites nothing"
-    );
+    let report = |folder: &Path| std::fs::read(folder.join("detailed_report.json")).unwrap();
+    assert_eq!(report(&out), report(&out.join(next["inquiry"].as_str().unwrap())), "the latest is on top");
+    assert_eq!(report(&out.join(&inquiry)), report(&mine.join(&inquiry)), "the first is not lost");
 }
 
 /// Run an inquiry in which the hostile test component shows these behaviours, one in each step.

@@ -342,7 +342,7 @@ fn reports_go_to_an_object_store_signed() {
     let uploads = AtomicUsize::new(0);
     let (address, requests) = api(move |_| match uploads.fetch_add(1, Ordering::Relaxed) {
         0 => "429 Too Many Requests\nretry-after: 1\n\n<Error><Code>SlowDown</Code></Error>".to_owned(),
-        1 => "200 OK\netag: \"a\"\n\n".to_owned(),
+        1 | 2 => "200 OK\netag: \"a\"\n\n".to_owned(),
         _ => "200 OK\n\n<html>Blocked by policy</html>".to_owned(),
     });
     let manifest = json!({
@@ -363,14 +363,15 @@ fn reports_go_to_an_object_store_signed() {
     let blocked = run_manifest(tempfile::tempdir().unwrap().path(), &manifest.to_string(), &[]);
     assert!(blocked.code != 0 && blocked.stderr.contains("Blocked by policy"), "{}", blocked.stderr);
     let requests = requests.lock().unwrap();
-    let request = &requests[1];
+    let own = format!("PUT /lab/reports/{}/executive_summary.md?", ended.json()["inquiry"].as_str().unwrap());
+    assert!(requests[1..3].iter().any(|request| request.starts_with(&own)), "{requests:?}");
+    let latest = "PUT /lab/reports/executive_summary.md?";
+    let request = requests[1..3].iter().find(|request| request.starts_with(latest)).unwrap();
     assert!(
         request.contains("X-Amz-Security-Token=a%2Fb&X-Amz-SignedHeaders=content-md5%3Bhost"),
         "{request}"
     );
     assert_eq!(header(request, "content-md5").map(str::len), Some(24), "{request}");
-    let inquiry = ended.json()["inquiry"].as_str().unwrap().to_owned();
-    assert!(request.starts_with(&format!("PUT /lab/reports/{inquiry}/executive_summary.md?")), "{request}");
     assert!(
         request.contains("X-Amz-Credential=AKIDEXAMPLE%2F") && request.contains("X-Amz-Signature="),
         "{request}"

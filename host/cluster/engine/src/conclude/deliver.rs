@@ -59,7 +59,8 @@ impl Destinations {
     }
 
     /// Writes the reports to every destination, inside `subfolder`. That name must be unique to the finding, because
-    /// other inquiries have the same destinations. A failure of one destination does not affect the others.
+    /// other inquiries have the same destinations. An inquiry that runs once also writes them to the destination itself,
+    /// where a script finds the latest ones. A failure of one destination does not affect the others.
     ///
     /// # Errors
     /// The error of the first destination that cannot be written to. It shows the path as written in the
@@ -75,6 +76,9 @@ impl Destinations {
         let mut places = inquiry.plan.reporting.destinations.clone();
         for Destination::File { path, .. } | Destination::S3 { path, .. } in &mut places {
             *path = format!("{}/{subfolder}", path.trim_end_matches('/'));
+        }
+        if !inquiry.plan.is_continuous() {
+            places.extend_from_slice(&inquiry.plan.reporting.destinations);
         }
         let mut destinations: Vec<(usize, &Destination)> = places.iter().enumerate().collect();
         let mut all = Ok(());
