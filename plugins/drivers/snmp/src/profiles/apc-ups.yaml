@@ -25,13 +25,13 @@ values:
       unit: "%"
       invalid: [-1]
       status: { 1.3.6.1.4.1.318.1.1.25.1.2.1.10.*: [2] }
-  # These have no status, so a humidity of 0 stands for a missing probe.
+  # These have no status, so a 0 may be a missing probe.
   - name: Ambient temperature 1
-    entry: { oid: 1.3.6.1.4.1.318.1.1.2.1.1.0, quantity: temperature, unit: Cel }
+    entry: { oid: 1.3.6.1.4.1.318.1.1.2.1.1.0, quantity: temperature, unit: Cel, invalid: [0] }
   - name: Ambient humidity 1
     entry: { oid: 1.3.6.1.4.1.318.1.1.2.1.2.0, quantity: humidity, unit: "%", invalid: [0] }
   - name: Ambient temperature 2
-    entry: { oid: 1.3.6.1.4.1.318.1.1.2.1.3.0, quantity: temperature, unit: Cel }
+    entry: { oid: 1.3.6.1.4.1.318.1.1.2.1.3.0, quantity: temperature, unit: Cel, invalid: [0] }
   - name: Ambient humidity 2
     entry: { oid: 1.3.6.1.4.1.318.1.1.2.1.4.0, quantity: humidity, unit: "%", invalid: [0] }
   - name: Battery charge

@@ -1,7 +1,7 @@
 # The ROOMALERT and TEMPAGER MIBs. A setting turns the hundredths into whole degrees, and no object names it. So a
-# value is offered only if the internal sensor is too high for whole degrees. There is no status, so a humidity
-# of 0 stands for a missing probe. Only a hygrometer has a heat index (5). Older models have the current of a power
-# sensor in the place of a temperature.
+# value is offered only if the internal sensor is too high for whole degrees. There is no status, so a 0 may be a
+# missing probe. Only a hygrometer has a heat index (5). Older models have the current of a power sensor in the place
+# of a temperature.
 name: AVTECH Room Alert and TemPageR
 values:
   # 3E
@@ -12,7 +12,7 @@ values:
   - name: External sensor
     name_at: 1.3.6.1.4.1.20916.1.9.1.1.2.8.0
     when: { 1.3.6.1.4.1.20916.1.9.1.1.1.1.0: { min: 200, max: 9000 } }
-    entry: { oid: 1.3.6.1.4.1.20916.1.9.1.1.2.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
+    entry: { oid: 1.3.6.1.4.1.20916.1.9.1.1.2.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
   - name: External sensor humidity
     name_at: 1.3.6.1.4.1.20916.1.9.1.1.2.8.0
     when:
@@ -25,7 +25,7 @@ values:
     entry: { oid: 1.3.6.1.4.1.20916.1.13.1.1.1.2.0, quantity: temperature, unit: Cel, scale: 0.01 }
   - name: Sensor *
     when: { 1.3.6.1.4.1.20916.1.13.1.1.1.2.0: { min: 200, max: 9000 } }
-    entry: { oid: 1.3.6.1.4.1.20916.1.13.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
+    entry: { oid: 1.3.6.1.4.1.20916.1.13.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
   - name: Sensor * humidity
     when:
       1.3.6.1.4.1.20916.1.13.1.1.1.2.0: { min: 200, max: 9000 }
@@ -40,7 +40,7 @@ values:
     entry: { oid: 1.3.6.1.4.1.20916.1.6.1.1.2.1.0, quantity: humidity, unit: "%", scale: 0.01, invalid: [0] }
   - name: Sensor * (if it is a thermometer)
     when: { 1.3.6.1.4.1.20916.1.6.1.1.1.2.0: { min: 200, max: 9000 } }
-    entry: { oid: 1.3.6.1.4.1.20916.1.6.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
+    entry: { oid: 1.3.6.1.4.1.20916.1.6.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
   - name: Sensor * humidity (if it is a hygrometer)
     when:
       1.3.6.1.4.1.20916.1.6.1.1.1.2.0: { min: 200, max: 9000 }
@@ -52,7 +52,7 @@ values:
     entry: { oid: 1.3.6.1.4.1.20916.1.12.1.1.1.2.0, quantity: temperature, unit: Cel, scale: 0.01 }
   - name: Sensor *
     when: { 1.3.6.1.4.1.20916.1.12.1.1.1.2.0: { min: 200, max: 9000 } }
-    entry: { oid: 1.3.6.1.4.1.20916.1.12.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
+    entry: { oid: 1.3.6.1.4.1.20916.1.12.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
   - name: Sensor * humidity
     when:
       1.3.6.1.4.1.20916.1.12.1.1.1.2.0: { min: 200, max: 9000 }
@@ -67,7 +67,7 @@ values:
     entry: { oid: 1.3.6.1.4.1.20916.1.5.1.1.2.1.0, quantity: humidity, unit: "%", scale: 0.01, invalid: [0] }
   - name: Sensor * (if it is a thermometer)
     when: { 1.3.6.1.4.1.20916.1.5.1.1.1.2.0: { min: 200, max: 9000 } }
-    entry: { oid: 1.3.6.1.4.1.20916.1.5.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
+    entry: { oid: 1.3.6.1.4.1.20916.1.5.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
   - name: Sensor * humidity
     when:
       1.3.6.1.4.1.20916.1.5.1.1.1.2.0: { min: 200, max: 9000 }
@@ -82,7 +82,7 @@ values:
     entry: { oid: 1.3.6.1.4.1.20916.1.4.1.1.2.1.0, quantity: humidity, unit: "%", scale: 0.01, invalid: [0] }
   - name: Sensor * (if it is a thermometer)
     when: { 1.3.6.1.4.1.20916.1.4.1.1.1.2.0: { min: 200, max: 9000 } }
-    entry: { oid: 1.3.6.1.4.1.20916.1.4.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
+    entry: { oid: 1.3.6.1.4.1.20916.1.4.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
   - name: Sensor * humidity
     when:
       1.3.6.1.4.1.20916.1.4.1.1.1.2.0: { min: 200, max: 9000 }
@@ -97,7 +97,7 @@ values:
     entry: { oid: 1.3.6.1.4.1.20916.1.8.1.1.2.1.0, quantity: humidity, unit: "%", scale: 0.01, invalid: [0] }
   - name: Sensor *
     when: { 1.3.6.1.4.1.20916.1.8.1.1.1.2.0: { min: 200, max: 9000 } }
-    entry: { oid: 1.3.6.1.4.1.20916.1.8.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
+    entry: { oid: 1.3.6.1.4.1.20916.1.8.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
   - name: Sensor * humidity
     when:
       1.3.6.1.4.1.20916.1.8.1.1.1.2.0: { min: 200, max: 9000 }
@@ -111,7 +111,7 @@ values:
   - name: Sensor 1 (if it is a thermometer)
     name_at: 1.3.6.1.4.1.20916.1.10.1.2.6.0
     when: { 1.3.6.1.4.1.20916.1.10.1.1.1.0: { min: 200, max: 9000 } }
-    entry: { oid: 1.3.6.1.4.1.20916.1.10.1.2.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
+    entry: { oid: 1.3.6.1.4.1.20916.1.10.1.2.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
   - name: Sensor 1 humidity
     name_at: 1.3.6.1.4.1.20916.1.10.1.2.6.0
     when:
@@ -121,7 +121,7 @@ values:
   - name: Sensor 2 (if it is a thermometer)
     name_at: 1.3.6.1.4.1.20916.1.10.1.3.6.0
     when: { 1.3.6.1.4.1.20916.1.10.1.1.1.0: { min: 200, max: 9000 } }
-    entry: { oid: 1.3.6.1.4.1.20916.1.10.1.3.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
+    entry: { oid: 1.3.6.1.4.1.20916.1.10.1.3.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
   - name: Sensor 2 humidity
     name_at: 1.3.6.1.4.1.20916.1.10.1.3.6.0
     when:
@@ -131,7 +131,7 @@ values:
   - name: Sensor 3 (if it is a thermometer)
     name_at: 1.3.6.1.4.1.20916.1.10.1.4.6.0
     when: { 1.3.6.1.4.1.20916.1.10.1.1.1.0: { min: 200, max: 9000 } }
-    entry: { oid: 1.3.6.1.4.1.20916.1.10.1.4.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
+    entry: { oid: 1.3.6.1.4.1.20916.1.10.1.4.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
   - name: Sensor 3 humidity
     name_at: 1.3.6.1.4.1.20916.1.10.1.4.6.0
     when:
@@ -144,7 +144,7 @@ values:
     entry: { oid: 1.3.6.1.4.1.20916.1.7.1.1.1.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
   - name: Sensor * (if it is a thermometer)
     when: { 1.3.6.1.4.1.20916.1.7.1.1.1.1.0: { min: 200, max: 9000 } }
-    entry: { oid: 1.3.6.1.4.1.20916.1.7.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01 }
+    entry: { oid: 1.3.6.1.4.1.20916.1.7.1.2.*.1.0, quantity: temperature, unit: Cel, scale: 0.01, invalid: [0] }
   - name: Sensor * humidity (if it is a hygrometer)
     when:
       1.3.6.1.4.1.20916.1.7.1.1.1.1.0: { min: 200, max: 9000 }

@@ -2,4 +2,4 @@
 name: DCN
 values:
   - name: Temperature inside
-    entry: { oid: 1.3.6.1.4.1.6339.100.1.11.9.0, quantity: temperature, unit: Cel }
+    entry: { oid: 1.3.6.1.4.1.6339.100.1.11.9.0, quantity: temperature, unit: Cel, invalid: [0] }

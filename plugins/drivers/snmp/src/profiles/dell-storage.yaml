@@ -14,4 +14,4 @@ values:
   - name: Temperature *
     name_at: 1.3.6.1.4.1.12124.2.54.1.3.*
     when: { 1.3.6.1.4.1.12124.2.54.1.4.*: { min: 1, max: 200 } }
-    entry: { oid: 1.3.6.1.4.1.12124.2.54.1.4.*, quantity: temperature, unit: Cel }
+    entry: { oid: 1.3.6.1.4.1.12124.2.54.1.4.*, quantity: temperature, unit: Cel, invalid: [0] }

@@ -10,7 +10,7 @@ values:
       unit_at: 1.3.6.1.4.1.38783.1.3.7.0
       units: { "0": Cel, "1": "[degF]" }
       scale: 0.1
-      invalid: [-2147483648]
+      invalid: [0, -2147483648]
   - name: Probe * humidity (if it is a hygrometer)
     name_at: 1.3.6.1.4.1.38783.1.2.2.1.*.1.0
     id_at: [1.3.6.1.4.1.38783.1.3.1.*.3.0]
@@ -24,7 +24,7 @@ values:
       unit_at: 1.3.6.1.4.1.38783.3.3.7.0
       units: { "0": Cel, "1": "[degF]" }
       scale: 0.001
-      invalid: [-2147483648]
+      invalid: [0, -2147483648]
   - name: Probe * humidity (if it is a hygrometer)
     name_at: 1.3.6.1.4.1.38783.3.2.2.1.*.1.0
     id_at: [1.3.6.1.4.1.38783.3.3.1.*.3.0]

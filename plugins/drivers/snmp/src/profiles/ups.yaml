@@ -1,8 +1,8 @@
-# UPS-MIB (RFC 1628). The MIB has no status, so a temperature of -1 may be a missing thermometer.
+# UPS-MIB (RFC 1628). The MIB has no status, so a temperature of 0 or -1 may be a missing thermometer.
 name: Standard UPS
 values:
   - name: Battery temperature
-    entry: { oid: 1.3.6.1.2.1.33.1.2.7.0, quantity: temperature, unit: Cel, invalid: [-1] }
+    entry: { oid: 1.3.6.1.2.1.33.1.2.7.0, quantity: temperature, unit: Cel, invalid: [0, -1] }
   - name: Battery charge
     entry: { oid: 1.3.6.1.2.1.33.1.2.4.0, quantity: charge, unit: "%", invalid: [-1] }
   - name: Remaining run time

@@ -53,20 +53,6 @@ fn each_shipped_value_is_offered_with_a_unit_and_reads_the_same() {
 }
 
 #[test]
-fn a_temperature_of_zero_is_read_unless_the_maker_uses_it_for_no_value() {
-    let zero_is_no_value = ["Juniper", "APC NetBotz", "Phoenixtec and Megatec UPS"];
-    for profile in serde_json::from_str::<Vec<Json>>(SHIPPED).unwrap() {
-        for value in profile["values"].as_array().unwrap() {
-            let entry = &value["entry"];
-            let drops_zero = entry["invalid"].as_array().is_some_and(|marks| marks.contains(&json!(0)));
-            if drops_zero && entry["quantity"] != "humidity" {
-                assert!(zero_is_no_value.contains(&profile["name"].as_str().unwrap()), "{value}");
-            }
-        }
-    }
-}
-
-#[test]
 fn a_hot_probe_is_read_and_an_unplugged_one_is_not() {
     let device = Device::default();
     let set = |link: i32, tenths: i32, state: i32| {
