@@ -79,10 +79,13 @@ fn a_repeated_header_with_other_units_begins_another_table() {
 #[test]
 fn rows_without_times_at_either_end_last_as_long_as_the_others() {
     let timed = String::from_iter((0..6).map(|row| format!("2026-03-14 08:{row}0,5.{row}\n")));
-    let untimed = ",12.5\n".repeat(3);
-    for rows in [format!("{untimed}{timed}"), format!("{timed}{untimed}")] {
-        let code = |options| check(&format!("Time,Temp (°C)\n{rows}"), options).code;
-        assert_eq!(["--max-loss 29min", "--max-loss 30min"].map(code), [3, 0], "{rows}");
+    // No `max_loss` tolerates a value beyond a limit.
+    for (value, expected) in [("5.5", [3, 0]), ("12.5", [3, 3])] {
+        let untimed = format!(",{value}\n").repeat(3);
+        for rows in [format!("{untimed}{timed}"), format!("{timed}{untimed}")] {
+            let code = |options| check(&format!("Time,Temp (°C)\n{rows}"), options).code;
+            assert_eq!(["--max-loss 29min", "--max-loss 30min"].map(code), expected, "{rows}");
+        }
     }
 }
 

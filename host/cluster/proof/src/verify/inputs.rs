@@ -63,6 +63,6 @@ pub(super) fn tell(found: &mut Verification, plan: &Plan, Files { mut parsed, un
     // Report each file that came with the submission but was not parsed again. The plan has the file's
     // digest, so a reader might otherwise assume that the rows were verified against the file.
     found.gaps.extend(plan.sent_files().into_keys().filter(|path| unparsed.contains(path)).map(|path| {
-        format!("That the rows are those of {path}. A bundle lacks a database or a file that may hold a secret, and a step without a recording reads none.")
+        format!("That the rows are those of {path}. A bundle lacks a database, a file with other sensors or one that may hold a secret, and a step without a recording reads none.")
     }));
 }

@@ -116,7 +116,9 @@ async fn check(
             audit.found.proved.push("The steps and limits are those that the manifest asks for.".to_owned());
         }
         // A watch can be older than the rules that judge it, and a plan of the first edition does not name its release.
-        (Some(mismatch), true) if question.plan.edition == Edition::First => {
+        (Some(mismatch), true)
+            if question.plan.edition == Edition::First && question.plan.is_continuous() =>
+        {
             audit.found.gaps.push(format!(
                 "An earlier release has made the plan. This program makes another plan of the manifest: {mismatch}."
             ));

@@ -113,7 +113,8 @@ pub(super) async fn replay(
     let rows = match source.zip(inputs.as_deref()) {
         None if files.is_some() => {
             return Ok(Shown::NotReplayed(
-                "the bundle lacks its files; only a key that may submit exports the host's own files, and never a database"
+                "the bundle lacks its files; only a key that may submit exports the host's own files, a file with other sensors \
+                 needs --whole-answers, and a database is never exported"
                     .to_owned(),
             ));
         }
