@@ -9,7 +9,7 @@ pub struct Pushed {
     /// Number of rows that were accepted.
     pub rows: usize,
     /// Number of rows that were dropped because they have no column that the manifest declares, other than a
-    /// time column.
+    /// time column, or because no instrument's `where` selects them.
     pub ignored: usize,
     /// Number of rows that could not be read, in whole or in part. Each such row counts as lost data. Absent
     /// if there are none.
@@ -18,7 +18,7 @@ pub struct Pushed {
     /// The line and the reason for each of the first ten unreadable rows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub errors: Vec<String>,
-    /// If the request contained no reading, an explanation that names the fields of the request.
+    /// If the request contained no reading, an explanation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
 }

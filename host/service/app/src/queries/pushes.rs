@@ -1,5 +1,6 @@
 //! Finds the inquiry that gets pushed rows, and what the host needs from its plan to accept them.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use inquisitor_access::error::{AppError, Result, shortened};
@@ -9,6 +10,7 @@ use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_sources::Router;
+use inquisitor_substrate::lost::Marker;
 use inquisitor_substrate::message::{Decoder, ExpectedUnit};
 use inquisitor_values::{InquiryId, TenantName, Timestamp, WatchId};
 
@@ -50,13 +52,27 @@ impl PushTarget {
         app.execution.executor.sources().recent_messages().note(&watch, None, body, received);
     }
 
-    /// Returns the routes of these JSON lines, or `None` if every step gets all of them.
-    pub fn routes(&self, lines: &str) -> Option<Vec<Route>> {
-        let routes = self.router.as_ref()?.routes(lines);
+    /// Finds out which steps get each of these JSON lines.
+    pub fn route(&self, lines: &str) -> Routed {
+        let Some(router) = &self.router else { return Routed::default() };
+        let routes = router.routes(lines);
+        let selected: HashSet<&u32> = routes.iter().flat_map(|route| &route.lines).collect();
+        let is_row = |line: &str| Marker::of_row(&serde_json::from_str(line).unwrap_or_default()).is_none();
+        let numbered = (0..).zip(lines.lines());
+        let unselected = numbered.filter(|(number, line)| !selected.contains(number) && is_row(line)).count();
         // Routes save nothing if each row goes nearly everywhere.
         let numbers: usize = routes.iter().map(|route| route.lines.len()).sum();
-        if numbers <= lines.len() { Some(routes) } else { None }
+        Routed { routes: if numbers <= lines.len() { Some(routes) } else { None }, unselected }
     }
+}
+
+/// Where the rows of a push go.
+#[derive(Default)]
+pub struct Routed {
+    /// `None` if every step gets all rows.
+    pub routes: Option<Vec<Route>>,
+    /// The number of rows that certainly no instrument selects, such as those of a probe that was replaced.
+    pub unselected: usize,
 }
 
 /// Returns the target of an inquiry, or `None` if the inquiry takes no rows.

@@ -58,7 +58,10 @@ async fn rows_of_every_form_are_read_once() {
     let id = submit(&host, TANK).await;
     let lines = "{\"site\":\"north\",\"level\":1.5,\"time\":\"2026-12-18T06:00:00Z\"}\n{\"site\":\"south\",\"level\":9}\n{\"x\":1}\n";
     let answer = TestResponse::of(rows(&host, &id, "application/jsonl", lines)).await;
-    assert_eq!((answer.status, &answer.body), (200, &json!({"rows": 2, "ignored": 1})));
+    assert_eq!((answer.status, &answer.body), (200, &json!({"rows": 1, "ignored": 2})));
+    let unselected = TestResponse::of(rows(&host, &id, "text/csv", "site,level\nsouth,9\n")).await;
+    let detail = "no instrument selects these rows with its `where`";
+    assert_eq!(unselected.body, json!({"rows": 0, "ignored": 1, "detail": detail}));
     assert_eq!(values(&host, &id, 1).await[0]["value"], 1.5);
     let csv = "site,level,time\r\nnorth,2.5,2026-12-18T06:00:01Z\r\n";
     assert_eq!(TestResponse::of(rows(&host, &id, "text/csv", csv)).await.status, 200);
@@ -164,7 +167,7 @@ async fn a_push_without_a_reading_does_not_look_like_a_success() {
     assert_eq!((answer.status, answer.detail()), (200, detail));
     assert!(text("/metrics").await.contains("inquisitor_pushes_total{outcome=\"no_reading\"} 1"));
     assert_eq!(
-        TestResponse::of(rows(&host, &id, "application/json", r#"{"level":1}"#)).await.body["detail"],
+        TestResponse::of(rows(&host, &id, "application/json", r#"{"site":"north","level":1}"#)).await.body["detail"],
         Value::Null
     );
 }

@@ -9,7 +9,7 @@ use inquisitor_api_types::rows::Pushed;
 use inquisitor_app::App;
 use inquisitor_app::admission::admit_bytes;
 use inquisitor_app::metrics::PushOutcome;
-use inquisitor_app::queries::pushes;
+use inquisitor_app::queries::pushes::{self, Routed};
 use inquisitor_conductor::MAX_PUSH_BYTES;
 use inquisitor_journal::Command;
 use inquisitor_report::{Audience, cause_in_words};
@@ -126,16 +126,18 @@ pub(super) async fn keep(
     let decode = move || {
         let decoder = target.decoder()?;
         let decoded = sent.decode(&decoder, at)?;
-        let routes = target.routes(&decoded.lines);
-        Ok::<_, HttpError>((decoded, routes))
+        let routed = target.route(&decoded.lines);
+        Ok::<_, HttpError>((decoded, routed))
     };
     let note = |outcome: PushOutcome, why: Option<String>| {
         app.metrics.pushed(outcome);
         app.caches.empty_pushes.note(inquiry, why.map(|why| (at, why)));
     };
     let decoded = app.in_turn(principal, decode).await?;
-    let (Decoded { lines, rows, ignored, unreadable, faults, notice, is_line_protocol, .. }, routes) =
+    let (Decoded { lines, rows, ignored, unreadable, faults, notice, is_line_protocol, .. }, routed) =
         decoded.inspect_err(|error| note(PushOutcome::Refused, Some(error.detail().to_owned())))?;
+    let Routed { routes, unselected } = routed;
+    let unselected = unselected.min(rows);
     let faults: Vec<String> = faults.iter().map(|fault| cause_in_words(fault, Audience::Manifest)).collect();
     if !lines.is_empty() {
         // Reserve memory for the converted rows, because they may be much larger than the request body.
@@ -162,7 +164,19 @@ pub(super) async fn keep(
                 format!("no row could be read, which is a loss if an instrument selects it; {first}");
             Err(AppError::Invalid { detail, mistakes }.into())
         }
-        _ => Ok(Pushed { rows, ignored, unreadable, errors: faults, detail: notice }),
+        _ => {
+            let mut detail = notice;
+            if rows > 0 && unselected == rows {
+                detail.get_or_insert_with(|| "no instrument selects these rows with its `where`".to_owned());
+            }
+            Ok(Pushed {
+                rows: rows - unselected,
+                ignored: ignored + unselected,
+                unreadable,
+                errors: faults,
+                detail,
+            })
+        }
     }
 }
 
