@@ -114,6 +114,20 @@ def test_batteries_stand_beside_their_freezers_and_move_with_their_devices(gatew
     assert gateway.alarms() == ["Freezer battery"]
 
 
+def test_a_battery_moves_to_the_device_that_replaces_its_own(gateway: Gateway, page: Page) -> None:
+    follow(page, "All with battery")
+    send(page, "Start watching", {"Unit": "%", "Lowest value": "20"})
+    page.goto("/sensors/sensors?sensor=Fridge")
+    follow(page, "Replace")
+    follow(page, "Webhook")
+    send(page, "Continue")
+    gateway.choose("temperature 4.75", message("C", 4.75))
+    send(page, "Start watching")
+    gateway.push([message("B", -19), message("C", 5.5, battery=5)])
+    expect_values(page, {"Fridge": "5.5 °C", "Fridge battery": "5 %", "Freezer": "-19 °C", "Freezer battery": "90 %"})
+    assert gateway.alarms() == ["Fridge battery"]
+
+
 @pytest.mark.usefixtures("gateway")
 def test_a_swap_leaves_no_battery_behind_unasked_and_is_made_once(page: Page) -> None:
     follow(page, "All with battery")

@@ -54,6 +54,17 @@ def row(device, probe=None, degrees=4.5):
     return {"device": device, "temperature": degrees} | ({"probe": probe} if probe else {})
 
 
+def test_the_form_asks_about_a_slow_clock_until_it_is_set(gateway, page):
+    gateway.choose("temperature 4.5", row("L") | {"time": int(time.time()) - 3600})
+    expect(page.get_by_text("the clock of the device is 1 h behind")).to_be_visible()
+    form = page.url
+    send(page, "Start watching", {"Name": "Fridge", "Usual limits": "Fridge"})
+    expect(page.locator("#problem")).to_contain_text("choose “Time of a reading”")
+    gateway.push(row("L") | {"time": int(time.time())})
+    page.goto(form)
+    expect(page.get_by_label("Time of a reading")).to_have_value("time")
+
+
 def test_each_probe_gets_only_its_own_readings(gateway, page):
     probes = [("L", "1.1"), ("L", "1.10"), ("007", None), (7, None), (10**20 + 1, None), (10**20 + 2, None)]
     gateway.add_fridges("temperature", *(row(*probe) for probe in probes))

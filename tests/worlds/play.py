@@ -90,6 +90,8 @@ class _Laboratory:
 
     def add_sensor(self, probe):
         answers = {"name": probe.name, "accuracy": probe.accuracy or "", "offset": probe.correction or ""}
+        # The suggestion follows the messages so far, which an outage may have interrupted.
+        answers["silence"] = f"{probe.silence} s"
         self.reader.open(self.forms[probe.name]).send(answers | probe.kind.answers | WHO_IS_TOLD)
         self.story.sensors[probe.name] = Sensor(probe, added=self.host.now)
 

@@ -9,7 +9,7 @@ from datetime import UTC, datetime, timedelta
 
 MINUTE = 60
 END = 100 * MINUTE
-# The silence that the form suggests, and the wait before the person on call is told.
+# The silence that is entered in the form, and the wait before the person on call is told.
 SILENCE = 30 * MINUTE
 ESCALATION = 15 * MINUTE
 

@@ -8,7 +8,7 @@ use inquisitor_journal::saved::{Savable, SavedKind};
 use inquisitor_journal::sign_off::SignedReport;
 use inquisitor_notices::NewBuild;
 use inquisitor_substrate::layout::FileLayout;
-use inquisitor_values::{Digest, InquiryId, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// The reports that a person is about to sign.
@@ -36,6 +36,9 @@ pub struct SensorDraft {
     pub origin: String,
     /// The time until which incoming messages are saved as samples.
     pub listens_until: Timestamp,
+    /// The time since which this host has listened to the channel without a break, if it listens itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub listens_since: Option<Timestamp>,
     /// Identifies the stream of messages that the draft listens to. The names of the draft's samples begin
     /// with this text, so drafts that listen to the same messages share their samples.
     pub channel: String,
@@ -95,6 +98,20 @@ pub struct Sample {
     /// Cells that tell probes apart, although their names do not say so.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub further_ids: BTreeSet<String>,
+    /// `None` if the host has asked the device for the sample.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub arrivals: Option<Arrivals>,
+}
+
+/// When the messages of one probe have arrived.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Arrivals {
+    /// The arrival of the first message.
+    pub first: Timestamp,
+    /// The arrival of the message that the sample shows.
+    pub latest: Timestamp,
+    /// The longest time between two messages. It is zero after the first message.
+    pub longest_gap: TimeSpan,
 }
 
 impl Savable for SensorDraft {

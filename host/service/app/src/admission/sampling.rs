@@ -112,10 +112,16 @@ impl Contact<'_> {
             let mut found = Vec::new();
             match (draft.instrument["source"]["type"].as_str(), sampling) {
                 (Some("push"), _) => {
+                    let earlier = samples::awaited(self.app, &WatchId::new(self.tenant, &draft.watch.0))?;
+                    draft.listens_since =
+                        earlier.and_then(|one| one.listens_since).or(Some(Timestamp::now()));
                     draft.channel = samples::pushed_channel(&draft.watch.0);
                     self.commit(&draft, Command::save(self.tenant, &draft.channel, &draft)).await?;
                 }
-                (Some(_), _) => self.listen(draft.clone()).await?,
+                (Some(_), _) => {
+                    draft.listens_since = Some(Timestamp::now());
+                    self.listen(draft.clone()).await?;
+                }
                 (None, Sampling::List(request)) => {
                     found = Box::pin(self.list(&mut draft, request)).await?;
                 }
@@ -126,7 +132,7 @@ impl Contact<'_> {
                     found.push(Box::pin(self.observe(draft.instrument.clone())).await?);
                 }
             }
-            samples::keep(&self.app.conductor, self.tenant, &draft.channel, found).await?;
+            samples::keep(&self.app.conductor, self.tenant, &draft, found).await?;
             self.commit(&draft, Command::save(self.tenant, &name, &draft)).await.map(|()| name)
         })
     }
@@ -136,7 +142,7 @@ impl Contact<'_> {
         Box::pin(async move {
             draft.channel = uuid::Uuid::new_v4().simple().to_string();
             self.commit(&draft, Command::save(self.tenant, &draft.channel, &draft)).await?;
-            samples::keep(&self.app.conductor, self.tenant, &draft.channel, found).await?;
+            samples::keep(&self.app.conductor, self.tenant, &draft, found).await?;
             Ok(draft.channel)
         })
     }
@@ -194,7 +200,7 @@ impl Contact<'_> {
             let keeping = async {
                 while let Some((topic, body)) = messages.recv().await {
                     // Ignore a failure to save the message. The device's next message will be saved instead.
-                    let _ = samples::keep_rows(&conductor, &tenant, &draft.channel, Some(topic), body).await;
+                    let _ = samples::keep_rows(&conductor, &tenant, &draft, Some(topic), body).await;
                     tokio::time::sleep(PACE).await;
                 }
             };

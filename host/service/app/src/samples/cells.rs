@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
@@ -29,12 +29,12 @@ pub(super) fn may_be_time(cell: &Cell) -> bool {
 
 /// Returns a sort key for `path`. The more leading segments `path` shares with the path `value`, the earlier
 /// it sorts.
-fn distance(path: &str, value: &str) -> Reverse<usize> {
+pub(super) fn distance(path: &str, value: &str) -> Reverse<usize> {
     Reverse(path.split(['.', '/']).zip(value.split(['.', '/'])).take_while(|(a, b)| a == b).count())
 }
 
 /// Parses a cell as a time. Also returns whether it is a local time, for which `zone` was used.
-fn time_in((_, text): &Cell, zone: &TimeZone) -> Option<(Timestamp, bool)> {
+pub(super) fn time_in((_, text): &Cell, zone: &TimeZone) -> Option<(Timestamp, bool)> {
     if let Ok(number) = text.parse::<f64>() {
         // Accept a Unix time between 2017 and 2049, in seconds, milliseconds, microseconds or nanoseconds.
         return [1e9, 1e6, 1e3, 1.0]
@@ -91,23 +91,9 @@ impl Sample {
         })
     }
 
-    /// Returns the cell that says when the cell named `value` was measured. Only a time that is plausible for
-    /// a message that arrived at `arrived` is accepted.
-    ///
-    /// An absolute time may be days older than `arrived`, because messages can arrive late. A local time must
-    /// be close to `arrived`, because a larger difference may mean that the time zone is wrong.
-    pub fn time(&self, value: &str, arrived: Timestamp, zone: &TimeZone) -> Option<&Cell> {
-        let tolerance = TimeSpan::from_mins(5);
-        let clock_error = |cell: &Cell| {
-            let (time, is_local) = time_in(cell, zone)?;
-            let longest_delay = if is_local { tolerance } else { TimeSpan::from_days(7) };
-            let is_plausible = time.since(arrived) <= tolerance && arrived.since(time) < longest_delay;
-            if is_plausible { Some(arrived.abs_diff(time)) } else { None }
-        };
-        self.cells
-            .iter()
-            .filter(|cell| clock_error(cell).is_some())
-            .min_by_key(|cell| (distance(&cell.0, value), clock_error(cell)))
+    /// Returns the times in the cells, to compare samples of one probe.
+    pub(super) fn dates(&self) -> Vec<Timestamp> {
+        self.cells.iter().filter_map(|cell| Some(time_in(cell, &TimeZone::UTC)?.0)).collect()
     }
 
     /// Returns a name for what the cell `value` measures. This is the last part of the cell's name, or the
@@ -150,34 +136,31 @@ mod tests {
 
     #[test]
     fn the_messages_of_common_senders_get_the_right_suggestions() {
-        let arrived = 1_772_442_000_000_000_000; // 2026-03-02T09:00:00Z
         for (message, value, expected) in [
             (
                 r#"{"end_device_ids":{"device_id":"a"},"received_at":"2026-03-02T09:00:00Z","up":{"temperature":4}}"#,
                 "up.temperature",
-                ["end_device_ids.device_id", "received_at", "°C"],
+                ["end_device_ids.device_id", "°C"],
             ),
             (
                 r#"{"Time":"2026-03-02T08:00:00","DS18B20":{"Id":"0B","Temperature":40},"TempUnit":"F"}"#,
                 "DS18B20.Temperature",
-                ["DS18B20.Id", "", "°F"],
+                ["DS18B20.Id", "°F"],
             ),
             (
                 r#"{"tags":{"a":{"id":"a","ts":1772442000,"rh":4},"b":{"id":"b","ts":1772400000,"rh":5}}}"#,
                 "tags.b.rh",
-                ["tags.b.id", "tags.b.ts", "%"],
+                ["tags.b.id", "%"],
             ),
-            (r#"{"time":"1970-01-01T00:03:00Z","level":4}"#, "level", ["", "", ""]),
+            (r#"{"time":"1970-01-01T00:03:00Z","level":4}"#, "level", ["", ""]),
         ] {
             let sample = Sample {
                 cells: inquisitor_substrate::message::preview(message.as_bytes()).remove(0),
                 ..Sample::default()
             };
             let ids = sample.ids(value);
-            let [device, time] =
-                [ids.0.first(), sample.time(value, Timestamp::from_nanos(arrived), &TimeZone::UTC)]
-                    .map(|cell| cell.map_or("", |cell| &cell.0));
-            assert_eq!([device, time, sample.unit(value)], expected);
+            let device = ids.0.first().map_or("", |cell| &cell.0);
+            assert_eq!([device, sample.unit(value)], expected);
         }
     }
 

@@ -205,8 +205,21 @@ struct Row {
     sample: Sample,
 }
 
-/// Returns the first sample of each kind among the rows of consecutive messages. Rows that look alike are told apart by a
-/// further field, if they show that it names their probes.
+impl Row {
+    /// Takes in another row of the same probe, from the same message or an earlier one.
+    fn absorb(&mut self, other: Self) {
+        if other.message == self.message {
+            if other.sample.dates() > self.sample.dates() {
+                *self = other;
+            }
+        } else if let (Some(earlier), Some(later)) = (other.sample.arrivals, self.sample.arrivals) {
+            self.sample.arrivals = Some(earlier.followed_by(later, true));
+        }
+    }
+}
+
+/// Returns the newest sample of each kind among the rows of consecutive messages, of which the latest comes first. Rows that
+/// look alike are told apart by a further field, if they show that it names their probes.
 pub(super) fn distinct(messages: impl IntoIterator<Item = Vec<Sample>>) -> Vec<Sample> {
     let mut positions = HashMap::new();
     let mut kinds: Vec<Vec<Row>> = Vec::new();
@@ -220,12 +233,19 @@ pub(super) fn distinct(messages: impl IntoIterator<Item = Vec<Sample>>) -> Vec<S
     let mut samples = Vec::new();
     for rows in kinds {
         let field = further_id(&rows);
-        let mut seen = BTreeSet::new();
-        for Row { mut sample, .. } in rows {
-            if seen.insert(field.as_ref().and_then(|field| sample.text(field)).map(str::to_owned)) {
-                sample.further_ids.extend(field.clone());
-                samples.push(sample);
+        let mut positions = HashMap::new();
+        let mut probes: Vec<Row> = Vec::new();
+        for row in rows {
+            let id = field.as_ref().and_then(|field| row.sample.text(field)).map(str::to_owned);
+            let position = *positions.entry(id).or_insert(probes.len());
+            match probes.get_mut(position) {
+                Some(newest) => newest.absorb(row),
+                None => probes.push(row),
             }
+        }
+        for Row { mut sample, .. } in probes {
+            sample.further_ids.extend(field.clone());
+            samples.push(sample);
         }
     }
     samples

@@ -69,7 +69,7 @@ impl Connection {
         let mut all = Vec::new();
         let mut count = 0;
         for message in messages.iter().filter(|message| message.subscriber.as_deref() == subscriber) {
-            let rows = rows::of_message(&message.body);
+            let rows = rows::received(&message.body, message.received);
             count += rows.len();
             all.push(rows);
             if count >= MAX_ROWS {

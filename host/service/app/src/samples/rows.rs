@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, HashSet};
 
 use inquisitor_substrate::message::preview;
+use inquisitor_values::Timestamp;
 
 use super::cells::{Cell, may_be_time};
 use super::names::{self, Role, entries_around, starred};
-use crate::saved::Sample;
+use crate::saved::{Arrivals, Sample};
 
 /// The maximum length in bytes of a cell's name or text. A longer cell is dropped, because it can be neither
 /// a value nor the name of a device.
@@ -18,6 +19,12 @@ const MAX_REPEATED_CELLS: usize = 32;
 
 pub(super) fn of_message(body: &[u8]) -> Vec<Sample> {
     preview(body).into_iter().flat_map(of_row).take(MAX_ROWS).collect()
+}
+
+/// Like [`of_message`], and notes the arrival in each sample.
+pub(super) fn received(body: &[u8], at: Timestamp) -> Vec<Sample> {
+    let arrivals = Some(Arrivals::once(at));
+    of_message(body).into_iter().map(|sample| Sample { arrivals, ..sample }).collect()
 }
 
 /// Returns the samples of a document that the `json` plugin will read. For that plugin, a text such as `23.5°C` is a

@@ -9,6 +9,7 @@ use inquisitor_substrate::message::{RECEIVED, TIMES};
 use inquisitor_values::Timestamp;
 use jiff::tz::TimeZone;
 
+use super::clock::zone_of;
 use super::names::leaf;
 use super::rows;
 use crate::queries::plan::from_plan;
@@ -109,7 +110,9 @@ impl Reader {
         if sample.times(true).any(|(cell, _)| self.takes_time_from(cell)) {
             return None;
         }
-        sample.time(value, received, &self.zone).map(|(cell, _)| Unread::Time(cell.clone()))
+        let field = sample.time_field(value, received, Some(&self.zone))?;
+        let clock = sample.clock(field, received, Some(&self.zone))?;
+        if clock.is_right() { Some(Unread::Time(field.to_owned())) } else { None }
     }
 }
 
@@ -131,7 +134,7 @@ pub async fn unread(app: &App, watch: &Summary, sensor: &str) -> Result<Option<U
         Some(Reader {
             parameters: instrument.parameters.clone(),
             declared_times: times.map(|(name, _)| name.clone()).collect(),
-            zone: plan.time_zone(),
+            zone: zone_of(source.parameters().get("time_zone")),
         })
     });
     let Some(reader) = reader.await?.flatten() else { return Ok(None) };
@@ -156,14 +159,16 @@ mod tests {
 
     #[test]
     fn a_time_is_pointed_out_only_if_the_instrument_takes_none_from_the_message() {
-        let message = r#"{"id":"a","t":4,"meta":{"at":1772441000}}"#;
+        let message = r#"{"id":"a","t":4,"meta":{"at":1772441900}}"#;
         assert_eq!(unread_in(message, json!({ "value": "t" })), Some(Unread::Time("meta.at".to_owned())));
         assert_eq!(unread_in(message, json!({ "value": "t", "time": "meta.at" })), None);
         assert_eq!(unread_in(message, json!({ "value": "t", "where": { "id": "b" } })), None);
 
-        let usual = r#"{"t":4,"timestamp":1772441000}"#;
+        let usual = r#"{"t":4,"timestamp":1772441900}"#;
         assert_eq!(unread_in(usual, json!({ "value": "t" })), None);
         assert!(unread_in(usual, json!({ "value": "t", "time": "received" })).is_some());
+        let slow_clock = r#"{"t":4,"timestamp":1772438400}"#;
+        assert_eq!(unread_in(slow_clock, json!({ "value": "t", "time": "received" })), None);
     }
 
     #[test]

@@ -25,13 +25,14 @@ use inquisitor_values::text::cut;
 use inquisitor_values::{TenantName, Timestamp, WatchId};
 
 use super::connection::{WAYS, Way};
+use super::device::{self, WHOLE_DEVICES};
 use super::json::{set, text};
 use super::modbus;
 use super::rebase::rebase;
 use super::told::Told;
 use super::value::Picked;
-use super::{contact, limits, rule};
-use crate::form::{Field, Form, FormPage, Group};
+use super::{contact, limits, rule, timing};
+use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::{Frame, link, render};
 use crate::setup::{self, Document, Readers, Sensor, Watch};
 
@@ -244,6 +245,7 @@ pub(crate) async fn connect(
             replaces,
             origin: frame.origin.clone(),
             listens_until: Timestamp::EPOCH,
+            listens_since: None,
             channel: String::new(),
             is_list_cut: false,
             site: None,
@@ -327,16 +329,18 @@ pub(crate) async fn finish(
         rebase(&app, &principal, (watch, &told), draft.replaces.as_deref(), &mut form).await?;
     }
     let old = draft.replaces.as_ref().map(|name| document.sensor(name).ok_or_else(expired)).transpose()?;
-    let mut sensor = Sensor { instrument: draft.instrument, ..Sensor::default() };
+    let mut sensor = timing::connected(&draft, &picked, &document);
     set(&mut sensor.instrument, "name", old.as_ref().and_then(|old| old.instrument.get("name").cloned()));
-    let old = old.map(|old| old.requirement);
+    let all = Vec::from_iter(document.sensors());
+    let further = old.as_ref().map(|old| device::further_values(&all, old)).unwrap_or_default();
     let mut fields = Vec::new();
     if old.is_none() {
         fields.push(
             Field::new("name", "Name", "Such as Fridge 2. Messages and reports show it").required(true),
         );
     }
-    fields.extend(picked.fields(&sensor, document.time_zone(), &mut form));
+    fields.extend(picked.fields(&[&picked], &sensor, &mut form));
+    fields.extend(further_field(&further, &mut form));
     let mut intro = format!(
         "Step 3 of 3. The value is {} = {}{}. Days and times are those of {}.",
         picked.cell,
@@ -345,23 +349,28 @@ pub(crate) async fn finish(
         document.time_zone()
     );
     if let Some(old) = &old {
-        let old = Sensor { requirement: old.clone(), ..Sensor::default() };
+        let has_source = old.instrument.get("source").is_some();
+        let old = Sensor { requirement: old.requirement.clone(), ..Sensor::default() };
         limits::suggest(&old, &mut form);
         match picked.contact(&form) {
             // The new contact may send other words.
             Some(words) => contact::suggest(words, &mut form),
             None => intro = format!("{intro} The limits stay in {}.", unit(&text(&old.requirement["unit"]))),
         }
-    } else {
-        suggest_silence(is_contact, &document, &mut form);
+        if has_source {
+            intro +=
+                " The old device is no longer read afterwards, so let it send its stored readings first.";
+        }
     }
+    let similar = old.clone().or_else(|| document.last_sensor(is_contact));
+    timing::suggest_silence(&[&picked], &draft, similar.as_ref(), frame.now, &mut form);
     let mut groups = vec![Group::open("Sensor", fields)];
     groups.extend(limits::groups(&sensor, is_contact, old.is_none() && picked.fits_presets()));
     let make = |form: &Form| {
         let mut sensor = sensor.clone();
         picked.with_chosen_ids(&picked, form).apply(&mut sensor, form)?;
         if let Some(old) = &old {
-            take_over(&mut sensor, old.clone())?;
+            take_over(&mut sensor, old.requirement.clone())?;
         }
         limits::apply(&mut sensor, form).map(|()| sensor)
     };
@@ -387,8 +396,15 @@ pub(crate) async fn finish(
             check_name(&document, &id)?;
         }
         let sensor = make(&form)?;
-        check_value(document.sensors().filter(|other| other.instrument["id"] != id), &sensor)?;
-        document.put(&id, sensor);
+        timing::check(&picked, &sensor)?;
+        put_checked(&mut document, &id, sensor.clone())?;
+        if let Some(old) = old.as_ref().filter(|_| form.filled(WHOLE_DEVICES).is_some()) {
+            let picked = picked.with_chosen_ids(&picked, &form);
+            for one in &further {
+                let moved = device::follow(one, [old, &sensor], &picked, &samples)?;
+                put_checked(&mut document, &text(&one.instrument["id"]), moved)?;
+            }
+        }
         let inquiry = setup::save(&app, &principal, &tenant, &document, watch.as_ref()).await?;
         Ok(link(
             &format!("/sensors/{inquiry}"),
@@ -418,14 +434,23 @@ pub(super) fn offer_contact(
     None
 }
 
-/// Pre-fills the longest silence of a new sensor.
-pub(super) fn suggest_silence(is_contact: bool, document: &Document, form: &mut Form) {
-    // Suggest the last sensor's `max_gap`, because the sensors of a watch tend to be of the same make. Do
-    // not suggest that sensor's limits, because limits differ between sensors and a person must choose
-    // them.
-    let last = document.sensors().filter(|one| one.sends_only_changes() == is_contact).last();
-    let usual = if is_contact { "25 h" } else { "30 min" };
-    form.suggest("silence", last.map_or_else(|| usual.to_owned(), |last| text(&last.requirement["max_gap"])));
+/// Returns the checkbox that moves the further values of a replaced device, if it has any.
+fn further_field(further: &[&Sensor], form: &mut Form) -> Option<Field> {
+    if further.is_empty() {
+        return None;
+    }
+    form.suggest(WHOLE_DEVICES, "on");
+    let names = Vec::from_iter(further.iter().map(|one| one.name())).join(", ");
+    Some(
+        Field::new(WHOLE_DEVICES, "Also read the other values from the new device", &names)
+            .of(Kind::Checkbox),
+    )
+}
+
+fn put_checked(document: &mut Document, id: &str, sensor: Sensor) -> Result<()> {
+    check_value(document.sensors().filter(|other| other.instrument["id"] != id), &sensor)?;
+    document.put(id, sensor);
+    Ok(())
 }
 
 pub(super) fn check_name(document: &Document, name: &str) -> Result<()> {

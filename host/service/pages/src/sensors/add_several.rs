@@ -18,7 +18,7 @@ use serde_json::Value;
 use super::rebase::rebase;
 use super::told::Told;
 use super::value::Picked;
-use super::{add, limits, rule, sheet};
+use super::{add, limits, rule, sheet, timing};
 use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::{Frame, link};
 use crate::setup::{self, Document, Readers, Sensor};
@@ -33,12 +33,6 @@ struct Wanted {
 
 fn name_field(probe: &Picked) -> String {
     format!("name.{}", probe.sample.name)
-}
-
-/// Returns the ids of a probe, or else its topic.
-fn probe_name(probe: &Picked) -> String {
-    let ids = probe.ids.name();
-    if ids.is_empty() { probe.sample.value.topic.clone().unwrap_or_default() } else { ids }
 }
 
 /// Suggests a name for each probe. The first that tells all probes apart wins: its label, the parts of its topic that not
@@ -59,7 +53,7 @@ fn suggested_names(probes: &[Picked]) -> Vec<String> {
     let tell_apart = |names: &Vec<String>| {
         names.iter().all(|name| !name.is_empty()) && BTreeSet::from_iter(names).len() == names.len()
     };
-    let found = [labels, topics.iter().map(own_parts).collect(), probes.iter().map(probe_name).collect()]
+    let found = [labels, topics.iter().map(own_parts).collect(), probes.iter().map(Picked::name).collect()]
         .into_iter()
         .find(tell_apart);
     let both = topics
@@ -98,18 +92,24 @@ pub(crate) async fn page(
         }
     }
     named.sort_by_cached_key(|(name, _)| natural_order(name));
-    let blank = Sensor { instrument: draft.instrument.clone(), ..Sensor::default() };
+    let blank = timing::connected(&draft, &example, &document);
+    let mut alike = Vec::new();
     let mut names = Vec::new();
     for (suggested, probe) in &named {
         let mut hint = format!("Now {}", add::shown(&probe.sample.value, &probe.cell));
         if sends_like(probe, &example, &form) {
             form.suggest(&name_field(probe), suggested);
+            alike.push(*probe);
         } else {
             hint += ", which is another kind of value";
         }
-        names.push(Field::new(&name_field(probe), &format!("Name of {}", probe_name(probe)), &hint));
+        names.push(Field::new(&name_field(probe), &format!("Name of {}", probe.name()), &hint));
     }
-    add::suggest_silence(is_contact, &document, &mut form);
+    // The devices of a file may not have sent yet.
+    if alike.is_empty() {
+        alike.push(&example);
+    }
+    timing::suggest_silence(&alike, &draft, document.last_sensor(is_contact).as_ref(), frame.now, &mut form);
     let hint =
         format!("With a row for each sensor, and some of these columns: {}", sheet::COLUMNS.join(", "));
     let mut page = FormPage {
@@ -121,10 +121,10 @@ pub(crate) async fn page(
         groups: vec![
             Group::open("Devices", names),
             Group::open("Or the devices of a file", [Field::new("file", "CSV file", &hint).of(Kind::File)]),
-            Group::open("For all of them", example.fields(&blank, document.time_zone(), &mut form)),
+            Group::open("For all of them", example.fields(&alike, &blank, &mut form)),
         ],
         warnings: Vec::from_iter(add::offer_contact(&example, &blank, &frame, &form)),
-        rule: rule::of_form(&form, |form| sensor_of(&draft.instrument, &example, form)),
+        rule: rule::of_form(&form, |form| sensor_of(&blank.instrument, &example, form)),
         button: "Start watching",
         back: format!("/sensors/new/{name}"),
         ..FormPage::default()
@@ -148,7 +148,7 @@ pub(crate) async fn page(
             None => of_samples(named.iter().map(|(_, probe)| chosen(probe)).collect(), &form),
         };
         told.apply(&mut document, &form)?;
-        let instrument = draft.instrument.clone();
+        let instrument = blank.instrument.clone();
         let document = app.in_turn(&principal, move || add_all(document, &instrument, wanted)).await??;
         setup::save(&app, &form.with_reason(&principal)?, &tenant, &document, watch.as_ref()).await?;
         Ok(link("/sensors", &[("watch", &draft.watch.0)]))
@@ -214,6 +214,7 @@ fn add_all(mut document: Document, instrument: &Value, wanted: Vec<Wanted>) -> R
             let name = checked_name(form.get("name"))?;
             add::check_name(&document, &name)?;
             let mut sensor = sensor_of(instrument, &picked, &form)?;
+            timing::check(&picked, &sensor)?;
             sensor.instrument["id"] = name.as_str().into();
             add::check_value(present.iter(), &sensor)?;
             present.push(sensor.clone());

@@ -1,6 +1,6 @@
 //! The pages of sensors, and the forms that add and change them.
 //!
-//! `connection`, `drivers`, `grants`, `value`, `offer`, `limits`, `contact` and `told` each implement one section of those
+//! `connection`, `drivers`, `grants`, `value`, `timing`, `offer`, `limits`, `contact` and `told` each implement one section of those
 //! forms: its fields, and how their values are written to the manifest.
 
 pub(super) mod add;
@@ -10,6 +10,7 @@ pub(super) mod change;
 pub(super) mod change_several;
 mod connection;
 mod contact;
+mod device;
 mod drivers;
 mod grants;
 mod json;
@@ -26,6 +27,7 @@ mod rule;
 mod sheet;
 pub(super) mod split;
 pub(super) mod swap;
+mod timing;
 mod told;
 mod unit;
 mod unread;

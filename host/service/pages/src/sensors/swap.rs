@@ -9,15 +9,13 @@ use inquisitor_ledger::rfc3339;
 use inquisitor_model::units::is_comparable;
 use inquisitor_server::api::auth::{Caller, Named};
 use inquisitor_server::problem::{HttpError, Result};
-use serde_json::Value;
 
-use super::json::{set, text};
-use super::{change, limits};
+use super::change;
+use super::device::{WHOLE_DEVICES, further_values, quantity, setting, with_probe};
+use super::json::text;
 use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::Frame;
 use crate::setup::{self, Document, Sensor};
-
-const WHOLE_DEVICES: &str = "devices";
 
 pub(crate) async fn page(
     Caller(app, principal): Caller,
@@ -112,15 +110,6 @@ fn with_serial(sensor: &Sensor) -> String {
     }
 }
 
-/// Returns a parameter of the sensor's value, unless its plugin decides that itself.
-fn setting<'s>(sensor: &'s Sensor, name: &str) -> Option<&'s Value> {
-    sensor.instrument.pointer(sensor.reading()?)?.get(name)
-}
-
-fn quantity(sensor: &Sensor) -> Option<&Value> {
-    sensor.requirement.get("quantity").or(setting(sensor, "quantity"))
-}
-
 /// Whether the limits of each sensor keep their meaning with the probe of the other.
 fn can_swap(one: &Sensor, other: &Sensor) -> bool {
     let units_fit = match [one, other].map(|sensor| sensor.requirement["unit"].as_str()) {
@@ -140,37 +129,6 @@ fn swap(document: &mut Document, one: &Sensor, other: &Sensor) -> [String; 2] {
     document.put(&ids[0], with_probe(one, other));
     document.put(&ids[1], with_probe(other, one));
     ids
-}
-
-fn with_probe(place: &Sensor, probe: &Sensor) -> Sensor {
-    let mut sensor = Sensor { instrument: probe.instrument.clone(), requirement: place.requirement.clone() };
-    set(&mut sensor.instrument, "name", place.instrument.get("name").cloned());
-    // A probe that sends every hour would seem silent at a place that expects a message every minute.
-    for name in ["max_gap", "max_loss"] {
-        set(&mut sensor.requirement, name, probe.requirement.get(name).cloned());
-    }
-    if has_uncertainty(probe) != has_uncertainty(place) {
-        limits::set_rule(&mut sensor, has_uncertainty(probe));
-    }
-    sensor
-}
-
-fn has_uncertainty(sensor: &Sensor) -> bool {
-    setting(sensor, "accuracy").is_some() || sensor.requirement["decision"]["rule"] != "simple_acceptance"
-}
-
-/// Returns the sensors for the other values of a probe's device. A battery that serves several probes is left out,
-/// because such a device stays where it is.
-fn further_values<'s>(all: &'s [Sensor], probe: &Sensor) -> Vec<&'s Sensor> {
-    let mut found = Vec::new();
-    for further in all.iter().filter(|one| quantity(one) != quantity(probe) && one.gets_messages_of(probe)) {
-        let served =
-            all.iter().filter(|one| quantity(one) == quantity(probe) && further.gets_messages_of(one));
-        if served.count() == 1 {
-            found.push(further);
-        }
-    }
-    found
 }
 
 /// Pairs each further value of one device with the same value of the other.

@@ -38,6 +38,7 @@ pub(crate) async fn add(
         replaces: None,
         origin: frame.origin.clone(),
         listens_until: Timestamp::EPOCH,
+        listens_since: None,
         channel: String::new(),
         is_list_cut: false,
         site: None,

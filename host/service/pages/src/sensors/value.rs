@@ -7,17 +7,15 @@ use inquisitor_app::samples::{ProbeIds, StoredReadings, Unread, ids_among, leaf}
 use inquisitor_app::saved::Sample;
 use inquisitor_journal::saved::Saved;
 use inquisitor_manifest::secret::escape;
-use inquisitor_manifest::spec::time_zone_named;
 use inquisitor_model::contact::ContactWords;
 use inquisitor_server::problem::{HttpError, Result};
 use inquisitor_substrate::message::RECEIVED;
-use jiff::tz::TimeZone;
 use serde_json::{Value, json};
 
 use super::json::set;
 use super::offer::Offered;
 use super::unit::{typed_unit, unit_field};
-use super::{contact, unread};
+use super::{contact, timing, unread};
 use crate::form::{Field, Form, Kind};
 use crate::setup::Sensor;
 
@@ -72,6 +70,12 @@ impl Picked {
         let mut probes = Self::all(samples, cell);
         probes.retain(|one| seen.insert((one.sample.value.topic.clone(), one.ids.clone())));
         probes
+    }
+
+    /// Returns the ids of the probe, or else its topic.
+    pub(super) fn name(&self) -> String {
+        let ids = self.ids.name();
+        if ids.is_empty() { self.sample.value.topic.clone().unwrap_or_default() } else { ids }
     }
 
     /// Returns the suggested words, if the value is watched as a contact. For 0 and 1, the user must ask for that.
@@ -149,7 +153,8 @@ impl Picked {
         Some(Offered { entry: sample.entry.as_ref()?, unit })
     }
 
-    pub(super) fn fields(&self, sensor: &Sensor, time_zone: &str, form: &mut Form) -> Vec<Field> {
+    /// Returns the fields whose answers apply to all `probes`, of which this one is an example.
+    pub(super) fn fields(&self, probes: &[&Self], sensor: &Sensor, form: &mut Form) -> Vec<Field> {
         if let Some(offered) = self.offered() {
             form.suggest("name", &self.cell);
             return offered.fields();
@@ -160,19 +165,7 @@ impl Picked {
         if sensor.reading().is_none() {
             return Vec::new();
         }
-        let name_of =
-            |found: Option<&(String, String)>| found.map(|(name, _)| name.clone()).unwrap_or_default();
         form.suggest("unit", sample.unit(cell));
-
-        form.suggest(
-            "time",
-            name_of(sample.time(cell, self.sample.at, &time_zone_named(time_zone).unwrap_or(TimeZone::UTC))),
-        );
-        let time = Field::new(
-            "time",
-            "Time of a reading",
-            "With a field, readings that arrive late keep their time",
-        );
         let stored = self.stored_readings(sensor);
         // Somebody who picks an entry of the list would lose the other entries.
         if let Some(offer @ Unread::List(StoredReadings { list, .. })) = &stored
@@ -189,13 +182,7 @@ impl Picked {
         if is_table || !sample.position.is_empty() {
             fields.extend(self.id_fields(form));
         }
-        let mut times = vec![(String::new(), "When it arrives".to_owned())];
-        for (name, text) in sample.times(is_table).filter(|(name, _)| name != cell) {
-            times.push((name.clone(), format!("{name} = {text}")));
-        }
-        if times.len() > 1 {
-            fields.push(time.choice(times));
-        }
+        fields.extend(timing::time_field(self, probes, sensor, form));
         fields.extend(stored.as_ref().map(unread::field));
         if is_table && self.contact(form).is_none() {
             // A 0 or a 1 without a unit is a state, which jumps.

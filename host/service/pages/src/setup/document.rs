@@ -7,6 +7,7 @@ use inquisitor_app::samples::{ProbeIds, Selector};
 use inquisitor_app::saved::Sample;
 use inquisitor_manifest::secret::escape;
 use inquisitor_model::contact::ContactWords;
+use inquisitor_values::TimeSpan;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
@@ -113,6 +114,11 @@ impl Document {
         let [instrument, requirement] =
             LISTS.map(|list| self.list(list).iter().find(|one| one["id"] == name).cloned());
         Some(Sensor { instrument: instrument?, requirement: requirement? })
+    }
+
+    /// Returns the latest contact, or the latest other sensor. The sensors of a watch tend to be of the same make.
+    pub(crate) fn last_sensor(&self, is_contact: bool) -> Option<Sensor> {
+        self.sensors().filter(|one| one.sends_only_changes() == is_contact).last()
     }
 
     /// Whether a sensor has this name or this id. The sensor with the id `except` does not count.
@@ -232,6 +238,14 @@ impl Sensor {
     /// Whether the sensor may be silent for as long as its value stays the same.
     pub(crate) fn sends_only_changes(&self) -> bool {
         self.contact().is_some() || self.instrument["parameters"]["on_change"] == true
+    }
+
+    /// The longest time without a reading that raises no alarm.
+    pub(crate) fn silence(&self) -> Option<TimeSpan> {
+        match &self.requirement["max_gap"] {
+            Value::String(text) => inquisitor_manifest::duration(text),
+            seconds => inquisitor_manifest::duration(&seconds.to_string()),
+        }
     }
 
     /// The topic that the sensor reads, if its messages come from a broker.

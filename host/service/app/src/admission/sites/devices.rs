@@ -74,7 +74,7 @@ pub(super) async fn take(app: &App, link: &Link, DeviceAnswer { name, found }: D
     let outcome = match found {
         Ok((completed, found)) => {
             let found = found.into_iter().filter_map(|sample| serde_json::from_value(sample).ok()).collect();
-            samples::keep(&app.conductor, &link.tenant, &draft.channel, found).await?;
+            samples::keep(&app.conductor, &link.tenant, &draft, found).await?;
             if let Ok(mut completed) = serde_json::from_value::<SensorDraft>(completed) {
                 draft.is_list_cut = completed.is_list_cut;
                 draft.origin = completed.origin;

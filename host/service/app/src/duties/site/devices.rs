@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
 use inquisitor_access::error::{AppError, Result};
+use inquisitor_manifest::digest;
 use inquisitor_policy::default_tenant_name;
 use inquisitor_site::protocol::{DeviceAnswer, DeviceQuestion};
 use serde_json::{Value, json};
@@ -26,10 +27,10 @@ pub(super) struct Devices {
 struct Trial {
     /// The name of the site's own draft, or why the device could not be read.
     outcome: Arc<OnceLock<Result<String, String>>>,
-    /// The number of samples in the last report.
-    reported: Option<usize>,
-    /// The number of samples that the centre has.
-    sent: Option<usize>,
+    /// The digest of the last report.
+    reported: Option<String>,
+    /// The digest of the report that the centre has.
+    sent: Option<String>,
     _task: AbortOnDropHandle<()>,
 }
 
@@ -65,7 +66,7 @@ impl Devices {
                     Ok((json!(draft.value), Vec::from_iter(samples.iter().map(|sample| json!(sample.value)))))
                 }
             };
-            trial.reported = Some(found.as_ref().map_or(0, |(_, samples)| samples.len()));
+            trial.reported = Some(digest(json!(found).to_string().as_bytes()));
             if trial.reported != trial.sent {
                 answers.push(DeviceAnswer { name: name.clone(), found });
             }
@@ -76,7 +77,7 @@ impl Devices {
     /// Notes that the centre has got the last [`Self::answers`].
     pub(super) fn note_sent(&mut self) {
         for trial in self.trials.values_mut() {
-            trial.sent = trial.reported;
+            trial.sent.clone_from(&trial.reported);
         }
     }
 }

@@ -26,13 +26,13 @@ pub(super) async fn push(
     let tenant = app.gate.tenant_of(principal, tenant)?;
     let permit = app.gate.permit(principal, Action::InquiryPush, manifest, Some(&tenant)).await?;
     let watch = WatchId { tenant, id: manifest.to_owned() };
-    let Some(channel) = samples::awaited(app, &watch)? else {
+    let Some(draft) = samples::awaited(app, &watch)? else {
         return give(app, principal, permit, &watch, sent).await;
     };
     let sent = sent.await?;
     let body = sent.body.clone();
     let pushed = give(app, principal, permit, &watch, async { Ok(sent) }).await;
-    let shown = samples::keep_pushed(app, &watch.tenant, &channel, body).await;
+    let shown = samples::keep_pushed(app, &watch.tenant, &draft, body).await;
     // Report success even if no inquiry accepts the rows yet, because sensor gateways disable a webhook that
     // returns errors.
     if pushed
