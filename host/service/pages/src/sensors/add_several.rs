@@ -17,8 +17,8 @@ use serde_json::Value;
 
 use super::rebase::rebase;
 use super::told::Told;
-use super::value::Picked;
-use super::{add, limits, rule, sheet, timing};
+use super::value::{Picked, timing};
+use super::{add, limits, rule, sheet};
 use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::{Frame, link};
 use crate::setup::{self, Document, Readers, Sensor};

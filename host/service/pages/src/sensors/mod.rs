@@ -1,6 +1,6 @@
 //! The pages of sensors, and the forms that add and change them.
 //!
-//! `connection`, `drivers`, `grants`, `value`, `timing`, `offer`, `limits`, `contact` and `told` each implement one section of those
+//! `connection`, `drivers`, `grants`, `value`, `offer`, `limits`, `contact` and `told` each implement one section of those
 //! forms: its fields, and how their values are written to the manifest.
 
 pub(super) mod add;
@@ -27,7 +27,6 @@ mod rule;
 mod sheet;
 pub(super) mod split;
 pub(super) mod swap;
-mod timing;
 mod told;
 mod unit;
 mod unread;

@@ -1,6 +1,8 @@
 //! The section of the sensor forms that selects which value of a message is the reading, and what that value
 //! means.
 
+pub(super) mod timing;
+
 use std::collections::BTreeSet;
 
 use inquisitor_app::samples::{ProbeIds, StoredReadings, Unread, ids_among, leaf};
@@ -15,7 +17,7 @@ use serde_json::{Value, json};
 use super::json::set;
 use super::offer::Offered;
 use super::unit::{typed_unit, unit_field};
-use super::{contact, timing, unread};
+use super::{contact, unread};
 use crate::form::{Field, Form, Kind};
 use crate::setup::Sensor;
 

@@ -10,9 +10,9 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use jiff::tz::TimeZone;
 use serde_json::Value;
 
-use super::json::text;
-use super::value::Picked;
+use super::Picked;
 use crate::form::{Field, Form};
+use crate::sensors::json::text;
 use crate::setup::{Document, Sensor};
 
 /// The value of the field `time` until the user has answered it.
@@ -41,7 +41,7 @@ impl Picked {
 }
 
 /// Returns a sensor that has only the connection of a draft, with the time zone that fits the picked message.
-pub(super) fn connected(draft: &SensorDraft, picked: &Picked, document: &Document) -> Sensor {
+pub(in crate::sensors) fn connected(draft: &SensorDraft, picked: &Picked, document: &Document) -> Sensor {
     let mut instrument = draft.instrument.clone();
     let is_pushed = |instrument: &Value| instrument["source"]["type"] == "push";
     // All push sources of a manifest must be identical, so only the first sensor of a webhook chooses the zone.
@@ -97,7 +97,7 @@ pub(super) fn time_field(
 }
 
 /// Refuses a sensor whose time is unanswered, or whose readings would all be too old to end a silence.
-pub(super) fn check(picked: &Picked, sensor: &Sensor) -> Result<()> {
+pub(in crate::sensors) fn check(picked: &Picked, sensor: &Sensor) -> Result<()> {
     let reading = sensor.reading().and_then(|reading| sensor.instrument.pointer(reading));
     let Some(field) = reading.and_then(|reading| reading["time"].as_str()) else { return Ok(()) };
     if field == UNANSWERED {
@@ -161,7 +161,7 @@ impl Rhythm {
 }
 
 /// Pre-fills the longest silence for these probes. `similar` is a sensor that is likely to be of the same make.
-pub(super) fn suggest_silence(
+pub(in crate::sensors) fn suggest_silence(
     probes: &[&Picked],
     draft: &SensorDraft,
     similar: Option<&Sensor>,
@@ -201,7 +201,7 @@ mod tests {
 
     fn webhook(picked: &Picked, document: &Document) -> Sensor {
         let source = json!({ "type": "push", "parameters": { "time_zone": "America/New_York" } });
-        let instrument = super::super::connection::table(&source);
+        let instrument = crate::sensors::connection::table(&source);
         let draft = json!({ "watch": ["a", "A"], "instrument": instrument, "origin": "", "listens_until": 0, "channel": "" });
         connected(&serde_json::from_value(draft).unwrap(), picked, document)
     }
