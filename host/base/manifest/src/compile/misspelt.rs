@@ -8,7 +8,7 @@ use crate::diagnostic::{Code, quote};
 use crate::spec::{Instrument, Manifest};
 use crate::tree::At;
 
-/// Shorter words differ by one letter on purpose, such as `high` and `thigh`.
+/// Shorter words differ by one letter on purpose, such as `pitch` and `patch`.
 const MIN_LETTERS: usize = 6;
 /// The time for an edit distance grows with the product of the lengths.
 const MAX_LETTERS: usize = 64;
@@ -39,17 +39,22 @@ impl Compiler<'_> {
 /// Returns whether two names differ only in their case, or by one letter within a long word. Names that differ in a number or a
 /// suffix, such as `phase_a` and `phase_b`, are different quantities.
 fn is_slip(one: &str, other: &str) -> bool {
-    let words =
-        |name: &str| -> Vec<String> { name.split(['_', '-', ' ', '.']).map(str::to_lowercase).collect() };
-    let (own, others) = (words(one), words(other));
+    let own = words(one);
+    let others = words(other);
+    if own.len() != others.len() {
+        return false;
+    }
     let differing: Vec<_> = own.iter().zip(&others).filter(|(own, other)| own != other).collect();
     match differing[..] {
-        _ if own.len() != others.len() => false,
         // `t` and `T` are a time and a temperature.
         [] => one.len() >= MIN_LETTERS,
         [(own, other)] => is_slip_in_word(own, other),
         _ => false,
     }
+}
+
+fn words(name: &str) -> Vec<String> {
+    name.split(['_', '-', ' ', '.']).map(str::to_lowercase).collect()
 }
 
 fn is_slip_in_word(one: &str, other: &str) -> bool {

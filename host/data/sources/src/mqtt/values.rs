@@ -207,7 +207,7 @@ mod tests {
         let rows = decode(json!({ "value": "/probe/sensor" }), message, false).unwrap();
         let row: Value = serde_json::from_str(&rows.lines).unwrap();
         let notes = Notes::read(row[notes::COLUMN].as_str().unwrap());
-        assert_eq!(json!(notes.fields), json!({ "dev.eui": "a", "probe.id": "7" }));
+        assert_eq!(json!(notes.fields), json!({ "dev.eui": "a", "gateway_id": "g", "probe.id": "7" }));
     }
 
     #[test]

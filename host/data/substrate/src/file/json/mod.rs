@@ -201,11 +201,7 @@ impl Walk<'_> {
             {
                 self.inside(json, level + 1);
             } else if self.members.notes_units
-                && if json.starts_with('[') {
-                    may_label_values(&self.path)
-                } else {
-                    may_group_ids(&self.path)
-                }
+                && may_hold_notes(&self.path, json)
                 && let Ok(object) = serde_json::from_str(json)
             {
                 self.record.notes.add_json(&self.path, &object);
@@ -268,6 +264,11 @@ impl Walk<'_> {
         self.record.fault =
             Some(Box::new(Fault { why, columns, has_all_labels, stored, fields: Vec::new() }));
     }
+}
+
+/// Returns whether a list may name faults, or an object may group ids.
+fn may_hold_notes(path: &str, json: &str) -> bool {
+    if json.starts_with('[') { may_label_values(path) } else { may_group_ids(path) }
 }
 
 /// A JSON string, borrowed if it has no escapes.
