@@ -88,7 +88,7 @@ pub(super) fn all() -> Vec<Job> {
     for simulation in &SIMULATIONS {
         jobs.extend(simulation.jobs());
     }
-    for seeds in ["2,14,16,100..108", "108..120"] {
+    for seeds in ["2,5,14,16,100..108", "108..120"] {
         jobs.push(job(&format!("laboratories {seeds}"), 18, Work::Laboratories(seeds)));
     }
     jobs.extend([

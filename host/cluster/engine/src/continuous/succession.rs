@@ -83,17 +83,21 @@ async fn inherit_states(
 ) -> Result<(), EngineError> {
     let plan = &run.inquiry.plan;
     let mut wanted = BTreeSet::new();
+    let mut must_subscribe = false;
     for (position, step) in plan.steps.iter().enumerate() {
         if plan.probe_interval(step).is_some()
             && progress.state(step).is_none()
             && !progress.went_well(position)
         {
             wanted.extend(step.action.instrument().map(InstrumentId::from));
+            must_subscribe |= keeps_listening(plan, step) && !run.inherited.contains_key(&position);
         }
     }
     run.inherited_states = plugin_state::inherited(run.journal, run.inquiry, wanted.clone()).await?;
-    // The predecessor reads its last rows as it ends, which changes the states once more.
-    if run.inherited_states.keys().any(|id| plan.source_of_id(id).is_some_and(Substrate::is_read_once)) {
+    // The predecessor reads its last rows as it ends, which changes the states once more. But a step without a subscription
+    // cannot wait for that, because nobody would get the messages in the meantime.
+    let reads_rows_once = |id: &InstrumentId| plan.source_of_id(id).is_some_and(Substrate::is_read_once);
+    if !must_subscribe && run.inherited_states.keys().any(reads_rows_once) {
         let deadline = tokio::time::Instant::now() + 2 * PATIENCE;
         while tokio::time::Instant::now() < deadline
             && run.journal.outline(predecessor).await?.is_some_and(|outline| outline.running)
