@@ -30,7 +30,7 @@ pub(crate) fn each_cell(
 ) -> Result<(), SourceError> {
     let columns = [column].into_iter().chain(time).map(str::to_owned).collect();
     let where_equal = conditions(sensor.iter().map(|(column, label)| (column.as_str(), label)));
-    let mut rows = source.open(&Selection { columns, where_equal, from_row: 0 })?;
+    let mut rows = source.open(&Selection { columns, where_equal, ..Selection::default() })?;
     let mut count = 0;
     while let Some(batch) = rows.next(if count == 0 { FIRST_BATCH } else { MAX_BATCH_ROWS })? {
         for row in 0..batch.rows {

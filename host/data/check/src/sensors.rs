@@ -72,7 +72,8 @@ pub(crate) fn of(
 /// Returns the unit of one sensor's rows, for a file whose unit column holds several different units.
 fn unit_of(source: &dyn Source, value: &str, sensor: &Sensor) -> Result<Option<String>, SourceError> {
     let where_equal = conditions(sensor.iter().map(|(column, label)| (column.as_str(), label)));
-    let mut rows = source.open(&Selection { columns: vec![value.to_owned()], where_equal, from_row: 0 })?;
+    let mut rows =
+        source.open(&Selection { columns: vec![value.to_owned()], where_equal, ..Selection::default() })?;
     while rows.next(MAX_BATCH_ROWS)?.is_some() {}
     Ok(source.description().and_then(|description| description.columns_read.into_iter().next()?.unit))
 }
@@ -146,8 +147,11 @@ impl Table<'_> {
     /// The position of the first row that these labels select.
     fn first_row(&self, names: &[&str], labels: &[String]) -> Result<Option<u64>, SourceError> {
         let where_equal = conditions(names.iter().copied().zip(labels));
-        let mut rows =
-            self.source.open(&Selection { columns: vec![self.time.to_owned()], where_equal, from_row: 0 })?;
+        let mut rows = self.source.open(&Selection {
+            columns: vec![self.time.to_owned()],
+            where_equal,
+            ..Selection::default()
+        })?;
         while let Some(batch) = rows.next(1)? {
             if batch.rows > 0 {
                 return Ok(Some(batch.first_row));

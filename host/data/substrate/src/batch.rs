@@ -41,6 +41,21 @@ pub struct Column {
     pub present: Option<Vec<u8>>,
 }
 
+impl Column {
+    /// Creates a column in which no row has a value.
+    pub(crate) fn absent(kind: ColumnType, rows: usize) -> Self {
+        let values = match kind {
+            ColumnType::Number => ColumnValues::Number(vec![0.0; rows]),
+            ColumnType::Integer => ColumnValues::Integer(vec![0; rows]),
+            ColumnType::Text => ColumnValues::Text(vec![String::new(); rows]),
+            ColumnType::Boolean => ColumnValues::Boolean(vec![false; rows]),
+            ColumnType::Bytes => ColumnValues::Bytes(vec![Vec::new(); rows]),
+            ColumnType::Timestamp => ColumnValues::Timestamp(vec![0; rows]),
+        };
+        Self { values, present: Some(vec![0; rows.div_ceil(8)]) }
+    }
+}
+
 /// Consecutive rows, column by column.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Batch {
@@ -72,6 +87,9 @@ pub enum Scalar {
 pub struct Selection {
     /// Columns by name; empty means all.
     pub columns: Vec<String>,
+    /// Those of `columns` that only say which sensor a row is from, or what its condition is. Their numbers are no
+    /// readings, and a file of a list may lack them.
+    pub labels: Vec<String>,
     /// Selects only the rows in which each of these columns equals the given value. Numbers, integers and
     /// texts are equal if they parse as the same number, but two texts must have the same spelling.
     /// In a file, surrounding whitespace is ignored, and

@@ -135,7 +135,7 @@ impl Source for Concatenated {
             }
         };
         let mut selection = selection.clone();
-        for (name, _) in &mut selection.where_equal {
+        for name in selection.where_equal.iter_mut().map(|(name, _)| name).chain(&mut selection.labels) {
             *name = self.column(name)?.name.clone();
         }
         let parts = self.parts.clone();
@@ -256,30 +256,44 @@ struct Chain {
 }
 
 impl Chain {
+    /// Returns whether `part` has no such label. It may also have a column of another type under that name.
+    fn lacks_label(&self, part: &Part, wanted: &ColumnInfo) -> bool {
+        self.selection.labels.contains(&wanted.name)
+            && !part.column(&wanted.name).is_ok_and(|own| own.kind == wanted.kind)
+    }
+
+    /// Returns the selection in the names of `part`.
+    fn selection_in(&self, part: &Part) -> Result<Selection, SourceError> {
+        let from_row = self.selection.from_row.saturating_sub(self.before);
+        let mut selection = Selection { from_row, ..Selection::default() };
+        for wanted in self.columns.iter().filter(|wanted| !self.lacks_label(part, wanted)) {
+            let name = &part.column(&wanted.name)?.name;
+            selection.columns.push(name.clone());
+            if self.selection.labels.contains(&wanted.name) {
+                selection.labels.push(name.clone());
+            }
+        }
+        for (name, value) in &self.selection.where_equal {
+            selection.where_equal.push((part.column(name)?.name.clone(), value.clone()));
+        }
+        Ok(selection)
+    }
+
     /// Returns the next batch of `part`, or `None` at the end of that part.
     fn next_of(&mut self, part: &Part, max_rows: usize) -> Result<Option<Batch>, SourceError> {
-        let own = |name: &str| part.column(name).map(|column| column.name.clone());
-        let rows =
-            match &mut self.rows {
-                Some(rows) => rows,
-                None => {
-                    let filters = self.selection.where_equal.iter();
-                    self.rows.insert(part.source.open(&Selection {
-                        columns:
-                            self.columns.iter().map(|column| own(&column.name)).collect::<Result<_, _>>()?,
-                        where_equal:
-                            filters.map(|(name, value)| Ok((own(name)?, value.clone()))).collect::<Result<
-                                _,
-                                SourceError,
-                            >>(
-                            )?,
-                        from_row: self.selection.from_row.saturating_sub(self.before),
-                    })?)
-                }
-            };
+        let rows = match &mut self.rows {
+            Some(rows) => rows,
+            None => self.rows.insert(part.source.open(&self.selection_in(part)?)?),
+        };
         let Some(mut batch) = rows.next(max_rows)? else { return Ok(None) };
-        for (column, wanted) in batch.columns.iter_mut().zip(&self.columns) {
-            adapt(column, batch.rows, part.column(&wanted.name)?, wanted)?;
+        let mut own = std::mem::take(&mut batch.columns).into_iter();
+        for wanted in &self.columns {
+            if self.lacks_label(part, wanted) {
+                batch.columns.push(Column::absent(wanted.kind, batch.rows));
+            } else if let Some(mut column) = own.next() {
+                adapt(&mut column, batch.rows, part.column(&wanted.name)?, wanted)?;
+                batch.columns.push(column);
+            }
         }
         self.seen = self.seen.max(batch.first_row + batch.rows as u64);
         batch.first_row += self.before;
@@ -313,13 +327,7 @@ fn adapt(column: &mut Column, rows: usize, own: &ColumnInfo, wanted: &ColumnInfo
     let refuse =
         |why: Explanation| Err(SourceError::Malformed(why.after(format!("column {} ", shown(&own.name)))));
     if column.present.as_ref().is_some_and(|present| present.iter().all(|byte| *byte == 0)) {
-        column.values = match wanted.kind {
-            ColumnType::Number => ColumnValues::Number(vec![0.0; rows]),
-            ColumnType::Integer => ColumnValues::Integer(vec![0; rows]),
-            ColumnType::Timestamp => ColumnValues::Timestamp(vec![0; rows]),
-            ColumnType::Boolean => ColumnValues::Boolean(vec![false; rows]),
-            ColumnType::Text | ColumnType::Bytes => return Ok(()),
-        };
+        *column = Column::absent(wanted.kind, rows);
         return Ok(());
     }
     match (&column.values, wanted.kind) {

@@ -25,7 +25,7 @@ proptest! {
         let source = open_local(&synthetic("random_walk", &parameters), None, seed).unwrap();
         let name = format!("sensor-{sensor}");
         let where_equal = vec![("sensor".to_owned(), Scalar::Text(name.clone()))];
-        let selection = Selection { where_equal, from_row, columns: vec!["value".into(), "sensor".into()] };
+        let selection = Selection { where_equal, from_row, columns: vec!["value".into(), "sensor".into()], ..Selection::default() };
         let all = rows(&*source, &Selection::default(), 1000).unwrap();
         let expected: Vec<(u64, Vec<String>)> = (0_u64..)
             .zip(all)

@@ -28,6 +28,8 @@ pub(super) struct ColumnState {
     conversion: Option<(Vec<u8>, Conversion)>,
     /// Whether the reader handles each row's unit itself, and therefore gets the values unconverted.
     pub(super) ignores_unit_column: bool,
+    /// Whether the reader has selected the column as a label.
+    pub(super) is_label: bool,
     /// The unit of the first value. Used if the column has no unit of its own.
     pub(super) first_unit: Option<String>,
 }

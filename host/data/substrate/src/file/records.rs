@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use inquisitor_columns::labels::StatusField;
 use inquisitor_model::cause::{Cause, Excerpt, UnreadableRow};
 use inquisitor_model::explanation::Explanation;
 use inquisitor_model::loss::PossibleValues;
@@ -96,7 +97,10 @@ pub(super) struct FileRecords {
     has_usual_time: bool,
     /// The shortcut for plain rows, if the selection allows it.
     plain_row: Option<PlainRow>,
-    /// The indexes of the columns that are selected or filtered on.
+    /// The indexes of the selected columns that are no labels.
+    values: Vec<usize>,
+    /// The indexes of the columns whose unreadable cells are losses: the values, the statuses and the filters. A value
+    /// still counts if the id beside it cannot be read.
     used: Vec<usize>,
     /// If the current row is unreadable as a whole, the reason. None of its cells are then passed on.
     void: Option<UnreadableRow>,
@@ -126,21 +130,27 @@ impl FileRecords {
         let columns = dialect.columns.len();
         let names = dialect.columns.iter().map(|column| column.info.name.as_str());
         let position = |name: &String| position_of(name, names.clone());
-        let mut used: Vec<usize> = match selection.columns.is_empty() {
+        let selected: Vec<usize> = match selection.columns.is_empty() {
             true => (0..columns).collect(),
             false => selection.columns.iter().filter_map(position).collect(),
         };
-        let of_kind = |kind| used.iter().copied().find(|column| dialect.columns[*column].info.kind == kind);
-        let reads_labels = selection.columns.is_empty() || of_kind(ColumnType::Text).is_some();
-        let clock = dialect.time_column.filter(|time| used.contains(time)).or(of_kind(ColumnType::Timestamp));
-        let plain_row = clock.and_then(|clock| PlainRow::of(&dialect, &used, clock));
-        used.extend(selection.where_equal.iter().filter_map(|(name, _)| position(name)));
-        let state = |column: &Column| {
+        let labels: Vec<usize> = selection.labels.iter().filter_map(position).collect();
+        let values: Vec<usize> = selected.iter().copied().filter(|column| !labels.contains(column)).collect();
+        let of_kind = |kind| values.iter().copied().find(|column| dialect.columns[*column].info.kind == kind);
+        let reads_texts = selection.columns.is_empty() || of_kind(ColumnType::Text).is_some();
+        let clock =
+            dialect.time_column.filter(|time| values.contains(time)).or(of_kind(ColumnType::Timestamp));
+        let plain_row = clock.and_then(|clock| PlainRow::of(&dialect, &selected, clock));
+        let statuses = selection.labels.iter().filter(|name| StatusField::of(name, name).is_some());
+        let filters = selection.where_equal.iter().map(|(name, _)| name);
+        let used = values.iter().copied().chain(statuses.chain(filters).filter_map(position)).collect();
+        let state = |(index, column): (usize, &Column)| {
             let mut state = ColumnState::new(arrival);
-            state.ignores_unit_column = reads_labels && column.info.unit.is_none();
+            state.ignores_unit_column = reads_texts && column.info.unit.is_none();
+            state.is_label = labels.contains(&index);
             state
         };
-        let column_states = RefCell::new(dialect.columns.iter().map(state).collect());
+        let column_states = RefCell::new(dialect.columns.iter().enumerate().map(state).collect());
         Self {
             rows,
             record: Record::default(),
@@ -151,6 +161,7 @@ impl FileRecords {
             time: None,
             has_usual_time: false,
             plain_row,
+            values,
             used,
             void: None,
             losses: Losses { timeline, rows: 0, count: 0, last: 0, first: None },
@@ -164,7 +175,7 @@ impl FileRecords {
 
     #[inline]
     fn hold(&mut self, column: usize, held: Held) {
-        if self.held[column].replace(held).is_none() {
+        if !self.column_states.get_mut()[column].is_label && self.held[column].replace(held).is_none() {
             let info = &self.dialect.columns[column].info;
             self.read.push((
                 column,
@@ -183,7 +194,8 @@ impl FileRecords {
         let columns = &self.dialect.columns;
         let numeric = (0..columns.len())
             .filter(|column| matches!(columns[*column].info.kind, ColumnType::Number | ColumnType::Integer));
-        let (used, others): (Vec<usize>, Vec<usize>) = numeric.partition(|column| self.used.contains(column));
+        let (used, others): (Vec<usize>, Vec<usize>) =
+            numeric.partition(|column| self.values.contains(column));
         let is_filled = |column: &&usize| !self.record.trimmed(**column).is_empty();
         let Some(reading) = used.iter().find(is_filled) else {
             // The used columns may be empty because the row was truncated. Only a value after the time column
@@ -210,11 +222,11 @@ impl FileRecords {
 
     /// Returns the numbers that the lost cells of the current row could stand for.
     fn possible_values(&self, fault: Option<&Fault>) -> PossibleValues {
-        let mut search = Search::new(&self.dialect, &self.used);
+        let mut search = Search::new(&self.dialect, &self.values);
         if let Some(fault) = fault {
             search.add_fault(fault);
         }
-        for &column in &self.used {
+        for &column in &self.values {
             if Some(column) != self.clock && (self.void.is_some() || self.read(column).is_err()) {
                 search.add_cell(column, self.record.trimmed(column));
             }
@@ -428,7 +440,7 @@ impl Records for FileRecords {
         if is_numeric {
             self.hold(column, held);
         }
-        if let Some(why) = why {
+        if let Some(why) = why.filter(|_| self.used.contains(&column)) {
             self.lose(UnreadableRow::new(*why), None);
         }
         Ok(bytes)

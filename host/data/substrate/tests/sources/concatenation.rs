@@ -7,7 +7,7 @@ use inquisitor_substrate::batch::{Selection, Source};
 use inquisitor_substrate::{OpenError, concatenate};
 use serde_json::json;
 
-use crate::common::{batches, log_of, open_text};
+use crate::common::{batches, log_of, open_text, rows};
 
 fn record(texts: &[&str]) -> Result<Arc<dyn Source>, OpenError> {
     let part = |(text, name): (&&str, &str)| (name.to_owned(), open_text(name, text, &json!({})).1.unwrap());
@@ -33,6 +33,14 @@ fn each_part_has_its_own_dialect() {
         batches(&*source, &later, 10).unwrap().iter().map(|batch| batch.first_row).collect::<Vec<_>>(),
         [1, 2]
     );
+}
+
+#[test]
+fn a_part_may_lack_a_label_or_have_it_in_another_type() {
+    let source = record(&["Temp,id\n4.5,abc\n", "Temp\n5.5\n", "id,Temp\n7,6.5\n"]).unwrap();
+    let columns = vec!["id".to_owned(), "Temp".to_owned()];
+    let selection = Selection { columns, labels: vec!["id".to_owned()], ..Selection::default() };
+    assert_eq!(rows(&*source, &selection, 10).unwrap(), [["-", "4.5"], ["-", "5.5"], ["7", "6.5"]]);
 }
 
 #[test]

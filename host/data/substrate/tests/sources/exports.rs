@@ -274,7 +274,7 @@ fn labels_match_regardless_of_case_and_space() {
         let (_folder, source) = open_text("a.csv", text, &json!({}));
         let source = source.unwrap();
         let where_equal = vec![("Sensor ".to_owned(), Scalar::Text(label.into()))];
-        let selection = Selection { columns: vec!["V".into()], where_equal, from_row: 0 };
+        let selection = Selection { columns: vec!["V".into()], where_equal, ..Selection::default() };
         (rows(&*source, &selection, 10).unwrap().concat(), source.description().unwrap().labels)
     };
     let (values, labels) = select("sensor,v\ndoor,1\ndoor ,2\nDoor,3\nroof,4\n,5\n", "door");

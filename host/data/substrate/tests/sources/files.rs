@@ -280,6 +280,7 @@ fn selections() {
         columns: vec!["v".into(), "n".into(), "n".into()],
         where_equal: vec![("s".into(), Scalar::Text("a".into())), ("v".into(), Scalar::Integer(1))],
         from_row: 1,
+        ..Selection::default()
     };
     let all = batches(&*source, &selection, 1).unwrap();
     assert_eq!(all.iter().map(|batch| batch.first_row).collect::<Vec<_>>(), [2, 4]);

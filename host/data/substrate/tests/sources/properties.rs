@@ -28,7 +28,30 @@ const FLAWED_ROWS: &[&str] = &[
     "1,2026-02-30 00:00:00,4.5,",
     "1,2026-03-29 02:30:00,4.5,",
     "1,2020-01-01 00:00:00,4.5,",
+    "1,garbled,4.5,",
+    "1,garbled,,",
+    "1a,@,4.5,",
+    ",@,4.5, spaced ",
 ];
+
+/// Returns a log in which some rows are replaced with flawed ones.
+fn log_with(flaws: &[Option<&str>], zone: &str, line_end: &str) -> String {
+    let mut text = format!("n,time,temperature,note{line_end}");
+    for (row, flaw) in flaws.iter().enumerate() {
+        // In Berlin, the clocks go back during this morning.
+        let time = format!("2026-10-25 {:02}:{:02}:00{zone}", row / 60, row % 60);
+        let line = flaw.map_or_else(|| format!("{row},@,{}.5,fine", row % 9), str::to_owned);
+        write!(text, "{}{line_end}", line.replace('@', &time)).unwrap();
+    }
+    text
+}
+
+/// Selects the temperature and the time of such a log, and then `labels`.
+fn with_labels(labels: &[&str]) -> Selection {
+    let labels: Vec<String> = labels.iter().map(|&label| label.to_owned()).collect();
+    let columns = [vec!["temperature".to_owned(), "time".to_owned()], labels.clone()].concat();
+    Selection { columns, labels, ..Selection::default() }
+}
 
 /// A field as a csv writer would quote it.
 fn quoted(text: &str) -> String {
@@ -104,23 +127,34 @@ proptest! {
         zone in prop::sample::select(vec!["", "Z"]),
         line_end in prop::sample::select(vec!["\n", "\r\n"]),
         max_rows in 2_usize..400,
+        labels in prop::sample::select(vec![vec![], vec!["n"], vec!["note"]]),
     ) {
-        let mut text = format!("n,time,temperature,note{line_end}");
-        for (row, flaw) in flaws.iter().enumerate() {
-            // In Berlin, the clocks go back during this morning.
-            let time = format!("2026-10-25 {:02}:{:02}:00{zone}", row / 60, row % 60);
-            let line = flaw.map_or_else(|| format!("{row},@,{}.5,fine", row % 9), str::to_owned);
-            write!(text, "{}{line_end}", line.replace('@', &time)).unwrap();
-        }
+        let text = log_with(&flaws, zone, line_end);
         let parameters = json!({ "time_zone": "Europe/Berlin", "comment": "#", "units": { "temperature": "Cel" } });
-        let columns = ["temperature", "time", "n"].map(str::to_owned).to_vec();
-        let selection = Selection { columns, ..Selection::default() };
+        let mut selection = with_labels(&labels);
+        selection.columns.push("n".to_owned());
         let read = |max_rows| {
             let (_folder, source) = open_text("a.csv", &text, &parameters);
             let source = source.ok()?;
             Some((drain(&*source, &selection, max_rows), source.description(), source.lost(0)))
         };
         prop_assert_eq!(read(max_rows), read(1));
+    }
+
+    #[test]
+    fn labels_change_no_value_count_or_loss(
+        flaws in prop::collection::vec(prop::option::weighted(0.1, prop::sample::select(FLAWED_ROWS)), 1..300),
+    ) {
+        let text = log_with(&flaws, "Z", "\n");
+        let parameters = json!({ "comment": "#", "types": { "n": "integer" }, "units": { "temperature": "Cel" } });
+        let read = |labels| {
+            let (_folder, source) = open_text("a.csv", &text, &parameters);
+            let source = source.ok()?;
+            let (mut rows, error) = drain(&*source, &with_labels(labels), 100);
+            rows.iter_mut().for_each(|row| row.truncate(2));
+            Some((rows, error, source.description(), source.lost(0)))
+        };
+        prop_assert_eq!(read(&["n", "note"]), read(&[]));
     }
 
     #[test]

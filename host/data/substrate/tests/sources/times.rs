@@ -108,7 +108,7 @@ fn dates_alone_are_times_unless_they_group_rows() {
     );
     let (_folder, source) = open_text("a.csv", "date,v\n2026-03-02,1\n2026-03-03,2\n", &json!({}));
     let where_equal = vec![("date".to_owned(), Scalar::Text("2026-03-03".into()))];
-    let selection = Selection { columns: vec!["v".into()], where_equal, from_row: 0 };
+    let selection = Selection { columns: vec!["v".into()], where_equal, ..Selection::default() };
     assert_eq!(rows(&*source.unwrap(), &selection, 10).unwrap(), [["2"]]);
 }
 

@@ -27,6 +27,9 @@ const MAX_SELECTED: usize = 4_096;
 /// reports.
 const FIRST_REPORTED_ROW: u64 = 100_000;
 
+/// A guest marks a selected column as one of [`Selection::labels`] by writing this before its name.
+const LABEL_MARK: &str = "inquisitor:label:";
+
 type HostResult<T> = wasmtime::Result<Result<T, SubstrateError>>;
 
 fields!(substrate::ColumnInfo: name, type_, unit);
@@ -151,8 +154,17 @@ impl substrate::HostRows for Guest {
 
 impl From<substrate::Selection> for Selection {
     fn from(selection: substrate::Selection) -> Self {
+        let mut columns = selection.columns;
+        let mut labels = Vec::new();
+        for name in &mut columns {
+            if let Some(label) = name.strip_prefix(LABEL_MARK) {
+                *name = label.to_owned();
+                labels.push(name.clone());
+            }
+        }
         Self {
-            columns: selection.columns,
+            columns,
+            labels,
             where_equal: selection
                 .where_equal
                 .into_iter()
