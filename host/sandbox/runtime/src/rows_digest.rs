@@ -16,20 +16,8 @@ pub(crate) fn digest_batch(hash: &mut blake3::Hasher, batch: &Batch) {
             ColumnValues::Integer(values) => plain(hash, b'i', values),
             ColumnValues::Timestamp(values) => plain(hash, b't', values),
             ColumnValues::Boolean(values) => plain(hash, b'b', values),
-            ColumnValues::Text(values) => {
-                hash.update(b"s");
-                for value in values {
-                    hash.update(&(value.len() as u64).to_le_bytes());
-                    hash.update(value.as_bytes());
-                }
-            }
-            ColumnValues::Bytes(values) => {
-                hash.update(b"y");
-                for value in values {
-                    hash.update(&(value.len() as u64).to_le_bytes());
-                    hash.update(value);
-                }
-            }
+            ColumnValues::Text(values) => with_lengths(hash, b's', values),
+            ColumnValues::Bytes(values) => with_lengths(hash, b'y', values),
         }
         match &column.present {
             None => {
@@ -49,6 +37,16 @@ fn plain<T: NoUninit>(hash: &mut blake3::Hasher, letter: u8, values: &[T]) {
     const { assert!(cfg!(target_endian = "little"), "records of little-endian machines could not be compared") };
     hash.update(&[letter]);
     hash.update(bytemuck::cast_slice(values));
+}
+
+/// Hashes `letter` and each value after its length. One long input is hashed many times faster than its short parts.
+fn with_lengths(hash: &mut blake3::Hasher, letter: u8, values: &[impl AsRef<[u8]>]) {
+    let mut bytes = vec![letter];
+    for value in values.iter().map(AsRef::as_ref) {
+        bytes.extend((value.len() as u64).to_le_bytes());
+        bytes.extend_from_slice(value);
+    }
+    hash.update(&bytes);
 }
 
 #[cfg(test)]
