@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_columns::labels::IdField;
 use inquisitor_columns::notes::Notes;
-use inquisitor_columns::sensors::{FIRST_CHANNEL, Label, Sensors};
+use inquisitor_columns::sensors::{FIRST_CHANNEL, Label, Row, Sensors};
 use inquisitor_sdk::Reading;
 use serde::{Deserialize, Serialize};
 
@@ -89,7 +89,7 @@ impl Devices {
             for found in all.iter().filter(|found| !found.notes.fields.is_empty()) {
                 let sensors = self.0.entry(found.key()).or_insert_with(|| Sensors::named(of_topic(found)));
                 let time = found.reading.time.unwrap_or_default();
-                sensors.note(&found.labels(parameters), time, found.reading.value.as_f64());
+                sensors.note(&found.labels(parameters), &[Row { time, value: found.reading.value.as_f64() }]);
             }
             let mut has_split = false;
             for sensors in self.0.values_mut() {

@@ -12,7 +12,6 @@ mod losses;
 mod parameters;
 mod read;
 
-use inquisitor_labels::Labels;
 use inquisitor_sdk::{
     ANY_QUANTITY, About, ColumnInfo, ColumnType, Context, Error, Instrument, Observation, Selection,
 };
@@ -42,9 +41,7 @@ impl Instrument for Table {
     fn observe(&mut self, step: Step, context: &Context) -> Result<Observation, Error> {
         let columns: Vec<ColumnInfo> = context.substrate().columns()?;
         match Plan::new(&self.parameters, &columns) {
-            Ok(plan) => {
-                read::read(&plan, &Labels::survey(plan.reader(step.is_round), &columns, context)?, context)
-            }
+            Ok(plan) => read::read(&plan, plan.reader(step.is_round), &columns, context),
             Err(_) if self.lacks_values(&columns, context)? => {
                 Err(Error::unavailable("no row has a value in the columns that `value` names"))
             }

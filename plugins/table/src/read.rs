@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_labels::{Labels, Meaning};
+use inquisitor_labels::{Labels, Marks, Meaning, Reader, Runs};
 use inquisitor_sdk::{
-    Batch, ColumnType, Context, Error, Observation, Reading, Series, SeriesBuilder, SubstrateError, Value,
-    log,
+    Batch, Cells, ColumnInfo, ColumnType, Context, Error, Observation, Reading, Series, SeriesBuilder,
+    SubstrateError, Value, log,
 };
 
 use crate::losses::{Losses, note_outages};
@@ -46,7 +46,7 @@ struct Output<'p> {
     /// Also counts the rows that are left out because their value is missing or not finite.
     series: SeriesBuilder,
     /// The readings that are faulty or may be older than their time, by the attributes that say so.
-    marked: BTreeMap<(bool, Option<i64>), SeriesBuilder>,
+    marked: BTreeMap<Marks, SeriesBuilder>,
     /// The readings of a column that does not become a series.
     singles: Vec<Reading>,
     /// The first and the last time of such a column's rows, with or without a value.
@@ -67,13 +67,35 @@ fn is_series(column: &ValueColumn, plan: &Plan<'_>) -> bool {
     column.kind == ColumnType::Number || (column.kind == ColumnType::Integer && is_measured)
 }
 
-pub(crate) fn read(plan: &Plan<'_>, labels: &Labels<'_>, context: &Context) -> Result<Observation, Error> {
-    let selection = labels.selection();
+pub(crate) fn read(
+    plan: &Plan<'_>,
+    reader: Reader<'_>,
+    columns: &[ColumnInfo],
+    context: &Context,
+) -> Result<Observation, Error> {
+    let (outputs, rows) = Labels::read(reader, columns, context, |labels| read_rows(plan, labels, context))?;
+    if rows == 0 {
+        log::warn!("the substrate has no row that the parameters select");
+    }
     let mut observation = context.observation();
+    for Outputs { whole, channels, .. } in outputs {
+        for output in [whole].into_iter().chain(channels.into_values()) {
+            output.finish(plan, context, &mut observation)?;
+        }
+    }
+    Ok(observation)
+}
+
+/// Returns the results of each column, and the number of rows.
+fn read_rows<'p>(
+    plan: &'p Plan<'_>,
+    labels: &mut Labels<'_>,
+    context: &Context,
+) -> Result<(Vec<Outputs<'p>>, usize), Error> {
     let mut outputs: Vec<Outputs<'_>> =
         (0..plan.values.len()).map(|position| Outputs::new(position, plan)).collect();
     let (mut rows, mut singles) = (0, 0);
-    for batch in context.substrate().rows(&selection)?.batch_rows(BATCH_ROWS) {
+    for batch in context.substrate().rows(&labels.selection())?.batch_rows(BATCH_ROWS) {
         if context.cancelled() {
             return Err(Error::failed("the inquiry was cancelled"));
         }
@@ -87,21 +109,14 @@ pub(crate) fn read(plan: &Plan<'_>, labels: &Labels<'_>, context: &Context) -> R
             batch => batch?,
         };
         rows += batch.rows();
+        let runs = labels.runs(&batch)?;
         for outputs in &mut outputs {
-            outputs.extend(&batch, plan, labels, &mut singles)?;
+            outputs.extend(&runs, plan, labels, &mut singles)?;
         }
         let all = outputs.iter().flat_map(|outputs| outputs.channels.values().chain([&outputs.whole]));
         SeriesBuilder::check_limit(all.flat_map(|output| output.marked.values().chain([&output.series])))?;
     }
-    if rows == 0 {
-        log::warn!("the substrate has no row that the parameters select");
-    }
-    for Outputs { whole, channels, .. } in outputs {
-        for output in [whole].into_iter().chain(channels.into_values()) {
-            output.finish(plan, context, &mut observation)?;
-        }
-    }
-    Ok(observation)
+    Ok((outputs, rows))
 }
 
 /// One value of a batch, with all that its row says about it.
@@ -110,7 +125,7 @@ struct Cell<'b> {
     row: usize,
     /// `None` if the rows have no times, and `Some(None)` if this row lacks its time.
     time: Option<Option<i64>>,
-    meaning: Meaning<'b>,
+    meaning: &'b Meaning<'b>,
 }
 
 impl<'p> Outputs<'p> {
@@ -134,11 +149,12 @@ impl<'p> Outputs<'p> {
     /// Adds the values of a batch. `singles` counts the single readings of all columns.
     fn extend(
         &mut self,
-        batch: &Batch,
+        runs: &Runs<'_>,
         plan: &Plan<'_>,
-        labels: &Labels<'_>,
+        labels: &mut Labels<'_>,
         singles: &mut usize,
     ) -> Result<(), Error> {
+        let batch = runs.batch();
         let column = self.whole.column;
         let values = if is_series(column, plan) { Some(batch.f64_column(&column.name)?) } else { None };
         let times = plan.time.as_deref().map(|name| batch.time_column(name)).transpose()?;
@@ -146,39 +162,40 @@ impl<'p> Outputs<'p> {
             Some(Uncertainty::Column(name)) => Some(batch.f64_column(name)?),
             _ => None,
         };
-        // The usual case: no value is missing, so this is a copy of memory.
-        if let Some(all) = values.as_ref().and_then(|values| values.all_present())
-            && all.iter().all(|value| value.is_finite())
-            && uncertainties.is_none()
-            && plan.accuracy.is_none()
-            && !labels.matter()
-            && let Some(times) = times.as_ref().map_or(Some(&[][..]), |times| times.all_present())
-        {
-            self.whole.series.extend(all, times);
-            self.whole.losses.pass_all(times);
-            return Ok(());
-        }
-        for row in 0..batch.rows() {
-            let time = times.as_ref().map(|times| times.get(row).copied());
-            let meaning = labels.meaning(self.position, batch, row, time.flatten())?;
-            let output = self.of_channel(meaning.channel.as_deref(), labels);
-            output.losses.pass_all(time.flatten().as_slice());
-            let cell = Cell { batch, row, time, meaning };
-            if let Some(values) = &values {
-                let uncertainty = uncertainties
-                    .as_ref()
-                    .map(|column| column.get(row).copied().filter(|one| one.is_finite() && *one >= 0.0));
-                output.push_number(plan, &cell, values.get(row).copied(), uncertainty);
-            } else {
-                output.push_single(plan, &cell, singles)?;
+        // In the usual case no value is missing, so a run is a copy of memory.
+        let all_values = values.as_ref().and_then(Cells::all_present).filter(|all| {
+            uncertainties.is_none() && plan.accuracy.is_none() && all.iter().all(|value| value.is_finite())
+        });
+        let complete = all_values.zip(times.as_ref().map_or(Some(&[][..]), Cells::all_present));
+        for rows in runs.rows() {
+            let meaning = labels.note(self.position, runs, rows.clone())?;
+            let output = self.of_channel(&meaning);
+            if let Some((values, times)) = complete.filter(|_| !meaning.has_marks()) {
+                let times = times.get(rows.clone()).unwrap_or_default();
+                output.series.extend(&values[rows], times);
+                output.losses.pass_all(times);
+                continue;
+            }
+            for row in rows {
+                let time = times.as_ref().map(|times| times.get(row).copied());
+                output.losses.pass_all(time.flatten().as_slice());
+                let cell = Cell { batch, row, time, meaning: &meaning };
+                if let Some(values) = &values {
+                    let uncertainty = uncertainties
+                        .as_ref()
+                        .map(|column| column.get(row).copied().filter(|one| one.is_finite() && *one >= 0.0));
+                    output.push_number(plan, &cell, values.get(row).copied(), uncertainty);
+                } else {
+                    output.push_single(plan, &cell, singles)?;
+                }
             }
         }
         Ok(())
     }
 
-    fn of_channel(&mut self, channel: Option<&str>, labels: &Labels<'_>) -> &mut Output<'p> {
-        let Some(channel) = channel else { return &mut self.whole };
-        let new = || Output::new(self.whole.column, labels.of_channel(&self.whole.template, channel));
+    fn of_channel(&mut self, meaning: &Meaning<'_>) -> &mut Output<'p> {
+        let Some(channel) = meaning.channel.as_deref() else { return &mut self.whole };
+        let new = || Output::new(self.whole.column, meaning.of_channel(&self.whole.template));
         self.channels.entry(channel.to_owned()).or_insert_with(new)
     }
 }
@@ -229,8 +246,8 @@ impl<'p> Output<'p> {
         self.note_fault(plan, cell, &value.into());
         let specified = plan.accuracy.map(|accuracy| accuracy.uncertainty(value));
         self.unspecified += u64::from(specified == Some(None));
-        let marks = (cell.meaning.fault.is_some(), cell.meaning.not_before);
-        let is_marked = marks != (false, None);
+        let marks = cell.meaning.marks(time);
+        let is_marked = marks != Marks::default();
         if specified == Some(None) || is_marked {
             // Such a value moves to the end of the series, which differs from leaving it out.
             self.note_skipped(!position(cell));
@@ -238,7 +255,7 @@ impl<'p> Output<'p> {
         let series = if is_marked {
             self.marked.entry(marks).or_insert_with(|| {
                 let mut template = self.template.clone();
-                template.attributes.extend(cell.meaning.marks());
+                template.attributes.extend(marks.attributes());
                 SeriesBuilder::like(template)
             })
         } else {
@@ -277,8 +294,9 @@ impl<'p> Output<'p> {
         if plan.conditions.is_empty() {
             reading = reading.attribute("row", position(cell));
         }
-        reading.attributes.extend(self.template.attributes.iter().cloned().chain(cell.meaning.marks()));
         reading.time = cell.time.flatten();
+        reading.attributes.extend(self.template.attributes.iter().cloned());
+        reading.attributes.extend(cell.meaning.marks(reading.time).attributes());
         self.singles.push(reading);
         Ok(())
     }

@@ -350,6 +350,31 @@ fn each_sensor_of_a_table_is_a_channel() {
 }
 
 #[test]
+fn a_long_table_with_numbered_rows_shows_a_late_sensor_and_a_late_fault() {
+    const ROWS: i64 = 40_000;
+    let table = Columns::new()
+        .integers("id", 0..ROWS)
+        .timestamps("time", 0..ROWS)
+        .numbers("t", (0..ROWS).map(|_| 4.5))
+        .texts("device", (0..ROWS).map(|row| if row == 20_000 { "b" } else { "a" }))
+        .texts("status", (0..ROWS).map(|row| if row == 39_000 { "Sensor fault" } else { "OK" }));
+    let bench = Bench::<Table>::new().parameters(json!({ "value": "t" })).substrate(table);
+    let channels = by_attribute(&bench.observe(json!({})).unwrap(), "channel");
+    let lengths =
+        Vec::from_iter(channels.into_iter().map(|(channel, values)| (channel.unwrap(), values.len())));
+    assert_eq!(lengths, [("a".into(), 39_998), ("a".into(), 1), ("b".into(), 1)]);
+}
+
+#[test]
+fn the_first_row_of_a_sensor_may_lack_its_value() {
+    let rows = with_labels("rack", ["a", "b", "a", "b"]).replace(",1.5", ",");
+    let observation = observe(&rows, json!({ "value": "t", "channel": "rack" })).unwrap();
+    let expected = [(Some("a".into()), vec![0.5, 2.5]), (Some("b".into()), vec![3.5])];
+    assert_eq!(by_attribute(&observation, "channel"), expected);
+    assert!(observation.series()[1].attributes.contains(&("record_from".to_owned(), 1_000_000_000.into())));
+}
+
+#[test]
 fn the_rows_of_an_answer_without_times_are_channels_only_in_a_watch() {
     let bench = Bench::<Table>::new()
         .parameters(json!({ "value": "t" }))

@@ -329,9 +329,15 @@ impl StatusField {
             Ok(Json::Number(number)) => self.has_codes && number.as_i64().is_some_and(|code| code != 0),
             Ok(Json::Array(entries)) => !entries.iter().all(is_healthy_entry),
             _ if self.is_entry => !is_healthy_entry(&text.into()),
-            _ => text == "yes",
+            _ => text == "yes" || (self.is_column_of_codes() && is_code_of_fault(&text)),
         }
     }
+}
+
+/// Returns whether a text is a code other than 0, such as `E04` or `0x1F`.
+fn is_code_of_fault(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+        && text.bytes().any(|byte| matches!(byte, b'1'..=b'9'))
 }
 
 /// Returns whether an entry in a list of faults only fills a place, as in `[0, 0]`.
@@ -362,6 +368,10 @@ impl Fault {
             return None;
         }
         let mut words = Words::of(text);
+        // Most texts end here, which saves the search for quantities in each row of a long file.
+        if !words.has_any_in(&[FAULTS, FAULTS_OF_SENSORS, COMPOUND_FAULTS]) {
+            return None;
+        }
         // `Temp. sensor fault` and `E04 sensor fault` say more about the fault.
         words
             .0
@@ -370,8 +380,7 @@ impl Fault {
             return None;
         }
         let names_sensor = words.has_any(SENSORS) || words.has_any(PARTS);
-        let names_fault = words.has_any(FAULTS) || words.has_any(FAULTS_OF_SENSORS);
-        if words.has_any(COMPOUND_FAULTS) || (names_sensor && names_fault) {
+        if names_sensor || words.has_any(COMPOUND_FAULTS) {
             Some(Self::OfSensor)
         } else if words.has_any(FAULTS) {
             Some(Self::Plain)
@@ -510,6 +519,9 @@ mod tests {
             ("fault", "true", true),
             ("hasError", "True", true),
             ("error_code", "17", true),
+            ("error_code", "E04", true),
+            ("error_code", "E00", false),
+            ("error_code", "none since 2024", false),
             ("errors", r#"["low supply"]"#, true),
             ("errors.0", "low supply", true),
             ("errors.0", "none", false),

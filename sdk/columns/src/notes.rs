@@ -9,7 +9,7 @@ use crate::labels::{IdField, StatusField, is_healthy_entry, may_group_ids, may_l
 /// The column of text that holds the [`Notes`] of each row as JSON. A row without notes lacks it.
 pub const COLUMN: &str = "inquisitor:notes";
 
-/// The attribute of a reading that holds [`Notes::not_before`].
+/// The attribute of a reading that holds [`Kept::not_before`].
 pub const NOT_BEFORE: &str = "inquisitor:not-before";
 /// The attribute of a reading whose sensor has reported a fault with it.
 pub const FAULTY: &str = "inquisitor:faulty";
@@ -112,14 +112,15 @@ impl Notes {
         };
         self.fields.iter().find(reports_fault).map(|(_, text)| text.as_str())
     }
+}
 
-    /// Returns how old a reading with this time may be, if it is dated at the arrival of a kept message.
-    pub fn not_before(&self, time: i64) -> Option<i64> {
+impl Kept {
+    /// Returns how old a reading with this time may be, if it is dated at the arrival of the message.
+    pub fn not_before(self, time: i64) -> Option<i64> {
         /// The rows of one message without times are a nanosecond apart.
         const ROWS_OF_A_MESSAGE: u64 = 1_000_000;
-        let kept = self.kept?;
-        if time >= kept.until && time.abs_diff(kept.until) < ROWS_OF_A_MESSAGE {
-            Some(kept.from)
+        if time >= self.until && time.abs_diff(self.until) < ROWS_OF_A_MESSAGE {
+            Some(self.from)
         } else {
             None
         }

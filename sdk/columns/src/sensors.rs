@@ -1,7 +1,7 @@
 //! Tells apart the sensors whose rows one instrument reads, so that each becomes a channel.
 //!
 //! A record has no channel until a field shows a second sensor. The less the name of the field says, the more its labels
-//! must show. See [`Likelihood`]:
+//! must show. See [`Likelihood`](crate::labels::Likelihood):
 //!
 //! | likelihood | two labels are two sensors if |
 //! |---|---|
@@ -13,51 +13,26 @@
 //! So neither the places of a shipment nor the ids of messages split a record. A channel may split again by another field,
 //! as if the topic names a gateway and a field names the probe.
 //!
-//! A field that [only relays](IdField::only_relays) splits a record only if the values show two sensors. That
+//! A field that [only relays](crate::labels::IdField::only_relays) splits a record only if the values show two sensors. That
 //! happens if two machines both call their sensor `cpu`.
+
+mod field;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::labels::{IdField, Likelihood, Role, is_random_id};
+use self::field::{Field, MAX_LABELS, key};
+pub use self::field::{Label, Row};
 
 /// The attribute of a reading that holds [`Sensors::successor`].
 pub const FIRST_CHANNEL: &str = "inquisitor:first-channel";
 
-/// The most labels of a field that one call follows. This is more than the host accepts as channels.
-const MAX_LABELS: usize = 1024;
-/// This many of the earliest and of the latest labels of a field are kept for the next call.
-const KEPT_LABELS: usize = 8;
-/// A label that lasts for at most this many rows is brief. Two rows allow for a missed message of the other sensor.
-const BRIEF_ROWS: u32 = 2;
-/// A label of this length is probably the UUID of a message.
-const MESSAGE_ID_BYTES: usize = 20;
-/// After this many changes of the gateway, the values may show that each gateway has a sensor of its own.
-const MIN_CHANGES: u32 = 8;
-
-/// The label that a row has in one field.
-#[derive(Debug, Clone)]
-pub struct Label<'a> {
-    /// The name of the field.
-    pub name: &'a str,
-    /// What that name says.
-    pub field: IdField,
-    /// The label, which is not empty.
-    pub text: Cow<'a, str>,
-}
-
-struct Row<'a> {
-    labels: &'a [Label<'a>],
-    time: i64,
-    value: Option<f64>,
-}
-
 /// The sensors behind the readings of one quantity. A plugin keeps this in its state.
 ///
-/// In each call, [note](Self::note) all rows and then [`split`](Self::split), for as long as that returns true. Then ask
-/// for the [`channel`](Self::channel) of each row.
+/// In each call, [note](Self::note) all rows and then [`split`](Self::split), for as long as that returns true. The
+/// [`channel`](Self::channel) of a noted row is final if no split follows.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Sensors {
     /// The channel of these rows, unless they are split.
@@ -83,106 +58,47 @@ struct Split {
     parts: BTreeMap<String, Sensors>,
 }
 
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-struct Field {
-    /// Each label under its [`key`].
-    labels: BTreeMap<String, Seen>,
-    /// The key of the latest label, and for how many rows it has lasted.
-    latest: (String, u32),
-    /// Whether the field has held a number with a fraction, which is a reading.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    holds_readings: bool,
-    /// What the values have shown, if the field only relays.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    relay: Option<Relay>,
-    #[serde(skip)]
-    pass: Pass,
-}
-
-/// How the values behave when the gateway changes. The values of one sensor continue, and those of two jump to and fro.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-struct Relay {
-    /// The changes to a gateway that has had a value before.
-    changes: u32,
-    /// Those at which the value was much closer to that gateway's last value than to the previous row's.
-    jumps: u32,
-    /// Whether two gateways have had different values for one time.
-    has_conflict: bool,
-}
-
-/// What a field has shown since the last look for a split.
-#[derive(Debug, Clone, Default, PartialEq)]
-struct Pass {
-    /// The least likelihood of any label. `None` if there was no row.
-    likelihood: Option<Likelihood>,
-    rows: u64,
-    /// The rows that have the time of the row before them, and another label.
-    ties: u64,
-    /// The time and the key of the previous row.
-    previous: Option<(i64, String)>,
-    has_message_id: bool,
-    has_too_many_labels: bool,
-    /// Whether a label was a UUID under a name that a message may have.
-    has_random_id: bool,
-    /// Whether the field did more than relay in some row.
-    identifies: bool,
-}
-
-/// The rows with one label.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-struct Seen {
-    /// The label as it was first written.
-    text: String,
-    first: i64,
-    last: i64,
-    /// The number of unbroken runs of its rows, and how many of those that have ended were brief.
-    runs: u32,
-    brief_runs: u32,
-    /// The value of `last` before this pass. A source may deliver the rows up to that time again.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    known_until: Option<i64>,
-    /// The value of its latest row, if the field only relays.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    value: Option<f64>,
-    /// Whether this call has first seen the label, so that no earlier reading has it.
-    #[serde(skip)]
-    is_new: bool,
-}
-
 impl Sensors {
     /// Creates the sensors behind a channel that already has a name, such as a topic.
     pub fn named(name: Option<String>) -> Self {
         Self { name, ..Self::default() }
     }
 
-    /// Notes a row that has a reading. `value` is that reading, if it is a number.
-    pub fn note(&mut self, labels: &[Label<'_>], time: i64, value: Option<f64>) {
-        self.note_in_part(labels, &Row { labels, time, value });
+    /// Notes consecutive rows that have the same labels.
+    pub fn note(&mut self, labels: &[Label<'_>], rows: &[Row]) {
+        if !rows.is_empty() {
+            self.note_in_part(labels, rows, &|_| false);
+        }
     }
 
-    /// `labels` lacks the fields by which the record has been split on the way to this part.
-    fn note_in_part(&mut self, labels: &[Label<'_>], row: &Row<'_>) {
-        let Some(split) = &mut self.split else {
-            self.rows += 1;
-            for label in labels {
+    /// `has_split` knows the fields by which the record has been split on the way to this part.
+    fn note_in_part(&mut self, labels: &[Label<'_>], rows: &[Row], has_split: &dyn Fn(&str) -> bool) {
+        let Some(Split { field, parts }) = &mut self.split else {
+            self.rows += rows.len() as u64;
+            for label in labels.iter().filter(|label| !has_split(label.name)) {
+                let only_relays = label.field.only_relays(labels.iter().map(|id| (id.field, &*id.text)));
                 match self.fields.get_mut(label.name) {
-                    Some(field) => field.note(label, row),
-                    None => self.fields.entry(label.name.to_owned()).or_default().note(label, row),
+                    Some(field) => field.note(label, only_relays, rows),
+                    None => {
+                        self.fields.entry(label.name.to_owned()).or_default().note(label, only_relays, rows);
+                    }
                 }
             }
             return;
         };
-        let Some(own) = labels.iter().find(|label| label.name == split.field) else { return };
+        let Some(own) = labels.iter().find(|label| label.name == field) else { return };
         let key = key(&own.text);
-        if !split.parts.contains_key(&*key) && split.parts.len() < MAX_LABELS {
-            let part = Self::named(Some(name_of_part(self.name.as_deref(), &own.text)));
-            split.parts.insert(key.to_string(), part);
+        if !parts.contains_key(&*key) && parts.len() < MAX_LABELS {
+            parts.insert(key.to_string(), Self::named(Some(name_of_part(self.name.as_deref(), &own.text))));
         }
-        if let Some(part) = split.parts.get_mut(&*key) {
-            let mut others = labels.to_vec();
-            others.retain(|label| label.name != split.field);
-            part.note_in_part(&others, row);
+        if let Some(part) = parts.get_mut(&*key) {
+            part.note_in_part(labels, rows, &|name| name == field || has_split(name));
         }
+    }
+
+    /// Returns whether a field has turned out to number the rows. Its further labels then tell nothing.
+    pub fn numbers_rows(&self, field: &str) -> bool {
+        self.fields.get(field).is_some_and(Field::numbers_rows)
     }
 
     /// Splits each record in which the noted rows show several sensors. Returns whether there was one.
@@ -196,30 +112,22 @@ impl Sensors {
         }
         let rows = std::mem::take(&mut self.rows);
         let telling = self.fields.iter().filter(|(_, field)| field.shows_several(rows));
-        let Some((name, field)) = telling
-            .rev()
-            .max_by_key(|(_, field)| (field.pass.identifies, field.pass.likelihood, field.labels.len()))
-        else {
+        let Some((name, field)) = telling.rev().max_by_key(|(_, field)| field.strength()) else {
             self.fields.values_mut().for_each(Field::end_pass);
             return false;
         };
         let mut parts = BTreeMap::new();
-        if let Some((key, seen)) = field.owner_of_past() {
+        if let Some(owner) = field.owner_of_past() {
             // The earlier readings keep their channel. If they had none, the host is told whose they were.
             if self.name.is_none() {
-                self.successor = Some(seen.text.clone());
+                self.successor = Some(owner.to_owned());
             }
-            let channel = self.name.clone().unwrap_or_else(|| seen.text.clone());
-            parts.insert(key.clone(), Self::named(Some(channel)));
+            let channel = self.name.clone().unwrap_or_else(|| owner.to_owned());
+            parts.insert(key(owner).into_owned(), Self::named(Some(channel)));
         }
         self.split = Some(Split { field: name.clone(), parts });
         self.fields.clear();
         true
-    }
-
-    /// Returns whether the rows are of several sensors.
-    pub fn are_several(&self) -> bool {
-        self.split.is_some()
     }
 
     /// Returns the channel of a row, or `None` if it needs none.
@@ -231,6 +139,8 @@ impl Sensors {
         };
         match split.parts.get(&*key(&own.text)) {
             Some(part) => part.channel(labels),
+            // The first rows of a sensor may have no reading.
+            None if split.parts.len() < MAX_LABELS => Some(name_of_part(name, &own.text).into()),
             // With these, there are more channels than the host accepts, so they pass no requirement.
             None => Some(name_of_part(name, "further sensors").into()),
         }
@@ -260,174 +170,6 @@ impl Sensors {
     }
 }
 
-impl Field {
-    fn note(&mut self, label: &Label<'_>, row: &Row<'_>) {
-        let time = row.time;
-        let only_relays = label.field.only_relays(row.labels.iter().map(|id| (id.field, &*id.text)));
-        let number = label.text.parse::<f64>().ok().filter(|number| number.is_finite());
-        let mut likelihood = label.field.likelihood;
-        if let Some(number) = number.filter(|_| label.field.may_hold_readings) {
-            self.holds_readings |= number.fract() != 0.0;
-            likelihood =
-                if likelihood > Likelihood::Possible { Likelihood::Possible } else { Likelihood::Unlikely };
-        }
-        let key = key(&label.text);
-        let pass = &mut self.pass;
-        pass.likelihood = Some(pass.likelihood.map_or(likelihood, |least| least.min(likelihood)));
-        pass.rows += 1;
-        pass.identifies |= !only_relays;
-        pass.has_random_id |= label.field.role == Role::Anything && is_random_id(&label.text);
-        match &mut pass.previous {
-            Some((previous, own)) if *own == key => *previous = time,
-            previous => {
-                let before = previous.replace((time, key.to_string()));
-                pass.ties += u64::from(before.is_some_and(|(before, _)| before == time));
-            }
-        }
-        pass.has_message_id |= label.text.len() >= MESSAGE_ID_BYTES || number.is_some_and(|id| id >= 1000.0);
-
-        if !self.labels.contains_key(&*key) {
-            if self.labels.len() >= MAX_LABELS {
-                pass.has_too_many_labels = true;
-                return;
-            }
-            self.labels.insert(key.to_string(), Seen::new(&label.text, time));
-        }
-        if let Some(value) = row.value.filter(|_| only_relays) {
-            self.note_relayed(&key, time, value);
-        }
-        let Some(seen) = self.labels.get_mut(&*key) else { return };
-        seen.first = seen.first.min(time);
-        seen.last = seen.last.max(time);
-        if Some(time) <= seen.known_until {
-            return;
-        }
-        if self.latest.0 == key {
-            self.latest.1 = self.latest.1.min(BRIEF_ROWS) + 1;
-            return;
-        }
-        seen.runs = seen.runs.saturating_add(1);
-        let (ended, rows) = std::mem::replace(&mut self.latest, (key.into_owned(), 1));
-        if let Some(ended) = self.labels.get_mut(&ended).filter(|_| rows <= BRIEF_ROWS) {
-            ended.brief_runs = ended.brief_runs.saturating_add(1);
-        }
-    }
-
-    fn note_relayed(&mut self, key: &str, time: i64, value: f64) {
-        let previous = self.labels.get(&self.latest.0).and_then(|seen| Some((seen.last, seen.value?)));
-        let Some(seen) = self.labels.get_mut(key).filter(|seen| Some(time) > seen.known_until) else {
-            return;
-        };
-        let own_value = seen.value.replace(value);
-        let Some((previous_time, previous_value)) = previous.filter(|_| self.latest.0 != key) else { return };
-        let relay = self.relay.get_or_insert_default();
-        let step = (value - previous_value).abs();
-        relay.has_conflict |= previous_time == time && step > 0.0;
-        if let Some(own_value) = own_value {
-            relay.changes = relay.changes.saturating_add(1);
-            relay.jumps = relay.jumps.saturating_add(u32::from(step > 2.0 * (value - own_value).abs()));
-        }
-    }
-
-    /// `rows` counts the rows of this pass, with or without a label in this field.
-    fn shows_several(&self, rows: u64) -> bool {
-        let Some(likelihood) = self.pass.likelihood else { return false };
-        if self.labels.len() < 2 || self.holds_readings {
-            return false;
-        }
-        if likelihood == Likelihood::Certain {
-            return true;
-        }
-        // A field that most rows lack holds remarks, and one with too many labels numbers the rows.
-        let counts_rows = self.pass.has_too_many_labels && likelihood < Likelihood::Likely;
-        if 2 * self.pass.rows < rows || counts_rows {
-            return false;
-        }
-        if overlap(self.labels.values().filter(|seen| seen.runs == 1)) {
-            return true;
-        }
-        if !self.pass.identifies {
-            return self.relay.as_ref().is_some_and(Relay::shows_several);
-        }
-        (likelihood == Likelihood::Likely && overlap(self.labels.values()))
-            || (likelihood >= Likelihood::Possible && self.takes_turns())
-            || self.shares_times(likelihood)
-    }
-
-    fn takes_turns(&self) -> bool {
-        // The id of a message returns once if the message is delivered twice.
-        let turns = if self.pass.has_random_id { 3 } else { 2 };
-        self.labels.values().any(|seen| seen.brief_runs >= turns)
-            && self.labels.values().filter(|seen| seen.runs >= 2).count() >= 2
-    }
-
-    fn shares_times(&self, likelihood: Likelihood) -> bool {
-        let Pass { rows, ties, has_message_id, .. } = self.pass;
-        // A fast logger writes several rows in a second, and each may have an id of its own.
-        let labels_repeat = 2 * self.labels.len() as u64 <= rows;
-        let is_one_moment = ties + 1 == rows && (likelihood == Likelihood::Likely || !has_message_id);
-        ties > 0 && (is_one_moment || (labels_repeat && 3 * ties >= rows))
-    }
-
-    /// Returns the label that the readings of earlier calls mostly had: the first of those that have returned, or else
-    /// the latest.
-    fn owner_of_past(&self) -> Option<(&String, &Seen)> {
-        let known = self.labels.iter().filter(|(_, seen)| !seen.is_new);
-        let returned = known.clone().filter(|(_, seen)| seen.runs >= 2).min_by_key(|(_, seen)| seen.first);
-        returned.or_else(|| known.max_by_key(|(_, seen)| seen.known_until))
-    }
-
-    fn end_pass(&mut self) {
-        self.pass = Pass::default();
-        for seen in self.labels.values_mut() {
-            seen.known_until = Some(seen.last);
-        }
-        if self.labels.len() > 2 * KEPT_LABELS {
-            let mut labels = Vec::from_iter(std::mem::take(&mut self.labels));
-            labels.sort_by_key(|(_, seen)| seen.first);
-            labels.drain(KEPT_LABELS..labels.len() - KEPT_LABELS);
-            self.labels.extend(labels);
-        }
-    }
-}
-
-impl Relay {
-    fn shows_several(&self) -> bool {
-        self.has_conflict || (self.changes >= MIN_CHANGES && self.jumps >= self.changes - self.changes / 4)
-    }
-}
-
-impl Seen {
-    fn new(text: &str, time: i64) -> Self {
-        Self {
-            text: text.to_owned(),
-            first: time,
-            last: time,
-            runs: 0,
-            brief_runs: 0,
-            known_until: None,
-            value: None,
-            is_new: true,
-        }
-    }
-}
-
-/// Returns whether one of these records begins before another has ended.
-fn overlap<'s>(labels: impl Iterator<Item = &'s Seen>) -> bool {
-    let mut spans: Vec<(i64, i64)> = labels.map(|seen| (seen.first, seen.last)).collect();
-    spans.sort_unstable();
-    spans.windows(2).any(|pair| pair[1].0 < pair[0].1)
-}
-
-/// Labels of three or more letters are the same in any case, as they are for `where`.
-fn key(label: &str) -> Cow<'_, str> {
-    if label.len() >= 3 && label.contains(char::is_uppercase) {
-        label.to_lowercase().into()
-    } else {
-        label.into()
-    }
-}
-
 fn name_of_part(whole: Option<&str>, label: &str) -> String {
     whole.map_or_else(|| label.to_owned(), |whole| format!("{whole} {label}"))
 }
@@ -435,6 +177,7 @@ fn name_of_part(whole: Option<&str>, label: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::labels::IdField;
 
     fn labels<'a>(names: &[&'a str], row: &'a str) -> Vec<Label<'a>> {
         let label = |(name, text): (&&'a str, &'a str)| {
@@ -461,7 +204,7 @@ mod tests {
             loop {
                 for (time, row) in &rows[if is_read_again { 0 } else { known }..] {
                     let value = row.split_once('=').map_or(4.0, |(_, value)| value.parse().unwrap());
-                    sensors.note(&labels(names, row), *time, Some(value));
+                    sensors.note(&labels(names, row), &[Row { time: *time, value: Some(value) }]);
                 }
                 if !sensors.split() {
                     break;
@@ -504,6 +247,27 @@ mod tests {
     }
 
     #[test]
+    fn a_run_of_rows_shows_what_its_rows_show_one_by_one() {
+        // Each bit of `pattern` chooses the gateway of a row. Times repeat, and the second pass has the first rows again.
+        for pattern in 0..1 << 10 {
+            let gateway = |row: &i64| if pattern >> row & 1 == 0 { "g/cpu" } else { "h/cpu" };
+            let row =
+                |row: &i64| Row { time: row * 2 / 3, value: Some((row % 4) as f64).filter(|_| *row != 5) };
+            let mut by_runs = Sensors::default();
+            let mut by_rows = Sensors::default();
+            for end in [4, 10] {
+                for run in Vec::from_iter(0..end).chunk_by(|left, right| gateway(left) == gateway(right)) {
+                    let labels = labels(&["host", "sensor"], gateway(&run[0]));
+                    by_runs.note(&labels, &Vec::from_iter(run.iter().map(row)));
+                    run.iter().for_each(|one| by_rows.note(&labels, &[row(one)]));
+                }
+                assert_eq!(by_runs, by_rows, "{pattern:b}");
+                assert_eq!(by_runs.split(), by_rows.split());
+            }
+        }
+    }
+
+    #[test]
     fn a_channel_splits_again_and_its_first_sensor_keeps_the_name() {
         let found = channels(&["topic", "device"], "g/a h/x|g/b|g/a|g/b h/x", false);
         assert_eq!(found, "g,h,g,g,g b,h");
@@ -531,8 +295,8 @@ mod tests {
     fn two_gateways_with_different_values_for_one_time_have_two_sensors() {
         for (second, is_split) in [(4.0, false), (4.5, true)] {
             let mut sensors = Sensors::default();
-            sensors.note(&labels(&["host", "sensor"], "g/cpu"), 1, Some(4.0));
-            sensors.note(&labels(&["host", "sensor"], "h/cpu"), 1, Some(second));
+            sensors.note(&labels(&["host", "sensor"], "g/cpu"), &[Row { time: 1, value: Some(4.0) }]);
+            sensors.note(&labels(&["host", "sensor"], "h/cpu"), &[Row { time: 1, value: Some(second) }]);
             assert_eq!(sensors.split(), is_split);
         }
     }
@@ -549,7 +313,7 @@ mod tests {
     fn the_ids_of_many_messages_leave_a_small_state() {
         let mut sensors = Sensors::default();
         for time in 0..5000 {
-            sensors.note(&labels(&["id"], &time.to_string()), time / 3, None);
+            sensors.note(&labels(&["id"], &time.to_string()), &[Row { time: time / 3, value: None }]);
             assert!(time % 2000 != 1999 || !sensors.split());
         }
         assert!(!sensors.split());

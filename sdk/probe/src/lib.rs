@@ -30,7 +30,7 @@ mod response;
 use std::collections::BTreeMap;
 
 use inquisitor_columns::substrate::{measuring, named, unit_or};
-use inquisitor_labels::{Labels, Meaning, Reader};
+use inquisitor_labels::{Labels, Marks, Meaning, Reader};
 use inquisitor_sdk::{
     Accuracy, Calibration, Change, ColumnInfo, ColumnType, Context, Error, Observation, Reading, Selection,
     Series, SeriesBuilder, Value, log,
@@ -75,6 +75,35 @@ enum Origin {
     Column { name: String, unit: String, time: Option<String>, sensor: Option<String> },
     /// The values are simulated.
     Simulation,
+}
+
+/// What a probe has made of the rows.
+struct Measured {
+    /// The readings without a channel and without marks. Also counts the rows without a value.
+    series: SeriesBuilder,
+    /// The other readings, by their channel and their marks.
+    labelled: BTreeMap<(Option<String>, Marks), SeriesBuilder>,
+    /// Has the losses.
+    observation: Observation,
+}
+
+impl Measured {
+    fn series_of(
+        &mut self,
+        meaning: &Meaning<'_>,
+        time: Option<i64>,
+        template: &Series,
+    ) -> &mut SeriesBuilder {
+        let marks = meaning.marks(time);
+        if meaning.channel.is_none() && marks == Marks::default() {
+            return &mut self.series;
+        }
+        self.labelled.entry((meaning.channel.as_deref().map(str::to_owned), marks)).or_insert_with(|| {
+            let mut template = meaning.of_channel(template);
+            template.attributes.extend(marks.attributes());
+            SeriesBuilder::like(template)
+        })
+    }
 }
 
 impl Probe {
@@ -191,9 +220,6 @@ impl Probe {
             reader.conditions.push((column, sensor.as_str().into()));
         }
         let columns = context.substrate().columns()?;
-        let labels = Labels::survey(reader, &columns, context)?;
-        let mut observation = context.observation();
-        let mut random = context.random();
         let mut template =
             Series::of(self.kind.quantity, Vec::new()).unit(unit).confidence(self.parameters.confidence);
         if let Some(uncertainty) = self.response.uncertainty() {
@@ -203,43 +229,10 @@ impl Probe {
             template = template.attribute("sensor", sensor.as_str());
         }
         let template = self.response.declared_in(template);
-        let mut series = SeriesBuilder::like(template.clone());
-        // The readings of each channel, by whether they are faulty and how old they may be.
-        let mut labelled = BTreeMap::new();
-        for batch in context.substrate().rows(&labels.selection())?.batch_rows(BATCH_ROWS) {
-            if context.cancelled() {
-                return Err(Error::failed("the inquiry was cancelled"));
-            }
-            let batch = batch?;
-            let cells = batch.f64_column(name)?;
-            let moments = time.map(|time| batch.time_column(time)).transpose()?;
-            for row in 0..batch.rows() {
-                let moment = moments.as_ref().map(|moments| moments.get(row).copied());
-                match cells.get(row) {
-                    Some(value) if value.is_finite() && moment == Some(None) => {
-                        return Err(Error::failed(format!(
-                            "a {name} of {value} has no time, so nobody knows when it was so; mend the row, or leave it out"
-                        )));
-                    }
-                    Some(value) if value.is_finite() => {
-                        let reading = self.response.of(*value, &mut random);
-                        let time = moment.flatten();
-                        let meaning = labels.meaning(0, &batch, row, time)?;
-                        self.note_fault(&meaning, time, context, &mut observation)?;
-                        let target = if labels.matter() {
-                            let key = (meaning.channel.clone(), meaning.fault.is_some(), meaning.not_before);
-                            let new = || SeriesBuilder::like(labels.of_row(&template, &meaning));
-                            labelled.entry(key).or_insert_with(new)
-                        } else {
-                            &mut series
-                        };
-                        target.push(reading, time, self.response.own_uncertainty(reading));
-                    }
-                    _ => series.skip(moment.flatten()),
-                }
-            }
-            SeriesBuilder::check_limit(labelled.values().chain([&series]))?;
-        }
+        let Measured { series, labelled, mut observation } =
+            Labels::read(reader, &columns, context, |labels| {
+                self.read_rows(name, time, &template, labels, context)
+            })?;
         let absent = series.skipped();
         if absent > 0 {
             log::warn!(rows = absent; "{absent} rows have no {name}; they are left out");
@@ -258,6 +251,52 @@ impl Probe {
             series.finish(&mut observation)?;
         }
         Ok(observation)
+    }
+
+    fn read_rows(
+        &self,
+        name: &str,
+        time: Option<&str>,
+        template: &Series,
+        labels: &mut Labels<'_>,
+        context: &Context,
+    ) -> Result<Measured, Error> {
+        let mut random = context.random();
+        let mut measured = Measured {
+            series: SeriesBuilder::like(template.clone()),
+            labelled: BTreeMap::new(),
+            observation: context.observation(),
+        };
+        for batch in context.substrate().rows(&labels.selection())?.batch_rows(BATCH_ROWS) {
+            if context.cancelled() {
+                return Err(Error::failed("the inquiry was cancelled"));
+            }
+            let batch = batch?;
+            let cells = batch.f64_column(name)?;
+            let moments = time.map(|time| batch.time_column(time)).transpose()?;
+            let runs = labels.runs(&batch)?;
+            for rows in runs.rows() {
+                let meaning = labels.note(0, &runs, rows.clone())?;
+                for row in rows {
+                    let time = moments.as_ref().and_then(|moments| moments.get(row).copied());
+                    let Some(value) = cells.get(row).filter(|value| value.is_finite()) else {
+                        measured.series.skip(time);
+                        continue;
+                    };
+                    if moments.is_some() && time.is_none() {
+                        return Err(Error::failed(format!(
+                            "a {name} of {value} has no time, so nobody knows when it was so; mend the row, or leave it out"
+                        )));
+                    }
+                    self.note_fault(&meaning, time, context, &mut measured.observation)?;
+                    let reading = self.response.of(*value, &mut random);
+                    let series = measured.series_of(&meaning, time, template);
+                    series.push(reading, time, self.response.own_uncertainty(reading));
+                }
+            }
+            SeriesBuilder::check_limit(measured.labelled.values().chain([&measured.series]))?;
+        }
+        Ok(measured)
     }
 
     /// The true value of a faulty sensor is lost. Its reading stays, because it still counts as bad news.

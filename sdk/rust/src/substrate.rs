@@ -161,6 +161,7 @@ impl From<SubstrateError> for Error {
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Selection {
     pub(crate) columns: Vec<String>,
+    pub(crate) labels: Vec<String>,
     pub(crate) where_equal: Vec<(String, Value)>,
     pub(crate) from_row: u64,
 }
@@ -174,6 +175,14 @@ impl Selection {
     /// These columns, in this order. An empty list means all columns.
     pub fn columns(names: impl IntoIterator<Item = impl Into<String>>) -> Self {
         Self { columns: names.into_iter().map(Into::into).collect(), ..Self::default() }
+    }
+
+    /// Mark one of the selected columns as a label, such as the id of a sensor or its status. The host then does not take
+    /// its numbers for readings, and a file of a list may lack it.
+    #[must_use]
+    pub fn label(mut self, column: impl Into<String>) -> Self {
+        self.labels.push(column.into());
+        self
     }
 
     /// Select only rows in which this column equals the value. Several conditions must all hold. The column need not

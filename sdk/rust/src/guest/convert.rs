@@ -43,8 +43,11 @@ pub(super) fn column(column: wire_substrate::Column) -> Column {
 }
 
 pub(super) fn selection(selection: &Selection) -> wire_substrate::Selection {
+    let marked = |name: &String| {
+        if selection.labels.contains(name) { format!("inquisitor:label:{name}") } else { name.clone() }
+    };
     wire_substrate::Selection {
-        columns: selection.columns.clone(),
+        columns: selection.columns.iter().map(marked).collect(),
         where_equal: selection.where_equal.iter().map(|(name, v)| (name.clone(), value(v.clone()))).collect(),
         from_row: selection.from_row,
     }

@@ -169,3 +169,30 @@ fn no_sheet_of_readings_is_passed_over() {
     );
     assert!(desk.run(&format!("{command} --sheet April --sheet March")).stderr.contains("give --sheet once"));
 }
+
+/// Returns 1,200 rows under `header`, of which a late one is `odd`. `@` stands for the time and `#` for the row's number.
+fn long_log(header: &str, usual: &str, odd: &str) -> String {
+    let mut text = format!("{header}\n");
+    for row in 0..1200 {
+        let time = format!("2026-03-02 {:02}:{:02}", row / 60, row % 60);
+        text += &if row == 1100 { odd } else { usual }.replace('@', &time).replace('#', &row.to_string());
+        text.push('\n');
+    }
+    text
+}
+
+#[test]
+fn an_id_or_a_code_beside_a_value_is_no_reading() {
+    for (label, usual, odd, options, code) in [
+        ("id", "#,@,4.5", "#,garbled,4.5", "--max-loss 2min", 0),
+        ("id", "#,@,4.5", "#,garbled,14.5", "--max-loss 2min", 3),
+        ("id", "#,@,4.5", "#a,@,4.5", "", 0),
+        ("error_code", "0,@,4.5", "0,garbled,4.5", "--max-loss 2min", 0),
+        ("error_code", "0,@,4.5", "E4,@,4.5", "", 3),
+    ] {
+        let text = long_log(&format!("{label},Time,Temp (°C)"), usual, odd);
+        let ended = check(&text, &format!("--column 'Temp (°C)' {options}"));
+        assert_eq!(ended.code, code, "{label}: {odd}: {}{}", ended.stdout, ended.stderr);
+        assert!(!flat(&ended).contains("2 rows or messages"), "{}", ended.stdout);
+    }
+}
