@@ -3,8 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
-use futures::future::BoxFuture;
 use inquisitor_access::error::Result;
 use inquisitor_access::gate::Principal;
 use inquisitor_journal::{AttemptStore as _, Inquiry, LineageStore as _};
@@ -13,66 +11,32 @@ use inquisitor_manifest::spec::{Input, InputKind, Manifest};
 use inquisitor_manifest::{Edition, digest, parse_stored};
 use inquisitor_values::{InquiryId, WatchId};
 
+use super::draft::{Draft, Edited};
 use super::inputs::Inputs;
-use super::validate::Draft;
 use crate::state::App;
 
-/// Makes the draft an edit of the running watch that has its manifest's id. Without such a watch, the draft stays as it is.
-pub fn of_running<'a>(app: &'a App, principal: &'a Principal, draft: Draft) -> BoxFuture<'a, Result<Draft>> {
-    Box::pin(async move {
-        // The validation reports a manifest that cannot be read, and a tenant that the principal does not see.
-        let Some(manifest) = parse(app, principal, draft.text.clone()).await? else { return Ok(draft) };
-        let Ok(tenant) = app.gate.tenant_of(principal, manifest.tenant.as_deref()) else { return Ok(draft) };
-        let watch = WatchId::new(&tenant, &manifest.id);
-        if !principal.sees_manifest(&watch) {
-            return Ok(draft);
-        }
-        if draft.declared.is_none() {
-            // Another member may have accepted the last edit a moment ago.
-            app.conductor.linearize().await?;
-        }
-        match app.conductor.running_of(&watch)? {
-            Some(running) => inherit(app, principal, draft, &manifest, &running).await,
-            None => Ok(draft),
-        }
-    })
-}
-
-/// Makes the draft an edit of the inquiry `before`, which the principal may read.
-pub fn of<'a>(
-    app: &'a App,
-    principal: &'a Principal,
-    draft: Draft,
-    before: &'a InquiryId,
-) -> BoxFuture<'a, Result<Draft>> {
-    Box::pin(async move {
-        match parse(app, principal, draft.text.clone()).await? {
-            Some(manifest) => inherit(app, principal, draft, &manifest, before).await,
-            None => Ok(draft),
-        }
-    })
-}
-
-async fn parse(app: &App, principal: &Principal, text: Bytes) -> Result<Option<Manifest>> {
-    app.in_turn(principal, move || parse_stored("manifest", &text, Edition::First).manifest).await
-}
-
-async fn inherit(
+/// If the draft is an edit, gives it what the watch has taken from elsewhere. `manifest` is the draft's text.
+pub(super) async fn inherit(
     app: &App,
     principal: &Principal,
-    mut draft: Draft,
+    draft: &mut Draft,
     manifest: &Manifest,
-    before: &InquiryId,
-) -> Result<Draft> {
-    let Some(before) = app.conductor.definition(before).await? else { return Ok(draft) };
+) -> Result<()> {
+    let before = match &draft.edits {
+        None => None,
+        Some(Edited::Running) => running(app, principal, draft, manifest).await?,
+        Some(Edited::Inquiry(id)) => Some(id.clone()),
+    };
+    let Some(before) = before else { return Ok(()) };
+    let Some(before) = app.conductor.definition(&before).await? else { return Ok(()) };
     if !before.plan.is_continuous() {
-        return Ok(draft);
+        return Ok(());
     }
     draft.preferred = before.plan.unnamed_components(manifest);
     // The same text again can only be meant to read the layouts and the certificates anew.
     if digest(&draft.text) != before.plan.manifest_digest {
         draft.layouts = before.plan.layouts();
-        keep_certificates(&mut draft, &before.plan);
+        keep_certificates(draft, &before.plan);
     }
     if draft.declared.is_none() {
         let mut given = given_inputs(app, principal, &before).await?;
@@ -86,7 +50,27 @@ async fn inherit(
             Inputs::Unknown => draft.inputs = Inputs::Given(given),
         }
     }
-    Ok(draft)
+    Ok(())
+}
+
+/// Returns the running watch that has the manifest's id.
+async fn running(
+    app: &App,
+    principal: &Principal,
+    draft: &Draft,
+    manifest: &Manifest,
+) -> Result<Option<InquiryId>> {
+    // The validation reports a tenant that the principal does not see.
+    let Ok(tenant) = app.gate.tenant_of(principal, manifest.tenant.as_deref()) else { return Ok(None) };
+    let watch = WatchId::new(&tenant, &manifest.id);
+    if !principal.sees_manifest(&watch) {
+        return Ok(None);
+    }
+    if draft.declared.is_none() {
+        // Another member may have accepted the last edit a moment ago.
+        app.conductor.linearize().await?;
+    }
+    Ok(app.conductor.running_of(&watch)?)
 }
 
 /// A certificate that comes with the edit is part of it. So is one in the directory of declared manifests.
@@ -113,7 +97,8 @@ async fn given_inputs(
         return Ok(given);
     }
     let text = app.conductor.blob(&before.manifest).await?;
-    if let Some(manifest) = parse(app, principal, text.into()).await? {
+    let parse = move || parse_stored("manifest", &text, Edition::First).manifest;
+    if let Some(manifest) = app.in_turn(principal, parse).await? {
         for (name, input) in &manifest.inputs {
             if given.get(name).is_some_and(|value| is_default(input, value)) {
                 given.remove(name);

@@ -8,7 +8,8 @@ pub mod alarms;
 mod authorize;
 pub mod backup;
 pub mod cluster;
-pub mod edit;
+mod draft;
+mod edit;
 mod files;
 pub mod forms;
 pub mod imports;
@@ -27,6 +28,7 @@ mod succession;
 mod validate;
 
 pub use authorize::{admit_addresses, admit_bytes};
+pub use draft::{Draft, Edited};
 pub use files::SentFiles;
 pub use inputs::Inputs;
 pub use submit::{
@@ -34,4 +36,4 @@ pub use submit::{
     running_namesake, submit,
 };
 pub use succession::{Replaces, until_ended};
-pub use validate::{Draft, Validation, validate};
+pub use validate::{Validation, validate};

@@ -1,23 +1,20 @@
 //! Turns the text of a manifest into a plan, or into a list of its mistakes.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use futures::future::BoxFuture;
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{Principal, find_tenant, signers};
 use inquisitor_api_types::inquiries::BroughtFile;
 use inquisitor_executor::catalogue::VersionChoice;
 use inquisitor_folder::confine::readable_files;
-use inquisitor_manifest::spec::Calibration;
-use inquisitor_manifest::{Code, Validated, parse_bytes, validate_parsed};
+use inquisitor_manifest::{Code, Parsed, Validated, validate_parsed};
 use inquisitor_substrate::layout::Layouts;
-use inquisitor_values::{Digest, TenantName};
+use inquisitor_values::TenantName;
 
-use super::files::SentFiles;
-use super::inputs::Inputs;
+use super::draft::Draft;
+use super::edit;
 use crate::plugins::LOAD_TIMEOUT;
 use crate::queries::layouts;
 use crate::queries::plugins::withdrawn;
@@ -27,43 +24,6 @@ use crate::written_secrets::{self, Secrets};
 /// Manifests above this size in bytes are compiled on a thread that may block. Compiling a manifest of this
 /// size takes about a millisecond.
 const LARGE_MANIFEST: usize = 16 << 10;
-/// The file name of the manifest in diagnostics.
-const FILE: &str = "manifest";
-
-/// A manifest that is not validated yet.
-#[derive(Clone)]
-pub struct Draft {
-    /// The name of the file that declares the manifest. `None` if a client sent the manifest and waits for the answer.
-    pub declared: Option<String>,
-    /// The text of the manifest. It is not necessarily valid UTF-8.
-    pub text: Bytes,
-    /// The data files that came with it.
-    pub files: SentFiles,
-    /// The values of its inputs.
-    pub inputs: Inputs,
-    /// The calibrations that an earlier inquiry of this manifest read from certificates, by path. They stand in
-    /// for those files, which the host does not keep.
-    pub certificates: BTreeMap<String, Calibration>,
-    /// The components that an instrument gets if it names no version, in place of the newest.
-    pub preferred: BTreeSet<Digest>,
-    /// The layouts that an earlier inquiry of this manifest has copied, by name. They stand in for the saved ones.
-    pub layouts: BTreeMap<String, serde_json::Value>,
-}
-
-impl Draft {
-    /// Creates a draft that has only a text.
-    pub fn new(text: Bytes) -> Self {
-        Self {
-            declared: None,
-            text,
-            files: SentFiles::default(),
-            inputs: Inputs::default(),
-            certificates: BTreeMap::new(),
-            preferred: BTreeSet::new(),
-            layouts: BTreeMap::new(),
-        }
-    }
-}
 
 /// A manifest that was parsed and compiled. It has a plan unless it has mistakes.
 pub struct Validation {
@@ -85,7 +45,7 @@ impl Validation {
         Self { tenant, validated, files, stored_text: None, secrets: Secrets::new() }
     }
 
-    /// Returns the name of an input for which the plan has no value. Only [`Inputs::Unknown`] leads to such a
+    /// Returns the name of an input for which the plan has no value. Only `Inputs::Unknown` leads to such a
     /// plan.
     pub(crate) fn missing_input(&self) -> Option<&str> {
         let plan = self.validated.plan.as_ref()?;
@@ -109,10 +69,14 @@ impl Validation {
 pub fn validate<'a>(
     app: &'a Arc<App>,
     principal: &'a Principal,
-    draft: Draft,
+    mut draft: Draft,
 ) -> BoxFuture<'a, Result<Validation>> {
     Box::pin(async move {
-        let written = validate_text(app, principal, draft.clone()).await?;
+        let parsed = parse(app, principal, &draft).await?;
+        if let Some(manifest) = &parsed.manifest {
+            edit::inherit(app, principal, &mut draft, manifest).await?;
+        }
+        let written = validate_text(app, principal, draft.clone(), parsed).await?;
         let mut validation = without_secrets(app, principal, draft, written).await?;
         let Validation { tenant, validated, secrets, .. } = &mut validation;
         if let Some(plan) = &validated.plan {
@@ -142,8 +106,9 @@ async fn without_secrets(
         Some(plan) => written_secrets::is_stored(app, tenant, plan, is_declared).await?,
         None => false,
     };
-    let mut validation =
-        validate_text(app, principal, Draft { text: replaced.text.clone().into(), ..draft }).await?;
+    let draft = Draft { text: replaced.text.clone().into(), ..draft };
+    let without = parse(app, principal, &draft).await?;
+    let mut validation = validate_text(app, principal, draft, without).await?;
     if is_stored {
         validation.stored_text = Some(parsed.text().to_owned());
         validation.validated.plan = written.validated.plan;
@@ -161,26 +126,31 @@ async fn without_secrets(
     Ok(validation)
 }
 
-/// Like [`validate`], with the text as it is.
+async fn parse(app: &App, principal: &Principal, draft: &Draft) -> Result<Parsed> {
+    if !may_be_slow(app, principal, draft) {
+        return Ok(draft.parse());
+    }
+    let draft = draft.clone();
+    app.in_turn(principal, move || draft.parse()).await
+}
+
+/// Like [`validate`], with the text as it is. `parsed` is that text.
 fn validate_text<'a>(
     app: &'a Arc<App>,
     principal: &'a Principal,
     draft: Draft,
+    parsed: Parsed,
 ) -> BoxFuture<'a, Result<Validation>> {
     Box::pin(async move {
-        // No client waits for a declared file, so always compile it outside the threads that serve requests.
-        // Do not wait for its plugins to be compiled, because that would hold up the other files of the
-        // directory.
-        let (is_slow, timeout) = match draft.declared {
-            Some(_) => (true, Duration::ZERO),
-            None => (may_be_slow(app, principal, &draft.text), LOAD_TIMEOUT),
+        // Do not wait for the plugins of a declared file to be compiled, because that would hold up the other files of
+        // the directory.
+        let timeout = if draft.declared.is_some() { Duration::ZERO } else { LOAD_TIMEOUT };
+        let draft = Arc::new(draft);
+        let (mut tenant, mut validated) = if may_be_slow(app, principal, &draft) {
+            compile_in_turn(app, principal, &draft, parsed).await?
+        } else {
+            compile(app, principal, &draft, parsed)?
         };
-        let files = draft.files.clone();
-        let shared = app.clone();
-        let own = principal.clone();
-        let compile = move || compile(&shared, &own, &draft);
-        let (mut tenant, mut validated) =
-            if is_slow { app.in_turn(principal, compile.clone()).await? } else { compile() }?;
         // `plugin install` may have added or replaced a script interpreter since the host started, so look
         // for one again if the manifest may need it.
         let catalogue = &app.plugins.catalogue;
@@ -188,7 +158,8 @@ fn validate_text<'a>(
             validated.plan.is_none() || !validated.parsed.scripts(&catalogue.visible_to(&tenant)).is_empty();
         if (may_be_new && catalogue.find_large()) || validated.diagnostics.has(Code::PluginNotLoaded) {
             app.plugins.load_on_demand(|name| validated.names_plugin(name), timeout).await?;
-            (tenant, validated) = app.in_turn(principal, compile).await??;
+            let parsed = parse(app, principal, &draft).await?;
+            (tenant, validated) = compile_in_turn(app, principal, &draft, parsed).await?;
         }
         if let Some(name) = not_loaded_yet(app, &tenant, &validated) {
             let detail = format!("the plugin `{name}` was uploaded, and this member still loads it");
@@ -199,11 +170,12 @@ fn validate_text<'a>(
         }
         let mut validated =
             app.plugins.catalogue.check_scripts(&app.plugins.runtime, &tenant, validated).await;
-        if files.is_empty() {
+        if draft.files.is_empty() {
             return Ok(Validation::new(tenant, validated, Vec::new()));
         }
         off_thread(move || {
-            let files = validated.plan.as_mut().map(|plan| files.attach(plan, &tenant)).transpose()?;
+            let files =
+                validated.plan.as_mut().map(|plan| draft.files.clone().attach(plan, &tenant)).transpose()?;
             Ok(Validation::new(tenant, validated, files.unwrap_or_default()))
         })
         .await?
@@ -211,22 +183,41 @@ fn validate_text<'a>(
 }
 
 /// Returns whether compiling the manifest may block a thread. Regular expressions can be slow, including
-/// those in the schemas of uploaded plugins. A file pattern or a certificate may also need the disk.
-fn may_be_slow(app: &App, principal: &Principal, text: &[u8]) -> bool {
+/// those in the schemas of uploaded plugins. A file pattern or a certificate may also need the disk. No client waits for a
+/// declared file, so it always counts as slow.
+fn may_be_slow(app: &App, principal: &Principal, draft: &Draft) -> bool {
+    let text = &draft.text;
     let sees = |owner: Option<&TenantName>| owner.is_none_or(|owner| principal.sees_tenant(owner));
-    text.len() > LARGE_MANIFEST
+    draft.declared.is_some()
+        || text.len() > LARGE_MANIFEST
         || text.windows(7).any(|word| word == b"matches" || word == b"pattern")
         || text.windows(11).any(|word| word == b"calibration")
         || text.iter().any(|byte| b"*?".contains(byte))
         || app.conductor.registry().plugins().any(|plugin| sees(plugin.tenant.as_ref()))
 }
 
+async fn compile_in_turn(
+    app: &Arc<App>,
+    principal: &Principal,
+    draft: &Arc<Draft>,
+    parsed: Parsed,
+) -> Result<(TenantName, Validated)> {
+    let shared = app.clone();
+    let own = principal.clone();
+    let draft = draft.clone();
+    app.in_turn(principal, move || compile(&shared, &own, &draft, parsed)).await?
+}
+
 /// Compiles the manifest with the plugins that its tenant can see. Returns the tenant's name and the result.
 ///
 /// If the client sent files from the folder of a file pattern, the pattern is matched against these files.
 /// Otherwise it is matched against the files on the host that the tenant may read.
-fn compile(app: &App, principal: &Principal, draft: &Draft) -> Result<(TenantName, Validated)> {
-    let parsed = parse_bytes(draft.declared.as_deref().unwrap_or(FILE), &draft.text);
+fn compile(
+    app: &App,
+    principal: &Principal,
+    draft: &Draft,
+    parsed: Parsed,
+) -> Result<(TenantName, Validated)> {
     let parsed = draft.inputs.give_to(parsed);
     let named = parsed.manifest.as_ref().and_then(|manifest| manifest.tenant.as_deref());
     let name = app.gate.tenant_of(principal, named)?;

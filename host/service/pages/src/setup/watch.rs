@@ -5,7 +5,7 @@ use std::sync::Arc;
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::Principal;
 use inquisitor_app::App;
-use inquisitor_app::admission::{Draft, Replaces, Validation, edit, forms};
+use inquisitor_app::admission::{Draft, Edited, Replaces, Validation, forms};
 use inquisitor_app::queries::{inquiries, watches};
 use inquisitor_conductor::Summary;
 use inquisitor_policy::Origin;
@@ -68,7 +68,7 @@ pub(crate) async fn validate(
 ) -> Result<Validation> {
     let mut draft = Draft::new(text.into());
     if let Some(before) = before {
-        draft = edit::of(app, principal, draft, &before.inquiry.id).await?;
+        draft.edits = Some(Edited::Inquiry(before.inquiry.id.clone()));
         // A form cannot send a certificate, so it also keeps those of an unchanged text.
         draft.certificates = inquisitor_app::queries::plan::certificates(app, &before.inquiry.id).await?;
     }

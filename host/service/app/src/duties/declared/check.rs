@@ -14,7 +14,7 @@ use inquisitor_manifest::{
 use inquisitor_policy::{DEFAULT_TENANT, Role};
 use inquisitor_values::{TenantName, WatchId};
 
-use crate::admission::{self, Draft, Inputs, Validation};
+use crate::admission::{self, Draft, Edited, Inputs, Validation};
 use crate::procedure::{Procedure, Source};
 use crate::state::{App, off_thread};
 
@@ -96,7 +96,7 @@ pub(super) async fn validate(
         Draft { declared: Some(file.to_owned()), inputs: Inputs::Unknown, certificates, ..Draft::new(text) };
     // The centre of a site has already decided what an edit keeps.
     if app.config.site.is_none() {
-        draft = admission::edit::of_running(app, principal, draft).await?;
+        draft.edits = Some(Edited::Running);
     }
     admission::validate(app, principal, draft).await
 }

@@ -11,7 +11,7 @@ use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::inquiries::{SubmittedInquiry, ValidationReport};
 use inquisitor_api_types::problem::Problem;
 use inquisitor_app::App;
-use inquisitor_app::admission::{self, Draft, Inputs, Replaces, Submitted, Validation};
+use inquisitor_app::admission::{self, Draft, Edited, Inputs, Replaces, Submitted, Validation};
 use inquisitor_manifest::Severity;
 use inquisitor_policy::Origin;
 use inquisitor_values::InquiryId;
@@ -101,7 +101,7 @@ pub(super) async fn submit(
     let inputs = if query.dry_run == Some(true) { Inputs::for_check(given) } else { Inputs::Given(given) };
     let mut draft = receive(&app, &headers, body, inputs).await?;
     if query.replace == Some(true) {
-        draft = admission::edit::of_running(&app, &principal, draft).await?;
+        draft.edits = Some(Edited::Running);
     }
     let validation = validate_and_count(&app, &principal, draft).await?;
     if query.dry_run == Some(true) && validation.validated.plan.is_some() {
