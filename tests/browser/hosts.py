@@ -16,8 +16,8 @@ REPOSITORY = Path(__file__).resolve().parents[2]
 TARGET = REPOSITORY / os.environ.get("CARGO_TARGET_DIR", "target")
 BINARY = Path(os.environ.get("INQUISITOR_TEST_BINARY") or TARGET / "debug/inquisitor")
 
-# The longest wait in seconds. It allows for a debug build on a busy machine.
-PATIENCE = 90
+# The longest wait in seconds. The host compiles a plugin at low priority, which can take minutes beside the other tests.
+PATIENCE = 300
 
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
