@@ -1,5 +1,6 @@
 //! Typed columnar batches, and the traits for the sources that yield them.
 
+use inquisitor_columns::labels::StatusField;
 use inquisitor_model::explanation::Explanation;
 
 pub use crate::column::{ColumnInfo, ColumnType};
@@ -97,6 +98,12 @@ pub struct Selection {
     pub where_equal: Vec<(String, Scalar)>,
     /// The index of the source's row at which reading starts.
     pub from_row: u64,
+}
+
+/// Returns whether a label is a status and not an id. A status that cannot be read may report a fault, so it must not pass
+/// for a missing one.
+pub(crate) fn is_status(label: &str) -> bool {
+    StatusField::of(label, label).is_some()
 }
 
 /// Why a source gave no rows.

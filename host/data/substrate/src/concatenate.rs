@@ -8,7 +8,7 @@ use inquisitor_model::legacy;
 use inquisitor_values::Parameter;
 
 use crate::batch::{
-    Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError,
+    Batch, Column, ColumnInfo, ColumnType, ColumnValues, Rows, Selection, Source, SourceError, is_status,
 };
 use crate::description::{Description, MAX_PLACEHOLDER_LINES, Skipped, Zone};
 use crate::error::OpenError;
@@ -256,10 +256,10 @@ struct Chain {
 }
 
 impl Chain {
-    /// Returns whether `part` has no such label. It may also have a column of another type under that name.
+    /// Returns whether `part` has no such label. Ids of another type count as missing.
     fn lacks_label(&self, part: &Part, wanted: &ColumnInfo) -> bool {
         self.selection.labels.contains(&wanted.name)
-            && !part.column(&wanted.name).is_ok_and(|own| own.kind == wanted.kind)
+            && !part.column(&wanted.name).is_ok_and(|own| own.kind == wanted.kind || is_status(&wanted.name))
     }
 
     /// Returns the selection in the names of `part`.

@@ -5,7 +5,6 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use inquisitor_columns::labels::StatusField;
 use inquisitor_model::cause::{Cause, Excerpt, UnreadableRow};
 use inquisitor_model::explanation::Explanation;
 use inquisitor_model::loss::PossibleValues;
@@ -19,7 +18,7 @@ use super::plain::{Plain, PlainRow, has_plain_numbers};
 use super::possible::Search;
 use super::record::{Fault, Record};
 use super::time::zone::Arrival;
-use crate::batch::{ColumnType, Selection, SourceError};
+use crate::batch::{ColumnType, Selection, SourceError, is_status};
 use crate::cell::{Cell, Gathering, Wanted};
 use crate::description::{ColumnRead, Description, Label, MAX_LABELS, MAX_PLACEHOLDER_LINES};
 use crate::lost::{MAX_MARKERS, Marker, Timeline};
@@ -141,7 +140,7 @@ impl FileRecords {
         let clock =
             dialect.time_column.filter(|time| values.contains(time)).or(of_kind(ColumnType::Timestamp));
         let plain_row = clock.and_then(|clock| PlainRow::of(&dialect, &selected, clock));
-        let statuses = selection.labels.iter().filter(|name| StatusField::of(name, name).is_some());
+        let statuses = selection.labels.iter().filter(|name| is_status(name));
         let filters = selection.where_equal.iter().map(|(name, _)| name);
         let used = values.iter().copied().chain(statuses.chain(filters).filter_map(position)).collect();
         let state = |(index, column): (usize, &Column)| {

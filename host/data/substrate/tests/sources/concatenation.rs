@@ -36,11 +36,15 @@ fn each_part_has_its_own_dialect() {
 }
 
 #[test]
-fn a_part_may_lack_a_label_or_have_it_in_another_type() {
-    let source = record(&["Temp,id\n4.5,abc\n", "Temp\n5.5\n", "id,Temp\n7,6.5\n"]).unwrap();
-    let columns = vec!["id".to_owned(), "Temp".to_owned()];
-    let selection = Selection { columns, labels: vec!["id".to_owned()], ..Selection::default() };
-    assert_eq!(rows(&*source, &selection, 10).unwrap(), [["-", "4.5"], ["-", "5.5"], ["7", "6.5"]]);
+fn a_part_may_lack_a_label_but_no_status_is_passed_over() {
+    let read = |label: &str| {
+        let with = |row: &str| format!("Temp,{label}\n{row}\n");
+        let source = record(&[&with("4.5,0"), "Temp\n5.5\n", &with("6.5,E4")]).unwrap();
+        let columns = vec![label.to_owned(), "Temp".to_owned()];
+        rows(&*source, &Selection { columns, labels: vec![label.to_owned()], ..Selection::default() }, 10)
+    };
+    assert_eq!(read("id").unwrap(), [["0", "4.5"], ["-", "5.5"], ["-", "6.5"]]);
+    assert!(read("error_code").unwrap_err().to_string().contains("has another type than in the other files"));
 }
 
 #[test]
