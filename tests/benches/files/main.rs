@@ -14,17 +14,21 @@ use inquisitor_tests::{released, repository, target};
 use serde_json::{Value, json};
 
 const TIME_FORMATS: [&str; 2] = ["%Y-%m-%dT%H:%M:%SZ", "%Y-%m-%d %H:%M:%S"];
+/// The name and the text of each column of labels.
+const LABELS: [(&str, &str); 2] = [("device", "Fridge-7"), ("status", "OK")];
 
 /// One reading a second of a fridge whose compressor cycles, shown to 0.01 K. Its door is open for ten minutes.
-fn write(file: &Path, rows: usize, time_format: &str) {
+fn write(file: &Path, rows: usize, time_format: &str, labels: &[(&str, &str)]) {
     let mut file = BufWriter::new(File::create(file).unwrap());
-    writeln!(file, "time,temperature").unwrap();
+    let (names, texts): (String, String) =
+        labels.iter().map(|(name, text)| (format!(",{name}"), format!(",{text}"))).unzip();
+    writeln!(file, "time,temperature{names}").unwrap();
     for row in 0..rows {
         let time = jiff::Timestamp::from_second(1_735_689_600 + row as i64).unwrap();
         let scatter = (row * 7919 % 101) as f64 / 1000.0;
         let door = if (rows / 2..rows / 2 + 600).contains(&row) { 5.0 } else { 0.0 };
         let temperature = 5.0 + (row as f64 / 300.0).sin() + scatter + door;
-        writeln!(file, "{},{temperature:.2}", time.strftime(time_format)).unwrap();
+        writeln!(file, "{},{temperature:.2}{texts}", time.strftime(time_format)).unwrap();
     }
     file.into_inner().unwrap().sync_all().unwrap();
 }
@@ -120,20 +124,23 @@ fn main() {
     let folder = tempfile::tempdir().unwrap();
     let file = &folder.path().join("logger.csv");
     // The first run on a machine compiles the plugins.
-    write(file, 2_000, TIME_FORMATS[0]);
+    write(file, 2_000, TIME_FORMATS[0], &[]);
     for mut job in [with("pandas", file), check(file, None), run_thermal(file)] {
         measure(&mut job);
     }
     for (rows, rounds) in if is_smoke { [(2_000, 1), (20_000, 1)] } else { [(1_000_000, 9), (10_000_000, 3)] }
     {
         for time_format in TIME_FORMATS {
-            write(file, rows, time_format);
+            write(file, rows, time_format, &[]);
             println!("\n{rows} rows with times as {time_format}, median of {rounds}");
             compare(file, rows, rounds);
         }
+        write(file, rows, TIME_FORMATS[0], &LABELS);
+        println!("\n{rows} rows with a device and a status, median of {rounds}");
+        compare(file, rows, rounds);
     }
     if !is_smoke {
-        write(file, 20_000_000, TIME_FORMATS[0]);
+        write(file, 20_000_000, TIME_FORMATS[0], &[]);
         let Measured { seconds, memory, output } = measure(&mut check(file, None));
         let reasons = output["finding"]["reasons"].to_string();
         assert!(reasons.contains("more than 15 million readings"), "{reasons}");
