@@ -22,7 +22,7 @@ impl<'b> Runs<'b> {
     ) -> Result<Self, SubstrateError> {
         let columns: Vec<_> = names.iter().map(|name| Column::of(batch, name)).collect::<Result<_, _>>()?;
         let mut relevant = Vec::from_iter(names.iter().zip(&columns));
-        relevant.retain(|(name, _)| !is_irrelevant(name));
+        relevant.retain(|(name, column)| !matches!(column, Column::Constant(_)) && !is_irrelevant(name));
         let mut bounds = vec![0];
         if !relevant.is_empty() {
             bounds.extend(
@@ -46,16 +46,20 @@ impl<'b> Runs<'b> {
     /// Returns the label of a row, unless it is missing. `column` is a position in the names of the labels.
     pub(crate) fn label(&self, column: usize, row: usize) -> Option<Cow<'_, str>> {
         match &self.columns[column] {
-            Column::Texts(cells) => {
-                Some(cells.get(row)?.trim()).filter(|text| !text.is_empty()).map(Cow::from)
-            }
+            Column::Constant(text) => trimmed(text),
+            Column::Texts(cells) => trimmed(cells.get(row)?),
             Column::Integers(cells) => Some(cells.get(row)?.to_string().into()),
             Column::Booleans(cells) => Some(cells.get(row)?.to_string().into()),
         }
     }
 }
 
+fn trimmed(text: &str) -> Option<Cow<'_, str>> {
+    Some(text.trim()).filter(|text| !text.is_empty()).map(Cow::from)
+}
+
 enum Column<'b> {
+    Constant(&'b str),
     Texts(Cells<'b, String>),
     Integers(Cells<'b, i64>),
     Booleans(Cells<'b, bool>),
@@ -63,6 +67,9 @@ enum Column<'b> {
 
 impl<'b> Column<'b> {
     fn of(batch: &'b Batch, name: &str) -> Result<Self, SubstrateError> {
+        if let Some(text) = batch.constant_label(name) {
+            return Ok(Self::Constant(text));
+        }
         let integers = batch.i64_column(name).map(Self::Integers);
         let booleans = batch.bool_column(name).map(Self::Booleans);
         integers.or(booleans).or_else(|_| batch.text_column(name).map(Self::Texts))
@@ -70,6 +77,7 @@ impl<'b> Column<'b> {
 
     fn changes_at(&self, row: usize) -> bool {
         match self {
+            Self::Constant(_) => false,
             Self::Texts(cells) => cells.get(row) != cells.get(row - 1),
             Self::Integers(cells) => cells.get(row) != cells.get(row - 1),
             Self::Booleans(cells) => cells.get(row) != cells.get(row - 1),

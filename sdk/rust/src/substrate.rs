@@ -207,6 +207,7 @@ impl Selection {
 pub(crate) enum ColumnValues {
     Number(Vec<f64>),
     Integer(Vec<i64>),
+    /// A label that is the same in all rows may have a single entry.
     Text(Vec<String>),
     Boolean(Vec<bool>),
     Bytes(Vec<Vec<u8>>),
@@ -304,8 +305,21 @@ impl Batch {
     pub fn text_column(&self, name: &str) -> Result<Cells<'_, String>, SubstrateError> {
         let column = self.column(name)?;
         match &column.values {
+            ColumnValues::Text(values) if values.len() == 1 => {
+                let values = vec![values[0].clone(); self.rows].into();
+                Ok(Cells { values, present: column.present.as_deref() })
+            }
             ColumnValues::Text(values) => Ok(Cells::new(values, column)),
             other => Err(wrong_type(name, other, "texts")),
+        }
+    }
+
+    /// The text of a [label](Selection::label), if the host has found it to be the same in all rows. A missing text is
+    /// empty. This is much faster than [`Self::text_column`].
+    pub fn constant_label(&self, name: &str) -> Option<&str> {
+        match &self.column(name).ok()?.values {
+            ColumnValues::Text(values) if values.len() == 1 => Some(&values[0]),
+            _ => None,
         }
     }
 
@@ -339,7 +353,7 @@ impl Batch {
     /// If the batch has no such column.
     pub fn value(&self, name: &str, row: usize) -> Result<Option<Value>, SubstrateError> {
         let column = self.column(name)?;
-        if !is_present(column.present.as_deref(), row) {
+        if row >= self.rows || !is_present(column.present.as_deref(), row) {
             return Ok(None);
         }
         Ok(match &column.values {
@@ -347,7 +361,7 @@ impl Batch {
             ColumnValues::Integer(values) | ColumnValues::Timestamp(values) => {
                 values.get(row).map(|value| Value::Integer(*value))
             }
-            ColumnValues::Text(values) => values.get(row).map(|value| Value::Text(value.clone())),
+            ColumnValues::Text(values) => values.get(row).or(values.first()).cloned().map(Value::Text),
             ColumnValues::Boolean(values) => values.get(row).map(|value| Value::Boolean(*value)),
             ColumnValues::Bytes(values) => values.get(row).map(|value| Value::Bytes(value.clone())),
         })
@@ -440,6 +454,17 @@ mod tests {
         assert_eq!(batch.value("t", 1).unwrap(), Some(Value::Text("b".into())));
         assert_eq!(batch.value("t", 2).unwrap(), None);
         assert_eq!(batch.value("i", 99).unwrap(), None);
+    }
+
+    #[test]
+    fn a_constant_label_has_its_text_in_each_row() {
+        let mut batch = batch();
+        assert_eq!(batch.constant_label("t"), None);
+        batch.columns[2] = Column { values: ColumnValues::Text(vec!["OK".into()]), present: None };
+        assert_eq!(batch.constant_label("t"), Some("OK"));
+        assert_eq!(batch.text_column("t").unwrap().all_present().unwrap(), ["OK", "OK", "OK"]);
+        assert_eq!(batch.value("t", 2).unwrap(), Some(Value::Text("OK".into())));
+        assert_eq!(batch.value("t", 3).unwrap(), None);
     }
 
     #[test]

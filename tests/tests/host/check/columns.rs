@@ -182,6 +182,17 @@ fn long_log(header: &str, usual: &str, odd: &str) -> String {
 }
 
 #[test]
+fn a_status_counts_whether_all_rows_have_it_or_only_one() {
+    for (usual, odd, code) in
+        [("OK", "OK", 0), ("", "", 0), ("OK", "FAULT", 3), ("", "FAULT", 3), ("FAULT", "FAULT", 3)]
+    {
+        let text = long_log("Time,Temp (°C),Status", &format!("@,4.5,{usual}"), &format!("@,4.5,{odd}"));
+        let ended = check(&text, "--column 'Temp (°C)'");
+        assert_eq!(ended.code, code, "{usual} and {odd}: {}{}", ended.stdout, ended.stderr);
+    }
+}
+
+#[test]
 fn an_id_or_a_code_beside_a_value_is_no_reading() {
     for (label, usual, odd, options, code) in [
         ("id", "#,@,4.5", "#,garbled,4.5", "--max-loss 2min", 0),

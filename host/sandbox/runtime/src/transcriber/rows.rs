@@ -149,6 +149,8 @@ fn cell(column: &substrate::Column, row: usize) -> Option<Value> {
             number => json!(number.to_string()),
         },
         ColumnValues::Integer(values) => json!(values.get(row)?),
+        // A label that is the same in all rows has one text.
+        ColumnValues::Text(values) if values.len() == 1 => json!(values[0]),
         ColumnValues::Text(values) => json!(values.get(row)?),
         ColumnValues::Boolean(values) => json!(values.get(row)?),
         ColumnValues::Bytes(values) => json!(Data(values.get(row)?.clone())),
@@ -156,4 +158,10 @@ fn cell(column: &substrate::Column, row: usize) -> Option<Value> {
             json!(Timestamp::from_nanos(*values.get(row)?).to_jiff().to_string())
         }
     })
+}
+
+#[test]
+fn a_constant_label_is_recorded_in_each_row() {
+    let label = substrate::Column { values: ColumnValues::Text(vec!["OK".to_owned()]), present: None };
+    assert_eq!(cell(&label, 2), Some(json!("OK")));
 }

@@ -8,4 +8,6 @@ use inquisitor_substrate::batch::Rows;
 pub struct Reader {
     pub(super) rows: Option<Box<dyn Rows>>,
     pub(super) may_block: bool,
+    /// Whether each selected column is a label.
+    pub(super) are_labels: Vec<bool>,
 }

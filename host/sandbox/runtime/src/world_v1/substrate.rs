@@ -97,11 +97,12 @@ impl substrate::HostRows for Guest {
             let message = format!("a selection has at most {MAX_SELECTED} columns and conditions");
             return Ok(Err(SubstrateError::LimitExceeded(message)));
         }
+        let are_labels = selection.columns.iter().map(|name| name.starts_with(LABEL_MARK)).collect();
         let selection = Selection::from(selection);
         let may_block = source.may_block();
         let source: Arc<dyn Source> = source;
         match off_thread(may_block, move || source.open(&selection)).await? {
-            Ok(rows) => Ok(Ok(self.table.push(Reader { rows: Some(rows), may_block })?)),
+            Ok(rows) => Ok(Ok(self.table.push(Reader { rows: Some(rows), may_block, are_labels })?)),
             Err(error) => Ok(Err(source_error(error))),
         }
     }
@@ -134,11 +135,13 @@ impl substrate::HostRows for Guest {
             // thread can run and the call's time limit can be enforced.
             tokio::task::yield_now().await;
         };
-        self.table.get_mut(&reader)?.rows = Some(rows);
+        let place = self.table.get_mut(&reader)?;
+        place.rows = Some(rows);
         match batch {
             Ok(None) => Ok(Ok(None)),
-            Ok(Some(batch)) => {
+            Ok(Some(mut batch)) => {
                 digest_batch(self.rows_digest.get_or_insert_default(), &batch);
+                shorten_labels(&mut batch, &place.are_labels);
                 self.meter.rows += batch.rows as u64;
                 Ok(Ok(Some(wit_batch(batch))))
             }
@@ -205,6 +208,19 @@ fn column_info(info: ColumnInfo) -> substrate::ColumnInfo {
     substrate::ColumnInfo { name: info.name, type_: kind, unit: info.unit }
 }
 
+/// Keeps one text of each label that is the same in all rows. Each text costs a call of the guest's allocator, which takes
+/// longer than the rest of its row.
+fn shorten_labels(batch: &mut Batch, are_labels: &[bool]) {
+    for (column, is_label) in batch.columns.iter_mut().zip(are_labels) {
+        if *is_label
+            && let ColumnValues::Text(texts) = &mut column.values
+            && texts.iter().all(|text| *text == texts[0])
+        {
+            texts.truncate(1);
+        }
+    }
+}
+
 fn wit_batch(batch: Batch) -> substrate::Batch {
     let column = |column: inquisitor_substrate::batch::Column| substrate::Column {
         values: match column.values {
@@ -222,4 +238,16 @@ fn wit_batch(batch: Batch) -> substrate::Batch {
         rows: u32::try_from(batch.rows).unwrap_or(u32::MAX),
         columns: batch.columns.into_iter().map(column).collect(),
     }
+}
+
+#[test]
+fn only_a_constant_label_is_shortened() {
+    let column = |texts: &[&str]| inquisitor_substrate::batch::Column {
+        values: ColumnValues::Text(texts.iter().map(ToString::to_string).collect()),
+        present: None,
+    };
+    let columns = vec![column(&["a", "a"]), column(&["a", "b"]), column(&["a", "a"])];
+    let mut batch = Batch { first_row: 0, rows: 2, columns };
+    shorten_labels(&mut batch, &[true, true, false]);
+    assert_eq!(batch.columns, [column(&["a"]), column(&["a", "b"]), column(&["a", "a"])]);
 }
