@@ -22,14 +22,14 @@ defaults:
 env:
   CARGO_INCREMENTAL: "0"
   # A newer Rust brings new lints, which must not hold up a release.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 
 jobs:
   linux:
     runs-on: ubuntu-24.04
     container:
       # .ci/install needs Debian and root.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # Tests mount volumes, create network namespaces, and wait for orphaned processes to end.
       options: --privileged --init
     timeout-minutes: 120
@@ -40,7 +40,7 @@ jobs:
       # Debian's Node.js is too old for plugins in TypeScript.
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -3,12 +3,12 @@
 # The host with its command line and the plugins that come with it. Build from the root of the repository:
 #   docker build -f deployments/docker/Dockerfile -t inquisitor .
 
-ARG RUST=1.95
+ARG RUST=1.100
 ARG DEBIAN=bookworm
 
 FROM rust:${RUST}-${DEBIAN} AS toolchain
 # rust-toolchain.toml says "stable", which rustup would download. The base image sets RUST_VERSION to the name of its own
-# toolchain, such as 1.95.0 for the tag 1.95. If that toolchain is missing, the build fails instead of downloading one.
+# toolchain, such as 1.100.1 for the tag 1.100. If that toolchain is missing, the build fails instead of downloading one.
 ENV RUSTUP_TOOLCHAIN=${RUST_VERSION} RUSTUP_AUTO_INSTALL=0 CARGO_TERM_COLOR=never
 RUN cargo install cargo-chef --locked --version 0.1.78
 WORKDIR /src

@@ -76,7 +76,7 @@ def test_dependencies_are_built_before_the_sources_come() -> None:
 
 
 def test_the_build_uses_the_toolchain_of_the_base_image_and_downloads_none() -> None:
-    """To rustup, the tag 1.95 and the installed 1.95.0 are different toolchains. Only the base image knows the full name."""
+    """To rustup, the tag 1.100 and the installed 1.100.1 are different toolchains. Only the base image knows the full name."""
     steps = instructions()
     start = next(number for number, (word, rest) in enumerate(steps) if word == "FROM" and rest.startswith("rust:"))
     word, rest = steps[start + 1]

@@ -16,7 +16,7 @@ use crate::files::{entries, files_below, read, slashed};
 use crate::process::{cargo, output};
 
 /// The compiler that builds the committed components. Another version gives other bytes.
-pub(crate) const COMPILER: &str = "1.95.0";
+pub(crate) const COMPILER: &str = "1.100.1";
 
 /// Cargo profile of the components, defined in the Cargo.toml of each workspace.
 const PROFILE: &str = "component";

@@ -1,6 +1,5 @@
 //! Secret keys from options and files, in a wrapper that prevents printing them by accident.
 
-use std::convert::Infallible;
 use std::fmt;
 use std::path::Path;
 use std::str::FromStr;
@@ -64,9 +63,9 @@ impl Secret {
 }
 
 impl FromStr for Secret {
-    type Err = Infallible;
+    type Err = !;
 
-    fn from_str(text: &str) -> Result<Self, Infallible> {
+    fn from_str(text: &str) -> Result<Self, !> {
         Ok(Self(text.to_owned()))
     }
 }

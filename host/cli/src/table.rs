@@ -21,7 +21,7 @@ impl Table {
 
     fn with_width(headings: &[&str], width: Option<u16>) -> Self {
         let mut table = comfy_table::Table::new();
-        table.load_preset(presets::NOTHING).set_header(headings.iter().map(|heading| heading.to_uppercase()));
+        table.load_style(presets::NOTHING).set_header(headings.iter().map(|heading| heading.to_uppercase()));
         if let Some(width) = width {
             table.set_content_arrangement(ContentArrangement::Dynamic).set_width(width);
         }

@@ -245,7 +245,7 @@ impl AttemptStore for MemoryJournal {
 impl Journal for MemoryJournal {
     async fn propose(&self, command: Command) -> Result<Applied, JournalError> {
         let down =
-            self.unavailable.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
+            self.unavailable.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1));
         if down.is_ok() {
             return Err(JournalError::Unavailable("no leader".to_owned()));
         }

@@ -251,8 +251,7 @@ mod tests {
         // Each bit of `pattern` chooses the gateway of a row. Times repeat, and the second pass has the first rows again.
         for pattern in 0..1 << 10 {
             let gateway = |row: &i64| if pattern >> row & 1 == 0 { "g/cpu" } else { "h/cpu" };
-            let row =
-                |row: &i64| Row { time: row * 2 / 3, value: Some((row % 4) as f64).filter(|_| *row != 5) };
+            let row = |row: &i64| Row { time: row * 2 / 3, value: (*row != 5).then_some((row % 4) as f64) };
             let mut by_runs = Sensors::default();
             let mut by_rows = Sensors::default();
             for end in [4, 10] {

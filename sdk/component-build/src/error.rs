@@ -31,7 +31,7 @@ pub enum Error {
     #[error("the component could not be built; the messages are above")]
     BuilderFailed,
     /// Node.js is not installed.
-    #[error("building an instrument in TypeScript takes Node.js 20 or later, and npm")]
+    #[error("building an instrument in TypeScript takes Node.js 26 or later, and npm")]
     NoNode,
     /// There is no compiler for C.
     #[error(

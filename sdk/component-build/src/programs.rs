@@ -8,7 +8,7 @@ use std::process::Command;
 const PYTHON_NAMES: &[&str] = if cfg!(windows) {
     &["python", "py", "python3"]
 } else {
-    &["python3", "python", "python3.14", "python3.13", "python3.12", "python3.11"]
+    &["python3", "python", "python3.15", "python3.14", "python3.13", "python3.12", "python3.11"]
 };
 
 /// The path of a program in a folder.

@@ -10,8 +10,8 @@ from importlib.metadata import distributions
 from pathlib import Path
 from typing import Any
 
-PYTHON = "3.14"
-"""The Python that componentize-py 0.25.1 puts into components."""
+PYTHON = "3.15"
+"""The Python that componentize-py 0.26.0 puts into components."""
 WITH_COMPILED = ["manylinux_2_28_x86_64", "manylinux2014_x86_64"]
 """Platforms for which nearly every compiled package has a wheel. They serve only to find out what depends on what."""
 

@@ -51,7 +51,8 @@ def build(folder: Path, about: About, wit: Path, work: Path, out: Path) -> None:
     world = worlds(wit, work)
     out.parent.mkdir(parents=True, exist_ok=True)
     command = [str(Path(sys.executable).with_name("componentize-py")), "--quiet", "--wit-path", str(world), "--world", "python"]
-    command += ["componentize", "inquisitor_component", "--output", str(out)]
+    # The default name `wit` could be that of a folder in the project.
+    command += ["--bindings-module", "wit_world", "componentize", "inquisitor_component", "--output", str(out)]
     for path in (work / "app", OWN / "_component", work / "project", work / "packages"):
         command += ["--python-path", str(path)]
     # Without an environment, componentize-py adds this machine's packages, and its numpy would hide the stand-in.

@@ -1,6 +1,5 @@
 //! Random numbers from the host. The host records them, so that a session can be repeated with identical bytes.
 
-use std::convert::Infallible;
 use std::rc::Rc;
 
 use rand_core::TryRng;
@@ -72,19 +71,19 @@ impl Random {
 }
 
 impl TryRng for Random {
-    type Error = Infallible;
+    type Error = !;
 
-    fn try_next_u32(&mut self) -> Result<u32, Infallible> {
+    fn try_next_u32(&mut self) -> Result<u32, !> {
         let mut bytes = [0; 4];
         self.fill(&mut bytes);
         Ok(u32::from_le_bytes(bytes))
     }
 
-    fn try_next_u64(&mut self) -> Result<u64, Infallible> {
+    fn try_next_u64(&mut self) -> Result<u64, !> {
         Ok(self.u64())
     }
 
-    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), !> {
         self.fill(bytes);
         Ok(())
     }

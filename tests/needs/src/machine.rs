@@ -57,11 +57,9 @@ pub(crate) fn no_cosign() -> Option<String> {
     unless(has_both, "`.ci/install` has not put cosign and oras into the target folder")
 }
 
-/// The packages that jco depends on do not run on older versions of Node.js.
 pub(crate) fn no_recent_node() -> Option<String> {
-    let script = "const [major, minor] = process.versions.node.split('.').map(Number); \
-                  process.exit(major > 20 || (major == 20 && minor >= 19) ? 0 : 1)";
-    unless(output(Command::new("node").args(["-e", script])).is_some(), "it needs Node.js 20.19 or later")
+    let script = "process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)";
+    unless(output(Command::new("node").args(["-e", script])).is_some(), "it needs Node.js 26 or later")
 }
 
 pub(crate) fn no_namespaces() -> Option<String> {

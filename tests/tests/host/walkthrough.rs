@@ -142,7 +142,7 @@ impl Drop for Walkthrough {
 fn steps(page: &str) -> VecDeque<Step> {
     let mut steps = VecDeque::new();
     let parts: Vec<&str> = page.split("\n```").collect();
-    for pair in parts.chunks_exact(2) {
+    for pair in parts.as_chunks::<2>().0 {
         let (language, block) = pair[1].split_once('\n').unwrap();
         let file = pair[0].trim_end().strip_suffix("`:").and_then(|text| text.rsplit_once("Save this as `"));
         if let Some((_, name)) = file {

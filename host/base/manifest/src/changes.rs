@@ -191,9 +191,7 @@ fn quoted(path: &[&str], value: &Value) -> Option<String> {
         ["requirements", .., "max_gap" | "max_loss" | "delay"] | ["instruments", _, "probe_interval"] => {
             value.as_u64().map(TimeSpan::from_nanos).map(crate::units::show_duration)
         }
-        ["requirements", _, "instruments"] => {
-            Some(value.to_string().replace('"', "")).filter(|_| value.is_array())
-        }
+        ["requirements", _, "instruments"] => value.is_array().then(|| value.to_string().replace('"', "")),
         ["requirements", .., "min" | "max" | "hysteresis" | "agree_within" | "risk"]
         | ["instruments", .., "accuracy"] => value.as_f64().map(|number| number.to_string()),
         ["instruments", _, "calibrations"] => listed(value, calibration).filter(|words| !words.is_empty()),

@@ -45,7 +45,7 @@ impl Kept {
     fn new(guarded: &Arc<Guarded>, limit: usize) -> Option<Self> {
         let nodes = guarded.nodes.get();
         let fits = |kept: usize| kept.checked_add(nodes).filter(|sum| *sum <= limit);
-        KEPT.fetch_update(Ordering::Relaxed, Ordering::Relaxed, fits).ok()?;
+        KEPT.try_update(Ordering::Relaxed, Ordering::Relaxed, fits).ok()?;
         Some(Self(guarded.clone()))
     }
 }

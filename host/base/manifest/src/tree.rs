@@ -221,7 +221,7 @@ impl<'a> At<'a> {
             _ => &[],
         };
         let document = self.document;
-        children.chunks_exact(2).map(move |pair| At { document, key: Some(pair[0]), node: pair[1] })
+        children.as_chunks().0.iter().map(move |&[key, node]| At { document, key: Some(key), node })
     }
 
     /// The value of a declared field.

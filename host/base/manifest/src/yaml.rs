@@ -370,7 +370,7 @@ impl Builder<'_> {
         let tree = &self.tree;
         let source = self.source;
         let many = children.len() / 2 > FEW;
-        for pair in children.chunks_exact(2) {
+        for pair in children.as_chunks::<2>().0 {
             let span = tree.span(pair[0]);
             let Some(key) = tree.scalar_text(source, pair[0]) else {
                 let message = "a key is a list or an object; the fields of a manifest have names";

@@ -52,7 +52,7 @@ where
     let left = AtomicU64::new(total);
     let started = Instant::now();
     join_all((0..writers).map(|_| async {
-        while left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1)).is_ok() {
+        while left.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1)).is_ok() {
             operation().await;
         }
     }))

@@ -1,6 +1,5 @@
 //! Round trips of 1 KiB between two members, beside bare HTTP/2 without TLS and without proof.
 
-use std::convert::Infallible;
 use std::future::Future;
 use std::hint::black_box;
 use std::sync::Arc;
@@ -64,7 +63,7 @@ async fn bare() -> SendRequest<Full<Bytes>> {
         stream.set_nodelay(true).expect("TCP_NODELAY");
         let echo = service_fn(|request: http::Request<hyper::body::Incoming>| async move {
             let body = request.into_body().collect().await.expect("a body").to_bytes();
-            Ok::<_, Infallible>(http::Response::new(Full::new(body)))
+            Ok::<_, !>(http::Response::new(Full::new(body)))
         });
         hyper::server::conn::http2::Builder::new(TokioExecutor::new())
             .serve_connection(TokioIo::new(stream), echo)

@@ -1,6 +1,5 @@
 //! The server side: authentication of connections, limits on requests, and shutdown.
 
-use std::convert::Infallible;
 use std::future::Future;
 use std::io;
 use std::net::SocketAddr;
@@ -246,7 +245,7 @@ impl<H: Handler> Server<H> {
         let service = service_fn(|request| {
             let (server, peer, sender) = (Arc::clone(&self), Arc::clone(&peer), Arc::clone(&sender));
             let workers = workers.clone();
-            async move { Ok::<_, Infallible>(server.request(&peer, workers, sender, request).await.into_http()) }
+            async move { Ok::<_, !>(server.request(&peer, workers, sender, request).await.into_http()) }
         });
         let requests = options.max_requests_per_connection.max(1);
         let connection = hyper::server::conn::http2::Builder::new(TokioExecutor::new())

@@ -48,7 +48,7 @@ pub(crate) fn check(columns: &Columns<'_>, asked: &Asked<'_>) -> Result<(), Ques
         }
         if survey.is_even() && selection.readings.contains(column) {
             let question = question(column, "rises like a time. Does it hold the times of the rows?");
-            return Err(Question { likely: Some(0).filter(|_| mentions_time(&column.name)), ..question });
+            return Err(Question { likely: mentions_time(&column.name).then_some(0), ..question });
         }
     }
     Ok(())

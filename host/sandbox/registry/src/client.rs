@@ -176,7 +176,7 @@ impl<'t> Client<'t> {
         };
         let parts = Vec::from_iter(rest.split('"'));
         let named = BTreeMap::from_iter(
-            parts.chunks_exact(2).map(|pair| (pair[0].trim_matches([',', ' ', '=']), pair[1])),
+            parts.as_chunks::<2>().0.iter().map(|pair| (pair[0].trim_matches([',', ' ', '=']), pair[1])),
         );
         let mut realm = join(&self.reference.base, named.get("realm").unwrap_or(&""))?;
         let scope = format!(

@@ -121,7 +121,7 @@ impl Call {
 
 /// Determines the failure to report for a call in which the guest did not return, for example because it
 /// trapped or ran out of time.
-pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<std::convert::Infallible>) -> Failure {
+pub(crate) fn failure(store: &mut Store<Guest>, outcome: CallEnd<!>) -> Failure {
     let guest = store.data_mut();
     let was_out_of_time = guest.end_grace();
     let limits = &guest.limits;

@@ -248,6 +248,7 @@ impl Plugin {
 }
 
 impl Loaded {
+    #[allow(clippy::result_large_err)] // As for `Plugin::open`.
     async fn open(
         self: &Arc<Self>,
         mut request: SessionRequest,

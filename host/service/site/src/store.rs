@@ -99,8 +99,8 @@ impl Store {
     }
 
     pub(crate) fn parcel(&self, number: u64) -> Result<Vec<u8>, redb::Error> {
-        let found = self.0.begin_read()?.open_table(PARCELS)?.get(number)?;
-        Ok(found.map(|found| found.value().to_vec()).unwrap_or_default())
+        let parcels = self.0.begin_read()?.open_table(PARCELS)?;
+        Ok(parcels.get(number)?.map(|found| found.value().to_vec()).unwrap_or_default())
     }
 
     pub(crate) fn hashes(&self, (from, watch): &WindowKey) -> Result<BTreeSet<ReadingHash>, redb::Error> {

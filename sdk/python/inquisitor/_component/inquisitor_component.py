@@ -11,8 +11,8 @@ import no_tls
 import time_zones
 import wasi_http
 from inquisitor._sandbox import files, interrupts, libraries, offline, stand_ins, waits
-from wit_world import exports
-from wit_world.exports import metadata
+from wit_world.exports.inquisitor import instrument_v1 as exports
+from wit_world.exports.inquisitor.instrument_v1 import instrument, metadata
 
 # Python imports these by itself, when it meets the first text in an encoding, a host's name, or a time to read.
 for name in "idna punycode cp1252 cp437 cp850 latin_1 iso8859_15 utf_16 utf_16_be utf_16_le utf_32".split():
@@ -53,7 +53,7 @@ with offline.importing():
         except Exception as error:
             print(f"note: the component has no `{name}`, for it cannot be imported here: {error!r}", file=sys.stderr)
 
-from instrument import HostLog  # noqa: E402
+from instrument import HostLog, Session  # noqa: E402
 
 for folder in (PACKAGES, os.path.dirname(logging.__path__[0])):
     files.include_libraries(folder)
@@ -62,6 +62,14 @@ sys.dont_write_bytecode = True
 logging.basicConfig(level=logging.INFO, format="%(message)s", handlers=[HostLog()])
 
 
+@instrument.guest
+class Instrument(exports.Instrument):
+    """Names the class of the contract's `session`."""
+
+    session = Session
+
+
+@metadata.guest
 class Metadata(exports.Metadata):
     """What the instrument says of itself."""
 

@@ -1,4 +1,4 @@
-"""The contract's `session`, and the host as it is behind the contract. componentize-py looks for it in a module of this name."""
+"""The contract's `session`, and the host as it is behind the contract."""
 
 import json
 import logging
@@ -17,9 +17,9 @@ from inquisitor._host import Column, Facts
 from inquisitor._reading import EPOCH, Reading, nanoseconds, sample_times
 from inquisitor._sandbox import interrupts
 from inquisitor._session import Session as Work
-from wit_world.exports import instrument
-from wit_world.imports import arrivals, context, state, substrate
-from wit_world.imports import inquisitor_instrument_types as types
+from wit_world.exports.inquisitor.instrument_v1 import instrument
+from wit_world.imports.inquisitor.input_v1 import arrivals
+from wit_world.imports.inquisitor.instrument_v1 import context, state, substrate, types
 
 module = about.module
 _listener.arrivals = arrivals.of_latest_read

@@ -12,8 +12,8 @@ from urllib.response import addinfourl
 
 from componentize_py_types import Err, Ok
 from inquisitor._sandbox import waits
-from wit_world.imports import outgoing_handler, streams
-from wit_world.imports import wasi_http_types as types
+from wit_world.imports.wasi.http_v0_2 import outgoing_handler, types
+from wit_world.imports.wasi.io_v0_2 import streams
 
 CHUNK = 64 << 10
 """Bytes that go between host and guest at once."""

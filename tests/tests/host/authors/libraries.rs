@@ -81,7 +81,7 @@ fn a_script_has_the_usual_drivers() {
 fn a_project_has_its_dependencies_files_and_wheels() {
     let desk = Desk::with_bench();
     desk.python_project("lab", "");
-    desk.write("lab/pyproject.toml", project("'requests==2.34.2', 'minimalmodbus==2.1.1', 'pymodbus==3.16.1', 'pyvisa-py==0.8.1', 'pymeasure==0.16.0'"));
+    desk.write("lab/pyproject.toml", project("'requests==2.34.2', 'minimalmodbus==2.1.1', 'pymodbus==3.17.0', 'pyvisa-py==0.8.1', 'pymeasure==0.16.0'"));
     for (name, text) in [
         ("probe.py", PROBE),
         ("late.py", "ONE = 1"),
@@ -99,7 +99,7 @@ fn a_project_has_its_dependencies_files_and_wheels() {
     desk.says(&call, &readings);
 
     // With a compiled module, the same command builds a component.
-    desk.write("wheel/fast.cpython-314-wasm32-wasi.so", wat::parse_str(EXTENSION).unwrap());
+    desk.write("wheel/fast.cpython-315-wasm32-wasi.so", wat::parse_str(EXTENSION).unwrap());
     for (name, text) in [
         ("METADATA", "Metadata-Version: 2.1\nName: fast\nVersion: 1\n"),
         ("WHEEL", "Wheel-Version: 1.0\n"),
@@ -108,7 +108,7 @@ fn a_project_has_its_dependencies_files_and_wheels() {
         desk.write(&format!("wheel/fast-1.dist-info/{name}"), text);
     }
     desk.ok(
-        "mkdir lab/wheels; python -m zipfile -c lab/wheels/fast-1-cp314-cp314-wasi_0_0_0_wasm32.whl wheel/*",
+        "mkdir lab/wheels; python -m zipfile -c lab/wheels/fast-1-cp315-cp315-wasi_0_0_0_wasm32.whl wheel/*",
     );
     desk.write("lab/probe.py", format!("import fast{PROBE}    assert fast.__doc__ == 'compiled for WASI'\n"));
     desk.says(&format!("{call}; test -f lab/target/lab.wasm"), &readings);

@@ -73,7 +73,7 @@ fn new_projects_in_typescript() {
     // Both templates have the same dependencies.
     desk.ok("cd meter; npm install; npm test; mv node_modules ../table; cd ../table; npm test; mv node_modules ../meter");
     // This is also the lint of the SDK.
-    desk.ok("npx --yes oxlint@1.99.0 --deny-warnings --ignore-pattern node_modules meter table");
+    desk.ok("npx --yes oxlint@1.101.0 --deny-warnings --ignore-pattern node_modules meter table");
     desk.ok("sed -i '/quantity:/s/voltage/volts/' meter/probe.ts");
     let errors = desk.ok("cd meter; ! npx tsc");
     assert!(errors.lines().count() == 2 && errors.contains("Property 'volts' is missing"), "{errors}");

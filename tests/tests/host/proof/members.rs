@@ -1,7 +1,6 @@
 //! Changes the members of a bundle, as a forger would.
 
 use std::collections::{BTreeMap, HashMap};
-use std::convert::Infallible;
 use std::io::Read as _;
 use std::path::Path;
 
@@ -16,9 +15,9 @@ pub(crate) struct Members(pub(super) BTreeMap<String, Vec<u8>>);
 struct Nodes(HashMap<(u8, u64), Hash>);
 
 impl NodeReader for Nodes {
-    type Error = Infallible;
+    type Error = !;
 
-    fn node(&self, level: u8, index: u64) -> Result<Option<Hash>, Infallible> {
+    fn node(&self, level: u8, index: u64) -> Result<Option<Hash>, !> {
         Ok(self.0.get(&(level, index)).copied())
     }
 }

@@ -5,7 +5,6 @@ mod unix;
 #[cfg(windows)]
 mod windows;
 
-use std::convert::Infallible;
 use std::io;
 use std::process::Command;
 
@@ -21,7 +20,7 @@ pub const CAN_BE_REPLACED: bool = cfg!(unix);
 ///
 /// # Errors
 /// If the program cannot be started. The kind is [`io::ErrorKind::WouldBlock`] if `input` does not fit into a pipe.
-pub fn replace(command: &mut Command, input: &[u8]) -> io::Result<Infallible> {
+pub fn replace(command: &mut Command, input: &[u8]) -> io::Result<!> {
     sys::replace(command, input)
 }
 

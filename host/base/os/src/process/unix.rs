@@ -1,6 +1,5 @@
 //! The current process on Linux and macOS.
 
-use std::convert::Infallible;
 use std::io::{self, Write as _};
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
@@ -14,7 +13,7 @@ const NICENESS: i32 = 5;
 /// The most open files that every version of macOS grants, although it reports no hard limit.
 const MACOS_OPEN_FILES: u64 = 10_240;
 
-pub(super) fn replace(command: &mut Command, input: &[u8]) -> io::Result<Infallible> {
+pub(super) fn replace(command: &mut Command, input: &[u8]) -> io::Result<!> {
     let (reader, mut writer) = io::pipe()?;
     // Nobody reads the pipe yet, so writing more than its capacity would block for ever.
     rustix::io::ioctl_fionbio(&writer, true)?;

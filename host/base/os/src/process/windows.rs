@@ -2,7 +2,6 @@
 
 #![allow(unsafe_code)]
 
-use std::convert::Infallible;
 use std::io;
 use std::os::windows::io::AsRawHandle as _;
 use std::process::Command;
@@ -17,7 +16,7 @@ use crate::win32::check;
 /// Windows allows millions of handles. It runs out of ports for connections first, and has this many by default.
 const OPEN_FILES: usize = 16_384;
 
-pub(super) fn replace(_command: &mut Command, _input: &[u8]) -> io::Result<Infallible> {
+pub(super) fn replace(_command: &mut Command, _input: &[u8]) -> io::Result<!> {
     Err(io::ErrorKind::Unsupported.into())
 }
 

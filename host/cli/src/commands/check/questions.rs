@@ -114,7 +114,7 @@ fn ask(question: &Question, options: &Options) -> Option<Options> {
     loop {
         let line = typed(&format!("Type {wanted}, or Enter to stop: ")).filter(|line| !line.is_empty())?;
         let position = line.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
-        let date = Some(Choice::new("date", [&line])).filter(|_| question.asks_for_date);
+        let date = question.asks_for_date.then(|| Choice::new("date", [&line]));
         if let Some(answer) = position.and_then(|position| question.answers.get(position)).or(date.as_ref())
             && let Some(amended) = options.with(answer)
         {

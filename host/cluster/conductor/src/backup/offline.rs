@@ -103,6 +103,7 @@ fn open(layout: &Layout) -> Result<(Option<RaftLog>, Arc<StateStore>, Blobs)> {
 
 /// Applies the committed log entries to the state. Also applies uncommitted entries if `uncommitted` is set
 /// or this member is the only voter. Returns the number of entries that were not applied.
+#[expect(clippy::result_large_err)] // The error is openraft's.
 async fn catch_up(
     log: &mut RaftLog,
     machine: &mut StateMachine,
@@ -122,6 +123,7 @@ async fn catch_up(
 
 /// Applies the log entries with an index below `end`. Returns the index of the first entry that is not
 /// applied.
+#[expect(clippy::result_large_err)] // The error is openraft's.
 async fn apply(log: &mut RaftLog, machine: &mut StateMachine, end: u64) -> Result<u64, StorageError> {
     let (applied, _) = machine.applied_state().await?;
     let mut next = applied.map_or(0, |id| id.index + 1);

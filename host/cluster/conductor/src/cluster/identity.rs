@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use inquisitor_os::file::sync_dir;
 use inquisitor_os::private;
 use inquisitor_values::DataFormat;
-use redb::TableDefinition;
+use redb::{ReadableTable as _, TableDefinition};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use uuid::Uuid;

@@ -163,10 +163,10 @@ fn transaction(shared: &impl Owner, ops: &[Op]) -> Result<()> {
                     facts.insert(*name, value.as_slice()).map_err(store.error())?;
                 }
                 Op::Truncate { from, .. } => {
-                    entries.retain_in::<u64, _>(*from.., |_, _| false).map_err(store.error())?;
+                    entries.retain_in(*from.., |_, _| false).map_err(store.error())?;
                 }
                 Op::Purge { upto, value, .. } => {
-                    entries.retain_in::<u64, _>(..=*upto, |_, _| false).map_err(store.error())?;
+                    entries.retain_in(..=*upto, |_, _| false).map_err(store.error())?;
                     facts.insert(PURGED, value.as_slice()).map_err(store.error())?;
                 }
                 Op::Stop => {}

@@ -112,8 +112,7 @@ impl FileReader {
                     end = Bound::Included(last.value().to_vec());
                 }
             }
-            open.range::<&[u8]>((Bound::Included(from), end.as_ref().map(Vec::as_slice)))
-                .map_err(self.error())
+            open.range_owned((Bound::Included(from), end.as_ref().map(Vec::as_slice))).map_err(self.error())
         };
         let range = self.table(table)?.map(range).transpose()?;
         let from = from.to_vec();

@@ -7,8 +7,8 @@ use std::time::Instant;
 use inquisitor_os::file::allocated_bytes;
 use parking_lot::RwLock;
 use redb::{
-    CompactionError, Database, ReadOnlyTable, ReadableDatabase as _, TableDefinition, TableError,
-    WriteTransaction,
+    CompactionError, CompactionMode, Database, ReadOnlyTable, ReadableDatabase as _, TableDefinition,
+    TableError, WriteTransaction,
 };
 use tokio::sync::SetOnce;
 
@@ -160,7 +160,7 @@ impl Store {
             return Ok(());
         }
         let mut guard = self.database.write();
-        match guard.as_mut().ok_or(ConductorError::Closed)?.compact() {
+        match guard.as_mut().ok_or(ConductorError::Closed)?.compact(CompactionMode::Balanced) {
             Err(CompactionError::TransactionInProgress) => return Ok(()),
             compacted => compacted.map_err(self.error())?,
         };

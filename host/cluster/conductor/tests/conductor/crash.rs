@@ -33,7 +33,7 @@ fn submitting_process() {
             let manifest = &manifest;
             let round = &round;
             async move {
-                for inquiry in 0.. {
+                for inquiry in 0..i32::MAX {
                     let id = format!("{round}-{worker}-{inquiry}");
                     done(conductor, submit(&id, manifest, plan("n", 1))).await;
                     println!("ack submitted {id}");

@@ -43,9 +43,9 @@ pub(crate) struct Keeper<'a> {
 
 impl Keeper<'_> {
     /// Closes periods and delivers their reports in a loop that never returns.
-    pub(crate) async fn keep(&self) -> std::convert::Infallible {
+    pub(crate) async fn keep(&self) -> ! {
         if self.inquiry.plan.calendar().is_none() {
-            return std::future::pending().await;
+            std::future::pending::<!>().await;
         }
         // After a restart, wait before closing a period, so that the instruments can first read the data that
         // have accumulated.

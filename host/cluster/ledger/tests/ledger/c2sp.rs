@@ -1,7 +1,6 @@
 //! Tests that third-party libraries accept our signed checkpoints and proofs.
 
 use std::collections::HashMap;
-use std::convert::Infallible;
 
 use inquisitor_ledger::{
     Frontier, Hash, NodeReader, SignedCheckpoint, Signer, TlogProof, consistency_proof, inclusion_proof,
@@ -16,9 +15,9 @@ struct Ledger {
 }
 
 impl NodeReader for Ledger {
-    type Error = Infallible;
+    type Error = !;
 
-    fn node(&self, level: u8, index: u64) -> Result<Option<Hash>, Infallible> {
+    fn node(&self, level: u8, index: u64) -> Result<Option<Hash>, !> {
         Ok(self.nodes.get(&(level, index)).copied())
     }
 }

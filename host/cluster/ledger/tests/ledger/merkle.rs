@@ -71,7 +71,7 @@ struct Stored {
 }
 
 impl NodeReader for Stored {
-    type Error = std::convert::Infallible;
+    type Error = !;
 
     fn node(&self, level: u8, index: u64) -> Result<Option<Hash>, Self::Error> {
         self.reads.set(self.reads.get() + 1);

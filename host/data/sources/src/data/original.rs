@@ -87,8 +87,6 @@ fn digest(file: &File, version: Version, copy: &mut impl Write) -> Option<String
 
 #[cfg(test)]
 mod tests {
-    use std::io::Write as _;
-
     use super::*;
 
     #[test]

@@ -100,7 +100,7 @@ fn first_number(text: &[u8]) -> Vec<Value> {
     // A space or a second mark may be a slip of the hand.
     let number = number.replace(' ', "").replace("..", ".").replace(",,", ",");
     let mut values = Vec::new();
-    for mark in [b'.', b','] {
+    for mark in *b".," {
         values.extend(Value::with_thousands(number.as_bytes(), mark));
         values.push(Value::of(number.as_bytes(), mark));
     }

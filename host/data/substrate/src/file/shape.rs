@@ -36,7 +36,7 @@ impl Look {
 
 /// Returns whether a text is a number such as `1,305.5` or `1.305,5`.
 fn has_both_marks(text: &[u8]) -> bool {
-    [b'.', b','].into_iter().any(|mark| text.contains(&mark) && Value::with_thousands(text, mark).is_some())
+    (*b".,").into_iter().any(|mark| text.contains(&mark) && Value::with_thousands(text, mark).is_some())
 }
 
 /// The most common [`Look`] of each column.

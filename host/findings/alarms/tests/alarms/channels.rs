@@ -181,7 +181,7 @@ fn a_step_of_the_clock_changes_no_delay_of_single_readings() {
             watch.clock_error = if minute < 2 { 0 } else { -600 };
             let time = watch.calendar(minute);
             let value = if minute < 6 { 11.0 } else { 5.0 };
-            let reading = Reading { time: Some(time).filter(|_| is_dated), ..unnamed(value) };
+            let reading = Reading { time: is_dated.then_some(time), ..unnamed(value) };
             watch.kept.push((time, Observed { time, ..of_readings("a", vec![reading]) }));
             watch.round(minute, &[]);
             assert_eq!(watch.is_open(Above), minute == 5, "{minute}");

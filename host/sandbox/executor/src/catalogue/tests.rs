@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use inquisitor_attempts::AttemptStore as _;
 use inquisitor_manifest::{Catalogue as _, ResolveError};
 use inquisitor_testing::{MemoryJournal, component};
 use inquisitor_values::Timestamp;

@@ -46,7 +46,7 @@ impl Markers {
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes)?;
         let mut markers = Self { file, left: HashMap::new(), free: Vec::new(), lines: bytes.len() / LINE };
-        for (line, text) in bytes.chunks_exact(LINE).enumerate() {
+        for (line, text) in bytes.as_chunks::<LINE>().0.iter().enumerate() {
             match parse(text).filter(|(name, _)| !markers.left.contains_key(*name)) {
                 Some((name, marker)) => drop(markers.left.insert(name.to_owned(), (line, marker))),
                 None => markers.remove(line),

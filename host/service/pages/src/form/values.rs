@@ -1,7 +1,6 @@
 //! Reads the forms that browsers send.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -55,7 +54,7 @@ impl Form {
         let content_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let boundary = multer::parse_boundary(content_type.unwrap_or_default()).map_err(wrong)?;
         let bytes = extract::body(body, limit).await?;
-        let mut parts = Multipart::new(stream::iter([Ok::<_, Infallible>(bytes)]), boundary);
+        let mut parts = Multipart::new(stream::iter([Ok::<_, !>(bytes)]), boundary);
         let mut form = Self::default();
         while let Some(part) = parts.next_field().await.map_err(wrong)? {
             if part.index() >= MAX_PARTS {

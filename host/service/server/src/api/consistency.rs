@@ -110,7 +110,7 @@ pub(super) fn describe(operation: &mut Operation) {
              Inquisitor-Applied-Index and Inquisitor-State-Age-Ms.",
         ))
         .schema(Some(schema));
-    operation.parameters.get_or_insert_default().push(parameter.build());
+    operation.parameters.get_or_insert_default().push(parameter.build().into());
 }
 
 #[cfg(test)]

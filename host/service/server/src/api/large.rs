@@ -9,7 +9,7 @@ use inquisitor_resources::shares::Share;
 pub(crate) fn body(turn: Share, bytes: Bytes) -> Body {
     // A single frame is enough, because the connection layer splits every response into chunks.
     let whole = stream::unfold((Some(bytes), turn), |(bytes, turn)| async move {
-        Some((Ok::<_, std::convert::Infallible>(bytes?), (None, turn)))
+        Some((Ok::<_, !>(bytes?), (None, turn)))
     });
     // Fuse the stream, because the compression layer polls a body again after it has ended.
     Body::from_stream(whole.fuse().boxed())

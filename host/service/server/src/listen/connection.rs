@@ -1,6 +1,5 @@
 //! Serves one HTTP/1.1 or HTTP/2 connection, and enforces its time and size limits.
 
-use std::convert::Infallible;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -115,7 +114,7 @@ async fn answer(
     holder: Arc<OpenConnection>,
     turn: impl Future<Output = ()>,
     under_way: UnderWay,
-) -> Result<Response, Infallible> {
+) -> Result<Response, !> {
     turn.await;
     if holder.taken_away.is_cancelled() {
         // Another connection has taken this connection's slot, so refuse the request. Requests can still

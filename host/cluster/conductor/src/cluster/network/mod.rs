@@ -7,6 +7,8 @@
 //! addressed to another id. A new disk can take over a member's name and address, and must not receive
 //! requests that were meant for the old disk.
 
+#![allow(clippy::result_large_err)] // The errors are openraft's.
+
 pub(crate) mod contacts;
 pub(crate) mod links;
 pub(crate) mod wire;

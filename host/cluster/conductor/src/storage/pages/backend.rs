@@ -1,8 +1,8 @@
 //! Lets redb read and write through a [`CheckedFile`].
 
+use std::fmt;
 use std::ops::Bound;
 use std::sync::Arc;
-use std::{fmt, io};
 
 use redb::backends::FileBackend;
 use redb::{BackendError, StorageBackend};
@@ -22,27 +22,27 @@ impl fmt::Debug for Backend {
 }
 
 impl StorageBackend for Backend {
-    fn len(&self) -> io::Result<u64> {
-        self.file.length()
+    fn len(&self) -> Result<u64, BackendError> {
+        Ok(self.file.length()?)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        self.file.read(offset, out)
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
+        Ok(self.file.read(offset, out)?)
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.file.write(offset, data)
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
+        Ok(self.file.write(offset, data)?)
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
-        self.file.set_length(length)
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
+        Ok(self.file.set_length(length)?)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
-        self.file.sync()
+    fn sync_data(&self) -> Result<(), BackendError> {
+        Ok(self.file.sync()?)
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.locks.close()
     }
 

@@ -38,7 +38,7 @@ fn verify(path: &Path, file: CheckedFile, cache: usize) -> Result<(Database, Arc
     let file = Arc::new(file);
     let locked = file.handle_for_locks().map_err(ConductorError::io("open", path))?;
     let opened = catch_unwind(AssertUnwindSafe(|| {
-        let backend = Backend { file: file.clone(), locks: FileBackend::new(locked)? };
+        let backend = Backend { file: file.clone(), locks: FileBackend::new(locked) };
         Database::builder()
             .set_cache_size(cache)
             .set_check_integrity_on_open(true)

@@ -296,7 +296,7 @@ fn wide_text(data: &[u8], at: usize) -> Option<String> {
 }
 
 fn utf16(bytes: &[u8]) -> String {
-    String::from_utf16_lossy(&Vec::from_iter(bytes.chunks_exact(2).map(|pair| u16_at(pair, 0))))
+    String::from_utf16le_lossy(bytes)
 }
 
 /// Returns 0 beyond the end of `data`.

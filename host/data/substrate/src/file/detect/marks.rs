@@ -9,7 +9,7 @@ use crate::file::time::written::is_bare_clock;
 use crate::file::value::{Value, integer, other_mark};
 use crate::guess::Guess;
 
-const MARKS: [u8; 2] = [b'.', b','];
+const MARKS: [u8; 2] = *b".,";
 
 pub(super) struct Marks {
     pub(super) decimal: u8,

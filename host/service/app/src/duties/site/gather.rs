@@ -1,7 +1,6 @@
 //! Copies the rounds that a site has recorded into its outbox.
 
 use std::collections::{BTreeSet, HashMap};
-use std::convert::Infallible;
 use std::time::Instant;
 
 use inquisitor_access::error::{AppError, Result};
@@ -39,7 +38,7 @@ struct Source {
     last_rows: HashMap<usize, Archive>,
 }
 
-pub(super) async fn follow(app: &App, outbox: &SharedOutbox) -> Result<Infallible, StoreError> {
+pub(super) async fn follow(app: &App, outbox: &SharedOutbox) -> Result<!, StoreError> {
     let mut sources = HashMap::new();
     // The first rounds are saved at once, because they are from before the start.
     let mut saved: Option<Instant> = None;

@@ -1,6 +1,5 @@
 //! Sends a site's reports and deliveries, and acts on the centre's instructions.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -48,7 +47,7 @@ pub(super) async fn follow(
     connection: &Connection,
     outbox: &SharedOutbox,
     watches: &Watches,
-) -> Result<Infallible, StoreError> {
+) -> Result<!, StoreError> {
     let (answered, invited) = watch::channel(Invited::default());
     let mut reporter = Reporter { app, watches, devices: Devices::default(), told: None, known: None };
     let reports = async {
@@ -74,7 +73,7 @@ async fn deliver(
     connection: &Connection,
     outbox: &SharedOutbox,
     mut invited: watch::Receiver<Invited>,
-) -> Result<Infallible, StoreError> {
+) -> Result<!, StoreError> {
     loop {
         // The sender lives as long as this future.
         let _ = invited.changed().await;

@@ -10,7 +10,6 @@
 //! all. A client that reads too slowly misses some live events.
 
 use std::collections::VecDeque;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -179,7 +178,7 @@ enum FollowerState {
 }
 
 impl Follower {
-    fn stream(mut self) -> impl Stream<Item = Result<SseEvent, Infallible>> {
+    fn stream(mut self) -> impl Stream<Item = Result<SseEvent, !>> {
         self.pending.push_back(SseEvent::default().retry(RECONNECT));
         stream::unfold(self, |mut follower| async move {
             let event = follower.next_event().await?;

@@ -2,7 +2,6 @@
 //! files that the manifest refers to.
 
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 
 use bytes::Bytes;
 use futures::stream;
@@ -37,7 +36,7 @@ pub(super) async fn read(headers: &HeaderMap, body: Bytes) -> Result<Draft> {
     };
     let wrong = |error: multer::Error| HttpError::bad_request(format!("the form cannot be read: {error}"));
     let boundary = multer::parse_boundary(content_type).map_err(wrong)?;
-    let mut form = Multipart::new(stream::iter([Ok::<_, Infallible>(body)]), boundary);
+    let mut form = Multipart::new(stream::iter([Ok::<_, !>(body)]), boundary);
     let mut manifest = None;
     let mut files = BTreeMap::new();
     while let Some(part) = form.next_field().await.map_err(wrong)? {

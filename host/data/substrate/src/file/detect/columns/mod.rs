@@ -430,7 +430,7 @@ impl Table<'_> {
             // For live data, ignore the unit column if the manifest declares this value column. Otherwise the
             // first pushed rows could change how later rows are read.
             let is_fixed = self.origin == Origin::Live && self.columns[column].is_declared;
-            self.columns[column].unit_column = Some(units).filter(|_| !is_fixed);
+            self.columns[column].unit_column = (!is_fixed).then_some(units);
             self.hints.units.remove(&self.columns[column].info.name);
         }
         let Some(preamble) = self.layout.map(|layout| &layout.preamble) else { return };

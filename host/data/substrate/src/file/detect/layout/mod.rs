@@ -25,7 +25,7 @@ use crate::file::supplied::Supplied;
 
 /// The delimiters to try. If several fit equally well, the last of them wins. The comma comes first, and so
 /// has the lowest priority, because it may be a decimal mark.
-pub(super) const DELIMITERS: [u8; 4] = [b',', b'|', b';', b'\t'];
+pub(super) const DELIMITERS: [u8; 4] = *b",|;\t";
 
 pub(super) fn detect(
     head: &Head,
