@@ -44,10 +44,11 @@ async def main():
     oven = await server.nodes.objects.add_object(index, "Oven")
 
     async def variable(name, value, engineering_unit=None, status=ua.StatusCodes.Good, answer=None):
-        node = await oven.add_variable(ua.NodeId(name, index), name, value)
+        node = await oven.add_variable_with_id(ua.NodeId(name, index), ua.QualifiedName(name, index), ua.Variant.from_python(value))
         if engineering_unit:
-            await node.add_property(ua.NodeId(f"{name}.Unit", index), "0:EngineeringUnits", engineering_unit)
-        stamped = ua.DataValue(ua.Variant(value), ua.StatusCode(status), SourceTimestamp=MEASURED)
+            property_id = ua.NodeId(f"{name}.Unit", index)
+            await node.add_property_with_id(property_id, ua.QualifiedName("EngineeringUnits"), ua.Variant.from_python(engineering_unit))
+        stamped = ua.DataValue(ua.Variant.from_python(value), ua.StatusCode(status), SourceTimestamp=MEASURED)
         # A write with a bad status would drop the value, which a plugin must meet too.
         server.set_attribute_value_callback(node.nodeid, lambda *_: answer() if answer else stamped)
 
@@ -65,9 +66,9 @@ async def main():
     await variable("Forced", 4.0, celsius, ua.StatusCodes.GoodLocalOverride)
     await variable("Clamped", 4.0, celsius, 0x0600)
     await variable("Live", 0.0, celsius, answer=lambda: now(ua.Variant(8.1, ua.VariantType.Float)))
-    await variable("Counter", 0, answer=lambda: now(ua.Variant(next(numbers))))
-    await variable("Logins", 0, answer=lambda: now(ua.Variant(Users.logins)))
-    await variable("Sessions", 0, answer=lambda: now(ua.Variant(len(server.iserver._external_sessions))))
+    await variable("Counter", 0, answer=lambda: now(ua.Variant.from_python(next(numbers))))
+    await variable("Logins", 0, answer=lambda: now(ua.Variant.from_python(Users.logins)))
+    await variable("Sessions", 0, answer=lambda: now(ua.Variant.from_python(len(server.iserver._external_sessions))))
 
     async with server:
         (folder / "ready").touch()

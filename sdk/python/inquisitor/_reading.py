@@ -108,8 +108,8 @@ def from_tuple(given: Any) -> Reading:
     """A reading from `(quantity, value)` with a unit and an uncertainty after them, or without."""
     if not isinstance(given, (tuple, list)) or not 2 <= len(given) <= 4 or not isinstance(given[0], str):
         raise TypeError(f"{given!r} is no reading; one is (quantity, value, unit, standard uncertainty), the last two optional")
-    quantity, value, unit, uncertainty = (*given, None, None)[:4]
-    return Reading(quantity=quantity, value=value, unit=unit, uncertainty=uncertainty)
+    unit, uncertainty = (*given[2:], None, None)[:2]
+    return Reading(quantity=given[0], value=given[1], unit=unit, uncertainty=uncertainty)
 
 
 def checked(reading: Reading) -> Reading:

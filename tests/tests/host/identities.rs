@@ -201,7 +201,7 @@ fn an_escalation_is_sent_although_an_earlier_route_has_the_same_url() {
     let route = |team: &str, after: &str| {
         format!("{{ url: 'http://{}/', headers: {{ X-Team: {team} }}{after} }}", hook.address)
     };
-    let routes = [route("day", ""), route("night", ", after: 1s"), route("day", ", after: 2s")].join(", ");
+    let routes = [route("day", ""), route("früh", ", after: 1s"), route("day", ", after: 2s")].join(", ");
     submit(&server, &format!("{FRIDGE}alarms: {{ notify: [{routes}] }}"), &[]);
     read(&server, "fridge", 12.0);
 
@@ -209,7 +209,7 @@ fn an_escalation_is_sent_although_an_earlier_route_has_the_same_url() {
     let lines = requests.iter().flat_map(|request| &request.head);
     let mut teams = Vec::from_iter(lines.filter_map(|line| line.strip_prefix("x-team: ")));
     teams.sort_unstable();
-    assert_eq!(teams, ["day", "day", "night"]);
+    assert_eq!(teams, ["day", "day", "früh"]);
 }
 
 #[test]

@@ -492,6 +492,13 @@ mod tests {
     }
 
     #[test]
+    fn lax_yaml_that_a_stored_manifest_may_hold_is_read() {
+        for text in ["commands: [>READ]", "start: '\u{2}'", "notes:\n  - 'one\n  two'"] {
+            assert!(read(&Source::new("f", text), &mut Diagnostics::default()).is_some(), "{text}");
+        }
+    }
+
+    #[test]
     fn aliases_count_towards_the_depth() {
         let nested = format!("a: &a {}{}\n", "[".repeat(40), "]".repeat(40));
         assert_eq!(read_all(&format!("{nested}b: *a\n")).1, []);

@@ -113,7 +113,7 @@ impl HostHeaders {
     ) -> Result<Self, InvalidHeader> {
         let mut all = Vec::new();
         for (name, value) in headers {
-            let header = name.parse().ok().zip(value.parse::<HeaderValue>().ok());
+            let header = name.parse().ok().zip(HeaderValue::from_bytes(value.as_bytes()).ok());
             let (parsed, mut value): (HeaderName, _) = header.ok_or(InvalidHeader(name))?;
             value.set_sensitive(true);
             all.push((parsed, value));
@@ -135,4 +135,13 @@ impl std::fmt::Debug for HostHeaders {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("HostHeaders").field("to", &self.to).finish_non_exhaustive()
     }
+}
+
+#[test]
+fn a_header_may_have_any_letters_but_only_one_line() {
+    let with = |value: &str| {
+        HostHeaders::new("a:80".to_owned(), [("X-Room".to_owned(), value.to_owned())], Redactor::default())
+    };
+    assert_eq!(with("Kühlraum").unwrap().headers[0].1.as_bytes(), "Kühlraum".as_bytes());
+    assert!(with("one\r\ntwo").is_err());
 }

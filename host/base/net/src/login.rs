@@ -34,7 +34,7 @@ impl Login {
         let parameters =
             PasswordParams { username: user, password, uri: target, method: method.as_str(), body: None };
         let answer = challenge.lock().as_mut()?.respond(&parameters).ok()?;
-        let mut value = HeaderValue::from_str(&answer).ok()?;
+        let mut value = HeaderValue::from_bytes(answer.as_bytes()).ok()?;
         value.set_sensitive(true);
         Some(value)
     }

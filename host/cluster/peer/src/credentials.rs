@@ -150,7 +150,8 @@ fn with_secrets(whose: &str, label: &[u8], secret: &[u8], previous: Option<&[u8]
         keys.push(mac.finalize().into_bytes().into());
     }
     // Put no identifying information into the certificate, because unauthenticated clients can see it.
-    let key = KeyPair::generate().map_err(|error| unusable(&error))?;
+    // rcgen's default, P-384, makes each handshake several times slower.
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).map_err(|error| unusable(&error))?;
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();
     let certificate = params.self_signed(&key).map_err(|error| unusable(&error))?;

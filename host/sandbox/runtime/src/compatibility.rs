@@ -19,6 +19,7 @@ impl Inspection {
             .imports
             .iter()
             .filter(|name| !wasi::is_wasi_03(name) && !wasi::provides(name) && !world_v1::provides(name))
+            .filter(|name| !self.type_imports.contains(name))
             .take(MAX_UNKNOWN)
             .map(|name| UnknownImport { name: name.clone(), nearest: nearest(name) })
             .collect();

@@ -4,7 +4,10 @@
 
 use std::sync::Arc;
 
-use wasmparser::{Encoding, Parser, Payload};
+use wasmparser::{
+    ComponentAlias, ComponentExternalKind, ComponentOuterAliasKind, ComponentType, ComponentTypeRef,
+    Encoding, InstanceTypeDeclaration, Parser, Payload, TypeBounds,
+};
 
 use crate::error::LoadError;
 use crate::lines;
@@ -23,6 +26,8 @@ const PAGE: u64 = 65_536;
 pub(crate) struct Inspection {
     /// The names that the outermost component imports. Nested components and modules are not included.
     pub(crate) imports: Vec<String>,
+    /// The imports that only name types, so that a host need not have them. componentize-py leaves some in its components.
+    pub(crate) type_imports: Vec<String>,
     /// The names that the outermost component exports.
     pub(crate) exports: Vec<String>,
     /// The initial size of all memories, in bytes.
@@ -51,6 +56,8 @@ pub(crate) fn inspect(bytes: &[u8]) -> Result<Inspection, LoadError> {
     let mut items = 0;
     // How deep the parser is in nested components and modules; the component's own imports and exports are at depth 1.
     let mut depth = 0_usize;
+    // For each type of the outermost component, whether it is that of an interface with only types.
+    let mut has_only_types = Vec::new();
     for payload in Parser::new(0).parse_all(bytes) {
         match payload.map_err(malformed)? {
             Payload::Version { encoding, .. } => {
@@ -60,15 +67,48 @@ pub(crate) fn inspect(bytes: &[u8]) -> Result<Inspection, LoadError> {
                 depth += 1;
             }
             Payload::End(_) => depth = depth.saturating_sub(1),
+            Payload::ComponentTypeSection(section) if depth == 1 => {
+                for declared in section {
+                    has_only_types.push(is_interface_of_types(&declared.map_err(malformed)?));
+                }
+            }
+            Payload::ComponentAliasSection(section) if depth == 1 => {
+                for alias in section {
+                    if let ComponentAlias::InstanceExport { kind: ComponentExternalKind::Type, .. }
+                    | ComponentAlias::Outer { kind: ComponentOuterAliasKind::Type, .. } =
+                        alias.map_err(malformed)?
+                    {
+                        has_only_types.push(false);
+                    }
+                }
+            }
             Payload::ComponentImportSection(section) if depth == 1 => {
                 for import in section {
-                    found.imports.push(import.map_err(malformed)?.name.name.to_owned());
+                    let import = import.map_err(malformed)?;
+                    let only_names_types = match import.ty {
+                        ComponentTypeRef::Instance(index) => {
+                            has_only_types.get(index as usize) == Some(&true)
+                        }
+                        ComponentTypeRef::Type(bounds) => {
+                            has_only_types.push(false);
+                            matches!(bounds, TypeBounds::Eq(_))
+                        }
+                        _ => false,
+                    };
+                    if only_names_types {
+                        found.type_imports.push(import.name.name.to_owned());
+                    }
+                    found.imports.push(import.name.name.to_owned());
                     count(&mut items)?;
                 }
             }
             Payload::ComponentExportSection(section) if depth == 1 => {
                 for export in section {
-                    found.exports.push(export.map_err(malformed)?.name.name.to_owned());
+                    let export = export.map_err(malformed)?;
+                    if export.kind == ComponentExternalKind::Type {
+                        has_only_types.push(false);
+                    }
+                    found.exports.push(export.name.name.to_owned());
                     count(&mut items)?;
                 }
             }
@@ -102,6 +142,22 @@ pub(crate) fn inspect(bytes: &[u8]) -> Result<Inspection, LoadError> {
         }
     }
     Ok(found)
+}
+
+/// Returns whether an interface has types, and neither functions nor resources.
+fn is_interface_of_types(declared: &ComponentType<'_>) -> bool {
+    let ComponentType::Instance(declarations) = declared else { return false };
+    let mut has_types = false;
+    for declaration in declarations {
+        match declaration {
+            InstanceTypeDeclaration::Export { ty: ComponentTypeRef::Type(TypeBounds::Eq(_)), .. } => {
+                has_types = true;
+            }
+            InstanceTypeDeclaration::Export { .. } => return false,
+            _ => {}
+        }
+    }
+    has_types
 }
 
 #[allow(clippy::needless_pass_by_value)] // For `map_err`.
@@ -144,6 +200,21 @@ mod tests {
         let found = inspect(&bytes).unwrap();
         assert_eq!(found.minimum_memory, 4 * PAGE);
         assert_eq!(found.minimum_table_elements, 15);
+    }
+
+    #[test]
+    fn only_an_import_without_functions_and_resources_needs_nothing() {
+        let bytes = wat::parse_str(
+            r#"(component
+                (import "a:b/types" (instance $types (type $byte u8) (export "byte" (type (eq $byte)))))
+                (alias export $types "byte" (type $byte))
+                (import "byte" (type (eq $byte)))
+                (import "a:b/calls" (instance (type $byte u8) (export "byte" (type (eq $byte))) (export "f" (func))))
+                (import "a:b/handles" (instance (export "handle" (type (sub resource)))))
+                (import "a:b/more" (instance (type $flag bool) (export "flag" (type (eq $flag))))))"#,
+        )
+        .unwrap();
+        assert_eq!(inspect(&bytes).unwrap().type_imports, ["a:b/types", "byte", "a:b/more"]);
     }
 
     proptest::proptest! {

@@ -47,7 +47,7 @@ impl ServerCertVerifier for Careless {
         Ok(HandshakeSignatureValid::assertion())
     }
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        vec![SignatureScheme::ECDSA_NISTP256_SHA256, SignatureScheme::ED25519]
+        provider().signature_verification_algorithms.supported_schemes()
     }
 }
 

@@ -78,7 +78,8 @@ fn authorization(asked: &Topics) -> Result<Option<HeaderValue>, Failure> {
         }
         (None, None) => return Ok(None),
     };
-    let mut value = HeaderValue::try_from(text).map_err(|_| invalid("`token` is not one line of text"))?;
+    let mut value =
+        HeaderValue::from_bytes(text.as_bytes()).map_err(|_| invalid("`token` is not one line of text"))?;
     value.set_sensitive(true);
     Ok(Some(value))
 }

@@ -96,9 +96,9 @@ async fn tapped(
             else {
                 return Err(Error::ConnectionRefused);
             };
-            let head = headers
-                .into_iter()
-                .fold(Response::builder().status(status), |head, (name, value)| head.header(name, value));
+            let head = headers.into_iter().fold(Response::builder().status(status), |head, (name, value)| {
+                head.header(name, value.into_bytes())
+            });
             head.body(receive.0.into()).map_err(|error| Error::InternalError(Some(error.to_string())))?
         }
         Tap::Recorder(recorder) => {

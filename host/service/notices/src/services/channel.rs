@@ -79,7 +79,7 @@ impl Channel {
         if let Some((user, password)) = user.as_ref().zip(password.as_ref()) {
             request = request.header(AUTHORIZATION, basic(user, password));
         } else if let (ReceiverKind::Alertmanager | ReceiverKind::Ntfy, Some(token)) = (kind, secret) {
-            request = request.header(AUTHORIZATION, format!("Bearer {}", token.trim()));
+            request = request.header(AUTHORIZATION, format!("Bearer {}", token.trim()).into_bytes());
         }
         if !body.is_empty() {
             request = request.header(CONTENT_TYPE, "application/json");
@@ -88,7 +88,9 @@ impl Channel {
             .header(USER_AGENT, concat!("inquisitor/", env!("CARGO_PKG_VERSION")))
             .body(body.into())?;
         for (name, value) in headers {
-            request.headers_mut().insert(HeaderName::try_from(name)?, HeaderValue::try_from(value)?);
+            request
+                .headers_mut()
+                .insert(HeaderName::try_from(name)?, HeaderValue::from_bytes(value.as_bytes())?);
         }
         let (head, body) = self.exchange(request).await?.into_parts();
         let status = head.status;

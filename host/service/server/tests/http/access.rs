@@ -19,7 +19,8 @@ async fn without_a_good_key_the_answer_is_always_the_same() {
     let mut answers = vec![
         TestResponse::of(host.request(Method::GET, "/v1/me")).await,
         TestResponse::of(host.request(Method::GET, "/v1/me").header("authorization", "Basic YTpi")).await,
-        TestResponse::of(host.request(Method::GET, "/v1/me").header("x-inquisitor-key", "\u{e9}")).await,
+        TestResponse::of(host.request(Method::GET, "/v1/me").header("x-inquisitor-key", "\u{e9}".as_bytes()))
+            .await,
     ];
     for key in ["inq_unknown", revoked.as_str(), malformed.as_str()] {
         answers.push(TestResponse::of(host.with_key(key, Method::GET, "/v1/me")).await);

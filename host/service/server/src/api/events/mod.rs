@@ -445,7 +445,7 @@ mod tests {
     fn the_last_event_is_a_number_or_not_there() {
         let of = |value: &str| {
             let name = http::HeaderName::from_static("last-event-id");
-            last_event_id(&HeaderMap::from_iter([(name, value.parse().unwrap())]))
+            last_event_id(&HeaderMap::from_iter([(name, value.as_bytes().try_into().unwrap())]))
         };
         assert_eq!(last_event_id(&HeaderMap::new()).unwrap(), None);
         assert_eq!(of("").unwrap(), None);

@@ -226,7 +226,7 @@ mod tests {
             let name = http::HeaderName::from_static("idempotency-key");
             let mut headers = HeaderMap::new();
             for value in values {
-                headers.append(name.clone(), value.parse().unwrap());
+                headers.append(name.clone(), value.as_bytes().try_into().unwrap());
             }
             idempotency_key(&headers)
         };
