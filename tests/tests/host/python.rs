@@ -122,12 +122,13 @@ async def read():
     await plc.connect()
     answer = await asyncio.wait_for(plc.read_holding_registers(0, count=1, device_id=1), 60)
     plc.close()
+    with ModbusTcpClient("localhost", port={plc}, timeout=60) as blocking:
+        assert blocking.read_holding_registers(0, count=1, device_id=1).registers == answer.registers
     return answer.registers[0]
 
 def observe(step):
     yield "raw", asyncio.run(read())
     with ModbusTcpClient("localhost", port={plc}, timeout=60) as plc:
-        # It waits for each answer with `select`.
         for _ in range(5):
             raw = plc.read_holding_registers(0, count=1, device_id=1).registers[0]
         yield "temperature", raw / 100, "Cel", 0.1

@@ -93,11 +93,11 @@ impl CompilerCommand {
 pub struct CompileLimits {
     /// Seconds of CPU time, all threads together.
     pub cpu_seconds: u64,
-    /// The limit on address space, in bytes. The runtime caps it at half of the memory that is available for
-    /// calls into plugins, but does not lower it below 512 MiB.
+    /// The limit on address space, in bytes.
     pub memory_bytes: u64,
-    /// The limit on writable memory, in bytes. While a tenant's upload is compiled, this amount is charged to
-    /// the tenant.
+    /// The limit on writable memory, in bytes. The runtime caps it at half of the memory that is available for
+    /// calls into plugins, but does not lower it below 512 MiB. While a tenant's upload is compiled, this amount
+    /// is charged to the tenant.
     pub data_bytes: u64,
     /// Time until the child is killed.
     pub wall: Duration,
@@ -107,7 +107,7 @@ pub struct CompileLimits {
 
 impl Default for CompileLimits {
     fn default() -> Self {
-        // Compiling a small Python component takes 6 to 13 seconds of CPU time and 360 MiB. The wall time
+        // Compiling a small Python component takes 6 to 13 seconds of CPU time. The wall time
         // limit is long because the child runs at low priority. On a busy machine, its wall time was ten
         // times its CPU time.
         Self {

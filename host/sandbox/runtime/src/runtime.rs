@@ -41,8 +41,7 @@ const DESCRIBE_BYTES: u64 = 4 << 20;
 /// startup.
 const DESCRIBE_HOST_CALLS: u64 = 100_000;
 
-/// The minimum address space for the compiler. With less, it fails on components that embed an interpreter,
-/// which were measured to need 360 MiB.
+/// The minimum writable memory for the compiler, so that a small host can compile its operator's components.
 const LEAST_COMPILER_MEMORY: u64 = 512 << 20;
 
 /// The sandbox that loads and runs plugins. Clones refer to the same sandbox.
@@ -114,7 +113,8 @@ impl Runtime {
         let memory = budget.saturating_sub(budget::reserve(budget));
         // Cap the memory of one session at the total memory available to all sessions.
         config.max_memory = config.max_memory.min(memory) & !0xffff;
-        let compiler = &mut config.compile_limits.memory_bytes;
+        // The address space keeps its own limit, because it also holds this program's code and the allocator's gaps.
+        let compiler = &mut config.compile_limits.data_bytes;
         *compiler = (*compiler).min((memory / 2).max(LEAST_COMPILER_MEMORY));
         let (engine, pooled) = engine::for_running(&config, size).map_err(engine_error)?;
         let ticker = Ticker::start(&engine).map_err(RuntimeError::Thread)?;
@@ -349,7 +349,7 @@ impl Shared {
         if tenant.is_some() {
             // Limit the memory of a tenant's compilation to the tenant's share of the pool, because some
             // components make the compiler use all the memory it is allowed. The operator's components are
-            // exempt because they may need more: compiling a Python component takes 450 MiB.
+            // exempt because they may need more: compiling the plugin `python` takes 700 MiB.
             limits.data_bytes = limits.data_bytes.min((share as u64) << 20);
         }
         let code = compile::compile(&self.cache, component, &config.compiler, limits).await?;

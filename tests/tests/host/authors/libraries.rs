@@ -149,7 +149,7 @@ fn what_cannot_run_is_named() {
 fn a_library_runs_without_its_optional_compiled_part() {
     let desk = Desk::with_bench();
     desk.python_project("optional", "");
-    desk.write("optional/pyproject.toml", project("'PyYAML==6.0.5'"));
+    desk.write("optional/pyproject.toml", project("'PyYAML==6.0.3'"));
     desk.write(
         "optional/probe.py",
         "import yaml\ndef observe(step): yield 'gain', yaml.safe_load('a: 1.5')['a']",
