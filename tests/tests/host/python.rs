@@ -129,6 +129,7 @@ async def read():
 def observe(step):
     yield "raw", asyncio.run(read())
     with ModbusTcpClient("localhost", port={plc}, timeout=60) as plc:
+        # It waits for each answer with `select`.
         for _ in range(5):
             raw = plc.read_holding_registers(0, count=1, device_id=1).registers[0]
         yield "temperature", raw / 100, "Cel", 0.1

@@ -73,28 +73,8 @@ def _visa(module: Any) -> None:
 
 
 def _modbus(module: Any) -> None:
-    """A synchronous client would run its event loop in a thread. Here, the loop runs only while the client waits."""
-    import asyncio
-
-    class Loop:
-        def __init__(self) -> None:
-            self.loop = asyncio.new_event_loop()
-
-        def run(self, request: Any) -> Any:
-            # The caller may be a coroutine of another loop, which waits meanwhile.
-            callers_loop = asyncio._get_running_loop()
-            asyncio._set_running_loop(None)
-            try:
-                # An answer that came too late is received first, so that it does not pass for the answer to this request.
-                self.loop.run_until_complete(asyncio.sleep(0))
-                return self.loop.run_until_complete(request)
-            finally:
-                asyncio._set_running_loop(callers_loop)
-
-        def stop(self) -> None:
-            self.loop.close()
-
-    module._LoopThread = Loop
+    """A blocking client would run an event loop in a thread. With this flag, it uses a plain socket."""
+    module.ModbusTcpClient._run_async = module.ModbusUdpClient._run_async = False
 
 
 def _qcodes_paths(module: Any) -> None:
@@ -106,7 +86,7 @@ REPLACED: dict[str, Callable[[Any], None]] = {"serial.serialposix": _serial, "se
 ADAPTED = REPLACED | {
     "urllib3.connection": _urllib3,
     "requests.adapters": _requests,
-    "pymodbus.client.base": _modbus,
+    "pymodbus.client": _modbus,
     "pyvisa.highlevel": _visa,
     "pyvisa_py.tcpip": _visa_sockets,
     "qcodes.utils.path_helpers": _qcodes_paths,
