@@ -10,6 +10,7 @@ use std::sync::LazyLock;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use inquisitor_model::cause::{Cause, RowFault};
 use inquisitor_substrate::file::{Origin, TextFormat};
 use inquisitor_substrate::message::{Decoded, Decoder, MAX_BYTES, Message, Refused, is_packed};
 use libfuzzer_sys::fuzz_target;
@@ -91,7 +92,8 @@ fn limit_depth(decoder: &Decoder, body: &[u8]) {
     let text = [b"{\"v\":4}\n".as_slice(), &b"{\"a\":".repeat(MAX_DEPTH + 1), body].concat();
     let Ok(decoded) = decoder.decode(&Message::new(&text, NOW)) else { return };
     assert!(decoded.rows > 0, "{decoded:?}");
-    assert!(decoded.faults.first().is_some_and(|fault| fault.contains("levels deep")), "{decoded:?}");
+    let Some(Cause::UnreadableRow(row)) = decoded.faults.first() else { panic!("{decoded:?}") };
+    assert!(matches!(row.fault, RowFault::TooDeep { .. }), "{decoded:?}");
     read_back(decoder, &decoded);
 }
 
