@@ -1,5 +1,7 @@
 //! Finds the imports, exports and sizes that keep an inspected component from being loaded.
 
+use std::collections::HashSet;
+
 use crate::error::{LoadError, UnknownImport};
 use crate::inspect::Inspection;
 use crate::{wasi, world_v1};
@@ -15,11 +17,13 @@ impl Inspection {
         if let Some(import) = self.imports.iter().find(|name| wasi::is_wasi_03(name)) {
             problems.push(LoadError::Wasi03 { import: import.clone() });
         }
+        // An upload may have thousands of long names.
+        let type_imports: HashSet<&String> = self.type_imports.iter().collect();
         let unknown: Vec<_> = self
             .imports
             .iter()
             .filter(|name| !wasi::is_wasi_03(name) && !wasi::provides(name) && !world_v1::provides(name))
-            .filter(|name| !self.type_imports.contains(name))
+            .filter(|name| !type_imports.contains(name))
             .take(MAX_UNKNOWN)
             .map(|name| UnknownImport { name: name.clone(), nearest: nearest(name) })
             .collect();
