@@ -75,6 +75,13 @@ impl MemoryJournal {
                 self.log.lock().unwrap().push(format!("block {inquiry}"));
                 Ok(Applied::Done)
             }
+            Command::Log { inquiry, change, with } => {
+                if let Some(with) = with {
+                    self.apply(*with)?;
+                }
+                self.series.lock().unwrap().entry(inquiry).or_default().change_log(change);
+                Ok(Applied::Done)
+            }
             Command::KeepRounds { inquiry, rounds, .. } => {
                 self.log.lock().unwrap().push(format!("keep {inquiry} {rounds:?}"));
                 Ok(Applied::Done)
@@ -250,7 +257,8 @@ impl Journal for MemoryJournal {
             return Err(JournalError::Unavailable("no leader".to_owned()));
         }
         let unanswered = *self.unanswered_round.lock().unwrap();
-        let is_unanswered = match &command {
+        let records = if let Command::Log { with: Some(with), .. } = &command { with } else { &command };
+        let is_unanswered = match records {
             Command::Record { round, .. } => Some(*round) == unanswered,
             Command::Block { rounds, .. } => rounds.iter().any(|one| Some(one.round) == unanswered),
             _ => false,

@@ -8,6 +8,7 @@ use inquisitor_journal::lineage::{
     AlarmNote, Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings,
     SuccessionKind,
 };
+use inquisitor_journal::log::{Backlog, Position, Reader, RecordedSummaries};
 use inquisitor_journal::{AttemptStore as _, Inquiry, JournalError, LineageStore, StepRecord};
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{InquiryId, Timestamp};
@@ -87,12 +88,30 @@ impl LineageStore for MemoryJournal {
         Ok(self.rounds(id, step, 0).await?.into_iter().rev().take(count).map(|(_, record)| record).collect())
     }
 
+    async fn blocks(&self, id: &InquiryId, from: Position) -> Result<Vec<(Position, Chunk)>, JournalError> {
+        Ok(self.series.lock().unwrap().get(id).map(|series| series.blocks_from(from)).unwrap_or_default())
+    }
+
+    async fn backlog(&self, id: &InquiryId, reader: Reader) -> Result<Backlog, JournalError> {
+        let checkpoint =
+            self.series.lock().unwrap().get(id).and_then(|series| series.readers.get(&reader).cloned());
+        let from = checkpoint.as_ref().map(|checkpoint| checkpoint.position).unwrap_or_default();
+        Ok(Backlog { checkpoint, blocks: self.blocks(id, from).await? })
+    }
+
+    async fn recorded_summaries(&self, _: &InquiryId) -> Result<Vec<RecordedSummaries>, JournalError> {
+        Ok(Vec::new())
+    }
+
     async fn chunks(&self, id: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError> {
         let (link, lineage) = self.lineage(id).await?;
         let mut chunks: Vec<Chunk> = self.series_of(id).chunks.into_iter().map(|one| one.chunk).collect();
         chunks.retain(|chunk| matches!(&wanted, Chunks::Touching(times) if chunk.touches(times)));
+        let Backlog { checkpoint, blocks } = self.backlog(id, Reader::Archiver).await?;
+        let blocks = blocks.into_iter().map(|(_, block)| block).collect();
         Ok(StoredReadings {
             lineage,
+            blocks: checkpoint.map(|_| (id.clone(), blocks)).into_iter().collect(),
             links: [(id.clone(), link)].into(),
             chunks,
             imports: Default::default(),

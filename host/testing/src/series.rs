@@ -2,17 +2,35 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_journal::lineage::{LineageChange, SeriesChunk};
+use inquisitor_journal::lineage::{Chunk, LineageChange, SeriesChunk};
+use inquisitor_journal::log::{LogChange, Position, Reader, ReaderCheckpoint};
 use inquisitor_values::{TenantName, Timestamp};
 
 #[derive(Clone, Default)]
 pub(crate) struct Series {
     pub(crate) batches: u64,
+    /// The log. A block's position is its index.
+    pub(crate) blocks: Vec<Chunk>,
+    pub(crate) readers: BTreeMap<Reader, ReaderCheckpoint>,
     pub(crate) archived: BTreeMap<usize, u32>,
     pub(crate) chunks: Vec<SeriesChunk>,
 }
 
 impl Series {
+    pub(crate) fn change_log(&mut self, change: LogChange) {
+        match change {
+            LogChange::Append(block) => {
+                self.blocks.push(block);
+                self.readers.entry(Reader::Archiver).or_default();
+            }
+            LogChange::Advance(reader, checkpoint) => drop(self.readers.insert(reader, checkpoint)),
+        }
+    }
+
+    pub(crate) fn blocks_from(&self, from: Position) -> Vec<(Position, Chunk)> {
+        (from.0..).map(Position).zip(self.blocks[from.0 as usize..].iter().cloned()).collect()
+    }
+
     pub(crate) fn apply(&mut self, change: LineageChange, at: Timestamp) {
         let (chunk, is_sealed) = match change {
             LineageChange::Commit { archived, chunk: None, .. } => {

@@ -1,5 +1,7 @@
 //! Data directories and backups of every released format open whole. `tests/fixtures/formats` says how they were made.
 
+use std::collections::BTreeSet;
+
 use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::{PATIENCE, Server};
 use inquisitor_tests::{fixture, run};
@@ -118,6 +120,23 @@ fn assert_format(server: &Server, format: u16) {
     assert_eq!(marker, format!("inquisitor data directory, format {format}\n"));
 }
 
+/// Checks that the export of each running watch has all readings that a range of its whole time has.
+fn assert_exports_its_series(server: &Server) {
+    let times = |path: String| {
+        let table = String::from_utf8(body(server, &path)).unwrap();
+        BTreeSet::from_iter(crate::series::column(&table, "time"))
+    };
+    let mut compared = 0;
+    for watch in document(server, "/v1/inquiries?state=running")["items"].as_array().unwrap() {
+        let id = watch["id"].as_str().unwrap();
+        let of_range = times(format!("/v1/inquiries/{id}/periods/2020-01-01../readings"));
+        let of_inquiry = times(format!("/v1/inquiries/{id}/readings?format=csv"));
+        assert_eq!(of_range.difference(&of_inquiry).next(), None, "{}", watch["manifest_id"]);
+        compared += of_inquiry.len();
+    }
+    assert!(compared > 0);
+}
+
 /// Starts a host on the folder, and checks that everything is there and that work goes on.
 fn assert_whole(folder: TempDir, format: u16) {
     let expected = expected(&folder);
@@ -172,6 +191,9 @@ fn assert_whole(folder: TempDir, format: u16) {
     }
 
     assert_on_own_plugins(&server);
+    if format >= 7 {
+        assert_exports_its_series(&server);
+    }
     let id = text("running").rsplit('/').next().unwrap();
     let watch = document(&server, &format!("/v1/inquiries/{id}"))["manifest_id"].clone();
     let running = &format!("/v1/inquiries/{}", watch.as_str().unwrap());

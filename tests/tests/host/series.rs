@@ -73,8 +73,10 @@ fn any_range_is_exported_charted_and_judged_under_the_calibration_of_its_time() 
 
     assert_eq!(entries(&server, "series-sealed")[0]["count"], 1);
     succeeded(server.run(["tenant", "set", "default", "--keep-readings", "1s"]));
+    // The last reading stays for as long as it is only in the log.
     server.until("the removal", || {
-        column(&text(&server, "/v1/inquiries/fridge/periods/1h../readings"), "value").is_empty().then_some(())
+        let values = column(&text(&server, "/v1/inquiries/fridge/periods/1h../readings"), "value");
+        values.iter().all(|value| value != "4.4").then_some(())
     });
     assert_eq!(entries(&server, "series-removed")[0]["rule"], "retention: readings 1s");
 }

@@ -53,12 +53,14 @@ use crate::command::facts::number;
 use crate::error::{ConductorError, Result, chain};
 use crate::log::Shared;
 use crate::raft::Member;
+use crate::state::cursors::own_inbox;
 use crate::state::store::StateStore;
 use crate::state::sweep::{self, Swept};
 use crate::state::usage::{Meter, Usage};
 use crate::state::{list, read};
 use crate::storage::blocking::blocking;
 use crate::storage::key_file::own_signer;
+use inquisitor_journal::InboxChange;
 
 /// The time that opening waits for a single member to become the leader and apply its log. At most a few
 /// thousand batches are reapplied, so only damaged data or a hanging disk can take longer.
@@ -413,6 +415,21 @@ impl AttemptStore for Conductor {
         let inquiry = inquiry.to_owned();
         let step = number("step", step)?;
         Ok(self.read(move |store| read::pushed(store, &inquiry, step)).await?)
+    }
+
+    async fn receive(&self, inquiry: &InquiryId, step: usize, rows: String) -> Result<(), JournalError> {
+        self.change_inbox(inquiry, step, InboxChange::Add(rows)).await
+    }
+
+    async fn received(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+        // Only the leader listens, and it has applied its own additions.
+        let position = number("step", step)?;
+        let inbox = own_inbox(inquiry, position);
+        if !self.read_few(|store| read::has_unread_rows(store, &inbox, position))? {
+            return Ok(Vec::new());
+        }
+        self.change_inbox(inquiry, step, InboxChange::Take).await?;
+        Ok(self.read(move |store| read::pushed(store, &inbox, position)).await?)
     }
 }
 

@@ -13,7 +13,7 @@ use inquisitor_model::reading::StepFailure;
 use inquisitor_values::{Digest, InquiryId, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
-/// The inputs from which the last finding of a continuous inquiry was computed.
+/// The inputs from which the last finding of a continuous inquiry was computed, before data format 13.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RoundsBasis {
     /// The rounds whose readings were judged.
@@ -108,5 +108,21 @@ impl From<Summary> for Carryover {
     fn from(Summary { mut memory, recoverable, behind }: Summary) -> Self {
         (memory.recoverable, memory.behind) = (recoverable, behind);
         memory
+    }
+}
+
+/// Serializes a [`Carryover`] as a [`Summary`].
+pub(crate) mod with_unsaved_fields {
+    use inquisitor_decision::Carryover;
+    use serde::{Deserialize as _, Deserializer, Serialize as _, Serializer};
+
+    use super::Summary;
+
+    pub(crate) fn serialize<S: Serializer>(carryover: &Carryover, serializer: S) -> Result<S::Ok, S::Error> {
+        Summary::from(carryover.clone()).serialize(serializer)
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Carryover, D::Error> {
+        Summary::deserialize(deserializer).map(Carryover::from)
     }
 }

@@ -14,15 +14,16 @@
 //! | `engine` | [`Engine`] | puts the parts together |
 //! | `submit` | `Intake` | makes a new inquiry durable |
 //! | `drive` | `Driver` | takes one inquiry from its current state to its end |
-//! | `continuous` | `Updates` | observes in rounds, and updates the finding |
+//! | `continuous` | `Alarms`, `Updates` | observes in rounds, commits the alarms, and updates the finding |
 //! | [`redraw`] | | draws a stored finding again |
 //! | `periods` | `Keeper` | closes each period with a finding and reports, and judges ranges |
-//! | `archiver` | `Archiver` | copies rounds into chunks before the history drops them |
-//! | `series` | [`SeriesReader`] | reads any range of archived readings |
+//! | `archiver` | `Archiver` | the reader of the log that stores its readings in chunks |
 //! | `conclude` | `Concluder` | draws findings, delivers reports, and queues notices |
-//! | `run` | `Run` | orders the steps of one inquiry, holds its devices, and leases, retries and records each step |
-//! | `history` | `History` | holds the readings that a finding is drawn from |
-//! | `basis` | | what a continuous finding was drawn from |
+//! | `run` | `Run` | orders the steps of one inquiry, holds its devices, records each step, and appends to the log |
+//! | `judge` | `Judge` | the reader of the log that decides alarms and follows losses |
+//! | `verdict`, `basis` | `Checkpoint` | the finding of a watch from its series, and what it was drawn from |
+//! | `series` | [`SeriesReader`] | reads any range of readings, from chunks and from the log |
+//! | `log`, `records` | | the stored blocks of a log, and the rounds in the records of steps |
 //! | [`placement`] | `Pool` | chooses the executor of an attempt |
 
 mod archiver;
@@ -36,11 +37,14 @@ mod drive;
 mod engine;
 mod error;
 mod files;
-mod history;
+mod judge;
+mod log;
 mod overload;
 mod periods;
 pub mod placement;
 pub mod plugin_state;
+mod recorded_rounds;
+mod records;
 pub mod redraw;
 mod run;
 mod series;
@@ -48,6 +52,7 @@ mod signals;
 mod submit;
 #[cfg(test)]
 mod testing;
+mod verdict;
 mod vitals;
 
 pub use self::conclude::outcomes;
@@ -55,13 +60,14 @@ pub use self::drive::Drive;
 pub use self::engine::Engine;
 pub use self::error::EngineError;
 pub use self::files::FileProblem;
-pub use self::history::load::outcome as observed_in;
-pub use self::history::readings::{join_attempts, readings_in};
 pub use self::periods::{DrawnPeriod, PeriodWithReport, Purpose, SeriesRange};
+pub use self::recorded_rounds::RecordedRounds;
+pub use self::records::outcome as observed_in;
+pub use self::records::readings::{join_attempts, readings_in};
 pub use self::run::{Holder, device_holder, next_attempt};
 pub use self::series::{
-    DamagedChunk, Depth, ImportedChunk, LatestReadings, RecordedRounds, Revisions, SeriesReader,
-    imported_chunk, observed_for, read_chunk,
+    DamagedChunk, Depth, ImportedChunk, LatestReadings, Revisions, SeriesReader, imported_chunk,
+    observed_for, read_chunk,
 };
 pub use self::submit::{Submission, Submitted};
 pub use self::vitals::{Health, InstrumentHealth, STALLED_AFTER, Vitals};

@@ -1,26 +1,30 @@
-//! Recomputes a finding from stored data, with the same code that first computed it. This does no I/O, but
+//! Recomputes a finding from stored data, with the same code that first computed it. That
 //! may take minutes.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_alarms::without_repeats;
 use inquisitor_codec::archive::Archive;
 use inquisitor_decision::revisions::{Combined, Edits, Replaced};
 use inquisitor_decision::{Carryover, StepJudge, conclude_unless};
-use inquisitor_journal::StepRecord;
+use inquisitor_journal::{Inquiry, Journal, StepRecord};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::alarm::mark_pauses;
 use inquisitor_model::finding::Finding;
 use inquisitor_model::reading::{Observation, Observed};
+use inquisitor_model::rows::{DatedRow, dated_rows, map_rows, with_rows};
 use inquisitor_report::word;
+use inquisitor_values::Timestamp;
 
 pub use crate::basis::{EarlierPeriod, Edit, PeriodBasis, RoundsBasis};
-use crate::history::load::{observed, round_of};
-use crate::history::{History, Occasion, counts, only_sets};
+
+use crate::error::EngineError;
 use crate::periods::judge::{self, Judged};
+use crate::records::{OnceRecorded, counts, observed, only_sets};
+use crate::series::VerdictReader;
+pub use crate::verdict::SeriesBasis;
 
 static NEVER: AtomicBool = AtomicBool::new(false);
 
@@ -79,24 +83,48 @@ pub struct Redrawn {
 /// # Errors
 /// If a step has no record.
 pub fn once(plan: &Plan, mut records: FinalRecords) -> Result<Option<Redrawn>, RedrawError> {
-    let mut history = History::new(plan, None);
-    for (position, step) in plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
+    let mut recorded = OnceRecorded::default();
+    for (position, step) in
+        plan.steps.iter().enumerate().filter(|(_, step)| counts(step) || only_sets(plan, step))
+    {
         let FinalRecord { record, readings } =
             records.remove(&(position, 0)).ok_or_else(|| not_kept(plan, position, 0))?;
-        history.push(round_of(plan, position, 0, &record, observed(step, &record, readings)));
+        recorded.add(plan, step, &record, readings);
     }
-    for (position, step) in plan.steps.iter().enumerate().filter(|(_, step)| only_sets(plan, step)) {
-        let one = records.remove(&(position, 0)).ok_or_else(|| not_kept(plan, position, 0))?;
-        history.push_setting(plan, position, &one.record, observed(step, &one.record, one.readings));
-    }
-    let finding = history.conclude(plan, Occasion::default(), &NEVER);
-    Ok(finding.map(|finding| Redrawn {
+    let concluded = recorded.conclude(plan, &NEVER);
+    Ok(concluded.map(|(finding, observed)| Redrawn {
         finding,
         plan: plan.clone(),
         edits: Edits::NONE,
-        observed: history.into_observed(),
+        observed,
         needs_summary: false,
     }))
+}
+
+/// Reads the readings that the final finding of a watch has judged, as far as its series still has them.
+///
+/// # Errors
+/// If the series cannot be read.
+pub async fn judged_readings(
+    journal: &dyn Journal,
+    inquiry: &Inquiry,
+    basis: &SeriesBasis,
+) -> Result<Archive, EngineError> {
+    let reader =
+        VerdictReader::open(journal, inquiry, basis.circumstances.clock.since, Some(basis.from)).await?;
+    Ok(reader.read(journal, basis.from..Timestamp::MAX).await?.0)
+}
+
+/// Recomputes the final finding of a watch from its [`judged_readings`]. `own` is the part that the inquiry itself has read.
+pub fn series(plan: &Plan, basis: &SeriesBasis, readings: Archive, own: Archive) -> Option<Redrawn> {
+    let (finding, observed) = basis.conclude(plan, readings, &NEVER)?;
+    // What the predecessors have read may change nothing.
+    let needs_summary = basis.checkpoint.until.is_some() || {
+        let alone =
+            SeriesBasis { checkpoint: Default::default(), ..basis.clone() }.conclude(plan, own, &NEVER);
+        alone.is_none_or(|(alone, _)| alone.verdict != finding.verdict)
+    };
+    Some(Redrawn { finding, plan: plan.clone(), edits: Edits::NONE, observed, needs_summary })
 }
 
 /// Returns the steps whose records have other values in their parameters than the earlier steps have read.
@@ -121,7 +149,7 @@ pub fn with_other_sent_readings(plan: &Plan, records: &FinalRecords) -> Vec<usiz
     found
 }
 
-/// Recomputes the final finding of a continuous inquiry.
+/// Recomputes the final finding of a continuous inquiry from before data format 13.
 ///
 /// # Errors
 /// If a round of the basis has no record, or the basis skips a round that has new readings.
@@ -156,7 +184,7 @@ pub fn rounds(
         }
     }
     if basis.counts_repeats_once {
-        judged = without_repeats(plan, &judged).into_owned();
+        judged = without_repeats(plan, &judged);
     }
     let draw = |memory: &Carryover| {
         Some(conclude_unless(&NEVER, plan, &judged, &basis.failures, Some(basis.clock), memory)?.0)
@@ -168,6 +196,22 @@ pub fn rounds(
     let needs_summary =
         has_forgotten || draw(&memory.only_unread()).is_none_or(|alone| alone.verdict != finding.verdict);
     Ok(Some(Redrawn { finding, plan: plan.clone(), edits: Edits::NONE, observed: judged, needs_summary }))
+}
+
+/// Returns the rounds without the pushed rows that an earlier round of the same step has delivered.
+fn without_repeats(plan: &Plan, rounds: &[Observed]) -> Vec<Observed> {
+    let mut delivered: BTreeMap<&str, HashSet<DatedRow<'_>>> = BTreeMap::new();
+    let mut kept = Vec::new();
+    for round in rounds {
+        let known = delivered.entry(&round.step).or_default();
+        let is_new =
+            |sensor, date, value| if known.contains(&(sensor, date, value)) { None } else { Some(date) };
+        kept.push(with_rows(round, map_rows(&round.observation, is_new)));
+        if plan.source_of_id(&round.instrument).is_some_and(Substrate::is_read_once) {
+            known.extend(dated_rows(round));
+        }
+    }
+    kept
 }
 
 /// Recomputes the finding of a period. `earlier` holds the readings of [`PeriodBasis::earlier`]. `replaced`

@@ -10,6 +10,7 @@ use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::lineage::{LineageChange, Succession};
+use crate::log::LogChange;
 use crate::reports::InlineReports;
 use crate::saved::{ReceiverChange, Savable, SavedKind};
 
@@ -83,6 +84,16 @@ pub enum Command {
         inquiry: InquiryId,
         /// The rounds.
         rounds: Vec<FinishedRound>,
+    },
+    /// Change the log of the inquiry's watch.
+    Log {
+        /// The inquiry.
+        inquiry: InquiryId,
+        /// The change.
+        change: LogChange,
+        /// A command that is committed together with the change, such as the records of a block's rounds. The log changes
+        /// only if that command does change the state.
+        with: Option<Box<Command>>,
     },
     /// Keep the rounds that have opened an alarm beyond the history, so that they can be replayed.
     KeepRounds {
@@ -247,6 +258,15 @@ pub enum Command {
         routes: Option<Vec<Route>>,
         /// When the command was proposed.
         at: Timestamp,
+    },
+    /// Change the inbox that a step with a subscription has to itself.
+    Inbox {
+        /// The inquiry.
+        inquiry: InquiryId,
+        /// The index of the step.
+        step: usize,
+        /// The change.
+        change: InboxChange,
     },
     /// Like `Push`, for rows from a site. Nothing changes if the watch has taken this delivery or a later one.
     Forward {
@@ -544,4 +564,13 @@ pub enum Refusal {
         /// The id asked for.
         pause: u64,
     },
+}
+
+/// A change of a subscription's inbox.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum InboxChange {
+    /// Adds the rows of some messages, as JSON Lines.
+    Add(String),
+    /// Gives the rows so far to the step's current round. A round that fails before this leaves them all in the inbox.
+    Take,
 }

@@ -10,6 +10,7 @@
 pub mod clock_steps;
 mod command;
 pub mod lineage;
+pub mod log;
 mod present;
 mod procedure;
 mod reports;
@@ -24,7 +25,7 @@ pub use inquisitor_attempts::{
     Token, events, execution, recording, rounds,
 };
 
-pub use self::command::{Applied, Command, FinishedRound, Refusal};
+pub use self::command::{Applied, Command, FinishedRound, InboxChange, Refusal};
 pub use self::present::{Present, PresentSource};
 pub use self::procedure::{AnswerError, OpenQuestion, OperatorAnswer, open_questions};
 pub use self::reports::{BASIS, InlineReports};

@@ -138,7 +138,8 @@ pub struct Link {
     pub successor: Option<InquiryId>,
     /// The number of batches in which rounds of this inquiry were archived.
     pub batches: u64,
-    /// The last archived round of each step, keyed by the step's position in the plan.
+    /// The last archived round of each step, keyed by the step's position in the plan. It counts only for an inquiry
+    /// that has no [log](crate::log).
     pub archived: BTreeMap<usize, u32>,
     /// How this inquiry followed the one before. This field exists since data format 11.
     #[serde(
@@ -278,6 +279,8 @@ pub struct StoredReadings {
     pub links: BTreeMap<InquiryId, Link>,
     /// The chunks of the watch's own readings.
     pub chunks: Vec<Chunk>,
+    /// For each of those inquiries that has a log, the selected blocks that are not in the chunks yet.
+    pub blocks: BTreeMap<InquiryId, Vec<Chunk>>,
     /// The chunks of imported readings, by their instrument.
     pub imports: BTreeMap<String, Vec<Chunk>>,
 }

@@ -14,6 +14,7 @@ use crate::command::{Applied, Command};
 use crate::lineage::{
     AlarmNote, Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings,
 };
+use crate::log::{Backlog, Position, Reader, RecordedSummaries};
 use crate::saved::{FailedCleanup, Saved};
 
 /// The size and root hash of the ledger at one moment.
@@ -75,13 +76,13 @@ pub trait Journal: AttemptStore + LineageStore {
         Ok(now)
     }
 
-    /// Returns the positions of the steps that failed to read pushed rows and have not caught up since.
+    /// Returns the positions of the steps that failed to read the rows of an inbox and have not caught up since.
     async fn behind(&self, inquiry: &InquiryId) -> Result<Vec<usize>, JournalError> {
         let _ = inquiry;
         Ok(Vec::new())
     }
 
-    /// Returns the positions of the steps for which pushed rows are waiting.
+    /// Returns the positions of the steps for which rows wait in an inbox.
     async fn steps_with_rows(&self, inquiry: &InquiryId) -> Result<BTreeSet<usize>, JournalError> {
         let _ = inquiry;
         Ok(BTreeSet::new())
@@ -140,6 +141,20 @@ pub trait LineageStore: Send + Sync {
         step: usize,
         count: usize,
     ) -> Result<Vec<StepRecord>, JournalError>;
+
+    /// Returns the blocks that this very inquiry has appended to its log, from a position on.
+    async fn blocks(
+        &self,
+        inquiry: &InquiryId,
+        from: Position,
+    ) -> Result<Vec<(Position, Chunk)>, JournalError>;
+
+    /// Returns the checkpoint of one of this inquiry's readers, and the blocks that the reader has still to read. The
+    /// archiver has a checkpoint from the inquiry's first block on.
+    async fn backlog(&self, inquiry: &InquiryId, reader: Reader) -> Result<Backlog, JournalError>;
+
+    /// Returns the summaries in the records of an inquiry from before data format 13.
+    async fn recorded_summaries(&self, inquiry: &InquiryId) -> Result<Vec<RecordedSummaries>, JournalError>;
 
     /// Returns the chunks of archived readings that `wanted` selects.
     async fn chunks(&self, inquiry: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError>;

@@ -19,6 +19,8 @@ pub(crate) const STAMP: &str = "checkpoint.tsr";
 pub(crate) const MANIFEST: &str = "manifest.yaml";
 pub(crate) const PLAN: &str = "plan.json";
 pub(crate) const FINDING: &str = "finding.json";
+/// The readings that the final finding of a watch has judged.
+pub(crate) const SERIES: &str = "readings/series";
 /// The signatures of the sites that took the readings of a period.
 pub(crate) const SEALS: &str = "seals.json";
 /// The SHA-256 of the PDF that carries the bundle, with its page of signatures and without the bundle.

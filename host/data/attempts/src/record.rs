@@ -2,7 +2,6 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use inquisitor_decision::Carryover;
 use inquisitor_manifest::spec::InputValue;
 use inquisitor_model::call::{LogLine, Transcript, Usage};
 use inquisitor_model::cause::SkipReason;
@@ -37,14 +36,6 @@ pub struct StepRecord {
     pub subscription: Option<String>,
     /// The instrument's requests that were denied.
     pub denials: Vec<String>,
-    /// A summary of the rounds that a continuous inquiry will drop from its history. The driver adds it to
-    /// only some records, but often enough that the history always contains the latest summary.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub memory: Option<Box<Carryover>>,
-    /// The summary of the judge that decides states and alarms. It is stored whenever `memory` is, and also after an
-    /// alarm has opened or closed. Earlier releases ignore it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub judge: Option<Box<inquisitor_alarms::Summary>>,
     /// The time at which the readings' source file was written. No reading in the file can have been taken
     /// later. `None` if the readings are not from a file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -166,8 +157,6 @@ impl StepRecord {
             state: None,
             subscription: None,
             denials: Vec::new(),
-            memory: None,
-            judge: None,
             data_written: None,
             listening: None,
             shortage: None,

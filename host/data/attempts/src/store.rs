@@ -41,7 +41,7 @@ pub enum JournalError {
 }
 
 /// The part of the journal that an executor needs to read the inputs of an attempt and store the blobs of its
-/// result. It has no method to propose a command, so it can be implemented on a host without Raft.
+/// result. Only a leader needs the methods that commit, so it can be implemented on a host without Raft.
 #[async_trait]
 pub trait AttemptStore: Send + Sync {
     /// Returns the cluster's data format, as far as this member knows. The format never decreases.
@@ -65,6 +65,19 @@ pub trait AttemptStore: Send + Sync {
     /// Returns the pushed rows that the current round of a step must read. They are JSON Lines, in the order
     /// in which they were committed. The result is empty if the journal does not support pushed rows.
     async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+        let _ = (inquiry, step);
+        Ok(Vec::new())
+    }
+
+    /// Adds the rows of a broker's messages to the inbox of a step. They are JSON Lines, and are durable when this
+    /// method returns. Fails if the inbox or the disk is full.
+    async fn receive(&self, inquiry: &InquiryId, step: usize, rows: String) -> Result<(), JournalError> {
+        let _ = (inquiry, step, rows);
+        Err(JournalError::Invalid("only a leader listens between rounds".to_owned()))
+    }
+
+    /// Like [`Self::pushed`], for the rows that a step has [received](Self::receive) until now.
+    async fn received(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
         let _ = (inquiry, step);
         Ok(Vec::new())
     }

@@ -80,6 +80,8 @@ pub enum Wanted {
 pub enum Leaving {
     /// The inquiry will continue, either on this host after a restart or on another member.
     ToNextDriver,
+    /// An edit has replaced the inquiry. Its subscriptions stay open for the successor.
+    ToSuccessor,
     /// The inquiry ends.
     ForGood,
 }
@@ -88,7 +90,7 @@ pub enum Leaving {
 pub(crate) struct Pools {
     /// Slots for writing rows to the disk.
     pub(crate) disk: Shares,
-    /// The memory for buffering brokers' messages between two rounds, counted in KiB.
+    /// The memory for the messages of brokers that are not committed yet, counted in KiB.
     pub(crate) messages: Shares,
     pub(crate) recent_messages: Arc<RecentMessages>,
 }

@@ -15,7 +15,6 @@ use serde::{Deserialize, Serialize};
 
 use super::context::{Context, Purpose};
 use super::disagreement::Disagreement;
-use super::known_rows::KnownRows;
 use super::pauses::BegunPauses;
 use super::rounds::{Cursors, RoundsByStep};
 use super::status::Status;
@@ -24,7 +23,7 @@ use super::timeline::{Skew, Timeline};
 use super::unwatched;
 use super::window::{Window, is_each_reading_final};
 
-/// All that the judge remembers between its calls. It is stored with the records of the inquiry.
+/// All that the judge remembers between its calls. It is a part of the judge's checkpoint in the log.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Summary {
     timeline: Timeline,
@@ -38,8 +37,6 @@ pub struct Summary {
     disagreements: BTreeMap<String, BTreeMap<SubjectName, Disagreement>>,
     #[serde(default, skip_serializing_if = "BegunPauses::is_empty")]
     pauses: BegunPauses,
-    #[serde(default, skip_serializing_if = "KnownRows::is_empty")]
-    known_rows: KnownRows,
 }
 
 /// The inputs of one call of the judge, beside the rounds.
@@ -82,7 +79,6 @@ impl Summary {
             subjects: BTreeMap::new(),
             disagreements: BTreeMap::new(),
             pauses: BegunPauses::default(),
-            known_rows: KnownRows::default(),
         }
     }
 
@@ -100,12 +96,22 @@ impl Summary {
         self.timeline.skew.to_calendar(self.timeline.now)
     }
 
+    /// Returns the courses of the subjects. Their times are those of the calendar, unless [the clock was set](Self::has_skew).
+    pub fn courses(&self) -> &Carryover {
+        &self.courses
+    }
+
+    /// Returns whether the watch's time differs from the host's calendar.
+    pub fn has_skew(&self) -> bool {
+        self.timeline.skew != Skew::default()
+    }
+
     /// Returns whether this summary was made after `other`.
     pub fn is_later_than(&self, other: &Self) -> bool {
         self.timeline.now > other.timeline.now
     }
 
-    /// Judges the rounds that are new since the summary was made. `rounds` is the inquiry's history.
+    /// Judges the rounds that are new since the summary was made. `rounds` also has the latest judged ones.
     /// The summary then assumes that the transitions are committed. If `stop` interrupts the work, the summary stays
     /// as it was, and the result is `None`.
     pub fn advance(
@@ -155,7 +161,7 @@ impl Summary {
             }
             (&old.quantity, old.from) == (&new.quantity, new.from) && before.derived == after.derived
         });
-        next.known_rows.hand_over(before, after);
+        next.cursors.hand_over(before, after);
         next.disagreements.retain(|id, instruments| {
             *instruments = going_on(before, after, std::mem::take(instruments));
             after.requirements.iter().any(|asked| asked.id == *id && asked.agree_within().is_some())
@@ -176,8 +182,7 @@ impl Summary {
             self.timeline.advance(conditions.now, conditions.elapsed, interval, rounds, &self.cursors);
         let Timeline { since, now, skew, .. } = self.timeline;
         let settled = self.courses.settled();
-        self.known_rows.advance(plan, rounds, &self.cursors);
-        let window = Window::new(plan, rounds, &self.cursors, &self.timeline, settled, &self.known_rows);
+        let window = Window::new(plan, rounds, &self.cursors, &self.timeline, settled);
         self.cursors.advance(rounds);
 
         let plan = &*in_own_time(plan, skew);

@@ -14,15 +14,14 @@
 //! |---|---|
 //! | `judge` | the summary, and one step of the judge |
 //! | `timeline` | the watch's own time, which ignores the steps of the host's clock |
-//! | `rounds`, `rows` | the judge's input, and how far it has judged that |
-//! | `window`, `known_rows` | which rounds the judge reads, and which of their rows are new |
+//! | `rounds` | the judge's input, and how far it has judged that |
+//! | `window` | which rounds the judge reads, in the watch's time |
 //! | `subject`, `news` | what the judge remembers of one subject, and its new values |
 //! | `excursions`, `overload`, `totals`, `kinetic`, `silence`, `disagreement` | the kinds of alarms |
 //! | `failures` | the alarms for what only a finding shows |
 //! | `excursion` | one excursion, and when its delay runs out |
 //! | `context`, `limit` | one requirement in one step, and one of its limits |
 //! | `pauses` | moves pauses back with the host's clock |
-//! | `repeats` | leaves repeated rows out of the verdict |
 //! | `topic` | turns the decisions on one alarm topic into transitions |
 //! | `unwatched` | closes the alarms whose subject or limit is gone |
 //! | `status` | the states, as a finding shows them |
@@ -35,15 +34,12 @@ mod excursions;
 mod failures;
 mod judge;
 mod kinetic;
-mod known_rows;
 mod limit;
 mod news;
 mod note;
 mod overload;
 mod pauses;
-mod repeats;
 mod rounds;
-mod rows;
 mod severity;
 mod silence;
 mod status;
@@ -57,7 +53,6 @@ mod window;
 pub use self::failures::Failures;
 pub use self::judge::{Conditions, Outcome, Summary};
 pub use self::note::AlarmNote;
-pub use self::repeats::without_repeats;
 pub use self::rounds::{Round, RoundsByStep};
 pub use self::status::Status;
-pub use self::window::is_each_reading_final;
+pub use self::window::{COMPARED_DELIVERIES, is_each_reading_final};

@@ -2,14 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_decision::revisions::reads_alike;
+use inquisitor_manifest::plan::Plan;
+use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::reading::{CLOCK_TOLERANCE, Observed, RECORD_UNTIL, Reading, Value};
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
 
 /// One completed call of an instrument.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Round {
-    /// The readings.
+    /// The readings that no earlier round has delivered.
     pub observed: Observed,
     /// The calendar time at which the call began. Unlike [`Observed::time`], it is never the date of a file.
     pub started: Timestamp,
@@ -56,18 +59,29 @@ impl Cursors {
         self.position(step, rounds).map_or(0, |judged| judged + 1)
     }
 
-    /// Returns the index of the first round whose rows have certainly just arrived.
-    ///
-    /// If the last judged round is not among `rounds`, the first delivery may hold rows from before the watch began, or
-    /// rows that the source has delivered before. A source that is read once does not deliver the latter.
-    pub(super) fn first_with_news(&self, step: &str, rounds: &[Round], is_read_once: bool) -> usize {
-        if let Some(judged) = self.position(step, rounds) {
-            return judged + 1;
-        }
-        if is_read_once && self.0.contains_key(step) {
-            return 0;
+    /// Returns the index of the first round whose rows have certainly just arrived. The first delivery of a step may
+    /// hold rows from before the watch began.
+    pub(super) fn first_with_news(&self, step: &str, rounds: &[Round]) -> usize {
+        if self.0.contains_key(step) {
+            return self.unjudged(step, rounds);
         }
         rounds.iter().position(Round::has_rows).map_or(0, |first| first + 1)
+    }
+
+    /// Forgets the steps that begin with a first delivery after an edit, because they read other data or read them in
+    /// another way. Pushed rows are always news.
+    pub(super) fn hand_over(&mut self, before: &Plan, after: &Plan) {
+        let mut kept = BTreeMap::new();
+        for step in &after.steps {
+            let Some(instrument) = step.action.instrument() else { continue };
+            let source = after.source_of_id(instrument);
+            let is_unchanged =
+                reads_alike(before, after, instrument) && before.source_of_id(instrument) == source;
+            if is_unchanged || source.is_some_and(Substrate::is_read_once) {
+                kept.extend(self.0.remove_entry(&step.name));
+            }
+        }
+        self.0 = kept;
     }
 
     pub(super) fn advance(&mut self, rounds: &RoundsByStep<'_>) {

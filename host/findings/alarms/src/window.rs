@@ -1,22 +1,21 @@
 //! Selects the rounds that the judge reads, and converts their dates to the watch's time.
 //!
-//! A row arrives once. If a later round delivers the same sensor, date and value again, the judge leaves it out.
+//! The rounds come from the log, which has each row once.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Subject, Substrate};
 use inquisitor_model::reading::{CLOCK_TOLERANCE, Observed};
+use inquisitor_model::rows::{Sensor, dated_rows, map_rows, with_rows};
 use inquisitor_values::{InstrumentId, TimeSpan, Timestamp};
 
-use super::known_rows::KnownRows;
 use super::rounds::{Cursors, Round, RoundsByStep};
-use super::rows::{Sensor, dated_rows, dates_overlap, first_time, map_rows, split_known, with_rows};
 use super::timeline::{Skew, Timeline};
 
-/// The number of deliveries before the window with which axioms compare its first readings.
-const COMPARED_DELIVERIES: usize = 8;
+/// The number of earlier rounds with which axioms compare a step's latest readings.
+pub const COMPARED_DELIVERIES: usize = 8;
 
 fn compares_readings(plan: &Plan) -> bool {
     !plan.falsification.axioms.is_empty()
@@ -60,7 +59,7 @@ pub(super) struct Arrival {
     pub(super) time: Timestamp,
 }
 
-/// A round without the rows that earlier rounds have delivered.
+/// The rows of a round that belong to one instrument.
 #[derive(Clone)]
 struct Delivery<'r> {
     rows: Cow<'r, Observed>,
@@ -106,7 +105,6 @@ impl Window {
         cursors: &Cursors,
         timeline: &Timeline,
         settled: Option<Timestamp>,
-        known: &KnownRows,
     ) -> Self {
         let compares_readings = compares_readings(plan);
         let lead = if compares_readings { plan.settling() } else { TimeSpan::ZERO };
@@ -119,7 +117,7 @@ impl Window {
         let deliveries_from = |step: &str, own, from: Timestamp| {
             let from = timeline.skew.to_calendar(from - lead);
             let own = if timeline.has_steps() { own } else { latest_rounds(own, from, compared) };
-            let mut all = deliveries(plan, step, own, cursors, timeline, known);
+            let mut all = deliveries(plan, step, own, cursors, timeline);
             all.extend_from_slice(moved_to(own));
             all
         };
@@ -208,15 +206,11 @@ impl Window {
     }
 }
 
-/// Returns the rounds that may have rows from the calendar time `from` on, and the `compared` deliveries before
-/// them. This keeps the work for an ordinary reading independent of the length of the history. If rounds repeat rows,
-/// all are returned, because any of them may have delivered a row first.
+/// Returns the rounds that may have rows from the calendar time `from` on, and the `compared` deliveries before them.
 fn latest_rounds(rounds: &[Round], from: Timestamp, compared: usize) -> &[Round] {
     let is_before = |round: &Round| round.ended + CLOCK_TOLERANCE < from && round.has_rows();
     let mut before = (0..rounds.len()).rev().filter(|index| is_before(&rounds[*index]));
-    // Take one more, to see whether the first of them repeats its rows.
-    let latest = &rounds[before.nth(compared).unwrap_or(0)..];
-    if dates_overlap(latest.iter().map(|round| &round.observed)) { rounds } else { latest }
+    &rounds[before.nth(compared).unwrap_or(0)..]
 }
 
 /// Returns the new rows that probes took before they were swapped, by the instrument that had the probe then.
@@ -233,14 +227,16 @@ fn from_before_swaps<'r>(
     for (step, own, swap) in swaps {
         let skew = timeline.skew;
         let is_earlier = |date: Timestamp| (swap.from..swap.until).contains(&skew.to_own(date));
-        for (index, round) in own.iter().enumerate().skip(cursors.unjudged(step, own)) {
+        for round in &own[cursors.unjudged(step, own)..] {
             if !round.observed.times().any(is_earlier) {
                 continue;
             }
-            let delivered = own[..index].iter().flat_map(|earlier| dated_rows(&earlier.observed)).collect();
-            let mut rows = first_time(&round.observed, &delivered);
-            rows.observation =
-                map_rows(&rows.observation, |_, date, _| if is_earlier(date) { Some(date) } else { None });
+            let earlier =
+                map_rows(
+                    &round.observed.observation,
+                    |_, date, _| if is_earlier(date) { Some(date) } else { None },
+                );
+            let mut rows = with_rows(&round.observed, earlier);
             rows.instrument.clone_from(&swap.earlier_place);
             let delivery = Delivery {
                 rows: Cow::Owned(rows),
@@ -255,30 +251,23 @@ fn from_before_swaps<'r>(
     moved
 }
 
-/// Returns the rounds of a step that have delivered rows for the first time.
+/// Returns the rounds of a step that have delivered rows.
 fn deliveries<'r>(
     plan: &Plan,
     step: &str,
     rounds: &'r [Round],
     cursors: &Cursors,
     timeline: &Timeline,
-    known: &KnownRows,
 ) -> Vec<Delivery<'r>> {
     let Some(first) = rounds.first() else { return Vec::new() };
     let source = plan.source_of_id(&first.observed.instrument);
     let unjudged = cursors.unjudged(step, rounds);
     let is_read_again = source.is_some_and(Substrate::is_read_again);
-    let first_with_news = cursors.first_with_news(step, rounds, source.is_some_and(Substrate::is_read_once));
+    let first_with_news = cursors.first_with_news(step, rounds);
     let first_with_rows = rounds.iter().position(Round::has_rows);
-    let may_repeat = dates_overlap(rounds.iter().map(|round| &round.observed));
-    let mut delivered = HashSet::new();
     let mut deliveries = Vec::new();
     for (index, (round, skew)) in rounds.iter().zip(timeline.skews(step, rounds)).enumerate() {
         let mut rows = Cow::Borrowed(&round.observed);
-        if may_repeat {
-            rows = Cow::Owned(first_time(&round.observed, &delivered));
-            delivered.extend(dated_rows(&round.observed));
-        }
         if let Some(swap) = timeline.swaps.get(&round.observed.instrument).and_then(|all| all.last()) {
             // The probe took these rows at another place. A date before the watch may come from a wrong clock.
             let elsewhere = timeline.began..swap.until;
@@ -296,24 +285,8 @@ fn deliveries<'r>(
         } else {
             None
         };
-        let has_backlog = is_read_again && Some(index) == first_with_rows;
-        let Some(known) = known.before_history(step).filter(|_| has_backlog) else {
-            deliveries.push(Delivery { rows, round, novelty, has_backlog, skew });
-            continue;
-        };
-        let (old, new) = split_known(&rows, |row| known.contains(row));
-        // The courses continue from the old rows. If a clock was wrong, their dates do not say when they counted.
-        if !known.was_ahead && skew == Skew::default() {
-            deliveries.push(Delivery { rows: Cow::Owned(old), round, novelty, has_backlog, skew });
-        }
-        let novelty = novelty.and(Some(Novelty::New));
-        deliveries.push(Delivery {
-            rows: Cow::Owned(new),
-            round,
-            novelty,
-            has_backlog: novelty.is_none(),
-            skew,
-        });
+        let has_backlog = is_read_again && Some(index) == first_with_rows && novelty != Some(Novelty::New);
+        deliveries.push(Delivery { rows, round, novelty, has_backlog, skew });
     }
     deliveries.retain(|one| !one.rows.observation.is_empty());
     deliveries

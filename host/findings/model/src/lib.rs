@@ -33,6 +33,7 @@ pub mod legacy;
 pub mod loss;
 pub mod reading;
 pub mod reserved;
+pub mod rows;
 pub mod series_key;
 pub mod subject;
 pub mod units;

@@ -40,8 +40,7 @@ use crate::request::{Call, RequestBuilder};
 use crate::sandbox::{KeptSessions, Running, Sandbox};
 use crate::{forwarded, losses};
 
-/// The memory for instruments is divided by this number to size two extra budgets: one for the histories
-/// of continuous inquiries, and one for buffered broker messages.
+/// The memory for instruments is divided by this number to size an extra budget for buffered broker messages.
 ///
 /// Such data may be held for months. If they used the memory for instruments, instruments would have to wait.
 const RETAINED_DIVISOR: usize = 8;
@@ -59,7 +58,6 @@ pub struct LocalExecutor {
     sandbox: Sandbox,
     breakers: Breakers,
     call_slots: Shares,
-    retained_memory: Shares,
     takes_steps: bool,
     disk: Disk,
     traces: Arc<dyn Propagation>,
@@ -129,7 +127,6 @@ impl LocalExecutor {
                 keep_alive: KeepAlive::new(Shares::new(runtime.files().whole() / 4)),
             },
             sandbox: Sandbox::new(runtime, threads, CrashGuard::new(config.running_dir), instances - calls),
-            retained_memory: Shares::new(retained_kib),
             breakers: Breakers::new(config.breaker),
             call_slots: Shares::with_least(calls, MIN_CALLS),
             takes_steps: config.takes_steps,
@@ -171,11 +168,6 @@ impl LocalExecutor {
     /// Returns the number of slots that this host offers for attempts that any host could run.
     pub fn offered_slots(&self) -> usize {
         if self.takes_steps { self.call_slots.whole() } else { 0 }
-    }
-
-    /// Returns the memory budget, in KiB, for the histories of continuous inquiries.
-    pub fn retained_memory(&self) -> &Shares {
-        &self.retained_memory
     }
 
     /// Returns the number and the memory of the sessions that stay open between calls.

@@ -93,8 +93,6 @@ pub(crate) async fn record(
             Some(state) => Some(keep_state(store, state, state_place).await?),
         },
         subscription: None,
-        memory: None,
-        judge: None,
         data_written: None,
         listening: None,
         shortage: None,

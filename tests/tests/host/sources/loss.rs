@@ -1,6 +1,7 @@
 //! One fault test over all sources. The only excursion happens while a connection is cut or the host is down. A finding must then
 //! show the excursion or a loss, and is never VERIFIED. `LOSS_SEED` chooses other moments and other places for the cuts.
 
+use std::collections::BTreeSet;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::process::Command;
@@ -103,7 +104,7 @@ fn publish_at_most_once(broker: &str, topic: &str, payload: &str) {
     publish(broker, false, topic, payload);
 }
 
-fn publish_at_least_once(broker: &str, topic: &str, payload: &str) {
+pub(super) fn publish_at_least_once(broker: &str, topic: &str, payload: &str) {
     let mut broker = TcpStream::connect(broker).unwrap();
     let [whole, of_topic] =
         [4 + topic.len() + payload.len(), topic.len()].map(|length| u8::try_from(length).unwrap());
@@ -290,7 +291,7 @@ fn an_excursion_during_a_fault_is_seen_or_reported_as_a_loss() {
         for (name, finding) in findings_after(fault, &feeds) {
             let expected = match (name, fault) {
                 ("push", _) | ("qos1", Fault::Cut | Fault::OrderlyRestart) => ("FALSIFIED", false),
-                // The messages that the host held are lost, and the broker kept the later ones.
+                // The broker has kept the messages, but the next host cannot know that it has kept all.
                 ("qos1", Fault::Crash) => ("FALSIFIED", true),
                 ("json", Fault::Crash | Fault::OrderlyRestart) => ("FALSIFIED", false),
                 _ => ("INCONCLUSIVE", true),
@@ -361,4 +362,42 @@ fn edits_and_a_rollout_of_the_leader_lose_no_message_of_a_persistent_session() {
     .unwrap();
     let values = crate::series::column(&table, "value");
     assert_eq!(values.iter().filter(|value| value.parse() == Ok(2.0)).count(), 150, "{table}");
+}
+
+#[test]
+fn crashes_of_the_leader_lose_no_message_that_waits_for_its_round() {
+    needs(&[Need::Mosquitto]);
+    let (_broker, port) = mosquitto();
+    let broker = format!("127.0.0.1:{port}");
+    let mut feed = Feed::stream("qos1", "mqtt", &broker, "tank", publish_at_least_once);
+    // Only a new leader and the end of the watch cause a round.
+    feed.instrument["probeInterval"] = json!("1h");
+    let mut cluster = Cluster::start(3);
+    cluster.run(0, ["tenant", "set", "default", "--allow-tcp", &feed.relay.address]);
+    let file = cluster.folder().join("tank.yaml");
+    std::fs::write(&file, feed.manifest()).unwrap();
+    let id = cluster.run(0, ["submit", file.to_str().unwrap()]).stdout.lines().next().unwrap().to_owned();
+    cluster.until("the first round", || {
+        let shown = cluster.run(0, ["inquiry", "show", &id, "--output", "json"]).json();
+        shown["step_details"][0]["outcome"].is_string().then_some(())
+    });
+
+    let mut levels = 100..;
+    for _ in 0..2 {
+        levels.by_ref().take(50).for_each(&feed.send);
+        let leader = cluster.leader();
+        cluster.kill(leader);
+        levels.by_ref().take(50).for_each(&feed.send);
+        cluster.start_member(leader);
+        cluster.until_ready(leader);
+        cluster.until("a subscription", || feed.relay.has_client().then_some(()));
+    }
+    cluster.until("the end", || (cluster.run(0, ["inquiry", "cancel", &id]).code == 0).then_some(()));
+    cluster.until_concluded(0, std::slice::from_ref(&id));
+
+    let table = cluster.run(0, ["inquiry", "readings", &id, "--csv"]).stdout;
+    let stored = BTreeSet::from_iter(
+        crate::series::column(&table, "value").iter().map(|value| value.parse::<f64>().unwrap() as u32),
+    );
+    assert_eq!(stored, BTreeSet::from_iter(100..300));
 }

@@ -1,5 +1,6 @@
 //! Each kind of source with its real peer, or with a mock where no peer can be installed.
 
+mod agreement;
 mod api;
 mod brokers;
 mod damage;

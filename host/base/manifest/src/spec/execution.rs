@@ -19,8 +19,8 @@ pub struct Execution {
     pub attempt_timeout: Option<u64>,
     /// Time limit of the whole inquiry in seconds.
     pub timeout: Option<u64>,
-    /// How many observations of each step a continuous inquiry keeps and evaluates, from 1 to
-    /// [`MAX_HISTORY`]. For older observations, only the digests remain in the ledger.
+    /// How many rounds of each step keep their records in a continuous inquiry, from 1 to [`MAX_HISTORY`]. The
+    /// readings of older rounds remain in the series.
     pub history: u32,
     /// Whether the inquiry continues after an interruption, if the manifest says so. Use `Plan::resumes`, which
     /// applies the default.

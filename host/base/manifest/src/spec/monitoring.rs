@@ -15,8 +15,8 @@ const MAX_RECEIVERS: usize = 8;
 const MIN_REMIND: TimeSpan = TimeSpan::SECOND;
 /// The default of `alarms.remind`.
 pub const DEFAULT_REMIND: TimeSpan = TimeSpan::HOUR;
-/// The minimum history length, in rounds, of an inquiry with periods. Rounds must stay in the history until
-/// they are archived.
+/// The minimum history length, in rounds, of an inquiry with periods. The ledger commits to a batch of readings
+/// whenever half of the history is new, so a shorter one would flood it.
 pub const MIN_PERIOD_HISTORY: u32 = 16;
 
 /// The receivers, the reminders and the periods of a continuous inquiry.

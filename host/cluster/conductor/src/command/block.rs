@@ -1,4 +1,4 @@
-//! Encodes the rounds of a tick as blocks.
+//! Encodes the records of the rounds of a block.
 //!
 //! The proposer writes each record as JSON once, and compresses the rounds of a block together. The log and the state of
 //! every member hold those same bytes.
@@ -14,10 +14,6 @@ use crate::command::parts::RawDigest;
 use crate::error::{ConductorError, Result};
 use crate::storage::compression::{compress, decompress};
 use crate::storage::encoding::{decode, encode};
-
-/// A block is full when its records have this many bytes of JSON. Reading one round decompresses its whole block, so a
-/// wide watch has several blocks for one tick.
-const BLOCK_BYTES: usize = 32 << 10;
 
 /// A block as the log stores it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -77,34 +73,14 @@ pub(crate) struct RecordBytes {
 }
 
 impl Block {
-    /// Encodes rounds as one or more blocks.
-    pub(crate) fn encode_all(mut rounds: Vec<FinishedRound>) -> Result<Vec<Self>> {
+    pub(crate) fn encode(mut rounds: Vec<FinishedRound>) -> Result<Self> {
         rounds.sort_by_key(|one| one.step);
         let has_each_step_once = rounds.is_sorted_by(|one, next| one.step < next.step);
-        if !has_each_step_once || rounds.iter().any(|one| one.round == 0) {
-            let problem = "a block has at most one round of each step, and no first round";
+        if rounds.is_empty() || !has_each_step_once || rounds.iter().any(|one| one.round == 0) {
+            let problem = "a block has a round, at most one of each step, and no first round";
             return Err(ConductorError::Command(problem.to_owned()));
         }
-        let mut blocks = Vec::new();
-        let mut stored = Vec::new();
-        let mut bytes = 0;
-        for round in rounds {
-            let round = StoredRound::of(round)?;
-            bytes += round.record.json.len();
-            stored.push(round);
-            if bytes >= BLOCK_BYTES {
-                blocks.push(Self::of(&stored)?);
-                stored.clear();
-                bytes = 0;
-            }
-        }
-        if !stored.is_empty() {
-            blocks.push(Self::of(&stored)?);
-        }
-        Ok(blocks)
-    }
-
-    fn of(rounds: &[StoredRound]) -> Result<Self> {
+        let rounds = rounds.into_iter().map(StoredRound::of).collect::<Result<Vec<_>>>()?;
         let ended = rounds.iter().map(|round| round.ended).max().unwrap_or_default();
         Ok(Self { ended, rounds: compress(&encode(&rounds)?)?.into() })
     }

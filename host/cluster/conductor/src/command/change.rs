@@ -16,7 +16,9 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use inquisitor_journal::InboxChange;
 use inquisitor_journal::lineage::LineageChange;
+use inquisitor_journal::log::LogChange;
 use inquisitor_journal::saved::{ReceiverChange, SavedKind};
 use inquisitor_journal::{Command, InlineReports, Route};
 use inquisitor_ledger::Hash;
@@ -56,6 +58,10 @@ pub(crate) enum Proposal {
     /// A [`Change::Record`] for one round of a continuous inquiry, which also renews the step's lease. Since data format
     /// 12, [`Change::Block`] takes its place.
     Round { executor: String, started: Timestamp, record: Change },
+    /// A change of a watch's log. It takes effect only if the change in `with` does.
+    Log { inquiry: InquiryId, change: LogChange, with: Option<Change> },
+    /// A change of the inbox that a step has to itself.
+    Inbox { inquiry: InquiryId, step: u32, change: InboxChange },
 }
 
 /// A command as the log stores it.
@@ -230,24 +236,30 @@ pub(crate) enum Change {
 }
 
 impl Proposal {
-    /// Converts a command. Only the rounds of a wide watch become several proposals.
-    pub(crate) fn from_command(command: Command) -> Result<Vec<Self>> {
+    pub(crate) fn from_command(command: Command) -> Result<Self> {
         Ok(match command {
             Command::Authorized { access, change } => {
-                vec![Self::Authorized(*access, Change::from_command(*change)?)]
+                Self::Authorized(*access, Change::from_command(*change)?)
             }
-            Command::Decide { access } => vec![Self::Decided(*access)],
-            Command::Block { inquiry, rounds } => {
-                let blocks = Block::encode_all(rounds)?.into_iter();
-                blocks.map(|block| Self::Plain(Change::Block { inquiry: inquiry.clone(), block })).collect()
+            Command::Decide { access } => Self::Decided(*access),
+            Command::Log { inquiry, change, with } => {
+                let with = with.map(|command| Change::from_command(*command)).transpose()?;
+                Self::Log { inquiry, change, with }
             }
-            plain => vec![Self::Plain(Change::from_command(plain)?)],
+            Command::Inbox { inquiry, step, change } => {
+                Self::Inbox { inquiry, step: number("step", step)?, change }
+            }
+            plain => Self::Plain(Change::from_command(plain)?),
         })
     }
 
     /// Returns how much of the volume's reserve this proposal may use.
     pub(crate) fn space_need(&self) -> SpaceNeed {
-        let (Self::Plain(change) | Self::Authorized(_, change)) = self else { return SpaceNeed::Any };
+        let change = match self {
+            Self::Plain(change) | Self::Authorized(_, change) => change,
+            Self::Inbox { change: InboxChange::Add(_), .. } => return SpaceNeed::Readings,
+            _ => return SpaceNeed::Any,
+        };
         match change {
             Change::Submit { .. } | Change::InstallPlugin { .. } | Change::ReplacePlugin { .. } => {
                 SpaceNeed::NewWork
@@ -276,7 +288,11 @@ impl Proposal {
 impl Change {
     pub(super) fn from_command(command: Command) -> Result<Self> {
         Ok(match command {
-            Command::Authorized { .. } | Command::Decide { .. } | Command::Block { .. } => {
+            Command::Block { inquiry, rounds } => Self::Block { inquiry, block: Block::encode(rounds)? },
+            Command::Authorized { .. }
+            | Command::Decide { .. }
+            | Command::Log { .. }
+            | Command::Inbox { .. } => {
                 let problem = "a decision stands for one change, not for another decision";
                 return Err(ConductorError::Command(problem.into()));
             }
@@ -495,7 +511,11 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
         Command::InstallPlugin { plugin, .. } | Command::ReplacePlugin { plugin, .. } => vec![&plugin.digest],
         Command::Lineage { change, .. } => change.blobs(),
         Command::Authorized { change, .. } => blobs(change),
+        Command::Log { change, with, .. } => {
+            change.blobs().into_iter().chain(with.iter().flat_map(|with| blobs(with))).collect()
+        }
         Command::Lease { .. }
+        | Command::Inbox { .. }
         | Command::KeepRounds { .. }
         | Command::Update { .. }
         | Command::CloseRounds { .. }

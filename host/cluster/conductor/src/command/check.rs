@@ -38,7 +38,8 @@ impl Proposal {
             Self::Plain(change) | Self::Round { record: change, .. } => (None, Some(change)),
             Self::Authorized(access, change) => (Some(access), Some(change)),
             Self::Decided(access) => (Some(access), None),
-            Self::SetClusterId(_) => (None, None),
+            Self::Log { with, .. } => (None, with.as_ref()),
+            Self::SetClusterId(_) | Self::Inbox { .. } => (None, None),
         };
         if let Some(change) = change {
             change.check()?;
@@ -46,6 +47,11 @@ impl Proposal {
         // Fast path: the encoded size of the proposal is usually enough to prove that its ledger entries fit
         // the size limit. The encoding includes every text of those entries, and JSON needs at most six bytes
         // for one byte of text.
+        if let Self::Log { change: of_log, .. } = self {
+            for blob in of_log.blobs() {
+                crate::command::parts::digest(blob)?;
+            }
+        }
         let size = postcard::experimental::serialized_size(self)
             .map_err(|error| ConductorError::Command(error.to_string()))?;
         if (size - change.map_or(0, Change::opaque_bytes)) * 6 <= MAX_ENTRY_BYTES - LEDGER_ENTRY_FRAME_BYTES {

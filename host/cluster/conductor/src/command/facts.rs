@@ -139,15 +139,13 @@ impl TenantFacts {
 }
 
 /// Encodes a record as JSON. Unlike [`to_json`], this does not parse the JSON again if all floating-point numbers of the
-/// record are known to be finite. Without a summary (`memory` or `judge`) and files, those are only its readings.
+/// record are known to be finite. Without files, those are only its readings.
 pub(crate) fn record_json(record: &StepRecord) -> Result<Bytes> {
     let has_finite_readings = match &record.result {
         StepResult::Inline(observation) => observation.is_finite(),
         _ => true,
     };
     if has_finite_readings
-        && record.memory.is_none()
-        && record.judge.is_none()
         && record.files.is_empty()
         && let Ok(json) = record.to_json()
     {

@@ -34,10 +34,9 @@ const ONCE: u8 = u8::MAX;
 /// if there is one. It is followed by the text's length (four bytes, little-endian) and the text.
 const TEXT: u8 = u8::MAX - 1;
 
-/// Returns whether the bytes encode a [`Change::Block`] or a [`Proposal::Round`]. They begin with the numbers of their
-/// variants.
+/// Returns whether the bytes encode a [`Proposal::Log`]. They begin with the number of the variant.
 pub(crate) fn has_rounds(encoded: &[u8]) -> bool {
-    matches!(encoded, [0, 22, ..] | [4, ..])
+    matches!(encoded, [5, ..])
 }
 
 /// Adds a request id to an encoded proposal.
@@ -102,6 +101,7 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
             | Command::Lease { .. }
             | Command::Record { .. }
             | Command::Block { .. }
+            | Command::Log { .. }
             | Command::KeepRounds { .. }
             | Command::Update { .. }
             | Command::CloseRounds { .. }
@@ -127,10 +127,10 @@ pub(crate) fn waits_until_applied(command: &Command) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use inquisitor_journal::log::{LogChange, Reader, ReaderCheckpoint};
     use uuid::Uuid;
 
     use super::*;
-    use crate::command::block::Block;
 
     fn text(text: &str, proposal: &[u8]) -> Bytes {
         with_text(&Hash::digest(text.as_bytes()).to_string(), text, proposal).unwrap()
@@ -138,8 +138,8 @@ mod tests {
 
     #[test]
     fn a_block_is_recognized_without_decoding_it() {
-        let block = Block { ended: Default::default(), rounds: Bytes::new() };
-        assert!(has_rounds(&Proposal::Plain(Change::Block { inquiry: "q".into(), block }).encode().unwrap()));
+        let change = LogChange::Advance(Reader::Judge, ReaderCheckpoint::default());
+        assert!(has_rounds(&Proposal::Log { inquiry: "q".into(), change, with: None }.encode().unwrap()));
         assert!(!has_rounds(&Proposal::SetClusterId(Uuid::nil()).encode().unwrap()));
     }
 

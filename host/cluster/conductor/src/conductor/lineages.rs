@@ -7,6 +7,7 @@ use inquisitor_journal::lineage::{
     AlarmNote, Chunk, Chunks, Lineage, Link, Period, PeriodFinding, Receipt, SeriesChunk, StoredAlarm,
     StoredReadings,
 };
+use inquisitor_journal::log::{Backlog, Position, Reader, RecordedSummaries};
 use inquisitor_journal::sign_off::SignOff;
 use inquisitor_journal::{Inquiry, JournalError, LineageStore, StepRecord};
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
@@ -18,7 +19,7 @@ use crate::state::lineages::{self, AlarmFilter, Unsettled};
 use crate::state::list::Page;
 use crate::state::rows::View;
 use crate::state::table::Table;
-use crate::state::{read, series};
+use crate::state::{log, read, series};
 
 /// The number of attempts that are read in one batch. A round has at most ten attempts.
 const ATTEMPTS_AT_ONCE: usize = 256;
@@ -148,6 +149,22 @@ impl LineageStore for Conductor {
     ) -> Result<Vec<StepRecord>, JournalError> {
         let attempts = self.attempts(id, step, 0..=u32::MAX, count, true).await?;
         Ok(attempts.into_iter().map(|one| one.record).collect())
+    }
+
+    async fn blocks(
+        &self,
+        inquiry: &InquiryId,
+        from: Position,
+    ) -> Result<Vec<(Position, Chunk)>, JournalError> {
+        Ok(self.read_few(|store| log::blocks(&View::new(store)?, inquiry, from..log::END))?)
+    }
+
+    async fn backlog(&self, inquiry: &InquiryId, reader: Reader) -> Result<Backlog, JournalError> {
+        self.of_inquiry(inquiry, move |view, id| log::backlog(view, id, reader)).await
+    }
+
+    async fn recorded_summaries(&self, inquiry: &InquiryId) -> Result<Vec<RecordedSummaries>, JournalError> {
+        self.of_inquiry(inquiry, log::recorded_summaries).await
     }
 
     async fn chunks(&self, inquiry: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError> {

@@ -1,9 +1,9 @@
-//! Turns a command into proposals, and commits them.
+//! Turns a command into a proposal, and commits it.
 
 use bytes::Bytes;
-use futures::future::try_join_all;
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_journal::{Applied, AttemptStore as _, Command, JournalError, KeptState};
+use inquisitor_journal::{Applied, AttemptStore as _, Command, InboxChange, JournalError, KeptState};
+use inquisitor_values::InquiryId;
 
 use super::Conductor;
 use crate::command::change::{self, Proposal};
@@ -13,8 +13,8 @@ use crate::state::saved::secret_of;
 use crate::storage::blocking::blocking;
 use crate::storage::volume::{SpaceNeed, Volume};
 
-/// The size above which a command is encoded on a blocking thread. That is the number of a plan's steps, of a finding's
-/// moments or of a block's rounds. Encoding a value of this size takes about a millisecond.
+/// The size above which a command is encoded on a blocking thread. That is the number of a plan's steps, or of a finding's
+/// moments. Encoding a value of this size takes about a millisecond.
 const LARGE: usize = 250;
 
 impl Conductor {
@@ -31,7 +31,11 @@ impl Conductor {
     /// Commits a command whose secrets, if any, are encrypted.
     pub(super) async fn commit_sealed(&self, mut command: Command) -> Result<Applied, JournalError> {
         // Only a block has room for a state beside its record.
-        if let Command::Record { record, .. } = &mut command
+        let inner = match &mut command {
+            Command::Log { with: Some(with), .. } => with.as_mut(),
+            other => other,
+        };
+        if let Command::Record { record, .. } = inner
             && let Some(state) = record.take_private_state()
         {
             record.state = Some(KeptState::Blob(self.put_blob(state).await?));
@@ -44,26 +48,29 @@ impl Conductor {
         for digest in change::blobs(&command) {
             self.node.check_blob(digest).await?;
         }
-        let encoded =
+        let (encoded, need) =
             if is_large(&command) { blocking(move || encode(command)).await? } else { encode(command)? };
-        for (_, need) in &encoded {
-            self.check_space(*need)?;
-        }
+        self.check_space(need)?;
         if !fits_any_format {
             self.node.require_writable_format().await?;
         }
-
-        let commits = encoded.into_iter().map(|(change, _)| self.node.commit(change, needs_request_id));
-        let mut answer = Applied::AlreadyDone;
-        for committed in try_join_all(commits).await? {
-            if waits_until_applied {
-                self.node.applied(&committed).await?;
-            }
-            if committed.applied != Applied::AlreadyDone && !matches!(answer, Applied::Refused(_)) {
-                answer = committed.applied;
-            }
+        let committed = self.node.commit(encoded, needs_request_id).await?;
+        if waits_until_applied {
+            self.node.applied(&committed).await?;
         }
-        Ok(answer)
+        Ok(committed.applied)
+    }
+
+    pub(super) async fn change_inbox(
+        &self,
+        inquiry: &InquiryId,
+        step: usize,
+        change: InboxChange,
+    ) -> Result<(), JournalError> {
+        match self.commit_sealed(Command::Inbox { inquiry: inquiry.clone(), step, change }).await? {
+            Applied::Refused(refusal) => Err(JournalError::Unavailable(refusal.to_string())),
+            _ => Ok(()),
+        }
     }
 
     fn check_space(&self, need: SpaceNeed) -> Result<(), JournalError> {
@@ -79,26 +86,22 @@ impl Conductor {
     }
 }
 
-/// Returns the bytes of each proposal of a command, with its need for space.
-fn encode(mut command: Command) -> Result<Vec<(Bytes, SpaceNeed)>> {
+/// Returns the bytes of a command's proposal, with its need for space.
+fn encode(mut command: Command) -> Result<(Bytes, SpaceNeed)> {
     let text = change::take_text(&mut command);
-    let mut encoded = Vec::new();
-    for proposal in Proposal::from_command(command)? {
-        // Applying a proposal must never fail.
-        proposal.check()?;
-        let mut bytes = proposal.encode()?;
-        if let Some((manifest, text)) = &text {
-            bytes = logged::with_text(manifest, text, &bytes)?;
-        }
-        encoded.push((bytes, proposal.space_need()));
+    let proposal = Proposal::from_command(command)?;
+    // Applying a proposal must never fail.
+    proposal.check()?;
+    let mut bytes = proposal.encode()?;
+    if let Some((manifest, text)) = &text {
+        bytes = logged::with_text(manifest, text, &bytes)?;
     }
-    Ok(encoded)
+    Ok((bytes, proposal.space_need()))
 }
 
 fn is_large(command: &Command) -> bool {
     match command {
         Command::Submit { plan, .. } => plan.steps.len() > LARGE,
-        Command::Block { rounds, .. } => rounds.len() > LARGE,
         Command::Update { finding, .. } | Command::Conclude { finding, .. } => {
             finding.estimates.iter().map(|estimate| estimate.course.len()).sum::<usize>() > LARGE
         }

@@ -4,7 +4,7 @@
 //! - this module: the order of operations, and the ledger.
 //! - `submission`: accepting an inquiry; `steps`: leases and records; `ending`: findings, and ending an
 //!   inquiry.
-//! - `block`: the later rounds of a watch; `kept_rounds`: those that outlast the history.
+//! - `log`: the log of a watch; `block`: the records of its later rounds; `kept_rounds`: those that outlast the history.
 //! - `gathered`: one ledger entry for many rounds; `removal`: removing data for retention.
 //! - `gating`: tenants and their keys, plugins and saved values; `once`: commands that may arrive twice;
 //!   `pushed`: rows that wait for instruments; `lineages`: alarms, pauses, periods and takeovers.
@@ -17,6 +17,7 @@ mod gating;
 mod inquiries;
 mod kept_rounds;
 mod lineages;
+mod log;
 mod once;
 pub(crate) mod progress;
 mod pushed;
@@ -95,6 +96,18 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
         Proposal::Round { executor, started, record } => {
             steps::renew(rows, record, executor, progress.term, *started)?;
             (None, record)
+        }
+        Proposal::Log { inquiry, change, with } => {
+            if let Some(with) = with {
+                let applied = apply_and_tell(rows, progress, with)?;
+                if applied != Applied::Done {
+                    return Ok(applied);
+                }
+            }
+            return log::change(rows, inquiry, change);
+        }
+        Proposal::Inbox { inquiry, step, change } => {
+            return Ok(pushed::change_own(rows, inquiry, *step, change)?.applied);
         }
         Proposal::SetClusterId(cluster) => return found(rows, cluster),
     };

@@ -1,4 +1,7 @@
-//! How far each step has read the rows that were pushed to an inquiry.
+//! How far each step has read the rows of an inbox.
+//!
+//! The inbox for the pushes to an inquiry has the inquiry's id as its name. A step that subscribes at a broker has an
+//! [inbox of its own](own_inbox), so that its messages cost other steps nothing.
 //!
 //! The cursors have one of two layouts. At first, one row lists the cursors of all steps. The first push with routes
 //! gives each cursor a row of its own. From then on, a step that has read everything has
@@ -11,11 +14,27 @@ use inquisitor_values::InquiryId;
 use serde::{Deserialize, Serialize};
 
 use crate::error::Result;
-use crate::state::keys::{inquiry_prefix, step_key};
+use crate::state::keys::text_key;
 use crate::state::record::PushCursorRow;
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
+
+/// Returns the name of the inbox that a step has to itself.
+pub(crate) fn own_inbox(inquiry: &InquiryId, step: u32) -> String {
+    format!("{inquiry}/{step}")
+}
+
+/// Returns the name and the head of each inbox of an inquiry that has ever had rows.
+pub(crate) fn inboxes(rows: &impl ReadRows, inquiry: &InquiryId) -> Result<Vec<(String, PushCursorRow)>> {
+    let mut found = Vec::from_iter(
+        rows.row(Table::PushCursor, inquiry.as_bytes())?.map(|head| (inquiry.to_string(), head)),
+    );
+    for (name, head) in rows.starting_with(Table::PushCursor, format!("{inquiry}/").as_bytes(), usize::MAX)? {
+        found.push((String::from_utf8_lossy(&name).into_owned(), decode("an inbox", &head)?));
+    }
+    Ok(found)
+}
 
 /// The pushes that a step's current round reads: from `from` up to, but not including, `until`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,9 +45,9 @@ pub(crate) struct Cursor {
     pub(crate) end: u64,
 }
 
-/// The cursors of one inquiry. Changes must end with [`Self::write`].
+/// The cursors of one inbox. Changes must end with [`Self::write`].
 pub(crate) struct Cursors<'a> {
-    inquiry: &'a InquiryId,
+    inbox: &'a str,
     pub(crate) head: PushCursorRow,
     /// The number of separate cursors that begin at each push. `None` while `head` lists the cursors.
     readers: Option<BTreeMap<u64, u32>>,
@@ -36,29 +55,29 @@ pub(crate) struct Cursors<'a> {
 
 impl<'a> Cursors<'a> {
     /// Returns the cursors of these steps before the first push.
-    pub(crate) fn new(inquiry: &'a InquiryId, steps: impl Iterator<Item = u32>) -> Self {
+    pub(crate) fn new(inbox: &'a str, steps: impl Iterator<Item = u32>) -> Self {
         let steps = steps.map(|step| (step, 0, 0)).collect();
         let head = PushCursorRow { next: 0, unread: 0, steps, behind: BTreeMap::new() };
-        Self { inquiry, head, readers: None }
+        Self { inbox, head, readers: None }
     }
 
-    /// Returns `None` if nothing was pushed to the inquiry.
-    pub(crate) fn read(rows: &impl ReadRows, inquiry: &'a InquiryId) -> Result<Option<Self>> {
-        let Some(head) = rows.row(Table::PushCursor, inquiry.as_bytes())? else { return Ok(None) };
-        let readers = rows.row(Table::PushCursor, &inquiry_prefix(inquiry))?;
-        Ok(Some(Self { inquiry, head, readers }))
+    /// Returns `None` if the inbox has never had rows.
+    pub(crate) fn read(rows: &impl ReadRows, inbox: &'a str) -> Result<Option<Self>> {
+        let Some(head) = rows.row(Table::PushCursor, inbox.as_bytes())? else { return Ok(None) };
+        let readers = rows.row(Table::PushCursor, &text_key(&[inbox]))?;
+        Ok(Some(Self { inbox, head, readers }))
     }
 
     pub(crate) fn write(&self, rows: &mut RowWriter) -> Result<()> {
         if let Some(readers) = &self.readers {
-            rows.put_row(Table::PushCursor, &inquiry_prefix(self.inquiry), readers)?;
+            rows.put_row(Table::PushCursor, &text_key(&[self.inbox]), readers)?;
         }
-        rows.put_row(Table::PushCursor, self.inquiry.as_bytes(), &self.head)
+        rows.put_row(Table::PushCursor, self.inbox.as_bytes(), &self.head)
     }
 
     pub(crate) fn delete(self, rows: &mut RowWriter) -> Result<()> {
-        rows.delete_starting_with(Table::PushCursor, &inquiry_prefix(self.inquiry))?;
-        rows.delete(Table::PushCursor, self.inquiry.as_bytes())
+        rows.delete_starting_with(Table::PushCursor, &text_key(&[self.inbox]))?;
+        rows.delete(Table::PushCursor, self.inbox.as_bytes())
     }
 
     /// Changes to the layout with a row for each cursor.
@@ -106,8 +125,8 @@ impl<'a> Cursors<'a> {
             return Ok(());
         }
         let before = self.separate_cursor(rows, step)?;
+        let key = self.step_key(step);
         let Some(readers) = &mut self.readers else { return Ok(()) };
-        let key = step_key(self.inquiry, step);
         if let Some(before) = before {
             if let Entry::Occupied(mut count) = readers.entry(before.from) {
                 *count.get_mut() -= 1;
@@ -124,8 +143,12 @@ impl<'a> Cursors<'a> {
         Ok(())
     }
 
+    fn step_key(&self, step: u32) -> Vec<u8> {
+        [text_key(&[self.inbox]).as_slice(), &step.to_be_bytes()].concat()
+    }
+
     fn separate_cursor(&self, rows: &impl ReadRows, step: u32) -> Result<Option<Cursor>> {
-        let row: Option<(u32, Cursor)> = rows.row(Table::PushCursor, &step_key(self.inquiry, step))?;
+        let row: Option<(u32, Cursor)> = rows.row(Table::PushCursor, &self.step_key(step))?;
         Ok(row.map(|(_, cursor)| cursor))
     }
 
@@ -141,8 +164,8 @@ impl<'a> Cursors<'a> {
     pub(crate) fn steps_with_rows(&self, rows: &impl ReadRows) -> Result<BTreeSet<usize>> {
         let listed = self.head.steps.iter().filter(|(_, from, _)| *from < self.head.next);
         let mut steps: BTreeSet<usize> = listed.map(|(step, ..)| *step as usize).collect();
-        let first = step_key(self.inquiry, 0);
-        let end = step_key(self.inquiry, u32::MAX);
+        let first = self.step_key(0);
+        let end = self.step_key(u32::MAX);
         for (_, row) in rows.range(Table::PushCursor, &first, &end, usize::MAX, false)? {
             let (step, _): (u32, Cursor) = decode("a cursor", &row)?;
             steps.insert(step as usize);

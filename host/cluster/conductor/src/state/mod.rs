@@ -13,7 +13,7 @@
 
 pub(crate) mod apply;
 pub(crate) mod blocks;
-mod cursors;
+pub(crate) mod cursors;
 pub(crate) mod damage;
 #[cfg(test)]
 mod determinism_tests;
@@ -23,6 +23,7 @@ pub(crate) mod keys;
 pub(crate) mod lineages;
 pub(crate) mod list;
 pub(crate) mod locked;
+pub(crate) mod log;
 pub(crate) mod machine;
 pub(crate) mod memtable;
 mod packs;

@@ -18,7 +18,7 @@ use inquisitor_values::{Digest, InquiryId, Timestamp};
 
 use crate::error::{ConductorError, Result};
 use crate::state::blocks::{self, RecordReader};
-use crate::state::cursors::{Cursor, Cursors};
+use crate::state::cursors::{Cursor, Cursors, inboxes};
 use crate::state::head::Head;
 use crate::state::keys::{
     FOR_ALARM, LOWEST_STORED_LEVEL, inquiry_prefix, kept_rounds_prefix, node_key, number_of, numbered_key,
@@ -26,8 +26,7 @@ use crate::state::keys::{
 };
 use crate::state::pushes;
 use crate::state::record::{
-    EndRow, InquiryRow, InquiryStage, KeptAttempt, MadeRow, PlanRow, PushCursorRow, RecordRow, Removed,
-    StepRow,
+    EndRow, InquiryRow, InquiryStage, KeptAttempt, MadeRow, PlanRow, RecordRow, Removed, StepRow,
 };
 use crate::state::rows::{ReadRows, View};
 use crate::state::store::StateStore;
@@ -248,22 +247,35 @@ pub(crate) fn record(
     row.map(|row| blocks::record(&view, id, row.content)?.decode()).transpose()
 }
 
-/// The pushed rows that the current round of a step reads.
-pub(crate) fn pushed(store: &StateStore, id: &InquiryId, position: u32) -> Result<Vec<Vec<u8>>> {
+/// Returns whether an inbox has rows that a step has not read.
+pub(crate) fn has_unread_rows(store: &StateStore, inbox: &str, position: u32) -> Result<bool> {
     let view = View::new(store)?;
-    let Some(cursors) = Cursors::read(&view, id)? else { return Ok(Vec::new()) };
+    let Some(cursors) = Cursors::read(&view, inbox)? else { return Ok(false) };
+    let Cursor { from, end, .. } = cursors.get(&view, position)?;
+    Ok(from < end)
+}
+
+/// The rows of an inbox that the current round of a step reads.
+pub(crate) fn pushed(store: &StateStore, inbox: &str, position: u32) -> Result<Vec<Vec<u8>>> {
+    let view = View::new(store)?;
+    let Some(cursors) = Cursors::read(&view, inbox)? else { return Ok(Vec::new()) };
     let Cursor { from, until, .. } = cursors.get(&view, position)?;
-    let from = numbered_key(&[id], from);
-    let until = numbered_key(&[id], until);
+    let from = numbered_key(&[inbox], from);
+    let until = numbered_key(&[inbox], until);
     let rows = view.range(Table::Pushed, &from, &until, usize::MAX, false)?;
     rows.into_iter().map(|(_, stored)| pushes::lines_for(position, stored)).collect()
 }
 
-/// Returns the indexes of the steps that have not read all pushes.
+/// Returns the indexes of the steps that have unread rows in an inbox.
 pub(crate) fn steps_with_rows(store: &StateStore, id: &InquiryId) -> Result<BTreeSet<usize>> {
     let view = View::new(store)?;
-    let Some(cursors) = Cursors::read(&view, id)? else { return Ok(BTreeSet::new()) };
-    cursors.steps_with_rows(&view)
+    let mut steps = BTreeSet::new();
+    for (inbox, _) in inboxes(&view, id)? {
+        if let Some(cursors) = Cursors::read(&view, &inbox)? {
+            steps.extend(cursors.steps_with_rows(&view)?);
+        }
+    }
+    Ok(steps)
 }
 
 /// Returns the inquiry that was created with the idempotency key that has this hash.
@@ -271,10 +283,10 @@ pub(crate) fn made_by(store: &StateStore, key: &[u8]) -> Result<Option<MadeRow>>
     View::new(store)?.row(Table::Idempotency, key)
 }
 
-/// Returns the indexes of the steps that failed to read pushed rows and have not caught up since.
+/// Returns the indexes of the steps that failed to read the rows of an inbox and have not caught up since.
 pub(crate) fn behind(store: &StateStore, id: &InquiryId) -> Result<Vec<usize>> {
-    let row: Option<PushCursorRow> = View::new(store)?.row(Table::PushCursor, id.as_bytes())?;
-    Ok(row.into_iter().flat_map(|row| row.behind.into_keys()).map(|step| step as usize).collect())
+    let heads = inboxes(&View::new(store)?, id)?.into_iter().map(|(_, head)| head);
+    Ok(heads.flat_map(|head| head.behind.into_keys()).map(|step| step as usize).collect())
 }
 
 /// A finding as it is stored.

@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use inquisitor_journal::lineage::{Chunk, PeriodFinding, SeriesChunk};
+use inquisitor_journal::log::{ReaderCheckpoint, StoredBlock};
 use inquisitor_journal::sign_off::SignOff;
 use inquisitor_policy::PluginRecord;
 
@@ -41,6 +42,13 @@ pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<RawDigest>> {
         Table::PeriodFindings => {
             let finding: PeriodFinding = decode("the finding of a period", row)?;
             finding.blobs.iter().map(|blob| digest(blob)).collect::<Result<_>>()?
+        }
+        Table::Log => Vec::from_iter(
+            decode::<StoredBlock>("a block", row)?.block.blob().map(|blob| digest(blob)).transpose()?,
+        ),
+        Table::LogReaders => {
+            let checkpoint: ReaderCheckpoint = decode("a reader's checkpoint", row)?;
+            checkpoint.blobs().map(|blob| digest(blob)).collect::<Result<_>>()?
         }
         Table::SignOffs => {
             let sign_off: SignOff = decode("a signature", row)?;

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 
 use inquisitor_journal::lineage::{Chunk, Chunks, SeriesChunk, StoredReadings};
+use inquisitor_journal::log::Reader;
 use inquisitor_values::{InquiryId, TenantName, Timestamp};
 
 use crate::error::Result;
 use crate::state::keys::{prefix_end, text_key};
 use crate::state::lineages::{all, link, link_and_lineage};
 use crate::state::list::decode_id;
+use crate::state::log;
 use crate::state::rows::{ReadRows as _, View};
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
@@ -17,15 +19,24 @@ pub(crate) fn chunks(view: &View, inquiry: &InquiryId, wanted: &Chunks) -> Resul
     let (own, lineage) = link_and_lineage(view, inquiry)?;
     let mut chunks = Vec::new();
     let mut links = BTreeMap::new();
+    let mut blocks = BTreeMap::new();
     let mut next = Some(inquiry.to_owned());
     while let Some(id) = next {
         let link = link(view, &id)?;
         next = link.takeover.as_ref().map(|takeover| takeover.predecessor.clone());
+        let backlog = log::backlog(view, &id, Reader::Archiver)?;
+        if backlog.checkpoint.is_some() {
+            let mut own = Vec::from_iter(backlog.blocks.into_iter().map(|(_, block)| block));
+            if let Chunks::Touching(times) = wanted {
+                own.retain(|block| block.touches(times));
+            }
+            blocks.insert(id.clone(), own);
+        }
         links.insert(id, link);
     }
     let Chunks::Touching(times) = wanted else {
         let chunks = all(view, Table::Chunks, &own.lineage)?;
-        return Ok(StoredReadings { chunks, links, lineage, imports: BTreeMap::new() });
+        return Ok(StoredReadings { chunks, links, lineage, blocks, imports: BTreeMap::new() });
     };
     // Scan all chunks. Late readings are stored in later chunks, so the keys do not show where a time range
     // ends.
@@ -46,7 +57,7 @@ pub(crate) fn chunks(view: &View, inquiry: &InquiryId, wanted: &Chunks) -> Resul
             }
         }
     }
-    Ok(StoredReadings { lineage, links, chunks, imports })
+    Ok(StoredReadings { lineage, links, chunks, blocks, imports })
 }
 
 pub(crate) fn unsealed(view: &View, inquiry: &InquiryId) -> Result<Vec<SeriesChunk>> {

@@ -137,6 +137,12 @@ pub(crate) enum Table {
     Blocks = 50,
     /// The number of [uses](crate::state::blocks::add) that each block still has, keyed like [`Self::Blocks`].
     BlockUse = 51,
+    /// The blocks of each watch's [log](inquisitor_journal::log), keyed by lineage and position. Since data format 13.
+    Log = 52,
+    /// The position of each log's next block, keyed by lineage.
+    LogEnds = 53,
+    /// The checkpoints of the logs' readers, keyed by inquiry id and reader.
+    LogReaders = 54,
 }
 
 impl Table {

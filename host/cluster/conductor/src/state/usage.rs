@@ -10,10 +10,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::parts::digest;
 use crate::error::{ConductorError, Result};
+use crate::state::cursors::inboxes;
 use crate::state::keys::{inquiry_prefix, number_of};
 use crate::state::lineages;
 use crate::state::list::decode_id;
-use crate::state::record::{InquiryRow, InquiryStage, PlanRow, PushCursorRow};
+use crate::state::record::{InquiryRow, InquiryStage, PlanRow};
 use crate::state::references::named_by;
 use crate::state::rows::{ReadRows, View};
 use crate::state::store::StateStore;
@@ -118,8 +119,7 @@ fn size_of(view: &View, blobs: &Blobs, id: &InquiryId, manifest: &str) -> Result
         }
     }
     bytes += lineages::bytes_of(view, id)?;
-    let reading: Option<PushCursorRow> = view.row(Table::PushCursor, id.as_bytes())?;
-    bytes += reading.map_or(0, |reading| reading.unread);
+    bytes += inboxes(view, id)?.iter().map(|(_, head)| head.unread).sum::<u64>();
     if let Some(end) = view.get(Table::Ends, id.as_bytes())? {
         bytes += end.len() as u64;
         for report in named_by(Table::Ends, &end)? {

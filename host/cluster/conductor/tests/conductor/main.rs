@@ -17,6 +17,7 @@ mod gating;
 mod journal;
 mod lineages;
 mod lists;
+mod log;
 mod model;
 mod reference;
 mod rounds;

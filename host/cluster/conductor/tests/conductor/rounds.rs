@@ -12,7 +12,7 @@ use inquisitor_values::{Failure, InquiryId, Timestamp};
 
 use crate::support::*;
 
-async fn watching(dir: &std::path::Path, history: u32) -> Conductor {
+pub(crate) async fn watching(dir: &std::path::Path, history: u32) -> Conductor {
     let conductor = open(&dir.join("data")).await;
     let manifest = manifest(&conductor).await;
     let component = conductor.put_blob(b"component".to_vec()).await.unwrap();
@@ -20,7 +20,7 @@ async fn watching(dir: &std::path::Path, history: u32) -> Conductor {
     conductor
 }
 
-async fn begun(conductor: &Conductor, round: u32, attempt: u32) -> Token {
+pub(crate) async fn begun(conductor: &Conductor, round: u32, attempt: u32) -> Token {
     match conductor.propose(lease_round("q", 0, round, attempt)).await.unwrap() {
         Applied::Leased(token) => token,
         other => panic!("round {round}: {other:?}"),
@@ -290,6 +290,53 @@ async fn a_backlog_is_read_in_parts_and_only_a_rejected_push_is_given_up() {
             assert_eq!(read_round(&conductor, round, record.clone()).await, expected, "round {round}");
         }
     }
+}
+
+#[tokio::test]
+async fn received_rows_outlast_a_restart_and_stay_until_a_round_has_read_or_rejected_them() {
+    let dir = tempfile::tempdir().unwrap();
+    let id = InquiryId::new("q");
+    let conductor = watching(dir.path(), 10).await;
+    conductor.receive(&id, 0, "a".to_owned()).await.unwrap();
+    conductor.shutdown().await;
+
+    let conductor = open(&dir.path().join("data")).await;
+    let rejects = StepRecord {
+        result: StepResult::Failed(Failure::Failed { message: "no number".into() }),
+        ..failed("")
+    };
+    // The new row arrives after its round's lease.
+    let rounds = [
+        ("b", "ab", failed("silent"), true),
+        ("c", "a", readings(1.0), true),
+        ("d", "bc", rejects.clone(), true),
+        ("e", "de", readings(1.0), false),
+        ("f", "f", readings(1.0), false),
+    ];
+    for (round, (new, read, record, is_behind)) in (0..).zip(rounds) {
+        let token = begun(&conductor, round, round + 1).await;
+        conductor.receive(&id, 0, new.to_owned()).await.unwrap();
+        assert_eq!(conductor.received(&id, 0).await.unwrap().concat(), read.as_bytes(), "round {round}");
+        assert_eq!(pushed(&conductor).await, "");
+        done(&conductor, record_round("q", 0, round, token, record, true)).await;
+        assert_eq!(conductor.behind(&id).await.unwrap() == [0], is_behind, "round {round}");
+    }
+
+    // This round fails before it has asked for its rows.
+    conductor.receive(&id, 0, "g".to_owned()).await.unwrap();
+    read_round(&conductor, 5, rejects).await;
+    begun(&conductor, 6, 7).await;
+    assert_eq!(conductor.received(&id, 0).await.unwrap(), [b"g"]);
+
+    done(&conductor, Command::Cancel { inquiry: id.clone(), at: Timestamp::from_nanos(8) }).await;
+    conductor.receive(&id, 0, "last".to_owned()).await.unwrap();
+    done(
+        &conductor,
+        Command::Abort { inquiry: id.clone(), reason: Abort::Cancelled, at: Timestamp::from_nanos(9) },
+    )
+    .await;
+    assert!(conductor.receive(&id, 0, "late".to_owned()).await.is_err());
+    assert!(conductor.received(&id, 0).await.unwrap().is_empty());
 }
 
 #[tokio::test]

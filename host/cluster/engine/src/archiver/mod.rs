@@ -1,26 +1,26 @@
-//! Copies the rounds of an inquiry into chunks before its history drops them. Each batch gets a ledger entry that commits
-//! to its readings. For an inquiry without periods, this module also merges the chunks.
+//! The reader of the log that stores its readings in chunks. Each batch gets a ledger entry that commits to its readings.
+//! For an inquiry without periods, this module also merges the chunks.
 
 mod commit;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use inquisitor_codec::archive::Archive;
-use inquisitor_journal::Inquiry;
-use inquisitor_journal::lineage::{Chunk, LineageChange};
-use inquisitor_manifest::spec::MIN_PERIOD_HISTORY;
+use inquisitor_journal::lineage::{Chunk, LineageChange, Link};
+use inquisitor_journal::log::{LogChange, Reader, ReaderCheckpoint};
+use inquisitor_journal::{Applied, Command, Inquiry};
 use inquisitor_values::TimeSpan;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::conclude::Concluder;
 use crate::error::EngineError;
-use crate::history::counts;
-use crate::series::chunks::{Collected, Encoded, collect, may_repeat, problem, read_chunk, unstored};
+use crate::series::Head;
+use crate::series::chunks::{Encoded, problem, read_chunk, unstored};
 
-/// The number of rounds in the history that are kept free for the final rounds of an inquiry.
-const RESERVE: u32 = MIN_PERIOD_HISTORY / 2;
+/// A batch ends after the block that takes it above this many readings.
+const READINGS_AT_ONCE: u64 = 1_000_000;
+
 /// The thresholds for merging chunks. Chunks are merged when the first chunk is `SEAL_AFTER` old, when there
 /// are `SEAL_CHUNKS` chunks, or when they hold `SEAL_READINGS` readings.
 const SEAL_AFTER: TimeSpan = TimeSpan::DAY;
@@ -31,91 +31,59 @@ const SEAL_READINGS: u64 = 250_000;
 pub(crate) struct Archiver<'a> {
     concluder: &'a Concluder,
     inquiry: &'a Inquiry,
-    /// The backlog of each archived step, by position.
-    backlogs: Mutex<BTreeMap<usize, Backlog>>,
-    /// Notified when a backlog reaches half the size of the history.
+    /// For each step, the number of rounds since the last batch began.
+    unarchived: Mutex<BTreeMap<usize, u32>>,
     is_due: Notify,
-    is_hurried: AtomicBool,
-    /// This and `has_grown` are both notified after rounds were archived. `has_room` wakes the loop that
-    /// starts rounds, and `has_grown` wakes the loop that closes periods.
-    pub(crate) has_room: Notify,
+    /// Notified after rounds were archived.
     pub(crate) has_grown: Notify,
     /// Locked while rounds are archived.
     turn: tokio::sync::Mutex<()>,
 }
 
-/// The rounds of a step that are recorded but not archived: from `first` up to, but not including, `end`.
-#[derive(Clone, Copy, Default)]
-struct Backlog {
-    first: u32,
-    end: u32,
-}
-
-impl Backlog {
-    fn rounds(self) -> u32 {
-        self.end.saturating_sub(self.first)
-    }
-}
-
 impl<'a> Archiver<'a> {
-    pub(crate) async fn new(concluder: &'a Concluder, inquiry: &'a Inquiry) -> Result<Self, EngineError> {
-        let steps = inquiry.plan.steps.iter().enumerate().filter(|(_, step)| counts(step));
-        let archiver = Self {
+    pub(crate) fn new(concluder: &'a Concluder, inquiry: &'a Inquiry) -> Self {
+        Self {
             concluder,
             inquiry,
-            backlogs: Mutex::new(steps.map(|(position, _)| (position, Backlog::default())).collect()),
+            unarchived: Mutex::default(),
             is_due: Notify::new(),
-            is_hurried: AtomicBool::new(false),
-            has_room: Notify::new(),
             has_grown: Notify::new(),
             turn: tokio::sync::Mutex::default(),
-        };
-        archiver.read_backlogs().await?;
-        Ok(archiver)
+        }
     }
 
-    /// Requests that the recorded rounds be archived now, even if there are only a few.
+    /// Requests that the log be archived now, even if it has only a few rounds.
     pub(crate) fn hurry(&self) {
-        self.is_hurried.store(true, Ordering::Relaxed);
         self.is_due.notify_one();
     }
 
-    fn half(&self) -> u32 {
-        self.inquiry.plan.execution.history.div_ceil(2)
-    }
-
-    /// Returns whether the next round of a step must wait, because it could push an unarchived round out of
-    /// the history.
-    pub(crate) fn holds_back(&self, position: usize, last_round: u32) -> bool {
-        let mut backlogs = self.backlogs.lock();
-        let Some(backlog) = backlogs.get_mut(&position) else { return false };
-        backlog.end = last_round.saturating_add(1);
-        if backlog.rounds() >= self.half() {
-            self.is_due.notify_one();
+    /// Notes that a round of this step was appended. The ledger commits to a round before its record leaves the history.
+    pub(crate) fn note(&self, position: usize) {
+        let mut unarchived = self.unarchived.lock();
+        let rounds = unarchived.entry(position).or_default();
+        *rounds += 1;
+        if *rounds >= self.inquiry.plan.execution.history.div_ceil(2) {
+            unarchived.clear();
+            self.hurry();
         }
-        backlog.rounds() > self.inquiry.plan.execution.history - RESERVE.min(self.half())
     }
 
-    /// Archives rounds whenever archiving is due. Returns only when archiving fails.
+    /// Archives whenever that is due. Returns only when archiving fails.
     pub(crate) async fn keep(&self) -> EngineError {
         loop {
             self.is_due.notified().await;
-            if (self.is_hurried.swap(false, Ordering::Relaxed)
-                || self.backlogs.lock().values().any(|backlog| backlog.rounds() >= self.half()))
-                && let Err(error) = self.archive().await
-            {
+            if let Err(error) = self.archive().await {
                 return error;
             }
         }
     }
 
-    /// Copies all recorded rounds into chunks.
+    /// Stores all blocks of the log in chunks.
     pub(crate) async fn archive(&self) -> Result<(), EngineError> {
         let _turn = self.turn.lock().await;
+        self.unarchived.lock().clear();
         loop {
             let is_complete = self.archive_batch().await?;
-            self.read_backlogs().await?;
-            self.has_room.notify_one();
             self.has_grown.notify_one();
             self.seal(false).await?;
             if is_complete {
@@ -124,37 +92,61 @@ impl<'a> Archiver<'a> {
         }
     }
 
-    /// Archives one batch of rounds. Returns true if no further rounds are left.
+    /// Archives one batch. Returns true if no further block is left.
     async fn archive_batch(&self) -> Result<bool, EngineError> {
         let journal = self.concluder.journal.as_ref();
         let id = &self.inquiry.id;
-        let (link, lineage) = journal.lineage(id).await?;
-        let batch = link.batches;
-        let mut archived = link.archived.clone();
-        // Wait for a slot. Inquiries that started together are due together, and their batches must not all
-        // be in memory at once.
+        // Inquiries that started together are due together, and their batches must not all be in memory at once.
         let slot = self.concluder.slots.wait(Some(&self.inquiry.bounds.tenant), 1).await;
-        let Collected { archive, is_complete } =
-            collect(journal, self.inquiry, None, &mut archived, &lineage, batch as u32).await?;
-        if archived != link.archived {
-            let archive = if may_repeat(&self.inquiry.plan) {
-                unstored(journal, id, archive, None, |_| ()).await?
-            } else {
-                archive
-            };
-            let change = self.change(batch, archived, archive).await?;
-            drop(slot);
-            self.concluder.change(id, "archiving rounds", change).await?;
+        // If an earlier driver's batch is committed in between, this one has its number and is refused.
+        let (link, lineage) = journal.lineage(id).await?;
+        let mut blocks = journal.backlog(id, Reader::Archiver).await?.blocks.into_iter();
+
+        let mut head = Head::new(journal, self.inquiry, &lineage, link.batches as u32);
+        let mut readings = 0;
+        let mut next = None;
+        while readings <= READINGS_AT_ONCE
+            && let Some((position, block)) = blocks.next()
+        {
+            readings += block.readings;
+            head.add_block(block, None).await?;
+            next = Some(position.next());
+            tokio::task::consume_budget().await;
         }
-        Ok(is_complete)
+        let Some(position) = next else { return Ok(true) };
+        let change = self.change(link, head.archive).await?;
+        drop(slot);
+
+        let batch = Command::Lineage { inquiry: id.clone(), change, at: self.concluder.clock.now() };
+        let change = LogChange::Advance(
+            Reader::Archiver,
+            ReaderCheckpoint { position, ..ReaderCheckpoint::default() },
+        );
+        let command = Command::Log { inquiry: id.clone(), change, with: Some(Box::new(batch)) };
+        let applied = crate::commit::commit(journal, "archiving rounds", command).await?;
+        Ok(applied == Applied::Done && blocks.next().is_none())
     }
 
-    async fn change(
-        &self,
-        batch: u64,
-        archived: BTreeMap<usize, u32>,
-        archive: Archive,
-    ) -> Result<LineageChange, EngineError> {
+    /// Archives the rounds of a watch from before data format 13, which are in the records of its steps.
+    pub(crate) async fn archive_records(&self) -> Result<(), EngineError> {
+        let journal = self.concluder.journal.as_ref();
+        let id = &self.inquiry.id;
+        let _slot = self.concluder.slots.wait(Some(&self.inquiry.bounds.tenant), 1).await;
+        loop {
+            let (mut link, lineage) = journal.lineage(id).await?;
+            let before = link.archived.clone();
+            let mut head = Head::new(journal, self.inquiry, &lineage, link.batches as u32);
+            head.add_records(&mut link.archived, None).await?;
+            if link.archived == before {
+                return Ok(());
+            }
+            let new = unstored(journal, id, head.archive, None, |_| ()).await?;
+            self.concluder.change(id, "archiving rounds", self.change(link, new).await?).await?;
+        }
+    }
+
+    async fn change(&self, link: Link, archive: Archive) -> Result<LineageChange, EngineError> {
+        let Link { batches: batch, archived, .. } = link;
         let (archive, commitments) = commit::prepare(self.concluder, self.inquiry, archive).await?;
         Ok(match self.store(archive).await? {
             Some(chunk) if self.inquiry.plan.calendar().is_none() => {
@@ -220,16 +212,5 @@ impl<'a> Archiver<'a> {
             .store(journal)
             .await
             .map(Some)
-    }
-
-    /// Updates the backlogs from the journal, which records how far each step is archived. The journal must
-    /// be read, because it may have committed a batch from the previous driver instead of this driver's
-    /// batch.
-    async fn read_backlogs(&self) -> Result<(), EngineError> {
-        let archived = self.concluder.journal.lineage(&self.inquiry.id).await?.0.archived;
-        for (position, backlog) in self.backlogs.lock().iter_mut() {
-            backlog.first = archived.get(position).map_or(0, |round| round.saturating_add(1));
-        }
-        Ok(())
     }
 }

@@ -9,8 +9,7 @@ use inquisitor_values::InquiryId;
 use super::concluder::Concluder;
 use crate::commit::load;
 use crate::error::EngineError;
-use crate::history::Occasion;
-use crate::history::load::{read_rounds, readings_memory};
+use crate::records::{OnceRecorded, readings_memory};
 
 impl Concluder {
     /// Judges the steps that an inquiry which runs once has recorded so far.
@@ -24,12 +23,12 @@ impl Concluder {
             return Ok(false);
         }
         let room = [self.slots.wait(Some(tenant), 1).await, memory.wait(Some(tenant), bytes >> 20).await];
-        let Ok(guarded) = self.begin_drawing(tenant, id).await else { return Ok(false) };
-        let mut history = read_rounds(self.journal.as_ref(), &inquiry, false).await?;
+        let Ok(guarded) = self.guard(tenant, "finding", id).await else { return Ok(false) };
+        let recorded = OnceRecorded::load(self.journal.as_ref(), &inquiry).await?;
         let drawing = spawn_blocking(move || {
             let _held = (room, guarded);
-            history.conclude(&inquiry.plan, Occasion::default(), &AtomicBool::new(false))
+            recorded.conclude(&inquiry.plan, &AtomicBool::new(false))
         });
-        Ok(matches!(drawing.await, Ok(Some(finding)) if finding.verdict == Verdict::Falsified))
+        Ok(matches!(drawing.await, Ok(Some((finding, _))) if finding.verdict == Verdict::Falsified))
     }
 }

@@ -15,8 +15,7 @@ use inquisitor_values::Timestamp;
 
 use crate::commit::{commit, load};
 use crate::error::EngineError;
-use crate::history::HistoryLocation;
-use crate::history::load::behind;
+use crate::judge::behind;
 use crate::run::{Progress, Recorded, Run};
 use crate::signals::{Signals, Stop};
 
@@ -73,9 +72,9 @@ pub(super) async fn last_rounds(
         return Ok(());
     }
     // Reload the progress from the journal, which may hold a lease from before a restart.
-    *progress = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
-    for mut recorded in one_more_round(run, progress, is_chosen).await?.into_iter().flatten() {
-        progress.note(&plan.steps[recorded.position], &mut recorded);
+    *progress = Progress::new(&load(run.journal, &run.inquiry.id).await?);
+    for recorded in one_more_round(run, progress, is_chosen).await?.into_iter().flatten() {
+        progress.note(&plan.steps[recorded.position], &recorded);
     }
     Ok(())
 }
@@ -104,8 +103,8 @@ async fn one_more_round(
     futures::future::try_join_all(rounds).await
 }
 
-/// Runs one more round to record the messages that are waiting in this host's memory, before another host
-/// takes over the inquiry.
+/// Runs one more round to end the subscriptions and to record what waits in this host's memory, before another
+/// host takes over the inquiry.
 pub(super) async fn hand_over(run: &mut Run<'_>, progress: &Progress) -> Result<(), EngineError> {
     run.executor.sources().leave(&run.inquiry.id, Leaving::ToNextDriver);
     // Reset the signals first. The signal to hand the inquiry over is still set, and would prevent any
@@ -163,7 +162,7 @@ async fn read_last_rows(
     }
     // Reload the progress from the journal, because rounds that were in flight may have been leased or
     // recorded.
-    *progress = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
+    *progress = Progress::new(&load(run.journal, &run.inquiry.id).await?);
     // Leave out a step if it depends on a step that has no result and never runs again. Such a blocked step
     // has read nothing so far.
     let is_blocked = |step| {
@@ -179,9 +178,9 @@ async fn read_last_rows(
             if !progress.done.contains_key(&position) {
                 // Record the step's first round as skipped, because running it could take a whole observation
                 // window.
-                let mut recorded =
+                let recorded =
                     run.skip(position, 0, progress.of_step(position), SkipReason::InquiryStopped).await?;
-                progress.note(step, &mut recorded);
+                progress.note(step, &recorded);
             }
             let so_far = progress.of_step(position);
             rounds.push(run.step(
@@ -194,8 +193,8 @@ async fn read_last_rows(
         }
         let mut rounds = futures::stream::iter(rounds).buffer_unordered(run.workers());
         while let Some(recorded) = rounds.next().await {
-            let Some(mut recorded) = recorded? else { return Ok(Some(Stop::HandedBack)) };
-            progress.note(&plan.steps[recorded.position], &mut recorded);
+            let Some(recorded) = recorded? else { return Ok(Some(Stop::HandedBack)) };
+            progress.note(&plan.steps[recorded.position], &recorded);
         }
         let behind = behind(run.journal, run.executor.sources(), run.inquiry, true).await?;
         readers.retain(|position| behind.contains(position));
@@ -207,12 +206,12 @@ async fn read_last_rows(
 async fn wind_up(run: &Run<'_>, progress: &mut Progress) -> Result<Option<Stop>, EngineError> {
     // Reload the progress from the journal, because an attempt that was in flight has already taken the next
     // attempt number.
-    let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
+    let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?);
     for (position, step) in run.inquiry.plan.steps.iter().enumerate() {
         if !step.is_final() && !progress.done.contains_key(&position) {
             let so_far = stored.of_step(position);
-            let mut recorded = run.skip(position, 0, so_far, SkipReason::InquiryStopped).await?;
-            progress.note(step, &mut recorded);
+            let recorded = run.skip(position, 0, so_far, SkipReason::InquiryStopped).await?;
+            progress.note(step, &recorded);
         }
     }
     run.schedule(progress, |step| step.is_final() && !step.is_cleanup).await

@@ -1,27 +1,28 @@
 //! Continuous inquiries: instruments with a probe interval are observed in rounds, and the finding is updated as readings arrive.
 
+mod alarms;
 mod ending;
 mod observe;
 mod present;
-mod refills;
 mod schedule;
 mod succession;
 #[cfg(test)]
 mod tests;
 mod updates;
 
-use std::sync::Arc;
-
 use futures::FutureExt as _;
+use inquisitor_journal::Inquiry;
+use inquisitor_journal::log::Reader;
 use inquisitor_policy::Origin;
-use tokio_util::sync::CancellationToken;
 
+use self::alarms::Alarms;
 pub(crate) use self::present::Inboxes;
 pub(crate) use self::succession::Successions;
 use self::updates::Updates;
 use crate::archiver::Archiver;
-use crate::conclude::{Concluder, Notices, Update};
+use crate::conclude::{Concluder, Notices};
 use crate::error::EngineError;
+use crate::judge::Judge;
 use crate::periods::Keeper;
 use crate::run::{Progress, Run};
 use crate::signals::Stop;
@@ -36,22 +37,32 @@ pub(crate) async fn work(
     inboxes: &Inboxes,
     request: tokio::sync::oneshot::Receiver<succession::Request>,
 ) -> Result<Option<Stop>, EngineError> {
-    let archiver = Archiver::new(concluder, run.inquiry).await?;
-    let keeper = Keeper { concluder, inquiry: run.inquiry, archiver: &archiver };
+    let inquiry = run.inquiry;
+    let observer = run.observer.clone();
+    let archiver = Archiver::new(concluder, inquiry);
+    let keeper = Keeper { concluder, inquiry, archiver: &archiver };
+    let alarms = Alarms::new(concluder, inquiry);
+    let updates = || Updates::new(&alarms, notices, observer.as_ref(), inboxes.open(&inquiry.id));
+    begin_log(concluder, inquiry, &archiver).boxed().await?;
+
     let first_rounds = run.ready_steps(progress, |step| !step.is_final());
-    let updates = Updates::new(run, concluder, notices, inboxes.open(&run.inquiry.id));
-    let stop = tokio::select! {
+    let observed = tokio::select! {
         biased;
-        stop = observe::observe(run, progress, first_rounds, updates, &archiver).boxed() => stop?,
-        error = archiver.keep().boxed() => return Err(error),
+        stop = observe::observe(run, progress, first_rounds, &alarms, &archiver).boxed() => stop,
+        error = alarms.keep().boxed() => Err(error),
+        error = updates().keep().boxed() => Err(error),
+        error = archiver.keep().boxed() => Err(error),
         never = keeper.keep().boxed() => match never {},
     };
-    concluder.vitals.expect(&run.inquiry.id, None);
-    let stop = match stop {
+    concluder.vitals.expect(&inquiry.id, None);
+    let stop = match observed {
         // Only a person or the manifest ends a watch. The command line has nobody who would try again.
-        Stop::NoFinding { message } if run.inquiry.origin != Origin::Local => {
-            return Err(EngineError::Unjudged { message });
+        Err(EngineError::Unjudged { message }) if inquiry.origin == Origin::Local => {
+            Stop::NoFinding { message }
         }
+        stop => stop?,
+    };
+    let stop = match stop {
         Stop::Asked | Stop::TimedOut => {
             // Cancel the calls in flight, because their results are not needed.
             run.end_calls().await;
@@ -62,16 +73,37 @@ pub(crate) async fn work(
         Stop::HandedBack => ending::hand_over(run, progress).await.map(|()| Some(Stop::HandedBack))?,
         stop => Some(stop),
     };
-    if stop.is_none() && run.inquiry.plan.has_alarms() {
-        // Update the finding once more, because the last rounds may open or close an alarm. If this finding
-        // cannot be computed, the final finding fails too and reports the reason.
-        let plan = Arc::new(run.inquiry.plan.clone());
-        let _ =
-            concluder.update(run.inquiry, plan, Update::default(), CancellationToken::new()).boxed().await?;
+    if stop.is_none() {
+        // The last rounds may open or close an alarm. If they cannot be judged, the final finding fails too and says why.
+        let judge_last_rounds = async {
+            if inquiry.plan.has_alarms() {
+                updates().update().await?;
+            }
+            alarms.finish().await
+        };
+        match judge_last_rounds.boxed().await {
+            Err(EngineError::Unjudged { .. }) => {}
+            judged => judged?,
+        }
+        concluder.vitals.expect(&inquiry.id, None);
     }
     if stop != Some(Stop::HandedBack) {
         archiver.finish().boxed().await?;
         keeper.finish().boxed().await?;
     }
     Ok(stop)
+}
+
+/// Converts a watch from before data format 13, before its first block is appended.
+async fn begin_log(
+    concluder: &Concluder,
+    inquiry: &Inquiry,
+    archiver: &Archiver<'_>,
+) -> Result<(), EngineError> {
+    let journal = concluder.journal.as_ref();
+    if inquiry.has_begun() && journal.backlog(&inquiry.id, Reader::Archiver).await?.checkpoint.is_none() {
+        archiver.archive_records().await?;
+        Judge::load(journal, inquiry, &concluder.clock).await?.store(journal, &inquiry.id).await?;
+    }
+    Ok(())
 }

@@ -11,12 +11,12 @@ use inquisitor_journal::rounds::{Due, missed};
 use inquisitor_model::cause::SkipReason;
 use inquisitor_values::{TimeSpan, Timestamp};
 
+use super::alarms::Alarms;
 use super::schedule::Schedule;
-use super::updates::Updates;
 use crate::archiver::Archiver;
 use crate::commit::load;
 use crate::error::EngineError;
-use crate::history::{Added, HistoryLocation};
+use crate::records::counts;
 use crate::run::{Progress, ReadySteps, Recorded, Run, RunningSteps, broken, skip_reason};
 use crate::signals::{Stop, past};
 
@@ -35,7 +35,7 @@ pub(super) async fn observe<'a>(
     run: &'a Run<'a>,
     progress: &'a mut Progress,
     first_rounds: ReadySteps,
-    updates: Updates<'a>,
+    alarms: &'a Alarms<'a>,
     archiver: &'a Archiver<'a>,
 ) -> Result<Stop, EngineError> {
     let busy =
@@ -45,7 +45,7 @@ pub(super) async fn observe<'a>(
         schedule: Schedule::new(run, progress),
         progress,
         first_rounds,
-        updates,
+        alarms,
         archiver,
         running: RunningSteps::new(),
         busy,
@@ -77,7 +77,7 @@ struct Observing<'a> {
     progress: &'a mut Progress,
     first_rounds: ReadySteps,
     schedule: Schedule<'a>,
-    updates: Updates<'a>,
+    alarms: &'a Alarms<'a>,
     archiver: &'a Archiver<'a>,
     running: RunningSteps<'a>,
     /// The steps that run a round, or that have not had their first.
@@ -95,17 +95,17 @@ impl Observing<'_> {
     async fn start_rounds(&mut self) -> Result<Option<Stop>, EngineError> {
         let run = self.run;
         let skipped = run.start_ready(&mut self.first_rounds, self.progress, &mut self.running).await?;
-        self.updates.is_early &= !self.first_rounds.has_started_all();
+        if self.first_rounds.has_started_all() {
+            self.alarms.has_begun.cancel();
+        }
         let now = run.clock.now();
         for position in skipped {
             self.busy.remove(&position);
             self.schedule.sleep(position, self.progress, now);
         }
-        // Summaries are stored with a record, so they need a round even if no step has rows.
-        let needs_record = self.running.is_empty() && !run.summaries.lock().is_empty();
-        if self.schedule.look(self.progress, now, needs_record).await? {
-            self.updates.is_early = false;
-            self.updates.note_idle();
+        if self.schedule.look(self.progress, now).await? {
+            self.alarms.has_begun.cancel();
+            self.alarms.note_idle();
         }
 
         let mut held_back = 0;
@@ -124,13 +124,12 @@ impl Observing<'_> {
         Ok(None)
     }
 
-    /// Returns whether a step's next round must wait for the finding, the archive or another step.
+    /// Returns whether a step's next round must wait for the judge or for another step.
     fn must_wait(&self, position: usize) -> bool {
         let plan = &self.run.inquiry.plan;
         // A step that has no result and is not repeated will never have one.
         let missing = self.progress.missing_need(&plan.steps[position]);
-        self.updates.must_precede(position)
-            || self.archiver.holds_back(position, self.progress.of_step(position).round)
+        self.alarms.holds_back(position)
             || missing.is_some_and(|missing| plan.probe_interval(&plan.steps[missing]).is_none())
     }
 
@@ -159,7 +158,7 @@ impl Observing<'_> {
             run.emit(Event::Missed { step: step.name.clone(), rounds });
         }
         if self.in_time.remove(&position) {
-            self.updates.concluder.overload.note_poll(rounds);
+            self.alarms.concluder.overload.note_poll(rounds);
         }
         if let Some(missing) = self.progress.missing_need(step) {
             self.skip(position, round, skip_reason(&plan.steps, missing)).await?;
@@ -175,11 +174,19 @@ impl Observing<'_> {
 
     async fn skip(&mut self, position: usize, round: u32, reason: String) -> Result<Recorded, EngineError> {
         let so_far = self.progress.of_step(position);
-        let mut recorded = self.run.skip(position, round, so_far, SkipReason::Other(reason)).await?;
-        self.progress.note(&self.run.inquiry.plan.steps[position], &mut recorded);
-        self.updates.note(position);
+        let recorded = self.run.skip(position, round, so_far, SkipReason::Other(reason)).await?;
+        self.progress.note(&self.run.inquiry.plan.steps[position], &recorded);
+        self.note_appended(position);
         self.schedule.sleep(position, self.progress, self.run.clock.now());
         Ok(recorded)
+    }
+
+    /// Tells the readers of the log that a step has had a round.
+    fn note_appended(&self, position: usize) {
+        if counts(&self.run.inquiry.plan.steps[position]) {
+            self.alarms.note(position);
+            self.archiver.note(position);
+        }
     }
 
     /// Writes the ledger entry for the recorded rounds, if it is due.
@@ -193,7 +200,7 @@ impl Observing<'_> {
         if self.readings_since_entry > 0 {
             self.archiver.hurry();
         } else {
-            self.updates.concluder.close_rounds(&self.run.inquiry.id).await?;
+            self.alarms.concluder.close_rounds(&self.run.inquiry.id).await?;
         }
         self.last_ledger_entry = Some(now);
         self.readings_since_entry = 0;
@@ -203,32 +210,28 @@ impl Observing<'_> {
     /// Waits for the next event. Returns the reason if the inquiry must end.
     async fn wait(&mut self) -> Result<Option<Stop>, EngineError> {
         let run = self.run;
-        self.updates.begin(self.progress);
-        let next_update = self.updates.possible();
         let pause = self.schedule.pause(run.clock.now());
         let lacks_workers = self.running.len() >= run.workers();
         tokio::select! {
             biased;
             stop = run.signals.stopped() => Ok(Some(stop)),
             // A step gives `None` if this host gave the inquiry up while the step was waiting to retry.
-            Some(recorded) = self.running.next() => Ok(recorded?.and_then(|recorded| self.note(recorded))),
-            stop = self.updates.drawn(self.progress) => stop,
+            Some(recorded) = self.running.next() => Ok(recorded?.and_then(|recorded| self.note(&recorded))),
             () = tokio::time::sleep(pause.into()) => Ok(None),
             () = run.leases.freed_worker(), if lacks_workers => Ok(None),
-            () = past(next_update) => Ok(None),
-            () = self.archiver.has_room.notified() => Ok(None),
+            () = self.alarms.has_room.notified() => Ok(None),
         }
     }
 
     /// Takes note of a recorded round. Returns the reason if the inquiry must end.
-    fn note(&mut self, mut recorded: Recorded) -> Option<Stop> {
+    fn note(&mut self, recorded: &Recorded) -> Option<Stop> {
         let position = recorded.position;
         let step = &self.run.inquiry.plan.steps[position];
         self.busy.remove(&position);
         self.first_rounds.finish(position);
         self.readings_since_entry += recorded.record.readings();
         if let Some(instrument) = step.action.instrument() {
-            self.updates.concluder.vitals.note_round(
+            self.alarms.concluder.vitals.note_round(
                 &self.run.inquiry.id,
                 instrument,
                 &recorded.record.result,
@@ -241,11 +244,11 @@ impl Observing<'_> {
         {
             self.in_time.insert(position);
         }
-        self.updates.is_early &= recorded.round == 0;
-        if !matches!(recorded.added, Added::Nothing) {
-            self.updates.note(position);
+        if recorded.round > 0 {
+            self.alarms.has_begun.cancel();
         }
-        self.progress.note(step, &mut recorded);
+        self.note_appended(position);
+        self.progress.note(step, recorded);
         self.schedule.sleep(position, self.progress, self.run.clock.now());
         broken(step, &recorded.record)
     }
@@ -264,16 +267,16 @@ impl Observing<'_> {
                 () = past(end) => None,
             };
             let Some(recorded) = recorded else { break };
-            if let Some(mut recorded) = recorded? {
+            if let Some(recorded) = recorded? {
                 self.busy.remove(&recorded.position);
-                self.progress.note(&plan.steps[recorded.position], &mut recorded);
+                self.progress.note(&plan.steps[recorded.position], &recorded);
             }
         }
         drop(self.running);
         if *stop != Stop::HandedBack {
             record_salvaged_rounds(self.run, self.progress).await?;
         }
-        self.updates.finish(self.progress, *stop != Stop::HandedBack).await
+        Ok(())
     }
 }
 
@@ -284,12 +287,12 @@ async fn record_salvaged_rounds(run: &Run<'_>, progress: &mut Progress) -> Resul
         return Ok(());
     }
     // Only the journal knows how far the dropped rounds have come.
-    let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
+    let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?);
     for (position, round) in rounds {
         let so_far = stored.of_step(position);
         if so_far.is_unrecorded {
-            let mut recorded = run.skip(position, round, so_far, SkipReason::InquiryStopped).await?;
-            progress.note(&run.inquiry.plan.steps[position], &mut recorded);
+            let recorded = run.skip(position, round, so_far, SkipReason::InquiryStopped).await?;
+            progress.note(&run.inquiry.plan.steps[position], &recorded);
         }
     }
     Ok(())

@@ -97,13 +97,8 @@ impl<'a> Schedule<'a> {
     }
 
     /// Makes the steps ready whose rounds are due. Returns whether a step that only reads pushed rows was due and had
-    /// none. Such a step sleeps on, unless `needs_record` is set and no other step is ready.
-    pub(super) async fn look(
-        &mut self,
-        progress: &Progress,
-        now: Timestamp,
-        needs_record: bool,
-    ) -> Result<bool, EngineError> {
+    /// none. Such a step sleeps on.
+    pub(super) async fn look(&mut self, progress: &Progress, now: Timestamp) -> Result<bool, EngineError> {
         if self.pause(now) > TimeSpan::ZERO {
             return Ok(false);
         }
@@ -121,7 +116,7 @@ impl<'a> Schedule<'a> {
             if matches!(self.due(position, progress, now), Due::Now(_)) {
                 let so_far = progress.of_step(position);
                 let is_idle = progress.is_idle(&inquiry.plan, position, &with_rows);
-                if !is_idle || (needs_record && self.ready.is_empty()) {
+                if !is_idle {
                     self.ready.push_back(position);
                     continue;
                 }

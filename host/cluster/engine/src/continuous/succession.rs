@@ -10,7 +10,7 @@ use std::time::Duration;
 use inquisitor_journal::Inquiry;
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{PreflightCheck, Substrate};
-use inquisitor_sources::keeps_listening;
+use inquisitor_sources::{Leaving, keeps_listening};
 use inquisitor_values::{InquiryId, InstrumentId};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
@@ -131,6 +131,7 @@ pub(super) async fn pass_on(
     last_rounds(run, progress, |position| listeners.contains(&position)).await?;
     run.listeners.clear();
     let listens = |position: usize| keeps_listening(plan, &plan.steps[position]);
+    run.executor.sources().leave(id, Leaving::ToSuccessor);
     match timeout(
         PATIENCE,
         last_rounds(run, progress, |position| unchanged.contains_key(&position) && listens(position)),
@@ -140,6 +141,9 @@ pub(super) async fn pass_on(
         Ok(recorded) => recorded?,
         Err(_) => unchanged.retain(|position, _| !listens(*position)),
     }
+    // An inbox ends with its inquiry. So a step that has not read all of it keeps its subscription for its last rounds.
+    let with_rows = run.journal.steps_with_rows(id).await?;
+    unchanged.retain(|position, _| !(listens(*position) && with_rows.contains(position)));
     let mut closed = Vec::new();
     for (own, step) in plan.steps.iter().enumerate() {
         // Pass the session on or close it. Many devices accept only one client, so an open session must not

@@ -145,23 +145,6 @@ async fn a_round_that_was_interrupted_is_recorded_as_such_when_its_time_is_over(
 }
 
 #[tokio::test(start_paused = true)]
-async fn without_memory_for_its_history_the_findings_are_the_same() {
-    let mut findings = Vec::new();
-    for has_memory in [true, false] {
-        let cache = tempfile::tempdir().unwrap();
-        let (journal, engine) = engine(cache.path());
-        let all = engine.executor().retained_memory().whole();
-        let _taken = (!has_memory).then(|| engine.executor().retained_memory().take(None, all, "").unwrap());
-        submit(&journal, ", probeInterval: 1s", "execution: { history: 4 }");
-        let ended = drive_for(&engine, 20, |drive| drive.end.cancel()).await;
-        let Status::Concluded { finding, .. } = ended.status else { panic!("{:?}", ended.status) };
-        findings.push((finding.reasons, ended.interim.unwrap().finding.reasons));
-    }
-    assert_eq!(findings[0], findings[1]);
-    assert!(findings[0].0.iter().any(|reason| reason.contains("4 of 4 rounds")), "{findings:?}");
-}
-
-#[tokio::test(start_paused = true)]
 async fn only_the_last_rounds_are_kept() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
@@ -172,7 +155,7 @@ async fn only_the_last_rounds_are_kept() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn no_round_is_forgotten_before_a_finding_has_seen_it() {
+async fn no_round_waits_for_a_finding() {
     let cache = tempfile::tempdir().unwrap();
     let (journal, engine) = engine(cache.path());
     submit(&journal, ", probeInterval: 1s", "execution: { history: 8 }");
@@ -193,10 +176,10 @@ async fn no_round_is_forgotten_before_a_finding_has_seen_it() {
         ended = drive_for(&engine, 60, |drive| drive.end.cancel()) => ended,
         () = release => unreachable!(),
     };
-    assert!(ended.steps[&OBSERVED].missed > 10, "no round while those before it wait for the finding");
+    assert_eq!(ended.steps[&OBSERVED].missed, 0);
     let log = journal.log.lock().unwrap();
     let before_the_finding = log.iter().take_while(|line| *line != "update it");
-    assert!(before_the_finding.filter(|line| line.starts_with("record it 1")).count() <= 8, "{log:?}");
+    assert!(before_the_finding.filter(|line| line.starts_with("record it 1")).count() >= 19, "{log:?}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -314,7 +297,7 @@ async fn readings_of_all_rounds_enter_the_finding_and_an_instrument_keeps_its_st
         u64::from(calls) - 1 + state.missed,
         "each round was called or missed"
     );
-    assert_eq!(finding.estimates[0].readings, 4, "the last rounds that are kept: {:?}", finding.reasons);
+    assert_eq!(finding.estimates[0].readings.to_string(), calls.to_string(), "{:?}", finding.reasons);
     let Some(inquisitor_journal::KeptState::Inline(kept)) = &state.record.as_ref().unwrap().state else {
         panic!("{state:?}")
     };
@@ -322,7 +305,7 @@ async fn readings_of_all_rounds_enter_the_finding_and_an_instrument_keeps_its_st
     assert_eq!(kept[13], u8::try_from(calls).unwrap(), "one for each round");
     let values: std::collections::BTreeSet<String> =
         finding.estimates[0].course.iter().map(|moment| moment.value.to_string()).collect();
-    assert_eq!(values.len(), 4, "each round has data of its own: {values:?}");
+    assert_eq!(values.len(), calls as usize, "each round has data of its own: {values:?}");
 }
 
 /// An observer that ends an inquiry after `limit` calls of its instruments.

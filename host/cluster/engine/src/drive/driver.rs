@@ -23,7 +23,6 @@ use crate::commit::{commit, load};
 use crate::conclude::{Concluder, Notices};
 use crate::continuous;
 use crate::error::EngineError;
-use crate::history::HistoryLocation;
 use crate::placement::{Pool, Suspects};
 use crate::run::{FailedSettings, Holder, Holds, Listeners, LogLines, Progress, Run, Safeguards, Salvage};
 use crate::signals::{Signals, Stop};
@@ -117,9 +116,8 @@ impl Driver {
 
         let continuous = drive.continuous && inquiry.plan.is_continuous();
         let _driven = if continuous { Some(self.concluder.vitals.begin(&id)) } else { None };
-        // Leave the history in the journal for now. The first finding reads it, after waiting until enough
-        // memory is free.
-        let mut progress = Progress::new(&inquiry, HistoryLocation::Stored);
+
+        let mut progress = Progress::new(&inquiry);
         let failed_settings = if continuous { Some(FailedSettings::new(&inquiry)) } else { None };
         for (position, step) in &mut inquiry.steps {
             // Drop each step's history, except the last completed record of a step that listens for messages.
@@ -183,7 +181,6 @@ impl Driver {
             holds_devices,
             signals: signals.clone(),
             calls,
-            summaries: Mutex::default(),
             suspects: Suspects::new(&inquiry),
             failed_settings,
             safeguards: Safeguards::new(&inquiry.plan),
@@ -214,14 +211,12 @@ impl Driver {
             notices.queue(None).await?;
         }
         let (outcome, delivered) = match outcome {
-            None => match self
-                .concluder
-                .conclude((&id, &inquiry.bounds.tenant), progress.history, continuous, &signals)
-                .await
-            {
-                Ok(stop) => (stop.map(EarlyEnd::from), Ok(())),
-                Err(error) => (None, Err(error)),
-            },
+            None => {
+                match self.concluder.conclude((&id, &inquiry.bounds.tenant), continuous, &signals).await {
+                    Ok(stop) => (stop.map(EarlyEnd::from), Ok(())),
+                    Err(error) => (None, Err(error)),
+                }
+            }
             outcome => (outcome, Ok(())),
         };
         self.end(&id, observer.as_ref(), outcome, delivered).await

@@ -9,7 +9,6 @@ use inquisitor_values::Failure;
 use crate::commit::load;
 use crate::conclude::Concluder;
 use crate::error::EngineError;
-use crate::history::HistoryLocation;
 use crate::run::{Done, Progress, Run};
 use crate::signals::{Signals, Stop};
 
@@ -119,7 +118,7 @@ impl TestEnding<'_, '_> {
         };
         let run = &*self.run;
         // Only the journal knows the steps that were running when the test stopped.
-        let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?, HistoryLocation::Stored);
+        let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?);
         let mut skips = Vec::new();
         for (position, step) in run.inquiry.plan.steps.iter().enumerate() {
             if step.is_final() || !wanted(step) {

@@ -27,7 +27,7 @@ use crate::commit::load;
 use crate::conclude::reports::{self, Report};
 use crate::conclude::{Concluder, outcomes};
 use crate::error::EngineError;
-use crate::history::load::{behind, read_rounds, readings_memory};
+use crate::judge::{Judge, behind};
 use crate::series::chunks::{problem, read_chunk};
 use crate::series::spans::Span;
 use crate::series::{DamagedChunk, SeriesReader};
@@ -284,13 +284,11 @@ async fn of_rounds(
     let mut steps = Vec::<StepOutcome>::new();
     for revision in span.revisions.iter().rev() {
         let inquiry = load(journal, &revision.id).await?;
-        let memory = &executor.host().memory;
-        let _room = memory
-            .wait(Some(&inquiry.bounds.tenant), (readings_memory(&inquiry) >> 20).min(memory.whole()))
-            .await;
         let behind = behind(journal, executor.sources(), &inquiry, false).await?;
-        let own = read_rounds(journal, &inquiry, true).await?.unread(&inquiry.plan, &behind);
-        unread.expect_channels_of(&own, span.until);
+        let judge = Box::pin(Judge::load(journal, &inquiry, &concluder.clock)).await?;
+        let own = judge.unread(&inquiry.plan, &behind);
+        unread.expect_channels_of(judge.channels(), span.until);
+        unread.losses.merge(&own.recoverable);
         unread.losses.merge(&own.losses);
         unread.lost.extend(own.lost);
         unread.behind.extend(own.behind);

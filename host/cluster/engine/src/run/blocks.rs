@@ -1,67 +1,149 @@
-//! Gathers the rounds of a watch into blocks.
+//! Appends the rounds of a watch to its log.
 //!
 //! A round that has ended joins the open block, and waits for the next tick. The first round whose wait is over commits the
-//! block for all. So a watch proposes one command in each tick, and the blocks of all watches share one commit.
+//! block for all. The watches have the same ticks, so their blocks share one commit.
 
-use inquisitor_journal::{Command, FinishedRound, Journal, JournalError};
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+use futures::future::try_join_all;
+use inquisitor_journal::log::LogChange;
+use inquisitor_journal::{Command, FinishedRound, Inquiry, Journal, JournalError};
+use inquisitor_log::{Block, Round};
+use inquisitor_values::{TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use crate::commit::commit;
 use crate::error::EngineError;
+use crate::log::store_block;
+use crate::series::repeats::{RepeatsByStep, remove_repeats};
 
 /// Blocks are committed at the multiples of this interval.
 const TICK: TimeSpan = TimeSpan::from_millis(500);
+
 /// The tick for steps that are due again before the next [`TICK`]. On an overloaded host, all steps are.
 const SHORT_TICK: TimeSpan = TimeSpan::from_millis(50);
+
 /// The time that a tick leaves for the commit, before a step's next round.
 const COMMIT_TIME: TimeSpan = TimeSpan::from_millis(100);
+
+/// A wide watch has several blocks for one tick. Reading the record of one round decompresses all records of its block.
+const MAX_ROUNDS: usize = 32;
+
+/// The record that is committed together with a round.
+pub(super) enum Recording {
+    /// It is stored with the other records of its block.
+    InBlock(Box<FinishedRound>),
+    /// This command stores it. The round then has a block of its own.
+    Alone(Box<Command>),
+}
+
+struct Waiting {
+    /// `None` if the step's readings do not count.
+    round: Option<Round>,
+    recording: Recording,
+    committed: oneshot::Sender<()>,
+}
 
 /// The rounds of one watch that are not committed yet.
 #[derive(Default)]
 pub(crate) struct OpenBlock {
-    /// Each round, with the channel that tells it of its commit.
-    rounds: Mutex<Vec<(FinishedRound, oneshot::Sender<()>)>>,
-    /// Held while a block is committed. On a busy host, the next block grows meanwhile.
-    committing: tokio::sync::Mutex<()>,
+    waiting: Mutex<Vec<Waiting>>,
+    /// Locked while a block is committed. On a busy host, the next block grows meanwhile.
+    repeats: tokio::sync::Mutex<RepeatsByStep>,
 }
 
 impl OpenBlock {
     /// Adds a round, and waits until it is committed. That begins when `is_due` completes, unless another round is due
     /// earlier. If the future is dropped before that, the round is withdrawn.
-    pub(super) async fn commit(
+    pub(super) async fn append(
         &self,
         journal: &dyn Journal,
-        inquiry: &InquiryId,
-        round: FinishedRound,
+        inquiry: &Inquiry,
+        round: Option<Round>,
+        recording: Recording,
         is_due: impl Future<Output = ()>,
     ) -> Result<(), EngineError> {
         let (sender, mut committed) = oneshot::channel();
-        self.rounds.lock().push((round, sender));
+        self.waiting.lock().push(Waiting { round, recording, committed: sender });
         let own_turn = async {
             is_due.await;
-            self.committing.lock().await
+            self.repeats.lock().await
         };
-        let _committing = tokio::select! {
+        let mut repeats = tokio::select! {
             biased;
             committed = &mut committed => {
                 let problem = "the block of a round was not committed";
                 return committed.map_err(|_| JournalError::Unavailable(problem.to_owned()).into());
             }
-            turn = own_turn => turn,
+            repeats = own_turn => repeats,
         };
-
-        let mut waiting = std::mem::take(&mut *self.rounds.lock());
-        waiting.retain(|(_, sender)| !sender.is_closed());
-        let (rounds, senders): (_, Vec<_>) = waiting.into_iter().unzip();
-        commit(journal, "recording rounds", Command::Block { inquiry: inquiry.clone(), rounds }).await?;
-        for sender in senders {
-            // Sending fails only if the round has stopped waiting.
-            let _ = sender.send(());
-        }
-        Ok(())
+        let mut waiting = std::mem::take(&mut *self.waiting.lock());
+        waiting.retain(|one| !one.committed.is_closed());
+        Box::pin(commit_all(journal, inquiry, &mut repeats, waiting)).await
     }
+}
+
+async fn commit_all(
+    journal: &dyn Journal,
+    inquiry: &Inquiry,
+    repeats: &mut RepeatsByStep,
+    mut waiting: Vec<Waiting>,
+) -> Result<(), EngineError> {
+    let has_round = Vec::from_iter(waiting.iter().map(|one| one.round.is_some()));
+    let rounds = waiting.iter_mut().filter_map(|one| one.round.take()).collect();
+    let (rounds, delivered) = remove_repeats(journal, inquiry, repeats, rounds).await?;
+
+    let mut rounds = rounds.into_iter();
+    let mut senders = Vec::new();
+    let mut shared: Vec<(Block, Vec<FinishedRound>)> = Vec::new();
+    let mut commits = Vec::new();
+    for (Waiting { recording, committed, .. }, has_round) in waiting.into_iter().zip(has_round) {
+        let round = if has_round { rounds.next() } else { None };
+        senders.push(committed);
+        match recording {
+            Recording::Alone(command) => {
+                commits.push(commit_block(
+                    journal,
+                    inquiry,
+                    Block { rounds: Vec::from_iter(round) },
+                    *command,
+                ));
+            }
+            Recording::InBlock(record) => match shared.last_mut() {
+                Some((block, records)) if records.len() < MAX_ROUNDS => {
+                    block.rounds.extend(round);
+                    records.push(*record);
+                }
+                _ => shared.push((Block { rounds: Vec::from_iter(round) }, vec![*record])),
+            },
+        }
+    }
+    for (block, rounds) in shared {
+        commits.push(commit_block(
+            journal,
+            inquiry,
+            block,
+            Command::Block { inquiry: inquiry.id.clone(), rounds },
+        ));
+    }
+    try_join_all(commits).await?;
+
+    repeats.extend(delivered);
+    for sender in senders {
+        // Sending fails only if the round has stopped waiting.
+        let _ = sender.send(());
+    }
+    Ok(())
+}
+
+async fn commit_block(
+    journal: &dyn Journal,
+    inquiry: &Inquiry,
+    block: Block,
+    records: Command,
+) -> Result<(), EngineError> {
+    let change = LogChange::Append(store_block(journal, block).await?);
+    let command = Command::Log { inquiry: inquiry.id.clone(), change, with: Some(Box::new(records)) };
+    commit(journal, "recording rounds", command).await.map(drop)
 }
 
 /// Returns when the block of a round that has just ended is committed. Its step has this `interval`.

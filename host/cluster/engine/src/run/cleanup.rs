@@ -17,7 +17,6 @@ use super::context::Run;
 use super::progress::Progress;
 use crate::commit::load;
 use crate::error::EngineError;
-use crate::history::HistoryLocation;
 use crate::signals::Signals;
 
 impl Run<'_> {
@@ -53,7 +52,7 @@ impl Run<'_> {
             Some(successor) => self.journal.inquiry(&successor).await?,
             None => None,
         };
-        let mut progress = Progress::new(&stored, HistoryLocation::Stored);
+        let mut progress = Progress::new(&stored);
         if cleanup_steps(&inquiry.plan).any(|(_, step)| !step.needs.is_empty()) {
             self.note_failed_checks(&stored, &mut progress).await;
         }
@@ -67,11 +66,9 @@ impl Run<'_> {
             } else if let Some(message) = held_back(&inquiry.plan, step, |needed| progress.went_well(needed))
             {
                 let result = StepResult::Failed(Failure::Failed { message });
-                progress.note(step, &mut self.record_without_call(position, 0, so_far, result).await?);
-            } else if let Some(mut recorded) =
-                self.step(position, 0, so_far, progress.state(step), None).await?
-            {
-                progress.note(step, &mut recorded);
+                progress.note(step, &self.record_without_call(position, 0, so_far, result).await?);
+            } else if let Some(recorded) = self.step(position, 0, so_far, progress.state(step), None).await? {
+                progress.note(step, &recorded);
             }
         }
         self.publish_cleanups(&load(self.journal, &inquiry.id).await?).await

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use inquisitor_executor::LocalExecutor;
-
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::{Inquiry, Journal, KeptState, StepResult};
 use inquisitor_values::{InquiryId, InstrumentId};
@@ -20,7 +19,6 @@ use super::safeguards::Safeguards;
 use super::salvage::Salvage;
 use super::settings::FailedSettings;
 use crate::clock::Clock;
-use crate::history::Summaries;
 use crate::placement::{Home, Pool, Suspects};
 use crate::signals::Signals;
 
@@ -42,8 +40,6 @@ pub(crate) struct Run<'a> {
     pub(crate) signals: Signals,
     /// Cancels the calls that are in progress.
     pub(crate) calls: CancellationToken,
-    /// The summaries that are stored with the next final record.
-    pub(crate) summaries: Mutex<Summaries>,
     pub(crate) leases: Leases,
     pub(crate) block: OpenBlock,
     pub(crate) listeners: Listeners,

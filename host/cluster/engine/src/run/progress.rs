@@ -7,8 +7,6 @@ use inquisitor_journal::{Inquiry, KeptState, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_values::{InstrumentId, Timestamp};
 
-use crate::history::{Added, HistoryLocation};
-
 /// The progress of one step.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct StepProgress {
@@ -40,8 +38,6 @@ pub(crate) struct Recorded {
     /// The attempt that was recorded last.
     pub(crate) attempt: u32,
     pub(crate) record: StepRecord,
-    /// The data that this round adds to the history of a continuous inquiry.
-    pub(crate) added: Added,
 }
 
 /// How the last round of a step ended.
@@ -68,13 +64,12 @@ pub(crate) struct Progress {
     pub(crate) done: BTreeMap<usize, Done>,
     states: LastStates,
     steps: BTreeMap<usize, StepProgress>,
-    pub(crate) history: HistoryLocation,
 }
 
 impl Progress {
-    pub(crate) fn new(inquiry: &Inquiry, history: HistoryLocation) -> Self {
+    pub(crate) fn new(inquiry: &Inquiry) -> Self {
         let mut progress =
-            Self { done: BTreeMap::new(), states: LastStates::new(inquiry), steps: BTreeMap::new(), history };
+            Self { done: BTreeMap::new(), states: LastStates::new(inquiry), steps: BTreeMap::new() };
         for (position, state) in &inquiry.steps {
             // Find the last recorded round. A round that was leased but not recorded does not count, so that
             // it is resumed if its time has not passed.
@@ -116,7 +111,7 @@ impl Progress {
         self.done.get(&position) == Some(&Done::Well)
     }
 
-    pub(crate) fn note(&mut self, step: &PlannedStep, recorded: &mut Recorded) {
+    pub(crate) fn note(&mut self, step: &PlannedStep, recorded: &Recorded) {
         let done = Done::of(&recorded.record.result);
         if done == Done::Well {
             self.states.note(step, &recorded.record);
@@ -130,7 +125,6 @@ impl Progress {
             ended: recorded.record.ended,
         };
         self.steps.insert(recorded.position, so_far);
-        self.history.add(std::mem::replace(&mut recorded.added, Added::Nothing));
     }
 
     /// Returns whether a round of this step would have nothing to do. `with_rows` has the steps with unread pushes.

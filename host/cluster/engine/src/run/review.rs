@@ -12,7 +12,7 @@ use super::progress::{Done, Progress};
 use super::safeguards::Safeguards;
 use super::settings::may_be_outvoted;
 use crate::error::EngineError;
-use crate::history::load::outcome;
+use crate::records::outcome;
 use crate::signals::Stop;
 
 impl Run<'_> {

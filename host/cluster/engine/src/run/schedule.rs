@@ -54,9 +54,9 @@ impl Run<'_> {
                 finished = running.next() => finished,
             };
             let Some(finished) = finished else { return Ok(stopped) };
-            let Some(mut recorded) = finished? else { continue };
+            let Some(recorded) = finished? else { continue };
             let step = &steps[recorded.position];
-            progress.note(step, &mut recorded);
+            progress.note(step, &recorded);
             ready_steps.finish(recorded.position);
             if let Some(stop) = Box::pin(self.review(recorded.position, &recorded.record, progress)).await? {
                 return Ok(Some(stop));
@@ -102,8 +102,8 @@ impl Run<'_> {
                     running.push(Box::pin(async { skipping.await.map(Some) }));
                     continue;
                 }
-                let mut recorded = skipping.await?;
-                progress.note(step, &mut recorded);
+                let recorded = skipping.await?;
+                progress.note(step, &recorded);
                 ready_steps.finish(position);
                 skipped.push(position);
             } else {

@@ -13,7 +13,7 @@ use inquisitor_model::loss::{Loss, Part};
 use inquisitor_values::Timestamp;
 use parking_lot::Mutex;
 
-use crate::history::counts;
+use crate::records::counts;
 
 /// The positions of the steps that set a device, and whose latest round failed or was skipped.
 #[derive(Default)]

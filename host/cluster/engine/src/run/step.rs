@@ -10,6 +10,7 @@ use inquisitor_journal::execution::{Assignment, Executors as _, Lost, OnMessage,
 use inquisitor_journal::{
     Applied, Command, FinishedRound, JournalError, KeptState, StepRecord, StepResult, StepState, Token,
 };
+use inquisitor_log::Round;
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::cause::Cause;
@@ -19,7 +20,7 @@ use inquisitor_sources::keeps_listening;
 use inquisitor_values::text::bounded;
 use inquisitor_values::{Digest, Failure, InstrumentId, TimeSpan, Timestamp};
 
-use super::blocks::next_tick;
+use super::blocks::{Recording, next_tick};
 use super::context::Run;
 use super::leases::is_poll;
 use super::losses::RoundLosses;
@@ -27,10 +28,9 @@ use super::progress::{Recorded, StepProgress};
 use super::settling::Settling;
 use crate::commit::commit;
 use crate::error::EngineError;
-use crate::history::load::added;
-use crate::history::{Added, counts};
 use crate::placement::Slot;
 use crate::plugin_state;
+use crate::records::{counts, load_round};
 
 /// The longest wait between two attempts, whatever the backoff or the instrument asks for.
 const MAX_WAIT: Duration = Duration::from_secs(300);
@@ -78,7 +78,7 @@ impl Run<'_> {
         let number = so_far.attempts + 1;
         self.lease(position, round, number, self.executor.name().to_owned()).await?;
         let Some(record) = Box::pin(self.ask(position, question)).await? else { return Ok(None) };
-        self.recorded(position, round, number, record).await.map(Some)
+        Ok(Some(self.recorded(position, round, number, record)))
     }
 
     /// Runs attempts at a round until one is final. The arguments and the result are those of [`Self::step`].
@@ -219,7 +219,7 @@ impl Run<'_> {
                 self.executor.sources().acknowledge(&self.inquiry.id, position);
             }
             let (Some(wait), StepResult::Failed(failure)) = (wait, &record.result) else {
-                return self.recorded(position, round, number, record).await.map(Some);
+                return Ok(Some(self.recorded(position, round, number, record)));
             };
             failed += 1;
             self.log_lines.failed(self.inquiry, step, failure, false);
@@ -386,17 +386,11 @@ impl Run<'_> {
         self.salvage.add_to(position, round, &mut record);
         self.record(position, round, token, record.clone(), true).await?;
         self.salvage.note(position, round, &record, true);
-        self.recorded(position, round, number, record).await
+        Ok(self.recorded(position, round, number, record))
     }
 
     /// Reports that a round has been recorded, and returns the data that the driver needs about the round.
-    async fn recorded(
-        &self,
-        position: usize,
-        round: u32,
-        attempt: u32,
-        record: StepRecord,
-    ) -> Result<Recorded, EngineError> {
+    fn recorded(&self, position: usize, round: u32, attempt: u32, record: StepRecord) -> Recorded {
         let step = &self.inquiry.plan.steps[position];
         self.emit(recorded_event(step, round, &record));
         if let Some(failed_settings) = &self.failed_settings {
@@ -405,11 +399,7 @@ impl Run<'_> {
         if let StepResult::Failed(failure) = &record.result {
             self.log_lines.failed(self.inquiry, step, failure, true);
         }
-        let added = match self.continuous {
-            true => added(self.journal, &self.inquiry.plan, position, round, &record).await?,
-            false => Added::Nothing,
-        };
-        Ok(Recorded { position, round, attempt, record, added })
+        Recorded { position, round, attempt, record }
     }
 
     async fn lease(
@@ -447,10 +437,33 @@ impl Run<'_> {
         is_final: bool,
     ) -> Result<(), EngineError> {
         let mut record = Box::new(record);
-        self.complete(step, &mut record, is_final);
+        record.subscription = self.inherited_subscription(step);
+        let for_log =
+            if self.continuous && is_final { self.for_log(step, round, &record).await? } else { None };
         let command =
             Command::Record { inquiry: self.inquiry.id.clone(), step, round, token, record, is_final };
-        commit(self.journal, "recording a step", command).await.map(|_| ())
+        if for_log.is_none() {
+            return commit(self.journal, "recording a step", command).await.map(drop);
+        }
+        self.block
+            .append(self.journal, self.inquiry, for_log, Recording::Alone(Box::new(command)), async {})
+            .await
+    }
+
+    /// Returns the round of a final record as the log takes it, or `None` if the step's readings do not count.
+    async fn for_log(
+        &self,
+        position: usize,
+        round: u32,
+        record: &StepRecord,
+    ) -> Result<Option<Round>, EngineError> {
+        let plan = &self.inquiry.plan;
+        let step = &plan.steps[position];
+        if counts(step) {
+            load_round(self.journal, plan, step, round, record).await.map(Some)
+        } else {
+            Ok(None)
+        }
     }
 
     /// Records a round after the first, together with the other rounds of its tick. `next_round` is the time at which the
@@ -462,7 +475,8 @@ impl Run<'_> {
     ) -> Result<(), EngineError> {
         let plan = &self.inquiry.plan;
         let step = &plan.steps[finished.step];
-        self.complete(finished.step, &mut finished.record, true);
+        finished.record.subscription = self.inherited_subscription(finished.step);
+        let for_log = self.for_log(finished.step, finished.round, &finished.record).await?;
         let reads_pushed_rows = plan.only_reads_pushed_rows(step);
         // A round that only reads pushed rows is exempt from its start.
         let _exemption = if reads_pushed_rows { None } else { Some(self.leases.exempt()) };
@@ -478,16 +492,9 @@ impl Run<'_> {
                 }
             }
         };
-        self.block.commit(self.journal, &self.inquiry.id, finished, is_due).await
-    }
-
-    /// Adds to a record what only the driver knows. The pending summaries go to a final record of a step whose readings
-    /// enter the finding, because a history is read from those steps only.
-    fn complete(&self, position: usize, record: &mut StepRecord, is_final: bool) {
-        record.subscription = self.inherited_subscription(position);
-        if is_final && counts(&self.inquiry.plan.steps[position]) {
-            self.summaries.lock().move_to(record);
-        }
+        self.block
+            .append(self.journal, self.inquiry, for_log, Recording::InBlock(Box::new(finished)), is_due)
+            .await
     }
 }
 

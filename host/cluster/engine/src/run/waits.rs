@@ -10,7 +10,7 @@ use super::context::Run;
 use super::settling::{Settled, Settling};
 use crate::commit::load;
 use crate::error::EngineError;
-use crate::history::load::outcome;
+use crate::records::outcome;
 
 /// How often the driver looks for the answer. Any member may commit it.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);

@@ -13,8 +13,8 @@ use inquisitor_values::{InquiryId, Timestamp};
 use super::reader::{SeriesReader, observed_for};
 use super::revisions::Revisions;
 use crate::error::EngineError;
-use crate::history::counts;
-use crate::history::load::outcome;
+use crate::records::counts;
+use crate::records::outcome;
 
 /// Limits on how much is read. The last round of each step is always read completely.
 #[derive(Clone, Copy)]

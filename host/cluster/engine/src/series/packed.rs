@@ -62,12 +62,7 @@ impl Gathering {
 
     /// Adds the rounds that are not archived yet, and returns the readings in chronological order.
     pub(super) fn finish(mut self, unarchived: &Archive) -> Archive {
-        let latest = unarchived.filtered(|time| self.times.contains(&time));
-        if let Some((first, last)) = latest.span() {
-            // The archiver will leave out the rows that a chunk already has.
-            let stored = self.all.filtered(|time| (first..=last).contains(&time));
-            self.all.extend(latest.without(&stored));
-        }
+        self.all.extend(unarchived.filtered(|time| self.times.contains(&time)));
         self.all.filtered(|_| true)
     }
 }

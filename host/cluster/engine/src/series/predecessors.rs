@@ -2,6 +2,7 @@
 //! before that edit, and they belong to the series. A probe that was swapped may send rows from its earlier place.
 
 use inquisitor_decision::revisions::{earlier_reader, reads_alike, reads_same_probe};
+use inquisitor_journal::lineage::SuccessionKind;
 use inquisitor_journal::{Inquiry, Journal, JournalError};
 use inquisitor_values::{InstrumentId, Timestamp};
 
@@ -37,17 +38,24 @@ impl<'a> Predecessors<'a> {
         let plan = &self.inquiry.plan;
         let mut since = self.inquiry.submitted;
         let mut position = 0;
+        let mut is_continuation =
+            journal.lineage(&self.inquiry.id).await?.0.kind == SuccessionKind::Continuation;
         while since > earliest
             && let Some(earlier) = self.get(journal, position).await?
         {
             let has_same_source = earlier.plan.source_of_id(instrument) == plan.source_of_id(instrument);
-            if !has_same_source || !reads_alike(&earlier.plan, plan, instrument) {
-                break;
+            // The verdict goes on when a new file joins, and covers all of its rows.
+            let has_joined = is_continuation && !earlier.plan.instruments.contains_key(instrument);
+            if !has_joined && (!has_same_source || !reads_alike(&earlier.plan, plan, instrument)) {
+                return Ok(since.max(earliest));
             }
+            is_continuation = journal.lineage(&earlier.id).await?.0.kind == SuccessionKind::Continuation;
             since = since.min(earlier.submitted);
             position += 1;
         }
-        Ok(since.max(earliest))
+        // A requirement may ask about a time before the watch began.
+        let asked = plan.requirements.iter().filter_map(|asked| asked.from);
+        Ok(asked.fold(since, Ord::min).max(earliest))
     }
 
     /// Returns where the probe of an instrument has been since `earliest`, newest first.

@@ -13,8 +13,9 @@ use inquisitor_model::reading::Observed;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use super::chunks::{Collected, chunk_bytes, collect, problem, read_chunk};
+use super::chunks::{chunk_bytes, problem, read_chunk, unstored};
 use super::damage::{DamagedChunk, check_rounds};
+use super::head::Head;
 use super::packed::{Gathering, PackedSeries};
 use super::revisions::Revisions;
 use crate::error::EngineError;
@@ -72,7 +73,7 @@ impl SeriesReader {
         inquiries: &[Arc<Inquiry>],
         instrument: Option<&str>,
     ) -> Result<Self, EngineError> {
-        let StoredReadings { mut links, chunks, lineage, imports } = stored;
+        let StoredReadings { mut links, chunks, lineage, mut blocks, imports } = stored;
         let imported_from = imports.values().flatten().filter_map(Chunk::span).map(|(first, _)| first).min();
         let mut reader = Self { imports, imported_from, ..Self::of_chunks(chunks, instrument) };
         reader.retain_imports(|id| instrument.is_none_or(|wanted| wanted == id));
@@ -82,21 +83,36 @@ impl SeriesReader {
         });
         let collected = if was_swapped { None } else { instrument };
         for inquiry in inquiries {
-            let mut archived = links.remove(&inquiry.id).map(|link| link.archived).unwrap_or_default();
-            loop {
-                let Collected { archive, is_complete } =
-                    collect(journal, inquiry, collected, &mut archived, &lineage, 0).boxed().await?;
-                reader.unarchived.extend(if instrument.is_some() {
-                    archive.of_instrument(instrument)
-                } else {
-                    archive
-                });
-                if is_complete {
-                    break;
+            let mut head = Head::new(journal, inquiry, &lineage, 0);
+            if let Some(blocks) = blocks.remove(&inquiry.id) {
+                for block in blocks {
+                    head.add_block(block, collected).boxed().await?;
+                    tokio::task::consume_budget().await;
                 }
+            } else if let Some(mut link) = links.remove(&inquiry.id) {
+                head.add_records(&mut link.archived, collected).boxed().await?;
+                let own = std::mem::take(&mut head.archive);
+                head.archive = unstored(journal, &inquiry.id, own, None, |_| ()).boxed().await?;
             }
+            reader.unarchived.extend(if instrument.is_some() {
+                head.archive.of_instrument(instrument)
+            } else {
+                head.archive
+            });
         }
         Ok(reader)
+    }
+
+    /// Returns a reader for one instrument of this snapshot.
+    #[must_use]
+    pub fn of_instrument(&self, id: &str) -> Self {
+        let imports = self.imports.get_key_value(id).map(|(id, chunks)| (id.clone(), chunks.clone()));
+        Self {
+            imports: BTreeMap::from_iter(imports),
+            unarchived: self.unarchived.of_instrument(Some(id)),
+            imported_from: self.imported_from,
+            ..Self::of_chunks(self.chunks.clone(), Some(id))
+        }
     }
 
     /// Leaves out the imports of the instruments that are not wanted.
@@ -154,6 +170,11 @@ impl SeriesReader {
 
     /// Divides a range into parts that fit into memory, oldest first.
     pub fn windows(&self, times: &Range<Timestamp>) -> Vec<Range<Timestamp>> {
+        self.windows_of(times, WINDOW)
+    }
+
+    /// Like [`Self::windows`], with parts of about `size` readings.
+    pub(crate) fn windows_of(&self, times: &Range<Timestamp>, size: u64) -> Vec<Range<Timestamp>> {
         let mut ends: Vec<(Timestamp, u64)> = self
             .touching(times)
             .iter()
@@ -165,7 +186,7 @@ impl SeriesReader {
         let mut readings = 0;
         for (end, more) in ends.into_iter().filter(|(end, _)| times.contains(end)) {
             readings += more;
-            if readings >= WINDOW {
+            if readings >= size {
                 windows.push(from..end);
                 (from, readings) = (end, 0);
             }

@@ -9,6 +9,7 @@ use inquisitor_conductor::Conductor;
 use inquisitor_journal::lineage::{
     AlarmNote, Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings,
 };
+use inquisitor_journal::log::{Backlog, Position, Reader, RecordedSummaries};
 use inquisitor_journal::{
     Applied, AttemptStore, Checkpoint, Command, Inquiry, Journal, JournalError, LineageStore, StepRecord,
 };
@@ -151,6 +152,24 @@ impl LineageStore for Bridge {
         let member = self.member.clone();
         let id = id.to_owned();
         on(&self.real, async move { member.latest_records(&id, step, count).await }).await
+    }
+
+    async fn blocks(&self, id: &InquiryId, from: Position) -> Result<Vec<(Position, Chunk)>, JournalError> {
+        let member = self.member.clone();
+        let id = id.to_owned();
+        on(&self.real, async move { member.blocks(&id, from).await }).await
+    }
+
+    async fn backlog(&self, id: &InquiryId, reader: Reader) -> Result<Backlog, JournalError> {
+        let member = self.member.clone();
+        let id = id.to_owned();
+        on(&self.real, async move { member.backlog(&id, reader).await }).await
+    }
+
+    async fn recorded_summaries(&self, id: &InquiryId) -> Result<Vec<RecordedSummaries>, JournalError> {
+        let member = self.member.clone();
+        let id = id.to_owned();
+        on(&self.real, async move { member.recorded_summaries(&id).await }).await
     }
 
     async fn chunks(&self, id: &InquiryId, wanted: Chunks) -> Result<StoredReadings, JournalError> {

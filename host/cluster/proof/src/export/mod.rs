@@ -13,7 +13,7 @@ use std::io::{BufWriter, Seek as _, Write};
 use futures::future::BoxFuture;
 use inquisitor_codec::decompress;
 use inquisitor_conductor::{Conductor, Summary};
-use inquisitor_engine::redraw::{Edit, PeriodBasis};
+use inquisitor_engine::redraw::{Edit, PeriodBasis, SeriesBasis, judged_readings};
 use inquisitor_executor::catalogue::View;
 use inquisitor_journal::lineage::Period;
 use inquisitor_journal::recording::{MAX_KEPT_FILE_BYTES, Recording};
@@ -199,6 +199,12 @@ impl Export<'_> {
                 ends.extend(basis.earlier.iter().map(|earlier| earlier.until));
                 edits = basis.edits;
             }
+            if artifact.name == BASIS
+                && period.is_none()
+                && let Ok(basis) = SeriesBasis::from_json(&bytes)
+            {
+                self.series(&basis).await?;
+            }
             if self.pdf.is_none() && bytes.starts_with(b"%PDF") {
                 self.pdf = Some(bytes.clone());
             }
@@ -214,6 +220,19 @@ impl Export<'_> {
             }
         }
         Ok(edits)
+    }
+
+    /// Adds the readings that the final finding of a watch has judged, unless retention has removed some.
+    async fn series(&mut self, basis: &SeriesBasis) -> Result<()> {
+        let inquiry = self.conductor.definition(self.id).await?.ok_or(ExportError::Removed)?;
+        let damaged = |error: &dyn std::error::Error| ExportError::Damaged(error.to_string());
+        let readings =
+            judged_readings(self.conductor, &inquiry, basis).await.map_err(|error| damaged(&error))?;
+        if readings.readings() != basis.readings {
+            return Ok(());
+        }
+        let bytes = spawn_blocking(move || readings.encode()).await?.map_err(|error| damaged(&error))?;
+        self.members.add(layout::SERIES, bytes).await
     }
 
     /// Adds the seals of the sites that have read the watch in a period, if there are any.

@@ -15,7 +15,7 @@ use super::compare::first_difference;
 use super::figures::{figures, has_details, without_details};
 use super::ledger::Entries;
 use super::steps::Steps;
-use super::{describe, period, rounds};
+use super::{describe, period, rounds, series};
 use crate::layout::{self, FINDING};
 
 /// The first version of the rules whose findings have a remark about simulated readings.
@@ -100,16 +100,21 @@ pub(super) async fn check(
         }
         (None, Some(basis)) => {
             rounds::check(audit, entries, &plan);
-            let basis: RoundsBasis = parse(BASIS, basis)?;
             let why = "What the host says in basis.json: its clock, the rounds that failed, and its summary of earlier readings.";
             audit.found.not_proved.push(why.to_owned());
-            let drawn = compute(FINDING, move || redraw::rounds(&plan, steps.finals, basis)).await?;
+            let drawn = if let Ok(basis) = RoundsBasis::from_json(basis) {
+                compute(FINDING, move || redraw::rounds(&plan, steps.finals, basis))
+                    .await?
+                    .map_err(why_not(audit))
+            } else {
+                series::draw(audit, entries, plan, steps, parse(BASIS, basis)?).await?
+            };
             if drawn.as_ref().is_ok_and(|drawn| drawn.as_ref().is_some_and(|drawn| drawn.needs_summary)) {
                 let why = "The readings of earlier rounds. The host keeps only its last rounds (execution.history), so for the time \
                            before them the bundle has only the host's summary.";
                 audit.found.gaps.push(why.to_owned());
             }
-            drawn.map_err(why_not(audit))
+            drawn
         }
     };
     match drawn {

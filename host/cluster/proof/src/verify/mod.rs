@@ -22,6 +22,7 @@ mod replay;
 mod reports;
 mod rounds;
 mod seals;
+mod series;
 mod sign_offs;
 mod signatures;
 mod steps;

@@ -6,6 +6,8 @@ mod encoding;
 
 use std::collections::{BTreeMap, HashMap};
 
+use std::ops::RangeInclusive;
+
 use inquisitor_model::reading::{Observed, RECORD_FROM, RECORD_UNTIL, Reading, Series, Value};
 use inquisitor_model::reserved::Reserved;
 use inquisitor_model::series_key::SeriesKey;
@@ -286,23 +288,40 @@ impl Archive {
         new
     }
 
-    /// Returns the entries sorted by time, without those that an earlier round has delivered with the same time and
-    /// value. Equal entries of one round all stay.
+    /// Returns the entries that the inquiries have stored which were submitted at these times, and those of unknown
+    /// provenance. The columns get a fixed order, which does not depend on the chunks that they came in.
     #[must_use]
-    pub fn without_repeats(&self) -> Self {
+    pub fn of_inquiries(&self, submitted: &RangeInclusive<Timestamp>) -> Self {
+        let is_wanted = |of: &Provenance| {
+            of.submitted == Provenance::default().submitted || submitted.contains(&of.submitted)
+        };
+        let mut columns = Vec::from_iter(self.of_readings().filter(|column| !column.shape.is_imported()));
+        columns.sort_by_cached_key(|column| column.key());
         let mut kept = Self::default();
-        for column in &self.columns {
-            let round = |row: usize| (column.provenances[row].submitted, column.provenances[row].round);
-            let mut rows = Vec::with_capacity(column.times.len());
-            for moment in column.ordered_rows().chunk_by(|a, b| column.times[*a] == column.times[*b]) {
-                // The sort is stable, so a moment's rows are in the order of their rounds.
-                let is_repeat = |row: usize| {
-                    let mut earlier = moment.iter().take_while(|other| round(**other) < round(row));
-                    earlier.any(|other| column.value(*other) == column.value(row))
-                };
-                rows.extend(moment.iter().copied().filter(|row| !is_repeat(*row)));
-            }
-            kept.add(column.select(&rows));
+        for column in columns {
+            let rows = (0..column.times.len()).filter(|row| is_wanted(&column.provenances[*row]));
+            kept.add(column.select(&Vec::from_iter(rows)));
+        }
+        kept
+    }
+
+    /// Returns the last `count` readings of each series, and any others at their times.
+    #[must_use]
+    pub fn latest(&self, count: usize) -> Self {
+        let mut times: BTreeMap<SeriesKey<'_>, Vec<Timestamp>> = BTreeMap::new();
+        for (shape, own) in self.columns() {
+            times.entry(shape.series()).or_default().extend(own);
+        }
+        for own in times.values_mut() {
+            own.sort_unstable();
+        }
+        let mut kept = Self::default();
+        for column in self.of_readings() {
+            let own = &times[&column.shape.series()];
+            let from = own.get(own.len().saturating_sub(count));
+            let rows =
+                (0..column.times.len()).filter(|row| from.is_some_and(|from| column.times[*row] >= *from));
+            kept.add(column.select(&Vec::from_iter(rows)));
         }
         kept
     }

@@ -154,26 +154,3 @@ fn one_instrument_is_read_alone_in_both_formats() {
         assert_eq!(entries, [(3, round)]);
     }
 }
-
-#[test]
-fn only_a_later_round_repeats_an_entry() {
-    let mut archive = Archive::default();
-    for (round, values) in [(1, vec![4.0, 4.0]), (2, vec![4.0, 9.0]), (3, vec![9.0])] {
-        let series = Series {
-            quantity: "t".into(),
-            unit: "Cel".into(),
-            times: vec![Timestamp::EPOCH; values.len()],
-            values,
-            uncertainties: Vec::new(),
-            confidence: 1.0,
-            attributes: BTreeMap::new(),
-        };
-        let observation = Observation { readings: Vec::new(), series: vec![series] };
-        let observed =
-            Observed { instrument: "a".into(), step: "s".into(), time: Timestamp::EPOCH, observation };
-        archive.add_round(observed, Provenance { round, ..Provenance::default() }, false);
-    }
-    let kept = archive.without_repeats();
-    let kept = Vec::from_iter(kept.entries().map(|entry| (entry.provenance.round, entry.value)));
-    assert_eq!(kept, [(1, Value::Number(4.0)), (1, Value::Number(4.0)), (2, Value::Number(9.0))]);
-}

@@ -42,9 +42,8 @@ pub(super) struct Client {
     unconfirmed: usize,
     /// Messages that arrived before the broker had confirmed all subscriptions.
     early: VecDeque<Message>,
-    /// The packet id of the last message, if that message is not yet acknowledged. The acknowledgement is
-    /// sent when the caller asks for the next message, because by then the caller has received this one.
-    unacknowledged: Option<u16>,
+    /// The packet ids of the messages that are not yet acknowledged, in the order of their arrival.
+    unacknowledged: VecDeque<u16>,
 }
 
 /// The outcome of a login attempt.
@@ -121,8 +120,22 @@ impl Protocol for Client {
         }
     }
 
+    fn awaits_acknowledgement(&self) -> bool {
+        // Acknowledgements keep their order, so none is sent before the caller has all early messages.
+        self.early.is_empty() && !self.unacknowledged.is_empty()
+    }
+
+    async fn acknowledge(&mut self, url: &str) -> Result<(), Failure> {
+        let broken = |error| unavailable(format!("{url}: {error}"));
+        // Queue and flush in two steps, so that dropping this future neither repeats nor skips an acknowledgement.
+        while self.awaits_acknowledgement() {
+            self.broker.feed(&packet::acknowledgement(self.unacknowledged[0])).await.map_err(broken)?;
+            self.unacknowledged.pop_front();
+        }
+        self.broker.flush().await.map_err(broken)
+    }
+
     async fn ping(&mut self, url: &str) -> Result<(), Failure> {
-        self.acknowledge(url).await?;
         self.send(url, &PINGREQ).await
     }
 
@@ -140,7 +153,7 @@ impl Protocol for Client {
     }
 
     async fn disconnect(mut self) {
-        if self.acknowledge("").await.is_ok() && self.send("", &DISCONNECT).await.is_ok() {
+        if self.send("", &DISCONNECT).await.is_ok() {
             // Closing with unread bytes would reset the connection, and the broker might miss the last acknowledgements.
             while let Some(Ok(_)) = self.broker.next().await {
                 tokio::task::yield_now().await;
@@ -211,7 +224,7 @@ impl Client {
             is_numbered: false,
             unconfirmed: 0,
             early: VecDeque::new(),
-            unacknowledged: None,
+            unacknowledged: VecDeque::new(),
         };
         let answer = async {
             client.send(url, &connect).await?;
@@ -263,10 +276,9 @@ impl Client {
     }
 
     async fn incoming(&mut self, url: &str) -> Result<Incoming, Failure> {
-        self.acknowledge(url).await?;
         match self.packet(url).await? {
             Packet::Publish { message, id, subscription } => {
-                self.unacknowledged = id;
+                self.unacknowledged.extend(id);
                 // If several filters match a message, keep only the copy that was sent for the first of them.
                 let mut earlier = self.topics.iter().take(subscription.unwrap_or(0).saturating_sub(1));
                 let is_copy = earlier.any(|filter| matches(filter, &message.topic));
@@ -305,17 +317,6 @@ impl Client {
 
     async fn send(&mut self, url: &str, packets: &[u8]) -> Result<(), Failure> {
         self.broker.send(packets).await.map_err(|error| unavailable(format!("{url}: {error}")))
-    }
-
-    async fn acknowledge(&mut self, url: &str) -> Result<(), Failure> {
-        let broken = |error| unavailable(format!("{url}: {error}"));
-        // Queue and flush in two steps, so that dropping this future neither repeats nor skips the
-        // acknowledgement.
-        if let Some(id) = self.unacknowledged {
-            self.broker.feed(&packet::acknowledgement(id)).await.map_err(broken)?;
-            self.unacknowledged = None;
-        }
-        self.broker.flush().await.map_err(broken)
     }
 }
 

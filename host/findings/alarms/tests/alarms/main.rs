@@ -13,7 +13,6 @@ mod channels;
 #[path = "../../../decision/tests/decision/common/mod.rs"]
 mod common;
 mod late;
-mod repeats;
 mod rules;
 mod seeded;
 mod standing;

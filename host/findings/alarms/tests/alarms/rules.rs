@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use inquisitor_alarms::Summary;
-use inquisitor_decision::{Carryover, Refill};
+use inquisitor_decision::Carryover;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{AlarmRule, Allowance, Axiom, Requirement, Substrate};
 use inquisitor_model::alarm::AlarmCause::{Above, Below, Disagrees, NoData};
@@ -419,6 +419,7 @@ fn a_clock_that_is_set_back_does_not_prolong_a_pause() {
     }
     // The pause had five minutes left when the clock went back by half an hour.
     fridge.kept.clear();
+    fridge.logged.clear();
     for minute in 40..50 {
         fridge.round(minute, &[(minute, 20.0)]);
     }
@@ -527,79 +528,6 @@ fn an_estimate_leaves_out_a_probe_that_has_gone_silent() {
     };
     assert_eq!(contributors(12), ["a", "b", "c"]);
     assert_eq!(contributors(15), ["a", "b"]);
-}
-
-/// Returns the verdicts before and after a refill, for a fridge whose rows of the minutes 20 to 59 came at minute 80.
-/// The series begins at the minute `kept_from`.
-fn refilled(late_value: f64, kept_from: u64) -> [Verdict; 2] {
-    let value = |minute: u64| if (20..60).contains(&minute) { late_value } else { 5.0 };
-    let mut fridge = Fridge::new(fridge()).reads(&record(80, &[(20, 40, f64::NAN)]));
-    fridge.round(80, &Vec::from_iter((20..60).chain([80]).map(|minute| (minute, value(minute)))));
-    let before = fridge.finding.as_ref().unwrap().verdict;
-    assert!(fridge.memory.late_readings() >= 40);
-
-    let mut refill = Refill::new(&fridge.memory, Carryover::default(), START);
-    for (minutes, end) in [(kept_from..50, START + 50 * MINUTE), (30..81, refill.times(&fridge.plan).end)] {
-        let times = minutes.clone().map(|minute| START + minute * MINUTE).collect();
-        let series = Series { times, ..temperatures(&Vec::from_iter(minutes.map(value)), 0.1) };
-        refill.add(&fridge.plan, &[Observed { time: end, ..of_series("a", series) }], end);
-    }
-    assert!(refill.finish(&mut fridge.memory));
-    fridge.round(81, &[(81, 5.0)]);
-    assert_eq!(fridge.memory.late_readings(), 0);
-    [before, fridge.finding.unwrap().verdict]
-}
-
-#[test]
-fn late_rows_fill_their_gap_and_count_in_the_verdict() {
-    assert_eq!(refilled(5.0, 0), [Verdict::Inconclusive, Verdict::Verified]);
-    assert_eq!(refilled(20.0, 0), [Verdict::Inconclusive, Verdict::Falsified]);
-}
-
-#[test]
-fn a_series_that_has_lost_its_start_replaces_no_summary() {
-    assert_eq!(refilled(20.0, 15), [Verdict::Inconclusive; 2]);
-}
-
-/// Refills the summary of a fridge that inherited `inherited`, and whose series has these minutes and values.
-fn refill(fridge: &mut Fridge, inherited: Carryover, series: &[(u64, f64)]) {
-    let mut refill = Refill::new(&fridge.memory, inherited, fridge.since);
-    let end = refill.times(&fridge.plan).end;
-    let times = series.iter().map(|(minute, _)| START + *minute * MINUTE).collect();
-    let series = Series { times, ..temperatures(&Vec::from_iter(series.iter().map(|row| row.1)), 0.1) };
-    refill.add(&fridge.plan, &[Observed { time: end, ..of_series("a", series) }], end);
-    assert!(refill.finish(&mut fridge.memory));
-}
-
-#[test]
-fn a_late_row_in_an_inherited_summary_still_keeps_the_verdict_open() {
-    let mut fridge = Fridge::new(fridge());
-    let mut series = Vec::from_iter((0..80).step_by(2).map(|minute| (minute, 5.0)));
-    let mut inherited = Carryover::default();
-    for &(minute, value) in &series {
-        fridge.round(minute, &[(minute, value)]);
-        if minute == 40 {
-            inherited = fridge.memory.clone();
-        }
-    }
-    fridge.round(80, &[(11, 20.0), (80, 5.0)]);
-    series.insert(6, (11, 20.0));
-    refill(&mut fridge, inherited, &series);
-    fridge.round(81, &[(81, 5.0)]);
-    assert_eq!(fridge.finding.unwrap().verdict, Verdict::Inconclusive);
-}
-
-#[test]
-fn a_backlog_fills_a_gap_in_which_the_limits_were_edited() {
-    let before = Fridge::new(fridge()).reads(&record(40, &[(10, 30, f64::NAN)]));
-    let mut after = before.edited(40, Requirement { max: Some(9.0), ..fridge() }, &[]);
-    let inherited = after.memory.clone();
-    (40..50).for_each(|minute| after.round(minute, &[]));
-    let backlog = Vec::from_iter((10..=50).map(|minute| (minute, 5.0)));
-    after.round(50, &backlog);
-    refill(&mut after, inherited, &backlog);
-    after.round(51, &[(51, 5.0)]);
-    assert_eq!(after.finding.unwrap().verdict, Verdict::Verified);
 }
 
 #[test]

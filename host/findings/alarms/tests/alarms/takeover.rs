@@ -4,7 +4,7 @@ use inquisitor_alarms::Summary;
 use inquisitor_model::alarm::AlarmCause::{Above, NoData};
 use serde_json::json;
 
-use crate::common::{MINUTE, START, fridge, over_a_file, record};
+use crate::common::{MINUTE, START, fridge, record};
 use crate::watch::{Fridge, after, delayed, pushed, with_door};
 
 #[test]
@@ -81,14 +81,4 @@ fn another_accuracy_is_no_other_device() {
             "{name}"
         );
     }
-}
-
-#[test]
-fn a_stored_summary_keeps_the_fingerprints_of_earlier_releases() {
-    let mut fridge = Fridge::new(fridge());
-    fridge.plan.substrate = over_a_file(&["a"]).substrate;
-    fridge.round(0, &[(0, 5.0)]);
-    let stored = serde_json::to_value(&fridge.judge).unwrap();
-    let step = fridge.kept[0].1.step.as_str();
-    assert_eq!(stored["known_rows"]["last"][step]["latest"][0], 1_356_523_952_u32);
 }

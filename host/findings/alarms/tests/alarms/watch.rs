@@ -1,5 +1,6 @@
 //! A watch in simulated time.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
 use inquisitor_alarms::{Conditions, Failures, Round, RoundsByStep, Status, Summary};
@@ -12,6 +13,7 @@ use inquisitor_model::alarm::{
 use inquisitor_model::finding::State;
 use inquisitor_model::reading::{Observed, Series, Value};
 use inquisitor_model::reserved::HOLDS;
+use inquisitor_model::rows::{DatedRow, dated_rows, map_rows, with_rows};
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::common::{MINUTE, START, fridge, of_series, plan, temperatures};
@@ -25,6 +27,9 @@ pub(crate) struct Fridge {
     pub(crate) judge: Summary,
     /// The rounds, each with the time of its call.
     pub(crate) kept: Vec<(Timestamp, Observed)>,
+    /// The same rounds as the log has them, which is without repeated rows.
+    pub(crate) logged: Vec<Round>,
+    pub(crate) delivered: BTreeSet<String>,
     /// The date that the logger's file always shows, if it is not kept up to date.
     pub(crate) file_date: Option<Timestamp>,
     /// Whether the logger reports only changes.
@@ -59,6 +64,8 @@ impl Fridge {
             memory: Carryover::default(),
             judge: Summary::new(START, &Carryover::default()),
             kept: Vec::new(),
+            logged: Vec::new(),
+            delivered: BTreeSet::new(),
             file_date: None,
             holds: false,
             clock_error: 0,
@@ -98,8 +105,10 @@ impl Fridge {
     pub(crate) fn round(&mut self, minute: u64, readings: &[(u64, f64)]) {
         let now = self.calendar(minute);
         self.receive(minute, readings);
+        self.append();
         let old = self.kept.iter().take_while(|(called, _)| *called <= now - HISTORY as u64 * MINUTE).count();
         self.kept.drain(..old);
+        self.logged.drain(..old);
         let elapsed =
             self.last_minute.replace(minute).and_then(|last| Some(minute.checked_sub(last)? * MINUTE));
         let conditions = Conditions { now, elapsed, watch: Some(&self.watch), unread: &self.memory };
@@ -135,11 +144,19 @@ impl Fridge {
         self.alarms.iter().any(|(own, _, until)| *own == cause && until.is_none())
     }
 
-    fn rounds(&self) -> Vec<Round> {
-        let mut rounds = Vec::new();
-        for (called, observed) in &self.kept {
-            rounds.push(Round { observed: observed.clone(), started: *called, ended: *called });
+    fn append(&mut self) {
+        for (called, observed) in &self.kept[self.logged.len()..] {
+            let name = |row: DatedRow<'_>| format!("{} {row:?}", observed.step);
+            let new = map_rows(&observed.observation, |sensor, date, value| {
+                if self.delivered.contains(&name((sensor, date, value))) { None } else { Some(date) }
+            });
+            self.delivered.extend(dated_rows(observed).map(name));
+            self.logged.push(Round { observed: with_rows(observed, new), started: *called, ended: *called });
         }
+    }
+
+    fn rounds(&self) -> Vec<Round> {
+        let mut rounds = self.logged.clone();
         rounds.sort_by(|a, b| a.observed.step.cmp(&b.observed.step));
         rounds
     }
@@ -207,6 +224,7 @@ impl Fridge {
     pub(crate) fn with_plan(mut self, minute: u64, after: Plan, values: &[f64]) -> Self {
         let at = self.calendar(minute) - TimeSpan::NANOSECOND;
         self.last_minute = None;
+        self.append();
         let clock = Clock { since: self.since, now: at + self.plan.settling(), has_ended: false };
         let conditions =
             Conditions { now: at, elapsed: None, watch: Some(&self.watch), unread: &self.memory };
@@ -215,6 +233,7 @@ impl Fridge {
             .1
             .handed_over(&self.plan, &after);
         (self.plan, self.since, self.kept) = (after, at, Vec::new());
+        self.logged.clear();
         for (minute, value) in (minute..).zip(values) {
             self.round(minute, &Vec::from_iter((!value.is_nan()).then_some((minute, *value))));
         }

@@ -48,9 +48,9 @@ pub struct ClockSet {
 pub struct Carryover {
     /// The time up to which the summaries cover the readings, or `None` for a new inquiry.
     pub(super) settled: Option<Timestamp>,
-    /// When the verdict began, if the inquiry has [continued](Self::continued) it from its predecessor.
+    /// When the verdict began, if the inquiry has continued it from its predecessor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) began: Option<Timestamp>,
+    pub began: Option<Timestamp>,
     /// When each instrument was added that has joined since then, such as one for a new file of a pattern.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub joined: BTreeMap<String, Timestamp>,
@@ -112,9 +112,10 @@ pub struct Carryover {
     /// The part that is being judged, if a long range is judged in parts.
     #[serde(skip)]
     pub(crate) part: Option<Part>,
-    /// Whether the readings come from the series, which also has those that the inherited summaries cover.
+    /// Whether the readings come from the stored series. A summary of the series is dropped if a reading comes too late
+    /// for it, so no reading is late.
     #[serde(skip)]
-    pub(crate) is_refill: bool,
+    pub is_of_series: bool,
     /// The losses whose data a later round may still read. This field is set again for each finding.
     #[serde(skip)]
     pub recoverable: Losses,
@@ -140,30 +141,17 @@ impl Carryover {
         !self.courses.is_empty()
     }
 
-    /// Returns the number of readings that came too late for the summaries, and that would change them. While there
-    /// are any, the summaries need a [`Refill`](crate::Refill).
-    pub fn late_readings(&self) -> usize {
-        self.courses.values().flat_map(BTreeMap::values).map(|tally| tally.unsummarized).sum()
+    /// Returns whether readings came too late for the summaries, and would change them.
+    pub fn lacks_late_readings(&self) -> bool {
+        self.courses.values().flat_map(BTreeMap::values).any(|tally| tally.unsummarized + tally.late > 0)
     }
 
-    /// Returns the carryover from which a refill starts: this one, but with the summaries that the inquiry inherited.
-    pub(crate) fn rewound_to(&self, inherited: Self) -> Self {
-        Self { settled: None, courses: inherited.courses, ..self.clone() }
-    }
-
-    /// Returns the end of the summary that ends first.
-    pub(crate) fn earliest_end(&self) -> Option<Timestamp> {
-        self.courses.values().flat_map(BTreeMap::values).map(|tally| tally.until).min()
-    }
-
-    /// Replaces the summaries with those of `refilled`, which cover the same time. The refill began with `rewound`.
-    pub(crate) fn take_courses(&mut self, mut refilled: Self, rewound: &Self) {
-        for (requirement, subjects) in &mut self.courses {
-            for (subject, tally) in subjects {
-                let new = refilled.courses.get_mut(requirement).and_then(|all| all.remove(subject));
-                let inherited = rewound.courses.get(requirement).and_then(|all| all.get(subject));
-                tally.replace_with(new, inherited.map(|inherited| inherited.until));
-            }
+    /// Removes the summaries of the instruments that have joined, and have no reading yet. Each begins at its first row.
+    pub fn drop_unstarted(&mut self, plan: &Plan) {
+        for subjects in self.courses.values_mut() {
+            subjects.retain(|name, tally| {
+                tally.samples > 0 || !self.joined.contains_key(plan.instrument_of(name))
+            });
         }
     }
 
@@ -224,21 +212,6 @@ impl Carryover {
             }
         }
         next
-    }
-
-    /// Returns the carryover for an inquiry that takes over at the time `at`, and asks the same question. Nothing that was found
-    /// is forgotten. The inquiry with the plan `before` began at `since`.
-    #[must_use]
-    pub fn continued(mut self, before: &Plan, after: &Plan, since: Timestamp, at: Timestamp) -> Self {
-        self.began.get_or_insert(since);
-        for id in after.instruments.keys().filter(|id| !before.instruments.contains_key(*id)) {
-            self.joined.insert(id.to_string(), at);
-        }
-        // Each summary knows where it ends. So a reading from before the takeover still counts if it arrives afterwards.
-        for tally in self.courses.values_mut().flat_map(BTreeMap::values_mut) {
-            tally.origin = Some(tally.until);
-        }
-        Self { settled: None, called: BTreeMap::new(), first_call: None, ..self }
     }
 
     /// Passes the summaries of one part of an edited requirement on to the next part. Edits split a

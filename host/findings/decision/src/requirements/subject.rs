@@ -344,7 +344,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             period.known_until =
                 self.carryover.settled.min(Some(earlier.until.max(unseen - TimeSpan::NANOSECOND)));
         }
-        if self.carryover.is_refill {
+        if self.carryover.is_of_series {
             period.known_until = period.known_until.max(earlier.last.map(|last| last.time));
         }
         let has_lead_in = clock.is_none() && self.asked.from.is_some();
@@ -426,9 +426,10 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             limits,
             period: Period { from: self.period.from.min(tallies.period.from), ..self.period },
         };
-        let late = [judging.late(called, heard), judging.late_excluded(excluded, called)].concat();
-        tallies.kept.earliest_late = late.iter().copied().chain(tallies.kept.earliest_late).min();
-        tallies.kept.unsummarized += late.len() + judging.late_in_gaps(tallies, called);
+        let mut late = 0;
+        if !self.carryover.is_of_series {
+            late = judging.late(called, heard).len() + judging.late_excluded(excluded, called).len();
+        }
         let ahead = judging.ahead(self.asked.until);
         // A reading dated slightly in the future is judged once the clock reaches its time. A reading dated
         // far in the future may be dropped from the history before then, so the summary must remember it.
@@ -437,7 +438,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
         for (tally, ahead) in
             [(&mut tallies.kept, far_ahead), (&mut tallies.all, limits.and(ahead).or(far_ahead))]
         {
-            tally.late += late.len();
+            tally.late += late;
             tally.ahead = tally.ahead.or(ahead);
             tally.backdated = tally.backdated.or(backdated);
         }

@@ -238,10 +238,7 @@ pub(crate) struct Tally {
     pub(super) has_overload: bool,
     /// The number of readings beyond the limits that arrived after their time had already been judged.
     pub(super) late: usize,
-    /// The time of the earliest of the `late` readings.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) earliest_late: Option<Timestamp>,
-    /// The number of late readings that would change this summary, because they lie beyond the limits or in a gap.
+    /// The number of late readings that would change this summary. Only summaries from before data format 13 have any.
     #[serde(skip_serializing_if = "is_zero")]
     pub(super) unsummarized: usize,
     /// The time of a reading beyond the limits that was dated in the future when it arrived.
@@ -357,39 +354,6 @@ impl Tally {
         }
         next.enter(next.state_at(after, last.value), last.time);
         Some(next)
-    }
-
-    /// Adopts a summary of the same time that was computed anew from the series, unless the series has lost some of
-    /// that time's readings. `inherited_until` is the end of the part that was not computed anew.
-    pub(super) fn replace_with(&mut self, refilled: Option<Self>, inherited_until: Option<Timestamp>) {
-        self.unsummarized = 0;
-        let Some(refilled) = refilled.filter(|refilled| refilled.has_all_of(self)) else { return };
-        let earliest_late = self.earliest_late.filter(|time| Some(*time) <= inherited_until);
-        let late = if earliest_late.is_some() { self.late } else { 0 };
-        *self = Self { late, earliest_late, ahead: self.ahead, backdated: self.backdated, ..refilled };
-    }
-
-    /// Returns whether this summary has the extremes of `old`, and no new gap. Its excursions may be shorter, because
-    /// `old` has drawn straight lines where readings were still to come.
-    fn has_all_of(&self, old: &Self) -> bool {
-        // A series rounds the times of polls.
-        const ROUNDING: TimeSpan = TimeSpan::SECOND;
-        let has_extremes = old.least.is_none_or(|old| self.least.is_some_and(|own| own.value <= old.value))
-            && old.greatest.is_none_or(|old| self.greatest.is_some_and(|own| own.value >= old.value));
-        let length = |gap: Gap| gap.until.since(gap.from);
-        // Only the longest gaps are listed.
-        let mut longest_unlisted = TimeSpan::ZERO;
-        if old.gaps.count > old.gaps.kept.len() {
-            longest_unlisted = old.gaps.listed().map(length).min().unwrap_or_default();
-        }
-        let is_known = |gap: Gap| {
-            let covers =
-                |known: Gap| known.from - ROUNDING <= gap.from && gap.until <= known.until + ROUNDING;
-            old.gaps.listed().any(covers)
-                || length(gap) <= longest_unlisted
-                || gap.from >= old.until - ROUNDING
-        };
-        has_extremes && self.gaps.listed().all(is_known)
     }
 
     /// Advances the summary to `time`. Returns false if the time in between counts as a gap.

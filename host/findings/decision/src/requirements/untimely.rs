@@ -1,17 +1,17 @@
-//! Handles readings that a running inquiry cannot add to its summary, because they arrived after their time
-//! was judged or are dated in the future. If such a reading may lie beyond the limits, the decision on the
-//! requirement cannot be "conforms", until a [`Refill`](crate::Refill) has judged it.
+//! Handles readings that a summary cannot take, because they are dated in the future or arrived after their time was
+//! judged. If such a reading may lie beyond the limits, the decision on the requirement cannot be "conforms".
+//!
+//! Only the findings in bundles from before data format 13 have late readings. A series has each reading in its place.
 
 use std::collections::BTreeMap;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
-use inquisitor_model::finding::Gap;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::limits::Limits;
 use super::record::{Excluded, Record};
-use super::tally::{Period, Tallies};
+use super::tally::Period;
 use crate::points::{Point, Points};
 
 /// One instrument's readings under one requirement.
@@ -66,26 +66,6 @@ impl Judging<'_, '_> {
             .filter(is_late)
             .map(|moment| moment.at(0).time)
             .collect()
-    }
-
-    /// Counts the readings that arrived after their time had been judged as a gap.
-    pub(super) fn late_in_gaps(&self, tallies: &Tallies<'_>, called: &BTreeMap<String, Timestamp>) -> usize {
-        let Some(settled) = self.period.known_until else { return 0 };
-        let called = called.get(self.record.id).copied();
-        let mut gaps: Vec<Gap> = tallies.all.gaps.listed().collect();
-        if self.period.until.since(tallies.all.until) > tallies.max_gap {
-            gaps.push(Gap { from: tallies.all.until, until: self.period.until });
-        }
-        let mut late = 0;
-        for Gap { from, until } in gaps {
-            let inside = from + TimeSpan::NANOSECOND..=settled.min(until - TimeSpan::NANOSECOND);
-            if !inside.is_empty() {
-                let points = self.record.points().within(inside).iter();
-                late +=
-                    points.filter(|point| Some(self.record.table.observed(point.row).time) > called).count();
-            }
-        }
-        late
     }
 
     /// Returns the latest time of a doubtful reading that has already arrived but is dated in the future.

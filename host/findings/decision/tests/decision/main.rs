@@ -12,7 +12,6 @@
 mod advice;
 mod checks;
 mod common;
-mod continuation;
 mod coverage;
 mod derived;
 mod dissent;

@@ -46,7 +46,7 @@ pub(super) fn record(
     for (index, (round, mut step)) in rounds.iter().zip(steps).enumerate() {
         if !has_own_lease(&step, round) {
             grant(rows, (id, &mut inquiry), &mut step, &renewal(round), &round.executor)?;
-            pushed::leased(rows, id, round.step)?;
+            pushed::take(rows, id, round.step)?;
         }
         let key = record_key(id, round.step, round.round, round.attempt);
         let content = RecordContent::InBlock(BlockPlace { block: number, index, session: round.session });

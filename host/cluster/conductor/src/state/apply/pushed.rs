@@ -1,31 +1,32 @@
-//! Stores the rows that were pushed to an inquiry until its instruments have read them.
+//! Keeps pushed rows and the messages of brokers in their [inboxes](crate::state::cursors) until instruments have read them.
 //!
-//! Rows are numbered in commit order. The last row that a round reads is determined when the round is leased.
-//! So every attempt sees all rows that were acknowledged before it began. The rows count as read once the
-//! round produces readings. Rows that all steps have read are removed. A step that has caught up counts a push as
-//! read at once if the push has no route to it.
+//! Rows are numbered in commit order. The last row that a round reads is determined when the round is leased,
+//! or for a subscription when the round asks. So every attempt sees all rows that were acknowledged before it began.
+//! The rows count as read once the round produces readings. Rows that all steps have read are removed. A step that has
+//! caught up counts a push as read at once if the push has no route to it.
 //!
 //! A round may fail because it has too many rows. So after a failed round, the next round reads only the
 //! first half of the unread rows. After each successful round, the next one reads 50 % more, until the step
 //! has caught up. If a round reads only a single push and the instrument rejects it, the step skips that
-//! push. Otherwise the step would never get past that push, and would miss every violation in later rows.
+//! push. Otherwise the step would never get past that push, and would miss every violation in later rows. A step
+//! skips the rejected messages of a broker at once, because its round reports them as a loss.
 
 use inquisitor_journal::saved::SavedKind;
-use inquisitor_journal::{Applied, Refusal, Route};
+use inquisitor_journal::{Applied, InboxChange, Refusal, Route};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::effect::{Effect, already_done, done, no_such_inquiry, refused};
 use super::inquiries::inquiry_row;
 use crate::error::Result;
 use crate::legacy::TRACKS_UNREAD_ROWS;
-use crate::state::cursors::{Cursor, Cursors};
-use crate::state::keys::{inquiry_prefix, numbered_key, text_key};
+use crate::state::cursors::{Cursor, Cursors, inboxes, own_inbox};
+use crate::state::keys::{numbered_key, text_key};
 use crate::state::pushes;
 use crate::state::record::{Backlog, InquiryStage};
 use crate::state::rows::{ReadRows as _, RowWriter};
 use crate::state::table::Table;
 
-/// The maximum bytes of unread pushed rows for one inquiry. The rows are part of the state, so every member
+/// The maximum bytes of unread rows in one inbox. The rows are part of the state, so every member
 /// stores them.
 const MAX_UNREAD: u64 = 16 << 20;
 
@@ -44,10 +45,39 @@ pub(super) fn push(
         return refused(Refusal::Ended);
     }
     let observes = |step: &u32| row.rounds.as_ref().is_some_and(|rounds| rounds.has(*step));
-    let observing = (0..row.steps).filter(observes);
-    let mut cursors = match Cursors::read(rows, inquiry)? {
+    add(rows, inquiry, &Vec::from_iter((0..row.steps).filter(observes)), lines, routes)
+}
+
+/// Changes the inbox that a step has to itself. A cancelled inquiry still takes rows, because the step's last round ends
+/// its subscription before it reads them.
+pub(super) fn change_own(
+    rows: &mut RowWriter,
+    inquiry: &InquiryId,
+    step: u32,
+    change: &InboxChange,
+) -> Result<Effect> {
+    let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
+    if row.stage != InquiryStage::Running {
+        return refused(Refusal::Ended);
+    }
+    let inbox = own_inbox(inquiry, step);
+    match change {
+        InboxChange::Add(lines) => add(rows, &inbox, &[step], lines.as_bytes(), None),
+        InboxChange::Take => take(rows, &inbox, step).and_then(|()| done()),
+    }
+}
+
+/// Adds rows to an inbox. `readers` is sorted.
+fn add(
+    rows: &mut RowWriter,
+    inbox: &str,
+    readers: &[u32],
+    lines: &[u8],
+    routes: Option<&[Route]>,
+) -> Result<Effect> {
+    let mut cursors = match Cursors::read(rows, inbox)? {
         Some(cursors) => cursors,
-        None => Cursors::new(inquiry, observing.clone()),
+        None => Cursors::new(inbox, readers.iter().copied()),
     };
     let pushed = pushes::stored(lines, routes)?;
     let bytes = pushed.len() as u64;
@@ -57,12 +87,13 @@ pub(super) fn push(
     let number = match routes {
         Some(routes) => {
             cursors.separate(rows)?;
-            cursors.add_push(rows, routes.iter().flat_map(|route| &route.steps).copied().filter(observes))?
+            let steps = routes.iter().flat_map(|route| &route.steps);
+            cursors.add_push(rows, steps.copied().filter(|step| readers.binary_search(step).is_ok()))?
         }
-        None => cursors.add_push(rows, observing)?,
+        None => cursors.add_push(rows, readers.iter().copied())?,
     };
     if cursors.oldest_unread() <= number {
-        rows.put(Table::Pushed, &numbered_key(&[inquiry], number), &pushed)?;
+        rows.put(Table::Pushed, &numbered_key(&[inbox], number), &pushed)?;
         cursors.head.unread += bytes;
     }
     cursors.write(rows)?;
@@ -89,10 +120,10 @@ pub(super) fn once(
     Ok(effect)
 }
 
-/// Determines which pushed rows a round will read, at the moment when the round is leased. These are all rows
-/// pushed so far or, if the step is behind, the next part of its backlog.
-pub(super) fn leased(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
-    let Some(mut cursors) = Cursors::read(rows, inquiry)? else { return Ok(()) };
+/// Determines which rows of an inbox a round will read. These are all rows so far or, if the step is behind, the next part
+/// of its backlog.
+pub(super) fn take(rows: &mut RowWriter, inbox: &str, step: u32) -> Result<()> {
+    let Some(mut cursors) = Cursors::read(rows, inbox)? else { return Ok(()) };
     let mut cursor = cursors.get(rows, step)?;
     let end = cursor.end;
     match cursors.head.behind.get_mut(&step) {
@@ -109,19 +140,27 @@ pub(super) fn leased(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Re
 
 /// Moves a step's cursor according to the outcome of its round.
 pub(super) fn round_ended(rows: &mut RowWriter, inquiry: &InquiryId, step: u32, outcome: &str) -> Result<()> {
+    let own = own_inbox(inquiry, step);
     match outcome {
-        "completed" => read(rows, inquiry, step),
-        "unavailable" | "wall-limit" | "host" | "cancelled" | "skipped" => {
-            not_read(rows, inquiry, step, false)
+        "completed" => {
+            read(rows, inquiry, step)?;
+            read(rows, &own, step)
         }
-        _ => not_read(rows, inquiry, step, true),
+        "unavailable" | "wall-limit" | "host" | "cancelled" | "skipped" => {
+            not_read(rows, inquiry, step, false)?;
+            not_read(rows, &own, step, false)
+        }
+        _ => {
+            not_read(rows, inquiry, step, true)?;
+            read(rows, &own, step)
+        }
     }
 }
 
 /// Updates the step's backlog after a round has failed or was skipped. `is_rejected` means that another
 /// attempt would fail in the same way.
-fn not_read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32, is_rejected: bool) -> Result<()> {
-    let Some(mut cursors) = Cursors::read(rows, inquiry)? else { return Ok(()) };
+fn not_read(rows: &mut RowWriter, inbox: &str, step: u32, is_rejected: bool) -> Result<()> {
+    let Some(mut cursors) = Cursors::read(rows, inbox)? else { return Ok(()) };
     let Cursor { from, until, end } = cursors.get(rows, step)?;
     if from >= until {
         return Ok(());
@@ -131,13 +170,13 @@ fn not_read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32, is_rejected: b
     *backlog =
         Backlog { due: end, part: (until - from).div_ceil(2), has_skipped: backlog.has_skipped || skips };
     cursors.write(rows)?;
-    if skips { read(rows, inquiry, step) } else { Ok(()) }
+    if skips { read(rows, inbox, step) } else { Ok(()) }
 }
 
 /// Advances a step's cursor after one of its rounds has produced readings. Removes the rows that all steps
 /// have read.
-fn read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
-    let Some(mut cursors) = Cursors::read(rows, inquiry)? else { return Ok(()) };
+fn read(rows: &mut RowWriter, inbox: &str, step: u32) -> Result<()> {
+    let Some(mut cursors) = Cursors::read(rows, inbox)? else { return Ok(()) };
     let oldest_before = cursors.oldest_unread();
     let Cursor { until, end, .. } = cursors.get(rows, step)?;
     cursors.set(rows, step, Cursor { from: until, until, end })?;
@@ -147,8 +186,8 @@ fn read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
         _ => {}
     }
     if cursors.oldest_unread() > oldest_before {
-        let first = numbered_key(&[inquiry], oldest_before);
-        let end = numbered_key(&[inquiry], cursors.oldest_unread());
+        let first = numbered_key(&[inbox], oldest_before);
+        let end = numbered_key(&[inbox], cursors.oldest_unread());
         for (key, pushed) in rows.range(Table::Pushed, &first, &end, usize::MAX, false)? {
             cursors.head.unread = cursors.head.unread.saturating_sub(pushed.len() as u64);
             rows.delete(Table::Pushed, &key)?;
@@ -157,11 +196,13 @@ fn read(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
     cursors.write(rows)
 }
 
-/// Removes all pushed rows of an inquiry that has ended.
+/// Removes the inboxes of an inquiry that has ended.
 pub(super) fn forget(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
-    let Some(cursors) = Cursors::read(rows, inquiry)? else { return Ok(()) };
-    for (key, _) in rows.starting_with(Table::Pushed, &inquiry_prefix(inquiry), usize::MAX)? {
-        rows.delete(Table::Pushed, &key)?;
+    for (inbox, _) in inboxes(rows, inquiry)? {
+        rows.delete_starting_with(Table::Pushed, &text_key(&[&inbox]))?;
+        if let Some(cursors) = Cursors::read(rows, &inbox)? {
+            cursors.delete(rows)?;
+        }
     }
-    cursors.delete(rows)
+    Ok(())
 }

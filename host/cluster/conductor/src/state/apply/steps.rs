@@ -54,7 +54,7 @@ pub(super) fn lease(
     }
     grant(rows, (inquiry, &mut row), &mut step, asked, executor)?;
     rows.put_row(Table::Steps, &key, &step)?;
-    pushed::leased(rows, inquiry, asked.step)?;
+    pushed::take(rows, inquiry, asked.step)?;
     Ok(granted.into())
 }
 

@@ -314,8 +314,6 @@ pub fn with_result(result: StepResult) -> StepRecord {
         denials: Vec::new(),
         started: Timestamp::from_nanos(2_500_000_000),
         ended: Timestamp::from_nanos(3_000_000_000),
-        memory: None,
-        judge: None,
         data_written: None,
         listening: None,
         shortage: None,

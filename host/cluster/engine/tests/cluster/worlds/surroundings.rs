@@ -252,7 +252,8 @@ impl Surroundings {
 
 impl Wiretap for Surroundings {
     fn is_answered(&self, command: &Command) -> bool {
-        match command {
+        let records = if let Command::Log { with: Some(with), .. } = command { with } else { command };
+        match records {
             Command::Record { inquiry, step, record, .. } => self.note_record(inquiry, *step, record),
             Command::Block { inquiry, rounds } => {
                 rounds.iter().for_each(|round| self.note_record(inquiry, round.step, &round.record));

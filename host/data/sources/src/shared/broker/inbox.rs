@@ -1,368 +1,57 @@
-//! Buffers the messages and losses of one step between two rounds, and tracks the state of the step's
-//! connection.
+//! Commits the messages of a subscription to the durable inbox of its step. A round reads them from there, as it reads
+//! pushed rows.
 
 use std::sync::Arc;
 
-use inquisitor_attempts::{StepRecord, StepState};
-use inquisitor_model::cause::Cause;
-use inquisitor_model::loss::{Loss, Part};
-use inquisitor_resources::shares::{Share, Shares};
-use inquisitor_values::{TenantName, TimeSpan, Timestamp};
+use inquisitor_attempts::AttemptStore;
+use inquisitor_values::InquiryId;
+use parking_lot::Mutex;
 
-use super::decode::RowsSoFar;
-use super::message::Delivery;
-use super::subscription::Heard;
+use super::buffer::Buffer;
 
-/// The memory for buffered messages that each tenant is guaranteed, in KiB.
-pub(crate) const MIN_MESSAGE_KIB: usize = 4 << 10;
-/// The memory, in KiB, that a listener reserves for the rows of one round when it starts. Other listeners
-/// cannot take this memory later.
-pub(super) const RESERVED: usize = 128;
+/// An inquiry, and the index of one of its steps.
+pub(super) type Step = (InquiryId, usize);
 
-#[derive(Default)]
 pub(super) struct Inbox {
-    /// Rows that no round has taken yet.
-    fresh: Batch,
-    /// Rows that a round has taken. They are kept until a round acknowledges them.
-    given: Vec<Arc<Batch>>,
-    /// Losses that no round has taken yet. `given_losses` holds the losses that a round has taken but not
-    /// acknowledged.
-    losses: Vec<Loss>,
-    given_losses: Vec<Loss>,
-    /// The ongoing loss while the host is not listening, or while the messages that the broker kept are still
-    /// arriving. It is recoverable if the broker is expected to keep the messages.
-    outage: Option<Loss>,
-    /// The number of messages that the broker may still deliver from its queue before the host must assume
-    /// that the queue overflowed.
-    queue_left: u64,
-    /// Whether every message so far was durable, which means that the broker would have kept it during an
-    /// outage. `None` before the first message.
-    is_durable: Option<bool>,
-    /// The shortest expiry interval of any message so far. After this interval, the broker would have
-    /// discarded the message.
-    expiry: Option<TimeSpan>,
-    pub(super) so_far: RowsSoFar,
-}
-
-/// Rows as JSON Lines, with the host memory that is reserved for them.
-#[derive(Default)]
-pub(super) struct Batch {
-    pub(super) rows: Vec<u8>,
-    memory: Vec<Share>,
+    store: Arc<dyn AttemptStore>,
+    pub(super) buffer: Mutex<Buffer>,
+    /// The step that gets the next messages. `None` during an edit, from the last round of the predecessor until the
+    /// first round of its successor.
+    pub(super) reader: Mutex<Option<Step>>,
+    /// Locked during a commit, so that the rows keep their order.
+    turn: tokio::sync::Mutex<()>,
 }
 
 impl Inbox {
-    /// Creates the inbox for a step that another host, or an earlier run of this host, began. Messages that
-    /// the previous host did not record count as lost, unless it left a handover mark (see
-    /// [`Inbox::handover`]).
-    pub(super) fn after(step: &StepState, submitted: Timestamp) -> Self {
-        let outage = |record: &StepRecord| record.losses.iter().find(|loss| loss.is_recoverable).cloned();
-        let earlier = step.history.iter().map(|(_, record)| record);
-        let completed = earlier.chain(&step.record).rfind(|record| record.result.is_completed());
-        let since =
-            completed.map_or(submitted, |record| outage(record).map_or(record.started, |loss| loss.from));
-        // Check whether the previous host handed over cleanly. A host connects only during a round for which
-        // it holds a lease. So if no lease was granted after the handover mark, no host has taken a message
-        // from the broker since the mark. Only a loss of zero length counts as a mark, because during a
-        // longer outage the previous host may have been receiving the queued messages.
-        let last = step.record.as_ref().filter(|last| last.result.is_completed());
-        let mark = last.and_then(outage).filter(|loss| loss.length() == TimeSpan::ZERO);
-        let is_kept = mark.is_some();
-        let expiry = match mark {
-            Some(Loss { cause: Cause::KeptByBroker { expiry }, .. }) => expiry,
-            _ => None,
-        };
-        let loss = Loss::new(Part::Window, since, since, Cause::DriverChanged);
-        Self {
-            outage: Some(Loss { is_recoverable: is_kept, ..loss }),
-            is_durable: is_kept.then_some(true),
-            expiry,
-            so_far: if last.is_some() { RowsSoFar::Rows } else { RowsSoFar::Silence },
-            ..Self::default()
-        }
+    pub(super) fn new(store: Arc<dyn AttemptStore>, buffer: Buffer) -> Arc<Self> {
+        Arc::new(Self {
+            store,
+            buffer: Mutex::new(buffer),
+            reader: Mutex::default(),
+            turn: tokio::sync::Mutex::default(),
+        })
     }
 
-    /// Adds the rows and losses that arrived at `now`. `memory` is the pool of memory for messages, measured
-    /// in KiB.
-    pub(super) fn push(&mut self, heard: Heard, now: Timestamp, memory: &Shares, tenant: &TenantName) {
-        self.so_far.note(&heard.rows, heard.delivery);
-        if let Some(delivery) = heard.delivery.filter(|delivery| !delivery.is_retained) {
-            self.learn(delivery);
-        }
-        heard.losses.into_iter().for_each(|loss| loss.append_to(&mut self.losses));
-        let lines = heard.rows.lines.as_bytes();
-        if self.make_room(lines.len(), memory, tenant) {
-            self.fresh.rows.extend_from_slice(lines);
-        } else {
-            Loss::new(Part::Message, now, now, Cause::NoRoom).append_to(&mut self.losses);
-        }
+    /// Commits the rows in the buffer for `step`, or else for the present reader. Returns whether all are durable now. The
+    /// others stay in the buffer.
+    pub(super) async fn commit(self: &Arc<Self>, step: Option<Step>) -> bool {
+        let inbox = self.clone();
+        // In a task of its own, a commit goes on if the caller is dropped. Otherwise its rows would be lost or repeated.
+        tokio::spawn(async move { inbox.commit_in_turn(step).await }).await.unwrap_or(false)
     }
 
-    /// Learns from a message whether, and for how long, the broker keeps messages during an outage.
-    fn learn(&mut self, delivery: Delivery) {
-        self.is_durable = Some(delivery.is_durable && self.is_durable != Some(false));
-        // During an outage, do not lower a known expiry: a kept message reports only its remaining lifetime.
-        if self.outage.is_none() || self.expiry.is_none() {
-            let expiry = delivery.expiry.map(|seconds| TimeSpan::from_secs(seconds.into()));
-            self.expiry = self.expiry.into_iter().chain(expiry).min();
-        }
-        self.queue_left = self.queue_left.saturating_sub(1);
-        if let Some(outage) =
-            self.outage.as_mut().filter(|outage| outage.is_recoverable && self.queue_left == 0)
-        {
-            outage.is_recoverable = false;
-            outage.cause = Cause::QueueFull;
-        }
-    }
-
-    fn make_room(&mut self, bytes: usize, memory: &Shares, tenant: &TenantName) -> bool {
-        let Batch { rows, memory: taken } = &mut self.fresh;
-        if rows.len() + bytes > rows.capacity() {
-            let more = bytes.max(rows.len() / 2).div_ceil(1024);
-            if self.given.len() > 1 || rows.len() / 1024 + more > RESERVED {
-                let Ok(share) = memory.take(Some(tenant), more, "KiB") else { return false };
-                taken.push(share);
+    async fn commit_in_turn(&self, step: Option<Step>) -> bool {
+        let _turn = self.turn.lock().await;
+        let Some((inquiry, step)) = step.or_else(|| self.reader.lock().clone()) else { return false };
+        let mut batches = self.buffer.lock().take_rows();
+        while let Some(batch) = batches.front() {
+            if let Err(error) = self.store.receive(&inquiry, step, batch.rows.clone()).await {
+                tracing::debug!(%error, "the messages of a broker wait in memory");
+                self.buffer.lock().put_back(batches);
+                return false;
             }
-            rows.reserve_exact(more * 1024);
+            batches.pop_front();
         }
         true
-    }
-
-    /// Starts an outage at `since`, unless one is already in progress. `has_session` tells whether the broker
-    /// keeps collecting messages in the meantime.
-    pub(super) fn disconnected(&mut self, since: Timestamp, cause: Cause, has_session: bool) {
-        let is_kept = has_session && self.is_durable == Some(true);
-        let outage = self
-            .outage
-            .get_or_insert(Loss { is_recoverable: true, ..Loss::new(Part::Window, since, since, cause) });
-        outage.is_recoverable &= is_kept;
-    }
-
-    /// Returns a handover mark: a recoverable loss of zero length, which records that the host stopped
-    /// listening cleanly at `now`. Returns `None` unless the broker will keep all later messages.
-    /// [`Inbox::after`] looks for this mark.
-    pub(super) fn handover(&self, now: Timestamp) -> Option<Loss> {
-        if self.outage.is_some() || self.is_durable != Some(true) {
-            return None;
-        }
-        // The expiry tells the next host that drives the inquiry how long the broker keeps the messages.
-        let cause = Cause::KeptByBroker { expiry: self.expiry };
-        Some(Loss { is_recoverable: true, ..Loss::new(Part::Window, now, now, cause) })
-    }
-
-    /// Returns since when the host has not been listening.
-    pub(super) fn outage_start(&self) -> Option<Timestamp> {
-        self.outage.as_ref().map(|outage| outage.from)
-    }
-
-    /// Records that a new subscription began at `now`. A recoverable outage does not end until the resumed
-    /// session has delivered its queued messages.
-    pub(super) fn connected(&mut self, now: Timestamp, is_resumed: bool, max_queued: u64) {
-        self.queue_left = max_queued;
-        if !(is_resumed && self.outage.as_ref().is_some_and(|outage| outage.is_recoverable)) {
-            self.give_up_recovery();
-            self.end_outage(now);
-        }
-    }
-
-    /// Marks the outage as unrecoverable: the broker is not expected to deliver the messages that were
-    /// missed.
-    pub(super) fn give_up_recovery(&mut self) {
-        self.outage.iter_mut().for_each(|outage| outage.is_recoverable = false);
-    }
-
-    /// Ends the outage at `now`. The outage is recorded as a loss unless the broker has delivered the missed
-    /// messages.
-    pub(super) fn end_outage(&mut self, now: Timestamp) {
-        let Some(outage) = self.outage.take() else { return };
-        let mut outage = Loss { until: now.max(outage.from), ..outage };
-        if let Some(expiry) = self.expiry
-            && outage.is_recoverable
-            && outage.length() >= expiry
-        {
-            outage.cause = Cause::Expired { expiry };
-            outage.is_recoverable = false;
-        }
-        if !outage.is_recoverable {
-            outage.append_to(&mut self.losses);
-        }
-    }
-
-    /// Returns the rows and losses for a round at `now`. The inbox keeps them until [`Inbox::acknowledge`] is
-    /// called.
-    pub(super) fn take(&mut self, now: Timestamp) -> (Vec<Arc<Batch>>, Vec<Loss>) {
-        let Self { fresh, given, .. } = self;
-        given.extend((!fresh.rows.is_empty()).then(|| Arc::new(std::mem::take(fresh))));
-        self.losses.drain(..).for_each(|loss| loss.append_to(&mut self.given_losses));
-        let mut losses = self.given_losses.clone();
-        losses.extend(self.outage.clone().map(|outage| Loss { until: now.max(outage.from), ..outage }));
-        (self.given.clone(), losses)
-    }
-
-    /// Discards the rows and losses that were given to the last round.
-    pub(super) fn acknowledge(&mut self) {
-        self.given.clear();
-        self.given_losses.clear();
-    }
-
-    /// Whether any rows are still waiting to be taken or acknowledged by a round.
-    pub(super) fn is_behind(&self) -> bool {
-        !self.given.is_empty() || !self.fresh.rows.is_empty()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use inquisitor_attempts::{StepResult, Token};
-
-    use super::super::decode::Rows;
-    use super::*;
-
-    fn cut() -> Cause {
-        Cause::Failed { message: "cut".to_owned() }
-    }
-
-    fn memory() -> Shares {
-        Shares::with_least(MIN_MESSAGE_KIB, MIN_MESSAGE_KIB)
-    }
-
-    fn heard(row: &str, is_durable: bool) -> Heard {
-        let delivery = Some(Delivery { is_durable, ..Delivery::default() });
-        Heard { rows: Rows { lines: row.to_owned(), ..Rows::default() }, losses: Vec::new(), delivery }
-    }
-
-    /// A step whose last round ended with this loss.
-    fn ended_with(loss: Loss) -> StepState {
-        let mut record = StepRecord::without_call(
-            StepResult::Inline(Default::default()),
-            Timestamp::from_nanos(1),
-            Timestamp::from_nanos(3),
-        );
-        record.losses = vec![loss];
-        StepState {
-            token: Token { term: 1, attempt: 1 },
-            executor: "a".to_owned(),
-            leased: None,
-            round: 0,
-            missed: 0,
-            earlier: Vec::new(),
-            record: Some(record),
-            history: Vec::new(),
-        }
-    }
-
-    /// Returns the rows, and for each loss its span and whether it is recoverable.
-    fn take(inbox: &mut Inbox, now: Timestamp) -> (String, Vec<(i64, i64, bool)>) {
-        let (batches, losses) = inbox.take(now);
-        let rows = batches.iter().flat_map(|batch| batch.rows.clone()).collect();
-        (
-            String::from_utf8(rows).unwrap(),
-            losses
-                .iter()
-                .map(|one| (one.from.as_nanos(), one.until.as_nanos(), one.is_recoverable))
-                .collect(),
-        )
-    }
-
-    #[test]
-    fn rows_and_losses_stay_until_they_are_acknowledged() {
-        let mut inbox = Inbox::default();
-        let memory = memory();
-        inbox.push(heard("a", false), Timestamp::from_nanos(1), &memory, &"acme".into());
-        assert_eq!(take(&mut inbox, Timestamp::from_nanos(2)).0, "a");
-        assert!(inbox.is_behind());
-        let others = memory.take(Some("acme"), MIN_MESSAGE_KIB, "KiB").unwrap();
-        inbox.push(
-            heard(&"x".repeat(RESERVED << 11), false),
-            Timestamp::from_nanos(3),
-            &memory,
-            &"acme".into(),
-        );
-        drop(others);
-        inbox.push(heard("b", false), Timestamp::from_nanos(4), &memory, &"acme".into());
-        assert_eq!(take(&mut inbox, Timestamp::from_nanos(5)), ("ab".to_owned(), vec![(3, 3, false)]));
-        inbox.acknowledge();
-        assert_eq!(
-            (take(&mut inbox, Timestamp::from_nanos(6)), memory.taken()),
-            ((String::new(), vec![]), 0)
-        );
-    }
-
-    #[test]
-    fn an_outage_is_recoverable_only_if_every_message_so_far_was_durable() {
-        for (messages, is_recoverable) in [(&[true, true][..], true), (&[false, true], false), (&[], false)] {
-            let mut inbox = Inbox::default();
-            messages.iter().for_each(|is_durable| {
-                inbox.push(heard("a", *is_durable), Timestamp::from_nanos(1), &memory(), &"acme".into());
-            });
-            inbox.disconnected(Timestamp::from_nanos(2), cut(), true);
-            assert_eq!(take(&mut inbox, Timestamp::from_nanos(5)).1, [(2, 5, is_recoverable)]);
-            inbox.acknowledge();
-            inbox.connected(Timestamp::from_nanos(7), true, 9);
-            inbox.end_outage(Timestamp::from_nanos(7));
-            assert_eq!(
-                take(&mut inbox, Timestamp::from_nanos(8)).1,
-                if is_recoverable { vec![] } else { vec![(2, 7, false)] }
-            );
-        }
-    }
-
-    #[test]
-    fn the_next_driver_relies_on_the_broker_only_after_a_handover() {
-        for (until, is_recoverable) in [(2, true), (3, false)] {
-            let step = ended_with(Loss {
-                is_recoverable: true,
-                ..Loss::new(
-                    Part::Window,
-                    Timestamp::from_nanos(2),
-                    Timestamp::from_nanos(until),
-                    Cause::KeptByBroker { expiry: None },
-                )
-            });
-            assert_eq!(
-                take(&mut Inbox::after(&step, Timestamp::EPOCH), Timestamp::from_nanos(5)).1,
-                [(2, 5, is_recoverable)]
-            );
-        }
-    }
-
-    #[test]
-    fn an_outage_that_outlasts_the_messages_is_a_loss_also_for_the_next_driver() {
-        let expiring = |seconds| Heard {
-            delivery: Some(Delivery { is_durable: true, is_retained: false, expiry: Some(seconds) }),
-            ..Heard::default()
-        };
-        for (away, losses) in [(59_000_000_000, vec![]), (60_000_000_000, vec![(0, 60_000_000_000, false)])] {
-            let mut first = Inbox::default();
-            for heard in [expiring(3600), expiring(60), heard("a", true)] {
-                first.push(heard, Timestamp::EPOCH, &memory(), &"acme".into());
-            }
-            let mark = first.handover(Timestamp::EPOCH).unwrap();
-            assert_eq!(mark.cause, Cause::KeptByBroker { expiry: Some(TimeSpan::MINUTE) });
-            let next = Inbox::after(&ended_with(mark), Timestamp::EPOCH);
-            first.disconnected(Timestamp::EPOCH, cut(), true);
-            let away = Timestamp::from_nanos(away);
-            for mut inbox in [first, next] {
-                inbox.connected(away, true, 9);
-                inbox.push(expiring(1), away, &memory(), &"acme".into());
-                inbox.end_outage(away);
-                assert_eq!(take(&mut inbox, away).1, losses);
-            }
-        }
-    }
-
-    #[test]
-    fn as_many_kept_messages_as_the_queue_holds_may_not_be_all() {
-        for (kept, losses) in [(2, 0), (3, 1)] {
-            let mut inbox = Inbox::default();
-            inbox.push(heard("a", true), Timestamp::from_nanos(1), &memory(), &"acme".into());
-            inbox.disconnected(Timestamp::from_nanos(2), cut(), true);
-            inbox.connected(Timestamp::from_nanos(7), true, 3);
-            (0..kept).for_each(|_| {
-                inbox.push(heard("a", true), Timestamp::from_nanos(7), &memory(), &"acme".into());
-            });
-            inbox.end_outage(Timestamp::from_nanos(8));
-            assert_eq!(take(&mut inbox, Timestamp::from_nanos(9)).1.len(), losses);
-        }
     }
 }

@@ -181,7 +181,7 @@ async fn messages<P: Protocol>(
     else {
         return listen_once::<P>(endpoint, asked).await;
     };
-    let (listener, leaving) = listeners.of(inquiry, position, asked);
+    let (listener, leaving) = listeners.of(context, position, asked);
     let connected = listener.connect::<P>(context, endpoint, asked, leaving == Some(Leaving::ForGood)).await;
     let is_first = round == 0 && listener.begun_by == inquiry.id;
     if is_first && connected.is_ok() {
@@ -191,7 +191,7 @@ async fn messages<P: Protocol>(
         Some(leaving) => listener.close::<P>(endpoint, asked, leaving).await,
         None => None,
     };
-    let (rows, so_far, mut losses) = listener.take().await?;
+    let (rows, so_far, mut losses) = listener.take(context.host, (inquiry.id.clone(), position)).await?;
     losses.extend(handover);
     match (rows, connected) {
         // Rows that arrived before the connection broke still count.

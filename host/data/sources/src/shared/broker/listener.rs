@@ -1,5 +1,5 @@
-//! Collects a broker's messages between the rounds of a continuous inquiry. Each round reads the messages
-//! that arrived since the previous round.
+//! Collects a broker's messages in an [inbox](Inbox) between the rounds of a continuous inquiry. Each round reads
+//! the messages that arrived since the previous round.
 //!
 //! The host that drives the inquiry both listens and runs these rounds, so it knows when a round has been
 //! recorded. The host opens a connection only during a round. The round's lease proves that the host is still
@@ -9,7 +9,6 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::sync::Arc;
 
-use inquisitor_attempts::Inquiry;
 use inquisitor_model::legacy::losses::of_failure;
 use inquisitor_model::loss::Loss;
 use inquisitor_values::{Failure, InquiryId, Timestamp};
@@ -18,16 +17,18 @@ use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tokio_util::task::AbortOnDropHandle;
 
+use super::buffer::{Buffer, RESERVED};
 use super::decode::RowsSoFar;
 use super::endpoint::Endpoint;
-use super::inbox::{Inbox, RESERVED};
+use super::heard::Heard;
+use super::inbox::{Inbox, Step};
 use super::parameters::Topics;
 use super::protocol::Protocol;
-use super::subscription::{Heard, Subscription};
+use super::subscription::Subscription;
 use crate::connector::Session;
-use crate::context::{CONNECT_TIMEOUT, Context, Leaving};
+use crate::context::{CONNECT_TIMEOUT, Context, Host, Leaving};
 use crate::failure::unavailable;
-use crate::shared::spool::{CHUNK, Spool};
+use crate::shared::spool::spool_parts;
 
 /// The maximum number of times that the host extends its wait for a resumed session's queued messages. The
 /// extensions add up to about a minute. A limit is needed because, on a busy topic, queued messages cannot be
@@ -51,7 +52,7 @@ pub(super) struct Listener {
     session: String,
     /// The `host:port` of the broker, for as long as it may have that session.
     session_at: Mutex<Option<String>>,
-    inbox: Arc<Mutex<Inbox>>,
+    inbox: Arc<Inbox>,
     link: Mutex<Link>,
     /// Cancelled once enough rows have arrived to end the first round's window early.
     pub(super) has_enough: CancellationToken,
@@ -80,17 +81,18 @@ impl Listeners {
     /// for stopping.
     pub(super) fn of(
         &self,
-        inquiry: &Inquiry,
+        context: &Context<'_>,
         step: usize,
         asked: &Topics,
     ) -> (Arc<Listener>, Option<Leaving>) {
+        let inquiry = context.request.inquiry;
         let new = || {
             let digest = inquisitor_manifest::digest(inquiry.subscription(step).as_bytes());
-            let inbox = inquiry.steps.get(&step).map(|state| Inbox::after(state, inquiry.submitted));
+            let buffer = inquiry.steps.get(&step).map(|state| Buffer::after(state, inquiry.submitted));
             Arc::new(Listener {
                 session: asked.client_id(&digest),
                 session_at: Mutex::default(),
-                inbox: Arc::new(Mutex::new(inbox.unwrap_or_default())),
+                inbox: Inbox::new(context.host.store.clone(), buffer.unwrap_or_default()),
                 link: Mutex::new(Link::Down),
                 has_enough: CancellationToken::new(),
                 begun_by: inquiry.id.clone(),
@@ -98,13 +100,17 @@ impl Listeners {
         };
         let mut all = self.0.lock();
         let own = all.entry(inquiry.id.clone()).or_default();
-        (own.steps.entry(step).or_insert_with(new).clone(), own.leaving)
+        let listener = own.steps.entry(step).or_insert_with(new).clone();
+        if own.leaving != Some(Leaving::ToSuccessor) {
+            *listener.inbox.reader.lock() = Some((inquiry.id.clone(), step));
+        }
+        (listener, own.leaving)
     }
 
-    /// Drops the rows of a round that is recorded and needs no further attempt.
+    /// Drops the losses of a round that is recorded and needs no further attempt.
     pub(crate) fn acknowledge(&self, inquiry: &InquiryId, step: usize) {
         if let Some(listener) = self.0.lock().get(inquiry).and_then(|own| own.steps.get(&step)) {
-            listener.inbox.lock().acknowledge();
+            listener.inbox.buffer.lock().acknowledge();
         }
     }
 
@@ -128,7 +134,12 @@ impl Listeners {
     }
 
     pub(crate) fn leave(&self, inquiry: &InquiryId, leaving: Leaving) {
-        self.0.lock().entry(inquiry.clone()).or_default().leaving = Some(leaving);
+        let mut all = self.0.lock();
+        let own = all.entry(inquiry.clone()).or_default();
+        own.leaving = Some(leaving);
+        if leaving == Leaving::ToSuccessor {
+            own.steps.values().for_each(|listener| *listener.inbox.reader.lock() = None);
+        }
     }
 
     pub(crate) fn pass_on(&self, from: (&InquiryId, usize), to: (&InquiryId, usize)) {
@@ -146,7 +157,7 @@ impl Listeners {
 
 impl Listener {
     fn is_behind(&self) -> bool {
-        !matches!(*self.link.lock(), Link::Closed) || self.inbox.lock().is_behind()
+        !matches!(*self.link.lock(), Link::Closed) || self.inbox.buffer.lock().has_rows()
     }
 
     /// Subscribes, unless the subscription is already working. `is_last_round` means that no further round
@@ -158,7 +169,7 @@ impl Listener {
         asked: &Topics,
         is_last_round: bool,
     ) -> Result<(), Failure> {
-        let has_outage = self.inbox.lock().outage_start().is_some();
+        let has_outage = self.inbox.buffer.lock().outage_start().is_some();
         let working = match &*self.link.lock() {
             Link::Up { task, reread, .. } if !task.is_finished() => Some(reread.clone()),
             Link::Closed => return Ok(()),
@@ -183,7 +194,7 @@ impl Listener {
             (P::has_sessions(asked) && (has_outage || !is_last_round)).then(|| self.session.clone());
         let subscribed = self.subscribe::<P>(context, endpoint, asked, session).await;
         subscribed.inspect_err(|failure| {
-            self.inbox.lock().disconnected(began, of_failure(failure), failure.is_transient());
+            self.inbox.buffer.lock().disconnected(began, of_failure(failure), failure.is_transient());
         })
     }
 
@@ -210,10 +221,11 @@ impl Listener {
         if P::has_sessions(asked) {
             self.delete_left_sessions::<P>(context, endpoint, asked).await;
         }
+        subscription.inbox = Some(inbox.clone());
         if subscription.is_resumed {
-            subscription.kept_since = inbox.lock().outage_start();
+            subscription.kept_since = inbox.buffer.lock().outage_start();
         }
-        inbox.lock().connected(Timestamp::now(), subscription.is_resumed, asked.max_queued);
+        inbox.buffer.lock().connected(Timestamp::now(), subscription.is_resumed, asked.max_queued);
 
         let stop = CancellationToken::new();
         let caught_up = CancellationToken::new();
@@ -226,7 +238,7 @@ impl Listener {
             let _held = held;
             let mut take = |heard: Heard| {
                 let is_complete = heard.rows.complete(&mut wanted);
-                inbox.lock().push(heard, Timestamp::now(), &memory, &owner);
+                inbox.buffer.lock().push(heard, Timestamp::now(), &memory, &owner);
                 if is_complete {
                     has_enough.cancel();
                 }
@@ -236,7 +248,7 @@ impl Listener {
                 if is_caught_up {
                     // End the outage before waking the waiting round, so that the round does not see an
                     // outage that is already over.
-                    inbox.lock().end_outage(Timestamp::now());
+                    inbox.buffer.lock().end_outage(Timestamp::now());
                 }
                 drop(catching_up);
                 for _ in 0..MORE_CATCHING_UP {
@@ -247,7 +259,7 @@ impl Listener {
                 }
                 if is_caught_up || !stopped.is_cancelled() {
                     subscription.kept_since = None;
-                    inbox.lock().end_outage(Timestamp::now());
+                    inbox.buffer.lock().end_outage(Timestamp::now());
                 }
                 loop {
                     tokio::select! {
@@ -263,7 +275,7 @@ impl Listener {
             match &collected {
                 Ok(()) => subscription.disconnect().await,
                 Err(failure) => {
-                    inbox.lock().disconnected(
+                    inbox.buffer.lock().disconnected(
                         subscription.alive_at,
                         of_failure(failure),
                         failure.is_transient(),
@@ -288,28 +300,26 @@ impl Listener {
         task.await.map_err(unavailable)?
     }
 
-    /// Stops listening. Returns a handover mark, which is a loss of zero length, if the broker keeps all
-    /// further messages for the next host that drives the inquiry.
+    /// Stops listening, unless a successor takes over. Returns a handover mark, which is a loss of zero length, if the
+    /// broker keeps all further messages for the next host that drives the inquiry.
     pub(super) async fn close<P: Protocol>(
         &self,
         endpoint: &Endpoint,
         asked: &Topics,
         leaving: Leaving,
     ) -> Option<Loss> {
-        if matches!(*self.link.lock(), Link::Closed) {
+        if leaving == Leaving::ToSuccessor || matches!(*self.link.lock(), Link::Closed) {
             return None;
         }
-        // Ignore the failure, because the inbox has already recorded it as an outage.
+        // Ignore the failure, because the buffer has already recorded it as an outage.
         let _ = self.stop_task().await;
         *self.link.lock() = Link::Closed;
-        match leaving {
-            Leaving::ToNextDriver => self.inbox.lock().handover(Timestamp::now()),
-            Leaving::ForGood => {
-                self.inbox.lock().give_up_recovery();
-                self.delete_session::<P>(endpoint, asked).await;
-                None
-            }
+        if leaving == Leaving::ToNextDriver {
+            return self.inbox.buffer.lock().handover(Timestamp::now());
         }
+        self.inbox.buffer.lock().give_up_recovery();
+        self.delete_session::<P>(endpoint, asked).await;
+        None
     }
 
     async fn delete_session<P: Protocol>(&self, endpoint: &Endpoint, asked: &Topics) {
@@ -334,23 +344,20 @@ impl Listener {
         }
     }
 
-    /// Returns the unacknowledged rows (`None` if there are none), whether the subscription has ever produced
-    /// a row, and the losses.
-    pub(super) async fn take(&self) -> Result<(Option<File>, RowsSoFar, Vec<Loss>), Failure> {
-        let ((batches, losses), so_far) = {
-            let mut inbox = self.inbox.lock();
-            (inbox.take(Timestamp::now()), inbox.so_far.clone())
-        };
-        if batches.is_empty() {
-            return Ok((None, so_far, losses));
-        }
-        let mut rows = Spool::new()?;
-        for batch in batches {
-            for chunk in batch.rows.chunks(CHUNK) {
-                rows.push(chunk).await?;
-            }
-        }
-        Ok((Some(rows.finish().await?), so_far, losses))
+    /// Returns the rows for the current round of `step` (`None` if there are none), whether the subscription has ever
+    /// produced a row, and the losses.
+    pub(super) async fn take(
+        &self,
+        host: &Host,
+        step: Step,
+    ) -> Result<(Option<File>, RowsSoFar, Vec<Loss>), Failure> {
+        // Rows that cannot be committed now wait for a later round.
+        self.inbox.commit(Some(step.clone())).await;
+        let batches = host.store.received(&step.0, step.1).await.map_err(unavailable)?;
+        let rows =
+            if batches.is_empty() { None } else { Some(spool_parts(&host.threads, batches, 0).await?) };
+        let mut buffer = self.inbox.buffer.lock();
+        Ok((rows, buffer.so_far.clone(), buffer.losses(Timestamp::now())))
     }
 }
 

@@ -2,9 +2,11 @@
 //! window. In a continuous inquiry, the host listens all the time.
 
 mod backlog;
+mod buffer;
 mod connector;
 mod decode;
 mod endpoint;
+mod heard;
 mod inbox;
 mod listen;
 mod listener;
@@ -15,10 +17,10 @@ mod protocol;
 mod subscription;
 mod window;
 
+pub(crate) use self::buffer::MIN_MESSAGE_KIB;
 pub(crate) use self::connector::Broker;
 pub(crate) use self::decode::{Arrival, Decode, Rows};
 pub(crate) use self::endpoint::Endpoint;
-pub(crate) use self::inbox::MIN_MESSAGE_KIB;
 pub use self::listen::keeps_listening;
 pub(crate) use self::listen::listen_once;
 pub(crate) use self::message::{Delivery, Message};

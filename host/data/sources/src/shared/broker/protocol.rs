@@ -86,7 +86,17 @@ pub(crate) trait Protocol: Sized + Send + 'static {
     /// unless it would happen again on the same session.
     fn next(&mut self, url: &str) -> impl Future<Output = Result<Incoming, Failure>> + Send;
 
-    /// Acknowledges all messages received so far, and sends a ping to the broker.
+    /// Returns whether the broker waits for the acknowledgement of a message.
+    fn awaits_acknowledgement(&self) -> bool {
+        false
+    }
+
+    /// Acknowledges the messages that [`Self::next`] has returned, so that the broker may forget them.
+    fn acknowledge(&mut self, _url: &str) -> impl Future<Output = Result<(), Failure>> + Send {
+        async { Ok(()) }
+    }
+
+    /// Sends a ping to the broker.
     fn ping(&mut self, url: &str) -> impl Future<Output = Result<(), Failure>> + Send;
 
     /// Asks the broker to send its retained messages again.
@@ -94,7 +104,7 @@ pub(crate) trait Protocol: Sized + Send + 'static {
         async { Ok(()) }
     }
 
-    /// Acknowledges the messages that have arrived, and then closes the connection.
+    /// Closes the connection.
     fn disconnect(self) -> impl Future<Output = ()> + Send {
         async {}
     }

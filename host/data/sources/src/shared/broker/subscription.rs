@@ -1,4 +1,5 @@
-//! Turns a subscribed client into a sequence of rows, and checks with pings that the broker is still there.
+//! Turns a subscribed client into a sequence of rows, and checks with pings that the broker is still there. A message is
+//! acknowledged only after its rows are committed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,9 +10,10 @@ use inquisitor_values::{Failure, Timestamp};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::backlog::Backlog;
-use super::decode::{Arrival, Decode, Rows};
+use super::decode::{Arrival, Decode};
 use super::endpoint::Endpoint;
-use super::message::Delivery;
+use super::heard::Heard;
+use super::inbox::Inbox;
 use super::parameters::Topics;
 use super::protocol::{Incoming, Protocol};
 use crate::failure::unavailable;
@@ -21,12 +23,23 @@ const TURN: Duration = Duration::from_millis(1);
 /// The maximum time spent waiting for messages that are still in transit.
 const CATCH_UP: Duration = Duration::from_secs(3);
 
+/// The longest time for which rows wait for others that can share their commit.
+const LINGER: Duration = Duration::from_millis(100);
+/// A broker that has sent nothing for this long may be waiting for acknowledgements, so the rows are committed early.
+const QUIET: Duration = Duration::from_millis(1);
+
 /// An active subscription at a broker.
 pub(super) struct Subscription<P> {
     broker: P,
     url: String,
     decoder: Arc<dyn Decode>,
     backlog: Option<Backlog>,
+    /// The caller adds each [`Heard`] to this inbox before it asks for the next. `None` for a single window.
+    pub(super) inbox: Option<Arc<Inbox>>,
+    /// When the rows since the last commit are committed at the latest.
+    commit_at: Option<Instant>,
+    /// Whether the last commit has failed. The broker then holds its messages back, so its queue only seems empty.
+    is_stalled: bool,
     /// Whether the broker still had the persistent session, including the messages that it had queued for the
     /// session.
     pub(super) is_resumed: bool,
@@ -43,15 +56,6 @@ pub(super) struct Subscription<P> {
     is_pinging: bool,
     /// The time of the first ping since the broker's last packet.
     silent_since: Option<Instant>,
-}
-
-/// The rows and losses that result from one packet of the broker.
-#[derive(Default)]
-pub(super) struct Heard {
-    pub(super) rows: Rows,
-    pub(super) losses: Vec<Loss>,
-    /// How the broker treats the message. `None` if the packet is not a message.
-    pub(super) delivery: Option<Delivery>,
 }
 
 impl<P: Protocol> Subscription<P> {
@@ -71,6 +75,9 @@ impl<P: Protocol> Subscription<P> {
                 broker,
                 url: own.url,
                 decoder: asked.decoder,
+                inbox: None,
+                commit_at: None,
+                is_stalled: false,
                 is_resumed,
                 kept_since: None,
                 alive_at: Timestamp::now(),
@@ -89,6 +96,9 @@ impl<P: Protocol> Subscription<P> {
     pub(super) async fn next(&mut self) -> Result<Heard, Failure> {
         let packet = self.packet().await?;
         let mut heard = Heard::default();
+        if matches!(packet, Incoming::Message(_) | Incoming::Copy(_)) {
+            self.commit_at.get_or_insert_with(|| Instant::now() + LINGER);
+        }
         let backlog = self.backlog.as_mut();
         let now = self.alive_at;
         match packet {
@@ -111,7 +121,9 @@ impl<P: Protocol> Subscription<P> {
                 heard.losses.extend(backlog.and_then(|backlog| backlog.message(delivery, now)));
             }
             Incoming::Pong if std::mem::take(&mut self.is_pinging) => {
-                heard.losses.extend(backlog.and_then(|backlog| backlog.answered(now)));
+                heard
+                    .losses
+                    .extend(backlog.filter(|_| !self.is_stalled).and_then(|backlog| backlog.answered(now)));
             }
             Incoming::Pong | Incoming::Other => {}
         }
@@ -162,8 +174,33 @@ impl<P: Protocol> Subscription<P> {
         self.catch_up(take).await.map(drop)
     }
 
-    pub(super) async fn disconnect(self) {
-        let _ = timeout(CATCH_UP, self.broker.disconnect()).await;
+    pub(super) async fn disconnect(mut self) {
+        let disconnect = async {
+            if self.commit().await.is_ok() {
+                self.broker.disconnect().await;
+            }
+        };
+        let _ = timeout(CATCH_UP, disconnect).await;
+    }
+
+    /// Commits the rows so far, and then acknowledges their messages. If the commit fails, it is tried again later.
+    async fn commit(&mut self) -> Result<(), Failure> {
+        self.is_stalled = match &self.inbox {
+            Some(inbox) => !inbox.commit(None).await,
+            None => false,
+        };
+        if self.is_stalled {
+            self.commit_at = Some(Instant::now() + LINGER);
+            return Ok(());
+        }
+        self.broker.acknowledge(&self.url).await?;
+        self.commit_at = None;
+        Ok(())
+    }
+
+    /// Returns whether a commit would let the broker send further messages.
+    fn can_acknowledge(&self) -> bool {
+        self.broker.awaits_acknowledgement() && !self.is_stalled
     }
 
     async fn packet(&mut self) -> Result<Incoming, Failure> {
@@ -173,6 +210,9 @@ impl<P: Protocol> Subscription<P> {
                 tokio::task::yield_now().await;
                 self.yielded = Instant::now();
             }
+            if self.commit_at.is_some_and(|due| Instant::now() >= due) {
+                self.commit().await?;
+            }
             let is_due = Instant::now() >= self.next_ping;
             if is_due && self.silent_since.is_some_and(|since| since.elapsed() >= self.ping_timeout) {
                 return Err(self.no_answer(self.ping_timeout.max(self.ping_every)));
@@ -180,15 +220,24 @@ impl<P: Protocol> Subscription<P> {
             if is_due || (!self.is_pinging && self.backlog.as_ref().is_some_and(Backlog::needs_ping)) {
                 self.ping().await?;
             }
-            if let Ok(packet) = timeout_at(self.next_ping, self.broker.next(&self.url)).await {
-                let packet = packet?;
-                (self.silent_since, self.alive_at) = (None, Timestamp::now());
-                return Ok(packet);
-            }
+            let commit_at =
+                if self.can_acknowledge() { Some(Instant::now() + QUIET) } else { self.commit_at };
+            let until = commit_at.map_or(self.next_ping, |due| due.min(self.next_ping));
+            let Ok(packet) = timeout_at(until, self.broker.next(&self.url)).await else {
+                self.commit_at = commit_at;
+                continue;
+            };
+            let packet = packet?;
+            (self.silent_since, self.alive_at) = (None, Timestamp::now());
+            return Ok(packet);
         }
     }
 
     async fn ping(&mut self) -> Result<(), Failure> {
+        // Only after the acknowledgements does the answer show whether the broker has more.
+        if self.can_acknowledge() {
+            self.commit().await?;
+        }
         self.silent_since.get_or_insert_with(Instant::now);
         self.next_ping = Instant::now() + self.ping_every;
         // Restart the backlog's count only if no earlier ping is pending, because the next answer always

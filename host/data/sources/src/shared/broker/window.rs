@@ -11,9 +11,10 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::decode::RowsSoFar;
 use super::endpoint::Endpoint;
+use super::heard::Heard;
 use super::parameters::Topics;
 use super::protocol::Protocol;
-use super::subscription::{Heard, Subscription};
+use super::subscription::Subscription;
 use crate::failure::{failed, unavailable};
 use crate::shared::spool::Spool;
 

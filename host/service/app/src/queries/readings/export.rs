@@ -1,22 +1,22 @@
 //! Exports the readings of an inquiry, a period or a range as CSV.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::FutureExt as _;
 use inquisitor_access::error::Result;
 use inquisitor_access::gate::Principal;
-use inquisitor_api_types::readings::ReadingItem;
+use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
 use inquisitor_codec::archive::{Entry, Provenance};
 use inquisitor_engine::{Revisions, SeriesReader};
-use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::Chunks;
+use inquisitor_manifest::plan::Action;
 use inquisitor_model::reserved::IMPORTED;
 use inquisitor_resources::shares::Share;
 use inquisitor_values::Timestamp;
 
-use super::reader::{Exclusions, Part, Parts, Reader, Selection};
-use super::repeats::{Repeats, may_repeat};
+use super::exclusions::Exclusions;
+use super::reader::{Parts, Reader, Selection};
 use super::sheet::{Lines, Sheet};
 use super::stored::{Stored, item_of};
 use crate::state::App;
@@ -47,10 +47,10 @@ impl Stored {
         Sheet::stream(app, principal, self.revisions.newest.plan.time_zone(), &OF_SERIES, |mut sheet| {
             async move {
                 let _turn = turn;
-                let line = |_: Provenance, item: &ReadingItem| {
+                let line = |_: Provenance, item: ReadingItem| {
                     let [_, instrument, _, _, quantity, value, _, unit, uncertainty, _, time, ..] =
-                        cells(item);
-                    Some([time, instrument, quantity, value, unit, uncertainty])
+                        cells(&item);
+                    Some(([time, instrument, quantity, value, unit, uncertainty], item))
                 };
                 self.write(&mut sheet, line).await?;
                 sheet.send().await
@@ -64,14 +64,13 @@ impl Stored {
     async fn write<const N: usize>(
         &self,
         sheet: &mut Sheet,
-        line: impl Fn(Provenance, &ReadingItem) -> Option<[String; N]>,
+        line: impl Fn(Provenance, ReadingItem) -> Option<([String; N], ReadingItem)>,
     ) -> Result<()> {
         for window in self.windows() {
             let window = window.read(&sheet.app, &sheet.principal, &mut sheet.corrections).await?;
             let entries: Box<dyn Iterator<Item = Entry<'_>> + Send> = Box::new(window.readings().entries());
             for entry in entries {
-                let item = item_of(&entry, &self.revisions);
-                if let Some(cells) = line(entry.provenance, &item) {
+                if let Some((cells, item)) = line(entry.provenance, item_of(&entry, &self.revisions)) {
                     sheet.add(cells, &item, &self.revisions.at(entry.time).plan).await?;
                 }
             }
@@ -80,8 +79,7 @@ impl Stored {
     }
 }
 
-/// A CSV export of an inquiry's readings. For each step, the export first writes the archived readings that
-/// are older than the step's history, and then the history. Like the series, it has a repeated reading once.
+/// A CSV export of an inquiry's readings. Those of a repeated step come from the series, and the others from the records.
 pub(super) struct Export {
     /// The response slot, which is held until everything is sent.
     pub(super) _turn: Share,
@@ -94,81 +92,60 @@ pub(super) struct Export {
 
 impl Export {
     pub(super) async fn csv(self, app: Arc<App>, principal: Principal) -> Result<Lines> {
+        let mut series = SeriesReader::default();
         if self.revisions.newest.plan.is_continuous() {
             let journal = app.conductor.as_ref();
             let times = self.since..Timestamp::MAX;
-            let stored = journal.chunks(&self.revisions.newest.id, Chunks::Touching(times.clone())).await?;
-            let reader =
-                SeriesReader::of_stored(journal, stored, &[], self.selection.instrument.as_deref()).await?;
-            reader.check(journal, &times).await?;
+            let instrument = self.selection.instrument.as_deref();
+            series =
+                SeriesReader::open(journal, &self.revisions, Chunks::Touching(times.clone()), instrument)
+                    .await?;
+            series.check(journal, &times).await?;
         }
         Sheet::stream(app, principal, self.revisions.newest.plan.time_zone(), &COLUMNS, |sheet| {
-            self.write(sheet).boxed()
+            self.write(sheet, series).boxed()
         })
     }
 
-    async fn repeats(
-        &self,
-        app: &App,
-        principal: &Principal,
-        instrument: &str,
-        parts: &[Part],
-    ) -> Result<Repeats> {
-        if !may_repeat(&self.revisions.newest.plan, instrument) {
-            return Ok(Repeats::default());
-        }
-        let mut times = BTreeSet::new();
-        for part in parts {
-            let mut reader = Reader::open(app, part.clone(), principal.sees()).await?;
-            while let Some(item) = reader.next_in_turn(&self.exclusions).await {
-                if item.time.0 >= self.since {
-                    times.insert(item.time.0);
-                }
-            }
-        }
-        Repeats::find(app, principal, &self.revisions, instrument, &times).await
-    }
-
-    async fn write(mut self, mut sheet: Sheet) -> Result<()> {
+    async fn write(mut self, mut sheet: Sheet, series: SeriesReader) -> Result<()> {
         let inquiry = self.revisions.newest.clone();
-        // Read all of a step's rounds before sending its archived readings, because the step's history keeps
-        // advancing while the archived readings are being sent.
         while let Some((position, parts)) = self.parts.next_step(&sheet.app).await? {
             let step = &inquiry.plan.steps[position];
-            let kept = (inquiry.submitted, parts.first().map_or(u32::MAX, |first| first.round));
-            if inquiry.plan.probe_interval(step).is_some() {
-                let times = self.since..Timestamp::MAX;
-                let journal = sheet.app.conductor.as_ref();
-                let mut stored = journal.chunks(&inquiry.id, Chunks::Touching(times.clone())).await?;
-                // Skip chunks that were written before data format 9, because they do not record the rounds
-                // of their readings.
-                stored.chunks.retain(|chunk| chunk.span().is_some());
-                // Right after an edit, the predecessor has not archived its last rounds yet.
-                let mut ending = self.revisions.earlier.clone();
-                ending.retain(|earlier| earlier.status.ended().is_none());
-                let reader =
-                    SeriesReader::of_stored(journal, stored, &ending, step.action.instrument()).await?;
-                let line = |from: Provenance, item: &ReadingItem| {
-                    let is_older = item.attributes.contains_key(IMPORTED)
-                        || (from != Provenance::default() && (from.submitted, from.round) < kept);
-                    (is_older && item.step == step.name && self.selection.takes(item)).then(|| cells(item))
-                };
-                Stored::new(reader, self.revisions.clone(), times).write(&mut sheet, line).await?;
-            }
             let instrument = step.action.instrument().unwrap_or_default();
-            let repeats = self.repeats(&sheet.app, &sheet.principal, instrument, &parts).await?;
+            if inquiry.plan.probe_interval(step).is_some()
+                && matches!(step.action, Action::Observe { counts: true, .. })
+            {
+                // The finding lists the exclusions of the rounds in the history.
+                let arrivals = BTreeMap::from_iter(parts.iter().map(|part| (part.round, part.ended)));
+                let last_listed = arrivals.last_key_value().map(|(round, _)| *round);
+                let line = |from: Provenance, mut item: ReadingItem| {
+                    if item.step != step.name || !self.selection.takes(&item) {
+                        return None;
+                    }
+                    if from.submitted == inquiry.submitted && !item.attributes.contains_key(IMPORTED) {
+                        match arrivals.get(&from.round) {
+                            Some(arrived) => self.exclusions.mark(&mut item, *arrived),
+                            None if Some(from.round) > last_listed => item.used = ReadingUse::Undecided,
+                            None => {}
+                        }
+                    }
+                    Some((cells(&item), item))
+                };
+                let stored = Stored::new(
+                    series.of_instrument(instrument),
+                    self.revisions.clone(),
+                    self.since..Timestamp::MAX,
+                );
+                stored.write(&mut sheet, line).await?;
+                continue;
+            }
             for part in parts {
                 let mut reader = Reader::open(&sheet.app, part, sheet.principal.sees()).await?;
                 reader.quantities().for_each(|quantity| {
                     sheet.corrections.note(instrument, quantity);
                 });
                 while let Some(item) = reader.next_in_turn(&self.exclusions).await {
-                    if let Some(original) = repeats.original_of(&item) {
-                        // The finding has dropped the repeats of the readings in its history.
-                        if (original.submitted, original.round) >= kept {
-                            reader.dropped += 1;
-                        }
-                    } else if self.selection.takes(&item) {
+                    if self.selection.takes(&item) {
                         sheet.add(cells(&item), &item, &inquiry.plan).await?;
                     }
                 }

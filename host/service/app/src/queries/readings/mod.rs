@@ -1,6 +1,7 @@
 //! Reads the readings of an inquiry, and determines for each reading whether the finding uses it.
 
 mod corrections;
+mod exclusions;
 mod export;
 mod parquet;
 mod reader;
@@ -21,9 +22,10 @@ use super::plan::from_plan;
 use super::{inquiries, page};
 use crate::state::App;
 pub(super) use corrections::Corrections;
+use exclusions::Exclusions;
 use export::Export;
 pub use reader::json;
-use reader::{Content, Exclusions, Parts, Reader, Selection};
+use reader::{Content, Parts, Reader, Selection};
 pub use sheet::Lines;
 pub(crate) use stored::Stored;
 pub(super) use stored::corrected;
@@ -112,7 +114,8 @@ async fn open(
     let inquiry = id.to_owned();
     let parts = from_plan(app, id, move |plan| (Parts::new(&inquiry, &plan, &selection, start), selection));
     let (parts, selection) = parts.await?.ok_or_else(|| inquiries::missing(id))?;
-    Ok((parts, selection, Exclusions::of(inquiries::latest_finding(app, id).await?).await?))
+    let is_of_watch = app.conductor.summary(id).await?.is_some_and(|summary| summary.continuous);
+    Ok((parts, selection, Exclusions::of(inquiries::latest_finding(app, id).await?, is_of_watch).await?))
 }
 
 fn since(text: &str) -> Result<Timestamp> {

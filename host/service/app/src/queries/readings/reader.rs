@@ -1,22 +1,20 @@
 //! Reads the readings of an inquiry in order, and marks each reading with whether the finding uses it.
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use inquisitor_access::error::{AppError, Result};
-use inquisitor_api_types::readings::{ReadingExclusion, ReadingItem, ReadingUse, ValueType};
+use inquisitor_api_types::readings::{ReadingItem, ReadingUse, ValueType};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_codec::decode_readings;
-use inquisitor_conductor::StoredFinding;
 use inquisitor_engine::{RecordedRounds, readings_in};
 use inquisitor_journal::{AttemptStore as _, StepResult};
 use inquisitor_manifest::plan::{Action, Plan};
-use inquisitor_model::finding::{Exclusion, Finding};
 use inquisitor_model::reading::{Observation, Value};
 use inquisitor_resources::shares::Share;
-use inquisitor_values::json::Json as _;
 use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp};
 
+use super::exclusions::Exclusions;
 use crate::state::{App, off_thread};
 
 /// A filter that selects readings.
@@ -45,7 +43,7 @@ pub(super) struct Part {
     instrument: Arc<str>,
     counts: bool,
     started: Timestamp,
-    ended: Timestamp,
+    pub(super) ended: Timestamp,
     pub(super) content: Content,
 }
 
@@ -143,8 +141,6 @@ pub(super) struct Reader {
     part: Part,
     observation: Observation,
     index: usize,
-    /// How many of the readings so far the finding has dropped before it numbered them.
-    pub(super) dropped: usize,
     /// The index of the series that holds the next reading. `row` is the row in that series. Both apply only
     /// after all single readings have been returned.
     series: usize,
@@ -178,7 +174,7 @@ impl Reader {
                 parsed.map_err(|message| AppError::internal(&std::io::Error::other(message)))?
             }
         };
-        Ok(Self { part, observation, index: 0, dropped: 0, series: 0, row: 0, _memory: memory })
+        Ok(Self { part, observation, index: 0, series: 0, row: 0, _memory: memory })
     }
 
     /// Returns the quantities of the part's numeric readings.
@@ -234,8 +230,7 @@ impl Reader {
             (&series.quantity, value, &series.unit, uncertainty, series.confidence, time, &series.attributes)
         };
         self.index += 1;
-        let (used, exclusion) = exclusions.of_reading(&self.part, index - self.dropped, time);
-        Some(ReadingItem {
+        let mut item = ReadingItem {
             step: self.part.step.to_string(),
             instrument: self.part.instrument.to_string(),
             round: self.part.round,
@@ -248,9 +243,13 @@ impl Reader {
             confidence,
             time: Rfc3339(time),
             attributes: attributes.iter().map(|(name, value)| (name.clone(), json(value).0)).collect(),
-            used,
-            exclusion,
-        })
+            used: ReadingUse::NotCounted,
+            exclusion: None,
+        };
+        if self.part.counts {
+            exclusions.mark(&mut item, self.part.ended);
+        }
+        Some(item)
     }
 }
 
@@ -265,70 +264,10 @@ pub fn json(value: &Value) -> (serde_json::Value, ValueType) {
     }
 }
 
-/// The finding's information about which readings it used or excluded.
-#[derive(Default)]
-pub(super) struct Exclusions {
-    /// The finding includes only steps that had ended by this time. `None` if there is no finding.
-    until: Option<Timestamp>,
-    /// The reason for each exclusion, keyed by the reading's step, position and time.
-    exclusions: HashMap<(String, usize, Timestamp), ReadingExclusion>,
-    /// The instruments for which the finding lists only some of the exclusions.
-    cut: Vec<String>,
-}
-
-impl Exclusions {
-    /// Reads the exclusions from an inquiry's latest finding. An aborted inquiry has no finding.
-    pub(super) async fn of(finding: Option<StoredFinding>) -> Result<Self> {
-        let Some(StoredFinding { json, interim, at }) = finding else { return Ok(Self::default()) };
-        let until = if interim { at } else { Timestamp::MAX };
-        let judged = off_thread(move || Ok(Self::by(&Finding::from_json(&json)?, until))).await?;
-        judged.map_err(|error: serde_json::Error| AppError::internal(&error))
-    }
-
-    fn by(finding: &Finding, until: Timestamp) -> Self {
-        let mut missing: BTreeMap<&str, usize> = BTreeMap::new();
-        for count in &finding.exclusion_counts {
-            *missing.entry(&count.instrument).or_default() += count.readings;
-        }
-        for exclusion in &finding.exclusions {
-            if let Some(left) = missing.get_mut(exclusion.instrument.as_str()) {
-                *left = left.saturating_sub(1);
-            }
-        }
-        let cut = missing.into_iter().filter(|(_, left)| *left > 0).map(|(id, _)| id.to_owned()).collect();
-        let exclusions = finding.exclusions.iter().map(keyed).collect();
-        Self { until: Some(until), exclusions, cut }
-    }
-
-    fn of_reading(
-        &self,
-        part: &Part,
-        index: usize,
-        time: Timestamp,
-    ) -> (ReadingUse, Option<ReadingExclusion>) {
-        if !part.counts {
-            return (ReadingUse::NotCounted, None);
-        }
-        if self.until.is_none_or(|until| part.ended > until) {
-            return (ReadingUse::Undecided, None);
-        }
-        if let Some(exclusion) = self.exclusions.get(&(part.step.to_string(), index, time)) {
-            return (ReadingUse::Excluded, Some(exclusion.clone()));
-        }
-        let is_cut = self.cut.iter().any(|id| **id == *part.instrument);
-        (if is_cut { ReadingUse::Unlisted } else { ReadingUse::Used }, None)
-    }
-}
-
-fn keyed(exclusion: &Exclusion) -> ((String, usize, Timestamp), ReadingExclusion) {
-    let key = (exclusion.step.clone(), exclusion.index, exclusion.time);
-    let why =
-        ReadingExclusion { axiom: exclusion.axiom, rule: exclusion.rule.clone(), margin: exclusion.margin };
-    (key, why)
-}
-
 #[cfg(test)]
 pub(super) mod tests {
+    use std::collections::BTreeMap;
+
     use inquisitor_model::reading::{Reading, Series};
 
     use super::*;
@@ -358,7 +297,7 @@ pub(super) mod tests {
             ended: Timestamp::from_nanos(20),
             content: Content::Here(Observation::default()),
         };
-        Reader { part, observation, index: 0, dropped: 0, series: 0, row: 0, _memory: None }
+        Reader { part, observation, index: 0, series: 0, row: 0, _memory: None }
     }
 
     pub(crate) fn observation() -> Observation {
@@ -385,12 +324,7 @@ pub(super) mod tests {
     }
 
     pub(crate) fn exclusions() -> Exclusions {
-        let why = ReadingExclusion { axiom: Some(1), rule: "t ≥ 0".into(), margin: Some(2.0) };
-        Exclusions {
-            until: Some(Timestamp::MAX),
-            exclusions: HashMap::from([(("measure".to_owned(), 3, Timestamp::from_nanos(8)), why)]),
-            cut: vec![],
-        }
+        Exclusions::with_one("measure", 3, Timestamp::from_nanos(8))
     }
 
     #[test]
@@ -411,21 +345,5 @@ pub(super) mod tests {
         );
         assert_eq!(items[4].time, Rfc3339(Timestamp::from_nanos(10)));
         assert_eq!(items[3].uncertainty, Some(0.5));
-    }
-
-    #[test]
-    fn without_a_finding_nothing_is_decided_and_a_cut_list_is_said() {
-        let part = reader(Observation::default()).part;
-        assert_eq!(Exclusions::default().of_reading(&part, 0, Timestamp::EPOCH).0, ReadingUse::Undecided);
-        let old = Exclusions { until: Some(Timestamp::from_nanos(19)), ..Exclusions::default() };
-        assert_eq!(old.of_reading(&part, 0, Timestamp::EPOCH).0, ReadingUse::Undecided);
-        let cut = Exclusions {
-            until: Some(Timestamp::from_nanos(20)),
-            cut: vec!["probe".into()],
-            ..Exclusions::default()
-        };
-        assert_eq!(cut.of_reading(&part, 0, Timestamp::EPOCH).0, ReadingUse::Unlisted);
-        let apart = Part { counts: false, ..part };
-        assert_eq!(cut.of_reading(&apart, 0, Timestamp::EPOCH).0, ReadingUse::NotCounted);
     }
 }

@@ -1,17 +1,17 @@
 //! Lists, drops and dates anew the rows of an observation.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 
-use inquisitor_model::reading::{Observation, Observed, Reading, Series, Value};
-use inquisitor_model::reserved::Reserved;
+use crate::reading::{Observation, Observed, Reading, Series, Value};
+use crate::reserved::Reserved;
 use inquisitor_values::Timestamp;
 
 /// The bits of a number, or a hash of any other value.
-pub(super) type ValueBits = u64;
+pub type ValueBits = u64;
 
 /// Tells apart the sensors of one instrument.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) struct Sensor<'r> {
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Sensor<'r> {
     quantity: &'r str,
     /// Empty if the row names no channel.
     channel: &'r str,
@@ -24,22 +24,13 @@ impl<'r> Sensor<'r> {
 }
 
 /// The sensor, the date and the value of a row.
-pub(super) type DatedRow<'r> = (Sensor<'r>, Timestamp, ValueBits);
+pub type DatedRow<'r> = (Sensor<'r>, Timestamp, ValueBits);
 
 /// Returns the FNV hash, which is the same on every machine.
 fn hash<'b>(bytes: impl IntoIterator<Item = &'b u8>) -> u64 {
     bytes
         .into_iter()
         .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3))
-}
-
-/// Returns a short hash of a row, which may be stored.
-pub(super) fn fingerprint((sensor, date, value): DatedRow<'_>) -> u32 {
-    let date = date.as_nanos().to_le_bytes();
-    let value = value.to_le_bytes();
-    let long =
-        hash(sensor.quantity.as_bytes().iter().chain(&date).chain(&value).chain(sensor.channel.as_bytes()));
-    (long ^ (long >> 32)) as u32
 }
 
 fn bits_of(reading: &Reading) -> ValueBits {
@@ -53,7 +44,7 @@ fn bits_of(reading: &Reading) -> ValueBits {
 }
 
 /// Returns each row that has a date of its own.
-pub(super) fn dated_rows(round: &Observed) -> impl Iterator<Item = DatedRow<'_>> {
+pub fn dated_rows(round: &Observed) -> impl Iterator<Item = DatedRow<'_>> {
     let Observation { readings, series } = &round.observation;
     let single = readings
         .iter()
@@ -66,7 +57,7 @@ pub(super) fn dated_rows(round: &Observed) -> impl Iterator<Item = DatedRow<'_>>
 }
 
 /// Gives each dated row the date that `new_date` returns for it, and drops the row if that is `None`.
-pub(super) fn map_rows<'o>(
+pub fn map_rows<'o>(
     observation: &'o Observation,
     new_date: impl Fn(Sensor<'o>, Timestamp, ValueBits) -> Option<Timestamp>,
 ) -> Observation {
@@ -110,39 +101,6 @@ pub(super) fn map_rows<'o>(
 }
 
 /// Returns the round with other rows.
-pub(super) fn with_rows(round: &Observed, observation: Observation) -> Observed {
+pub fn with_rows(round: &Observed, observation: Observation) -> Observed {
     Observed { instrument: round.instrument.clone(), step: round.step.clone(), time: round.time, observation }
-}
-
-/// Returns the round without the rows that are among `delivered`.
-pub(super) fn first_time<'r>(round: &'r Observed, delivered: &HashSet<DatedRow<'r>>) -> Observed {
-    let new = map_rows(&round.observation, |sensor, date, value| {
-        if delivered.contains(&(sensor, date, value)) { None } else { Some(date) }
-    });
-    with_rows(round, new)
-}
-
-/// Splits a round into the dated rows that `is_known` accepts, and all other rows.
-pub(super) fn split_known(round: &Observed, is_known: impl Fn(DatedRow<'_>) -> bool) -> (Observed, Observed) {
-    let part = |wanted: bool| {
-        map_rows(&round.observation, |sensor, date, value| {
-            if is_known((sensor, date, value)) == wanted { Some(date) } else { None }
-        })
-    };
-    let mut known = part(true);
-    known.readings.retain(|reading| reading.time.is_some());
-    known.series.retain(|series| series.times.len() == series.values.len());
-    (with_rows(round, known), with_rows(round, part(false)))
-}
-
-/// Returns whether a round has a date that is not later than all dates of the earlier rounds.
-pub(super) fn dates_overlap<'r>(rounds: impl IntoIterator<Item = &'r Observed>) -> bool {
-    let mut latest = None;
-    for round in rounds {
-        if round.times().any(|date| Some(date) <= latest) {
-            return true;
-        }
-        latest = latest.max(round.times().max());
-    }
-    false
 }

@@ -1,32 +1,38 @@
 //! Computes the final finding of an inquiry and commits it.
 
+mod watch;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use futures::FutureExt as _;
+use inquisitor_codec::archive::Archive;
 use inquisitor_decision::numbers::Numbers;
 use inquisitor_decision::revisions::Edits;
 use inquisitor_executor::{Guarded, LocalExecutor};
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_journal::{Command, Journal, JournalError};
+use inquisitor_journal::{Command, Inquiry, Journal, JournalError};
 use inquisitor_report::{AlarmLog, ReportInput};
-use inquisitor_resources::shares::Shares;
+use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_values::{Failure, InquiryId, TenantName, Timestamp};
 use tokio::sync::mpsc;
 
+pub(crate) use self::watch::{Question, Tail};
 use super::deliver::Destinations;
 use super::outcomes::outcomes;
 use super::reports::{self, KeptReports, Report, render, send_basis};
 use crate::clock::Clock;
 use crate::commit::{commit, load};
 use crate::error::EngineError;
-use crate::history::load::{add_rounds, behind, readings_memory};
-use crate::history::{HistoryLocation, Inheritances, Occasion};
+use crate::judge::{Judge, behind};
 use crate::overload::Overload;
+use crate::records::{OnceRecorded, readings_memory};
 use crate::series::spans::{Calendars, OpenPeriods};
 use crate::signals::{Signals, Stop};
+use crate::verdict::SeriesBasis;
 use crate::vitals::Vitals;
 
 /// The longest time that computing a finding may take. No partial finding is produced on a timeout, because a
@@ -46,10 +52,22 @@ pub(crate) struct Concluder {
     pub(crate) clock: Clock,
     pub(crate) vitals: Arc<Vitals>,
     pub(crate) overload: Overload,
-    /// Locked during the refill of a running inquiry. After an outage, all watches of a site need one at the same time.
-    pub(crate) refills: tokio::sync::Mutex<()>,
-    pub(super) inheritances: Inheritances,
     calendars: Calendars,
+}
+
+/// An inquiry whose final finding can be computed now.
+struct Loaded {
+    inquiry: Inquiry,
+    evidence: Evidence,
+    log: Option<AlarmLog>,
+    /// A slot and the memory.
+    room: [Share; 2],
+    guarded: Guarded,
+}
+
+enum Evidence {
+    Once(Box<OnceRecorded>),
+    Watch(Box<SeriesBasis>, Archive),
 }
 
 impl Concluder {
@@ -71,8 +89,6 @@ impl Concluder {
             clock,
             vitals: Arc::default(),
             overload: Overload::default(),
-            refills: tokio::sync::Mutex::default(),
-            inheritances: Inheritances::default(),
             calendars: Calendars::default(),
         }
     }
@@ -87,76 +103,27 @@ impl Concluder {
         self.destinations.artifact_root.as_deref()
     }
 
-    /// Computes the finding from the records, writes the reports, and concludes the inquiry. `history` may
-    /// hold the caller's in-memory copy of the records. If it does not, they are read from the journal.
-    /// Returns `Some` with the reason if the inquiry could not conclude.
+    /// Computes the final finding, writes the reports, and concludes the inquiry. Returns `Some` with the reason if the
+    /// inquiry could not conclude.
     pub(crate) async fn conclude(
         &self,
         (id, tenant): (&InquiryId, &TenantName),
-        history: HistoryLocation,
         is_continuous: bool,
         signals: &Signals,
     ) -> Result<Option<Stop>, EngineError> {
-        // Take a slot before loading the readings. Many inquiries may end at once, and the slots limit how
-        // many of them load their readings at the same time.
-        let slot = tokio::select! {
+        let load = async {
+            if is_continuous { self.load_watch(id).boxed().await } else { self.load_once(id, tenant).await }
+        };
+        let loaded = tokio::select! {
             biased;
             stop = signals.stopped() => return Ok(Some(stop)),
-            slot = self.slots.wait(Some(tenant), 1) => slot,
+            loaded = load => loaded,
         };
-        let inquiry = load(self.journal.as_ref(), id).await?;
-        let weight = readings_memory(&inquiry) >> 20;
-        let there_is = self.executor.host().memory.whole();
-        if weight > there_is {
-            let message = format!(
-                "to weigh its readings takes {weight} MiB of memory, and this host has {there_is}; observe for a shorter time or \
-                 at a longer interval"
-            );
-            return Ok(Some(Stop::NoFinding { message }));
-        }
-        let room = tokio::select! {
-            biased;
-            stop = signals.stopped() => return Ok(Some(stop)),
-            room = self.executor.host().memory.wait(Some(tenant), weight) => [slot, room],
+        let Loaded { inquiry, evidence, log, room, guarded } = match loaded {
+            Err(EngineError::Unjudged { message }) => return Ok(Some(Stop::NoFinding { message })),
+            loaded => loaded?,
         };
-        let guarded = tokio::select! {
-            biased;
-            stop = signals.stopped() => return Ok(Some(stop)),
-            guarded = self.begin_drawing(tenant, id) => guarded,
-        };
-        let guarded = match guarded {
-            Ok(guarded) => Arc::new(guarded),
-            Err(stop) => return Ok(Some(stop)),
-        };
-        let mut history = match history {
-            HistoryLocation::Here(mut history) => {
-                // Add the rounds that the in-memory history lacks. A round may have been committed after the
-                // task that drives the inquiry stopped waiting for it.
-                add_rounds(self.journal.as_ref(), &inquiry, &mut history).await?;
-                history
-            }
-            HistoryLocation::Drawing(_) | HistoryLocation::Stored => Box::new(
-                self.inheritances
-                    .read_history(self.journal.as_ref(), &inquiry, is_continuous, &self.clock)
-                    .await?,
-            ),
-        };
-        if is_continuous {
-            history = tokio::select! {
-                biased;
-                stop = signals.stopped() => return Ok(Some(stop)),
-                history = Box::pin(self.refill_at_end(&inquiry, history)) => history?,
-            };
-        }
-        let behind = behind(self.journal.as_ref(), self.executor.sources(), &inquiry, true).await?;
-
-        let log = match inquiry.plan.has_alarms() && is_continuous {
-            true => Some(self.alarm_log(id, None, inquiry.submitted, Timestamp::MAX).await?),
-            false => None,
-        };
-        let pauses = log.as_ref().map(|log| log.pauses.clone()).unwrap_or_default();
-        let occasion =
-            Occasion { now: self.clock.now(), has_ended: true, behind, pauses, ..Occasion::default() };
+        let guarded = Arc::new(guarded);
         let checkpoint = self.journal.checkpoint().await?;
         let signer = self.journal.verifier_key();
         let outcomes = outcomes(&inquiry);
@@ -169,7 +136,15 @@ impl Concluder {
             // Hold the reserved slot and memory until the thread ends, even if the caller has stopped
             // waiting, because the thread uses the memory until then.
             let _held = held;
-            let finding = history.conclude(&plan, occasion, stop)?;
+            let (finding, observed, basis) = match evidence {
+                Evidence::Once(recorded) => {
+                    recorded.conclude(&plan, stop).map(|(finding, observed)| (finding, observed, None))?
+                }
+                Evidence::Watch(basis, readings) => {
+                    let (finding, observed) = basis.conclude(&plan, readings, stop)?;
+                    (finding, observed, Some(*basis))
+                }
+            };
             let input = ReportInput {
                 inquiry: &id,
                 plan: &plan,
@@ -181,8 +156,6 @@ impl Concluder {
                 steps: &outcomes,
                 log: log.as_ref(),
             };
-            let basis = history.basis.take();
-            let observed = history.into_observed();
             let done = render(&input, &Numbers::new(&plan, &observed, stop), |_| true, &rendered);
             let done = done.and_then(|()| basis.iter().try_for_each(|basis| send_basis(basis, &rendered)));
             (!stop.load(Ordering::Relaxed)).then(|| done.map(|()| finding))
@@ -222,6 +195,46 @@ impl Concluder {
         }
     }
 
+    async fn load_once(&self, id: &InquiryId, tenant: &TenantName) -> Result<Loaded, EngineError> {
+        // Many inquiries may end at once. The slots limit how many of them have their readings in memory.
+        let slot = self.slots.wait(Some(tenant), 1).await;
+        let inquiry = load(self.journal.as_ref(), id).await?;
+        let weight = readings_memory(&inquiry) >> 20;
+        let there_is = self.executor.host().memory.whole();
+        if weight > there_is {
+            let message = format!(
+                "to weigh its readings takes {weight} MiB of memory, and this host has {there_is}; observe for a shorter time or \
+                 at a longer interval"
+            );
+            return Err(EngineError::Unjudged { message });
+        }
+        let room = [slot, self.executor.host().memory.wait(Some(tenant), weight).await];
+        let guarded = self.guard(tenant, "finding", id).await?;
+        let evidence = Evidence::Once(Box::new(OnceRecorded::load(self.journal.as_ref(), &inquiry).await?));
+        Ok(Loaded { inquiry, evidence, log: None, room, guarded })
+    }
+
+    async fn load_watch(&self, id: &InquiryId) -> Result<Loaded, EngineError> {
+        let journal = self.journal.as_ref();
+        let slot = self.slots.wait(None, 1).await;
+        let inquiry = load(journal, id).await?;
+        drop(slot);
+        let guarded = self.guard(&inquiry.bounds.tenant, "finding", id).await?;
+        let behind = behind(journal, self.executor.sources(), &inquiry, true).await?;
+        let judge = Judge::load(journal, &inquiry, &self.clock).await?;
+        let mut log = None;
+        if inquiry.plan.has_alarms() {
+            log = Some(self.alarm_log(id, None, inquiry.submitted, Timestamp::MAX).await?);
+        }
+        let pauses = log.as_ref().map(|log| log.pauses.clone()).unwrap_or_default();
+        let question =
+            Question::new(Arc::new(inquiry.plan.clone()), &judge, self.clock.now(), true, &behind, pauses);
+        let Tail { checkpoint, readings, from, room, .. } = self.tail(&inquiry, &question).await?;
+        let circumstances = Arc::unwrap_or_clone(question.circumstances);
+        let basis = SeriesBasis { checkpoint, circumstances, from, readings: readings.readings() };
+        Ok(Loaded { inquiry, evidence: Evidence::Watch(Box::new(basis), readings), log, room, guarded })
+    }
+
     /// Returns the alarms and pauses between `from` and `until`, for a report. `until` is exclusive.
     pub(crate) async fn alarm_log(
         &self,
@@ -236,12 +249,17 @@ impl Concluder {
         Ok(AlarmLog { period, alarms, notes, pauses })
     }
 
-    /// Notifies the crash guard that the computation of a finding begins. Fails if the host has crashed too
-    /// often while computing this finding. That error ends an inquiry that runs once.
-    pub(super) async fn begin_drawing(&self, tenant: &TenantName, id: &InquiryId) -> Result<Guarded, Stop> {
-        self.executor.crash_guard().begin(tenant, &["finding", id], 0).await.map_err(|times| {
+    /// Tells the crash guard that some `work` for an inquiry begins. Fails if the host has crashed too often during that
+    /// work. That error ends an inquiry that runs once.
+    pub(crate) async fn guard(
+        &self,
+        tenant: &TenantName,
+        work: &str,
+        id: &InquiryId,
+    ) -> Result<Guarded, EngineError> {
+        self.executor.crash_guard().begin(tenant, &[work, id], 0).await.map_err(|times| {
             tracing::error!(times, "the host died while this finding was drawn");
-            Stop::NoFinding { message: Failure::HostDied { times }.to_string() }
+            EngineError::Unjudged { message: Failure::HostDied { times }.to_string() }
         })
     }
 

@@ -1,0 +1,70 @@
+//! Reads the [log of a watch](inquisitor_journal::log).
+
+use std::ops::Range;
+
+use inquisitor_journal::lineage::Chunk;
+use inquisitor_journal::log::{Backlog, Position, Reader, ReaderCheckpoint, RecordedSummaries, StoredBlock};
+use inquisitor_values::InquiryId;
+
+use crate::error::Result;
+use crate::state::blocks::RecordReader;
+use crate::state::keys::{inquiry_prefix, numbered_key};
+use crate::state::lineages::link;
+use crate::state::record::RecordRow;
+use crate::state::rows::ReadRows;
+use crate::state::table::Table;
+use crate::storage::encoding::{decode, decode_json};
+
+/// No block has this position.
+pub(crate) const END: Position = Position(u64::MAX);
+
+pub(crate) fn reader_key(inquiry: &InquiryId, reader: Reader) -> Vec<u8> {
+    numbered_key(&[inquiry], reader as u64)
+}
+
+pub(crate) fn checkpoint(
+    rows: &impl ReadRows,
+    inquiry: &InquiryId,
+    reader: Reader,
+) -> Result<Option<ReaderCheckpoint>> {
+    rows.row(Table::LogReaders, &reader_key(inquiry, reader))
+}
+
+/// Returns the blocks that an inquiry has appended at these positions.
+pub(crate) fn blocks(
+    rows: &impl ReadRows,
+    inquiry: &InquiryId,
+    positions: Range<Position>,
+) -> Result<Vec<(Position, Chunk)>> {
+    let lineage = link(rows, inquiry)?.lineage;
+    let mut blocks = Vec::new();
+    for (position, row) in rows.numbered(Table::Log, &lineage, positions.start.0..positions.end.0)? {
+        let stored: StoredBlock = decode("a block", &row)?;
+        if stored.inquiry == *inquiry {
+            blocks.push((Position(position), stored.block));
+        }
+    }
+    Ok(blocks)
+}
+
+pub(crate) fn backlog(rows: &impl ReadRows, inquiry: &InquiryId, reader: Reader) -> Result<Backlog> {
+    let checkpoint = checkpoint(rows, inquiry, reader)?;
+    let from = checkpoint.as_ref().map(|checkpoint| checkpoint.position).unwrap_or_default();
+    Ok(Backlog { checkpoint, blocks: blocks(rows, inquiry, from..END)? })
+}
+
+pub(crate) fn recorded_summaries(
+    rows: &impl ReadRows,
+    inquiry: &InquiryId,
+) -> Result<Vec<RecordedSummaries>> {
+    let mut records = RecordReader::new(rows, inquiry);
+    let mut found = Vec::new();
+    for (_, row) in rows.starting_with(Table::Records, &inquiry_prefix(inquiry), usize::MAX)? {
+        let row: RecordRow = decode("a record", &row)?;
+        let summaries: RecordedSummaries = decode_json("a record", &records.take(row.content)?.json)?;
+        if summaries.memory.is_some() || summaries.judge.is_some() {
+            found.push(summaries);
+        }
+    }
+    Ok(found)
+}
