@@ -213,6 +213,8 @@ fn findings_after(fault: Fault, feeds: &[Feed]) -> Vec<(&'static str, Value)> {
     let submit =
         |manifest: String| ask(&host, "POST", "", &manifest)["id"].as_str().expect(&manifest).to_owned();
     let ids: Vec<String> = manifests.map(submit).collect();
+    // A step that only reads pushed rows has no round while it has no rows.
+    let of_feeds = &ids[..feeds.len()];
     let send = |level| feeds.iter().for_each(|feed| (feed.send)(level));
     let push = |host: &Server, level: u32| {
         ask(host, "POST", &format!("/{}/rows", ids[feeds.len()]), &json!({ "level": level }).to_string())
@@ -228,12 +230,12 @@ fn findings_after(fault: Fault, feeds: &[Feed]) -> Vec<(&'static str, Value)> {
             is_verified.then_some(())
         });
     }
-    pass_rounds(&host, &ids, random(2));
+    pass_rounds(&host, of_feeds, random(2));
     push(&host, EXCURSION);
     if fault == Fault::Cut {
         feeds.iter().for_each(|feed| feed.relay.cut(if feed.is_polled { 5_000 + random(40_000) } else { 0 }));
         send(EXCURSION);
-        pass_rounds(&host, &ids, 2);
+        pass_rounds(&host, of_feeds, 2);
         send(NORMAL);
         feeds.iter().for_each(|feed| feed.relay.mend());
     } else {
@@ -242,7 +244,7 @@ fn findings_after(fault: Fault, feeds: &[Feed]) -> Vec<(&'static str, Value)> {
         send(EXCURSION);
         host = Server::on(folder, &[]);
     }
-    pass_rounds(&host, &ids, 2);
+    pass_rounds(&host, of_feeds, 2);
     send(NORMAL);
     let end = |id: &String| last_finding(&host, id);
     feeds.iter().map(|feed| feed.name).chain(["push"]).zip(ids.iter().map(end)).collect()

@@ -132,8 +132,8 @@ impl<'a> Alarms<'a> {
         }
     }
 
-    /// Notes that a step had no rows when its round was due. The judge must still see whether a silence has begun.
-    pub(super) fn note_idle(&self) {
+    /// Asks for a call of the judge, although no round may have been appended.
+    pub(super) fn call_soon(&self) {
         self.pace.lock().is_wanted = true;
         self.has_news.notify_one();
     }
@@ -192,8 +192,9 @@ impl<'a> Alarms<'a> {
         for (until, blob) in checkpoints {
             if judge.news.earliest_date.is_none_or(|date| until <= date) {
                 judge.verdict.add(until, blob);
-                // A blob to which no row refers is deleted.
+                // A blob to which no row refers is deleted after ten minutes, and the next round may come later than that.
                 judge.news.needs_checkpoint = true;
+                self.call_soon();
             }
         }
     }

@@ -105,7 +105,8 @@ impl Observing<'_> {
         }
         if self.schedule.look(self.progress, now).await? {
             self.alarms.has_begun.cancel();
-            self.alarms.note_idle();
+            // The judge must still see whether a silence has begun.
+            self.alarms.call_soon();
         }
 
         let mut held_back = 0;

@@ -2,7 +2,8 @@
 
 #![allow(clippy::print_stdout, reason = "it prints what it measured")]
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -10,15 +11,16 @@ use inquisitor_engine::{Drive, Engine};
 use inquisitor_executor::{ExecutorConfig, LocalExecutor};
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
+use inquisitor_journal::log::LogChange;
 use inquisitor_journal::{
     AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult,
 };
 use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
 use tokio::runtime::Handle;
 
-use crate::bridge::{Bridge, on};
+use crate::bridge::{Bridge, Wiretap, on};
 use crate::seasons::{START, drawn, time_at};
 use crate::support::{open, submit};
 
@@ -49,15 +51,41 @@ impl Executor for Sensors {
     }
 }
 
+/// The blobs of all checkpoints that the verdict has ever had.
+#[derive(Default)]
+struct Checkpoints(Mutex<BTreeSet<Digest>>);
+
+impl Wiretap for Checkpoints {
+    fn is_answered(&self, command: &Command) -> bool {
+        if let Command::Log { change: LogChange::Advance(_, checkpoint), .. } = command {
+            self.0.lock().unwrap().extend(checkpoint.further_blobs.iter().cloned());
+        }
+        true
+    }
+}
+
+impl Checkpoints {
+    /// Returns their size, which is no lasting growth. A watch keeps about ten for a year. A sweep spares the others here,
+    /// because they are only seconds old in real time.
+    async fn bytes(&self, journal: &Bridge) -> u64 {
+        let blobs = self.0.lock().unwrap().clone();
+        let mut bytes = 0;
+        for blob in &blobs {
+            bytes += journal.blob(blob).await.unwrap().len() as u64;
+        }
+        bytes
+    }
+}
+
 /// Returns three sizes in bytes: the ledger's rows, all rows, and the blobs.
-async fn stored(journal: &Bridge) -> [u64; 3] {
+async fn stored(journal: &Bridge, checkpoints: &Checkpoints) -> [u64; 3] {
     let member = journal.member.clone();
     // Sweep before measuring, because a sweep first flushes the in-memory rows to the file.
     let status = on(&journal.real, async move {
         member.sweep_blobs(Duration::from_secs(3600)).await.and(member.sizes().await).unwrap()
     })
     .await;
-    [status.ledger_bytes, status.state_used_bytes, status.blob_bytes]
+    [status.ledger_bytes, status.state_used_bytes, status.blob_bytes - checkpoints.bytes(journal).await]
 }
 
 /// Returns the bytes that a continuous inquiry with ten sensors adds on its second day, when its histories
@@ -65,8 +93,9 @@ async fn stored(journal: &Bridge) -> [u64; 3] {
 async fn growth_of_a_day(real: &Handle) -> [u64; 3] {
     let folder = tempfile::tempdir().unwrap();
     let data = folder.path().join("data");
+    let checkpoints = Arc::new(Checkpoints::default());
     let journal = Arc::new(Bridge {
-        wiretap: None,
+        wiretap: Some(checkpoints.clone()),
         real: real.clone(),
         member: Arc::new(on(real, async move { open(&data).await }).await),
     });
@@ -94,9 +123,9 @@ async fn growth_of_a_day(real: &Handle) -> [u64; 3] {
     engine.pool().offer("sensors", Arc::new(Sensors), Offer { slots: 100, busy: 0 });
     let measure = async {
         tokio::time::sleep(Duration::from_secs(12 * 3600)).await;
-        let before = stored(&journal).await;
+        let before = stored(&journal, &checkpoints).await;
         tokio::time::sleep(Duration::from_secs(24 * 3600)).await;
-        let after = stored(&journal).await;
+        let after = stored(&journal, &checkpoints).await;
         assert_eq!(
             journal.periods(&InquiryId::new("it"), Timestamp::EPOCH..Timestamp::MAX, 1).await.unwrap()[0]
                 .readings,
