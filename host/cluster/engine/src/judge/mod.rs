@@ -133,6 +133,10 @@ impl Judge {
     pub(crate) async fn read(&mut self, journal: &dyn Journal, inquiry: &Inquiry) -> Result<(), EngineError> {
         let blocks = journal.blocks(&inquiry.id, self.position).await?;
         self.read_blocks(journal, &inquiry.plan, blocks).await?;
+        // Once the host's clock was set, a stored date does not tell when its reading counted. It could pass for fresh.
+        if self.summary.has_skew() || !self.clock_steps.is_empty() {
+            return Ok(());
+        }
         self.recent.load_neighbours(journal, inquiry).await
     }
 

@@ -77,7 +77,8 @@ impl RecentRounds {
     pub(super) fn add(&mut self, round: inquisitor_log::Round) {
         let inquisitor_log::Round { observed, number, started, ended, .. } = round;
         let step = self.0.entry(observed.step.clone()).or_default();
-        for date in observed.times().filter(|date| Some(*date) <= step.dropped_until) {
+        // A reading that was taken during its round is never late, even if the host's clock was set back.
+        for date in observed.times().filter(|date| *date < started && Some(*date) <= step.dropped_until) {
             step.late =
                 Some(step.late.map_or((date, date), |(first, last)| (first.min(date), last.max(date))));
         }
