@@ -9,6 +9,9 @@ use super::limit::Limit;
 use super::news::News;
 use super::topic::TopicAlarms;
 
+/// A sender that empties its buffer sends the next part within this time.
+const BETWEEN_PARTS: TimeSpan = TimeSpan::from_mins(5);
+
 /// The last value of an excursion that is beyond the limit.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 struct LastBeyond {
@@ -17,6 +20,16 @@ struct LastBeyond {
     age: TimeSpan,
     /// The value after it.
     next: Option<Sample>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(super) struct Growth {
+    /// The length of the excursion before it grew.
+    length: TimeSpan,
+    /// Its peak before it grew.
+    peak: f64,
+    /// When it grew last.
+    at: Timestamp,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -39,9 +52,9 @@ pub(super) struct Excursion {
     /// Whether that alarm is still open.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_open_alarm: bool,
-    /// Whether it has become longer or worse since an alarm last covered it.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) has_grown: bool,
+    /// How it has grown since an alarm last covered it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) growth: Option<Growth>,
     /// Whether the values have dipped within the limit, and left it again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_dip: bool,
@@ -64,7 +77,7 @@ impl Excursion {
             last_beyond: None,
             is_told: false,
             has_open_alarm: false,
-            has_grown: false,
+            growth: None,
             has_dip: false,
             news: None,
             raised: None,
@@ -131,16 +144,28 @@ impl Excursion {
         self.not_before = self.not_before.into_iter().chain(other.not_before).min();
         self.is_told |= other.is_told;
         self.has_open_alarm |= other.has_open_alarm;
-        self.has_grown |= other.has_grown;
+        self.growth = self.growth.or(other.growth);
         self.has_dip |= other.has_dip;
         self.raised = self.raised.or(other.raised);
         self
     }
 
-    /// Lets the excursion open another alarm, if late values have shown that the first one understates it. That waits until
-    /// fine values lie on both sides, so that a buffer which arrives in many parts causes one further alarm.
-    pub(super) fn raise_again_if_understated(&mut self) {
-        if self.is_told && self.has_grown && self.fine_before.is_some() && self.end.is_some() {
+    /// Notes whether a new value has changed the excursion, which before had this episode and lasted until this time.
+    pub(super) fn note_growth(&mut self, (episode, until): (Episode, Timestamp), now: Timestamp) {
+        if (episode, until) != (self.episode, self.until) {
+            let first = Growth { length: until.since(episode.since), peak: episode.peak, at: now };
+            self.growth = Some(Growth { at: now, ..self.growth.unwrap_or(first) });
+        }
+    }
+
+    /// Lets an excursion that is over open another alarm, if late values have shown that the first one understates it.
+    /// That waits until no such value has come for a while, so that a buffer of many parts causes one further alarm.
+    pub(super) fn raise_again_if_understated(&mut self, news: &News<'_>) {
+        let Some(growth) = self.growth else { return };
+        let is_longer = self.until.since(self.episode.since) > growth.length + news.max_age;
+        let is_understated = is_longer || self.episode.peak != growth.peak;
+        let has_settled = news.now.since(growth.at) >= BETWEEN_PARTS;
+        if self.is_told && is_understated && has_settled && self.fine_before.is_some() && self.end.is_some() {
             self.is_told = false;
             self.news = Some(self.episode.peak);
             self.raised = Some(Sample { time: self.until, value: self.episode.peak, uncertainty: 0.0 });

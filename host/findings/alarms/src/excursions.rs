@@ -149,7 +149,9 @@ impl Excursions {
             let known_extent = known.as_ref().map(|known| (known.episode, known.until));
             let mut excursion = known.into_iter().fold(own, |own, known| known.merge(&own, limit.side));
             excursion.news = Some(sample.value);
-            excursion.has_grown |= known_extent != Some((excursion.episode, excursion.until));
+            if let Some(extent) = known_extent {
+                excursion.note_growth(extent, news.now);
+            }
             if limit.is_beyond(&sample) {
                 excursion.has_dip |= before.is_some_and(|before| {
                     !is_first && excursion.includes(before) && !limit.is_beyond(&before)
@@ -167,13 +169,13 @@ impl Excursions {
         let written_limit = if limit.side.is_upper { limit.limits.max } else { limit.limits.min };
         for excursion in &mut self.0 {
             if !alarms.is_open() {
-                excursion.raise_again_if_understated();
+                excursion.raise_again_if_understated(news);
             }
             let Some(latest) = excursion.news else { continue };
             let readings = Progress { latest, peak: excursion.episode.peak };
             if alarms.was_judged(excursion.until) {
                 excursion.is_told |= excursion.raised.is_some();
-                excursion.has_grown = false;
+                excursion.growth = None;
                 excursion.has_open_alarm |=
                     alarms.is_open() && excursion.end.is_none_or(|end| alarms.is_later(end.time));
                 continue;
@@ -181,7 +183,7 @@ impl Excursions {
             if alarms.is_open() {
                 alarms.note(readings);
                 excursion.is_told = true;
-                excursion.has_grown = false;
+                excursion.growth = None;
                 excursion.has_open_alarm = true;
                 continue;
             }
@@ -204,7 +206,7 @@ impl Excursions {
                 alarms.close(end);
             }
             excursion.is_told = true;
-            excursion.has_grown = false;
+            excursion.growth = None;
             excursion.has_open_alarm = alarms.is_open();
         }
     }
