@@ -131,6 +131,7 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
     if parts.contains(&Part::Watch) {
         peers::require(Need::Prometheus)?;
         peers::require(Need::Snmpd)?;
+        peers::require(Need::Mosquitto)?;
         peers::python(repository)?;
     }
     if parts.contains(&Part::Sites) {

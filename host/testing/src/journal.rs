@@ -6,9 +6,10 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard};
 
 use async_trait::async_trait;
+use inquisitor_journal::log::{Reader, TracedCall};
 use inquisitor_journal::{
-    Applied, AttemptStore, Checkpoint, Command, FinishedRound, Inquiry, Interim, Journal, JournalError,
-    Refusal, Status, StepState, Token,
+    Applied, AttemptStore, Checkpoint, Command, Inquiry, Interim, Journal, JournalError, Refusal, Status,
+    StepState, Token,
 };
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Bounds, Origin};
@@ -53,6 +54,7 @@ impl MemoryJournal {
             cancel_requested: None,
             status: Status::Running,
             interim: None,
+            subscriptions: BTreeMap::new(),
             steps: BTreeMap::new(),
         };
         self.inquiries().insert(InquiryId::new(id), inquiry);
@@ -68,18 +70,22 @@ impl MemoryJournal {
 
     fn apply(&self, command: Command) -> Result<Applied, Refusal> {
         match command {
-            Command::Block { inquiry, rounds } => {
-                for round in rounds {
-                    self.apply_round(inquiry.clone(), round)?;
+            Command::Append { inquiry, block, calls } => {
+                for call in calls {
+                    self.apply_call(inquiry.clone(), call)?;
                 }
                 self.log.lock().unwrap().push(format!("block {inquiry}"));
+                let mut all = self.series.lock().unwrap();
+                let series = all.entry(inquiry).or_default();
+                series.blocks.push(block);
+                series.readers.entry(Reader::Archiver).or_default();
                 Ok(Applied::Done)
             }
-            Command::Log { inquiry, change, with } => {
+            Command::Advance { inquiry, reader, checkpoint, with } => {
                 if let Some(with) = with {
                     self.apply(*with)?;
                 }
-                self.series.lock().unwrap().entry(inquiry).or_default().change_log(change);
+                self.series.lock().unwrap().entry(inquiry).or_default().readers.insert(reader, checkpoint);
                 Ok(Applied::Done)
             }
             Command::KeepRounds { inquiry, rounds, .. } => {
@@ -94,12 +100,12 @@ impl MemoryJournal {
         }
     }
 
-    fn apply_round(&self, inquiry: InquiryId, finished: FinishedRound) -> Result<Applied, Refusal> {
-        let FinishedRound { step, round, token, executor, record } = finished;
+    fn apply_call(&self, inquiry: InquiryId, call: TracedCall) -> Result<Applied, Refusal> {
+        let TracedCall { step, round, token, executor, is_final, answer, .. } = call;
         let leased = self.inquiries().get(&inquiry).and_then(|one| Some(one.steps.get(&step)?.token));
         if leased != Some(token) {
             let attempt = token.attempt;
-            let at = record.started;
+            let at = answer.trace.started;
             self.apply_to_inquiry(Command::Lease {
                 inquiry: inquiry.clone(),
                 step,
@@ -114,8 +120,8 @@ impl MemoryJournal {
             step,
             round,
             token,
-            record: record.into(),
-            is_final: true,
+            record: Box::new(answer.into()),
+            is_final,
         })
     }
 
@@ -257,10 +263,8 @@ impl Journal for MemoryJournal {
             return Err(JournalError::Unavailable("no leader".to_owned()));
         }
         let unanswered = *self.unanswered_round.lock().unwrap();
-        let records = if let Command::Log { with: Some(with), .. } = &command { with } else { &command };
-        let is_unanswered = match records {
-            Command::Record { round, .. } => Some(*round) == unanswered,
-            Command::Block { rounds, .. } => rounds.iter().any(|one| Some(one.round) == unanswered),
+        let is_unanswered = match &command {
+            Command::Append { calls, .. } => calls.iter().any(|one| Some(one.round) == unanswered),
             _ => false,
         };
         let applied = self.apply(command).unwrap_or_else(Applied::Refused);

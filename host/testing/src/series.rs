@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use inquisitor_journal::lineage::{Chunk, LineageChange, SeriesChunk};
-use inquisitor_journal::log::{LogChange, Position, Reader, ReaderCheckpoint};
+use inquisitor_journal::log::{Position, Reader, ReaderCheckpoint};
 use inquisitor_values::{TenantName, Timestamp};
 
 #[derive(Clone, Default)]
@@ -17,16 +17,6 @@ pub(crate) struct Series {
 }
 
 impl Series {
-    pub(crate) fn change_log(&mut self, change: LogChange) {
-        match change {
-            LogChange::Append(block) => {
-                self.blocks.push(block);
-                self.readers.entry(Reader::Archiver).or_default();
-            }
-            LogChange::Advance(reader, checkpoint) => drop(self.readers.insert(reader, checkpoint)),
-        }
-    }
-
     pub(crate) fn blocks_from(&self, from: Position) -> Vec<(Position, Chunk)> {
         (from.0..).map(Position).zip(self.blocks[from.0 as usize..].iter().cloned()).collect()
     }

@@ -4,7 +4,8 @@
 //! - `overload`: 1,000 sensors, polled ever more often;
 //! - `connected`: 1,000 meters on a host with 2 GiB, 100 with 512 MiB, and 50 with Python plugins;
 //! - `pushed`: 50,000 rows a second;
-//! - `wide`: 1,000 sensors that each push once a minute, in one watch and in ten, and the page "Now";
+//! - `wide`: 1,000 sensors that each push once a minute, in one watch and in ten, then by MQTT, and the page "Now";
+//! - `steady`: the memory of three hosts with 512 MiB over an hour of polls, of pushes and of MQTT messages;
 //! - `drivers`: a poll by SNMP, BACnet and OPC UA, beside one by Modbus;
 //! - `year`: the chart of one sensor's year;
 //! - `history`: importing a year of 20 and of 200 sensors, its report, and a remote read.
@@ -19,7 +20,9 @@ mod history;
 mod hosts;
 mod meters;
 mod polled;
+mod senders;
 mod sensors;
+mod steady;
 mod wide;
 mod year;
 
@@ -33,6 +36,7 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use crate::polled::{Load, watch};
+use crate::senders::Way;
 use crate::sensors::Sensors;
 
 /// The sensors of each watch.
@@ -69,9 +73,12 @@ fn main() {
         pushed(50_000, seconds / 5);
     }
     if wants("wide") {
-        for watches in [1, 10] {
-            wide::run(members, watches, seconds);
+        for (way, watches) in [(Way::Push, 1), (Way::Push, 10), (Way::Mqtt, 1)] {
+            wide::run(members, way, watches, seconds);
         }
+    }
+    if wants("steady") {
+        steady::run(12 * seconds);
     }
     if wants("drivers") {
         drivers::run(seconds / 5);

@@ -1,34 +1,23 @@
-//! A gateway pushes one row a minute for each of 1,000 sensors, in requests of 100 rows.
+//! A gateway sends one row a minute for each of 1,000 sensors, in requests of 100 rows.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use jiff::Timestamp;
-use serde_json::json;
-
+use crate::SETTLING;
 use crate::hosts::{Hosts, Used};
-use crate::{SETTLING, with_limits};
+use crate::senders::{Senders, Way};
 
 const SENSORS: u64 = 1000;
 const ROWS_IN_A_REQUEST: u64 = 100;
 const BETWEEN_REQUESTS: Duration = Duration::from_secs(60 * ROWS_IN_A_REQUEST / SENSORS);
 
-pub(crate) fn run(members: usize, watches: u64, seconds: u64) {
+pub(crate) fn run(members: usize, way: Way, watches: u64, seconds: u64) {
     let own = SENSORS / watches;
-    println!("{watches} × {own} pushed sensors, for {seconds} s; members: {members}");
+    println!("{watches} × {own} sensors by {way:?}, for {seconds} s; members: {members}");
     let hosts = Hosts::start(members, &[]);
+    let mut senders = Vec::new();
     for watch in 0..watches {
-        let types = json!({ "time": "timestamp", "sensor": "text", "temperature": "number" });
-        let instrument = |number: u64| {
-            let sensor = format!("s{number}");
-            let parameters = json!({ "value": "temperature", "unit": "Cel", "accuracy": 0.3, "where": { "sensor": sensor } });
-            json!({ "id": sensor, "type": "table", "probeInterval": "30s", "parameters": parameters })
-        };
-        let instruments = Vec::from_iter((watch * own..(watch + 1) * own).map(instrument));
-        let source = json!({ "type": "push", "parameters": { "types": types } });
-        hosts.submit(&with_limits(
-            json!({ "id": format!("w{watch}"), "substrate": { "source": source }, "instruments": instruments }),
-        ));
+        senders.push(Senders::start(&hosts, way, watch * own..(watch + 1) * own, "30s"));
     }
     sleep(SETTLING);
 
@@ -37,16 +26,7 @@ pub(crate) fn run(members: usize, watches: u64, seconds: u64) {
     let requests = seconds.div_ceil(BETWEEN_REQUESTS.as_secs());
     for request in 0..requests {
         let first = request * ROWS_IN_A_REQUEST % SENSORS;
-        let row = |number: u64| {
-            let value = 4.0 + ((number + request) % 10) as f64 / 10.0;
-            format!(
-                "{}\n",
-                json!({ "time": Timestamp::now(), "sensor": format!("s{number}"), "temperature": value })
-            )
-        };
-        let body = String::from_iter((first..first + ROWS_IN_A_REQUEST).map(row));
-        let path = format!("/v1/manifests/w{}/rows", first / own);
-        hosts.ask("POST", &path, "application/jsonl", &body);
+        senders[(first / own) as usize].send(&hosts, first..first + ROWS_IN_A_REQUEST);
         sleep((BETWEEN_REQUESTS * (request as u32 + 1)).saturating_sub(began.elapsed()));
     }
     let rows = (requests * ROWS_IN_A_REQUEST) as f64;
@@ -61,4 +41,8 @@ pub(crate) fn run(members: usize, watches: u64, seconds: u64) {
     hosts.ask("GET", "/", "", "");
     let page_seconds = Used::by(&hosts.processes()).seconds - used.seconds;
     println!("  the page \"Now\": {page_seconds:.2} s of a processor");
+    hosts.cluster.until("all rows in the series", || {
+        let stored: u64 = senders.iter().map(|own| own.stored(&hosts)).sum();
+        (stored == requests * ROWS_IN_A_REQUEST).then_some(())
+    });
 }

@@ -130,14 +130,15 @@ fn an_instrument_remembers_across_an_edit_which_measurement_it_has_reported() {
         .as_array_mut()
         .unwrap()
         .push(json!({ "value": "/same", "time": "/at", "quantity": "same", "unit": "1" }));
-    let reported = || {
+    let reported = |instrument: &str| {
         let readings = server.until("readings", || {
-            json(&server, "inquiry readings lab").as_array().cloned().filter(|all| all.len() > 5)
+            let all = json(&server, "inquiry readings lab").as_array().cloned()?;
+            (all.iter().filter(|reading| reading["instrument"] == instrument).count() > 5).then_some(all)
         });
         readings.iter().filter(|reading| reading["quantity"] == "same").count()
     };
     watch(&server, &[dated.clone()], &[]);
-    assert_eq!(reported(), 1);
+    assert_eq!(reported("dated"), 1);
     watch(&server, &[dated, poller("added", &address)], &["--replace"]);
-    assert_eq!(reported(), 0);
+    assert_eq!(reported("added"), 1);
 }

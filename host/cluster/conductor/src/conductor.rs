@@ -60,7 +60,7 @@ use crate::state::usage::{Meter, Usage};
 use crate::state::{list, read};
 use crate::storage::blocking::blocking;
 use crate::storage::key_file::own_signer;
-use inquisitor_journal::InboxChange;
+use inquisitor_journal::{InboxEnd, InboxRows};
 
 /// The time that opening waits for a single member to become the leader and apply its log. At most a few
 /// thousand batches are reapplied, so only damaged data or a hanging disk can take longer.
@@ -406,30 +406,33 @@ impl AttemptStore for Conductor {
         self.node.blob(digest).await
     }
 
-    async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
-        // Catch up with the leader first. The step's lease determines which pushed rows are read, and this
-        // member may not have applied that lease yet.
+    async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<InboxRows, JournalError> {
+        // A follower may not have applied the block of the step's last round yet, and would read its rows again.
         if !self.is_alone() {
             self.linearize().await?;
         }
         let inquiry = inquiry.to_owned();
         let step = number("step", step)?;
-        Ok(self.read(move |store| read::pushed(store, &inquiry, step)).await?)
+        let (batches, end) = self.read(move |store| read::unread_rows(store, &inquiry, step)).await?;
+        Ok(InboxRows { batches, end: Some(InboxEnd::Pushes(end)) })
     }
 
     async fn receive(&self, inquiry: &InquiryId, step: usize, rows: String) -> Result<(), JournalError> {
-        self.change_inbox(inquiry, step, InboxChange::Add(rows)).await
+        match self.commit_sealed(Command::Receive { inquiry: inquiry.clone(), step, rows }).await? {
+            Applied::Refused(refusal) => Err(JournalError::Unavailable(refusal.to_string())),
+            _ => Ok(()),
+        }
     }
 
-    async fn received(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+    async fn received(&self, inquiry: &InquiryId, step: usize) -> Result<InboxRows, JournalError> {
         // Only the leader listens, and it has applied its own additions.
-        let position = number("step", step)?;
-        let inbox = own_inbox(inquiry, position);
-        if !self.read_few(|store| read::has_unread_rows(store, &inbox, position))? {
-            return Ok(Vec::new());
+        let step = number("step", step)?;
+        let inbox = own_inbox(inquiry, step);
+        if !self.read_few(|store| read::has_unread_rows(store, &inbox, step))? {
+            return Ok(InboxRows::default());
         }
-        self.change_inbox(inquiry, step, InboxChange::Take).await?;
-        Ok(self.read(move |store| read::pushed(store, &inbox, position)).await?)
+        let (batches, end) = self.read(move |store| read::unread_rows(store, &inbox, step)).await?;
+        Ok(InboxRows { batches, end: Some(InboxEnd::Messages(end)) })
     }
 }
 

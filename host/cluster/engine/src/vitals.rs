@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
-use inquisitor_journal::StepResult;
 use inquisitor_values::{Failure, InquiryId};
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -119,10 +118,10 @@ impl Vitals {
         });
     }
 
-    pub(crate) fn note_round(&self, id: &InquiryId, instrument: &str, result: &StepResult) {
+    pub(crate) fn note_round(&self, id: &InquiryId, instrument: &str, failure: Option<&Failure>) {
         self.change(id, |vital| {
-            let health = match result {
-                StepResult::Failed(Failure::Host { message }) => {
+            let health = match failure {
+                Some(Failure::Host { message }) => {
                     let since =
                         vital.host_fails_since.entry(instrument.to_owned()).or_insert_with(Instant::now);
                     if since.elapsed() < STALLED_AFTER {
@@ -130,7 +129,7 @@ impl Vitals {
                     }
                     InstrumentHealth::HostFails { problem: message.clone() }
                 }
-                StepResult::Failed(Failure::HostDied { .. }) => InstrumentHealth::HeldBack,
+                Some(Failure::HostDied { .. }) => InstrumentHealth::HeldBack,
                 _ => {
                     vital.host_fails_since.remove(instrument);
                     InstrumentHealth::Called
@@ -213,7 +212,7 @@ mod tests {
             (&Failure::Cancelled, InstrumentHealth::Called),
             (&of_host, InstrumentHealth::Called),
         ] {
-            vitals.note_round(&id, "shelf", &StepResult::Failed(failure.clone()));
+            vitals.note_round(&id, "shelf", Some(failure));
             assert_eq!(
                 vitals.health(&id),
                 Health::Working { instruments: [("shelf".to_owned(), health)].into() }

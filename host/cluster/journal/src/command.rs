@@ -1,6 +1,6 @@
 //! The commands that change the journal, and their results.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_attempts::{Abort, Route, StepRecord, Token};
 use inquisitor_manifest::plan::Plan;
@@ -9,8 +9,8 @@ use inquisitor_policy::{Access, Bounds, KeyRecord, Origin, PluginRecord, Role, T
 use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
-use crate::lineage::{LineageChange, Succession};
-use crate::log::LogChange;
+use crate::lineage::{Chunk, LineageChange, Succession};
+use crate::log::{Reader, ReaderCheckpoint, TracedCall};
 use crate::reports::InlineReports;
 use crate::saved::{ReceiverChange, Savable, SavedKind};
 
@@ -77,22 +77,24 @@ pub enum Command {
         /// Whether the step gets no further attempt.
         is_final: bool,
     },
-    /// Store the final records of several rounds, at most one of each step. A round without a lease of its own renews the
-    /// lease of its step, which only the present leader may do.
-    Block {
+    /// Append a block to the log of the inquiry's watch, and store the traces of its calls beside it.
+    Append {
         /// The inquiry.
         inquiry: InquiryId,
-        /// The rounds.
-        rounds: Vec<FinishedRound>,
+        /// An encoded [`Block`](inquisitor_log::Block).
+        block: Chunk,
+        /// At most one call of each step. Either all are first rounds, or none.
+        calls: Vec<TracedCall>,
     },
-    /// Change the log of the inquiry's watch.
-    Log {
+    /// Replace the checkpoint of one of the log's readers, unless the stored one has a later position.
+    Advance {
         /// The inquiry.
         inquiry: InquiryId,
-        /// The change.
-        change: LogChange,
-        /// A command that is committed together with the change, such as the records of a block's rounds. The log changes
-        /// only if that command does change the state.
+        /// The reader.
+        reader: Reader,
+        /// Its checkpoint.
+        checkpoint: ReaderCheckpoint,
+        /// A command that is committed with the checkpoint. The reader advances only if that command changes the state.
         with: Option<Box<Command>>,
     },
     /// Keep the rounds that have opened an alarm beyond the history, so that they can be replayed.
@@ -259,14 +261,21 @@ pub enum Command {
         /// When the command was proposed.
         at: Timestamp,
     },
-    /// Change the inbox that a step with a subscription has to itself.
-    Inbox {
+    /// Add a broker's messages to the inbox that a step has to itself.
+    Receive {
         /// The inquiry.
         inquiry: InquiryId,
         /// The index of the step.
         step: usize,
-        /// The change.
-        change: InboxChange,
+        /// The rows as JSON Lines.
+        rows: String,
+    },
+    /// Store [`Inquiry::subscriptions`](inquisitor_attempts::Inquiry::subscriptions).
+    Subscriptions {
+        /// The inquiry.
+        inquiry: InquiryId,
+        /// The name of each session, by the position of its step.
+        names: BTreeMap<usize, String>,
     },
     /// Like `Push`, for rows from a site. Nothing changes if the watch has taken this delivery or a later one.
     Forward {
@@ -320,22 +329,6 @@ pub enum Command {
         /// When the command was proposed.
         at: Timestamp,
     },
-}
-
-/// A round after the first, with its final record.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct FinishedRound {
-    /// The position of the step in the plan.
-    pub step: usize,
-    /// The number of the round.
-    pub round: u32,
-    /// The token of the round's own lease. A poll has no such lease. Its token has the term of the step's last lease and
-    /// the next number of an attempt.
-    pub token: Token,
-    /// The executor that ran the attempt.
-    pub executor: String,
-    /// How the attempt ended.
-    pub record: StepRecord,
 }
 
 impl Command {
@@ -564,13 +557,4 @@ pub enum Refusal {
         /// The id asked for.
         pause: u64,
     },
-}
-
-/// A change of a subscription's inbox.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum InboxChange {
-    /// Adds the rows of some messages, as JSON Lines.
-    Add(String),
-    /// Gives the rows so far to the step's current round. A round that fails before this leaves them all in the inbox.
-    Take,
 }

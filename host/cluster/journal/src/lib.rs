@@ -20,12 +20,12 @@ pub mod sites;
 mod traits;
 
 pub use inquisitor_attempts::{
-    Abort, Attached, AttemptStore, Attempted, Inquiry, Interim, JournalError, KeptState, Listening,
-    MAX_ATTACHED_BYTES, Outline, Route, Salvaged, SiteRound, Status, StepRecord, StepResult, StepState,
-    Token, events, execution, recording, rounds,
+    Abort, Answer, Attached, AttemptStore, Attempted, InboxEnd, InboxRows, Inquiry, Interim, JournalError,
+    KeptState, Listening, MAX_ATTACHED_BYTES, Outline, Route, Salvaged, SiteRound, Status, StepRecord,
+    StepResult, StepState, Token, Trace, events, execution, recording, rounds,
 };
 
-pub use self::command::{Applied, Command, FinishedRound, InboxChange, Refusal};
+pub use self::command::{Applied, Command, Refusal};
 pub use self::present::{Present, PresentSource};
 pub use self::procedure::{AnswerError, OpenQuestion, OperatorAnswer, open_questions};
 pub use self::reports::{BASIS, InlineReports};

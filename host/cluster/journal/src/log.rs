@@ -1,33 +1,36 @@
 //! The [log of a watch](inquisitor_log), as the journal stores it.
 //!
-//! The log belongs to the lineage, and each block names the inquiry that has appended it. Each inquiry has two readers.
-//! A block is removed once both have passed it. The conductor stores these types in postcard.
+//! The log belongs to the lineage, so its positions go on counting after an edit. Each inquiry has two readers. A block is
+//! removed once both have passed it, and no trace needs its readings. The conductor stores these types in postcard.
 
 use inquisitor_alarms::Summary;
+use inquisitor_attempts::{Answer, Token};
 use inquisitor_decision::Carryover;
 pub use inquisitor_log::Position;
-use inquisitor_values::{Digest, InquiryId, Timestamp, impl_json};
+use inquisitor_values::{Digest, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::lineage::Chunk;
 
-/// A change of a log.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LogChange {
-    /// Append an encoded [`Block`](inquisitor_log::Block).
-    Append(Chunk),
-    /// Replace a reader's checkpoint, unless the stored one has a later position.
-    Advance(Reader, ReaderCheckpoint),
-}
-
-impl LogChange {
-    /// Returns the digests of the blobs that the change refers to.
-    pub fn blobs(&self) -> Vec<&Digest> {
-        match self {
-            Self::Append(block) => Vec::from_iter(block.blob()),
-            Self::Advance(_, checkpoint) => checkpoint.blobs().collect(),
-        }
-    }
+/// One call of a watch's instrument, as it is stored beside the log. Only logs, captures and replays read it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TracedCall {
+    /// The position of the step in the plan.
+    pub step: usize,
+    /// The number of the round.
+    pub round: u32,
+    /// The token of the call's own lease. Most calls have none. Their token has the term of the step's last lease and the
+    /// next number of an attempt, and only the leader of that term can append them.
+    pub token: Token,
+    /// The executor that has made the call.
+    pub executor: String,
+    /// Whether the round ends with this call.
+    pub is_final: bool,
+    /// The answer.
+    pub answer: Answer,
+    /// The index of the block's round that has exactly the readings of the answer. They are then not stored again. The
+    /// block must be inline.
+    pub in_block: Option<usize>,
 }
 
 /// The readers whose positions are stored.
@@ -57,15 +60,6 @@ impl ReaderCheckpoint {
     }
 }
 
-/// A row of the log.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StoredBlock {
-    /// The inquiry whose rounds the block has.
-    pub inquiry: InquiryId,
-    /// The encoded block.
-    pub block: Chunk,
-}
-
 /// A reader's checkpoint and the blocks after it, at one moment.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Backlog {
@@ -75,13 +69,18 @@ pub struct Backlog {
     pub blocks: Vec<(Position, Chunk)>,
 }
 
-/// The summaries that a step's record could have before data format 13.
+/// The summaries and the session that a step's record could have before data format 13.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RecordedSummaries {
     /// The summary of the verdict.
     pub memory: Option<Carryover>,
     /// The summary of the judge.
     pub judge: Option<Summary>,
+    /// The name of the broker session that the step had taken over at an edit.
+    pub subscription: Option<String>,
+    /// The position of the record's step. The key of the record has it.
+    #[serde(skip)]
+    pub step: usize,
     /// When the record's attempt ended.
     pub ended: Timestamp,
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use inquisitor_journal::StepRecord;
+use inquisitor_journal::Answer;
 use inquisitor_journal::execution::{InstrumentMessage, Lost, OnMessage};
 use inquisitor_peer::{Body, Payload};
 use inquisitor_values::json::Json as _;
@@ -52,10 +52,10 @@ impl Sender {
     }
 
     /// Runs the attempt and sends its outcome. The attempt is dropped if the leader closes the stream first.
-    pub async fn send(self, attempt: impl Future<Output = Result<StepRecord, Lost>>) {
+    pub async fn send(self, attempt: impl Future<Output = Result<Answer, Lost>>) {
         let last = tokio::select! {
-            done = attempt => match done.and_then(|record| encode(&record)) {
-                Ok(record) => Frame::Record(record),
+            done = attempt => match done.and_then(|answer| encode(&answer)) {
+                Ok(answer) => Frame::Record(answer),
                 Err(lost) => Frame::Lost(lost.reason),
             },
             () = self.0.closed() => return,
@@ -65,8 +65,8 @@ impl Sender {
     }
 }
 
-fn encode(record: &StepRecord) -> Result<Bytes, Lost> {
-    let json = record.to_json().map_err(|error| Lost::new(error.to_string()))?;
+fn encode(answer: &Answer) -> Result<Bytes, Lost> {
+    let json = answer.to_json().map_err(|error| Lost::new(error.to_string()))?;
     if json.len() > MAX_FRAME_BYTES {
         let bytes = json.len();
         return Err(Lost::new(format!(
@@ -80,7 +80,7 @@ fn encode(record: &StepRecord) -> Result<Bytes, Lost> {
 ///
 /// # Errors
 /// If the executor abandons the attempt, stops sending, or sends data that are not valid frames.
-pub async fn receive(body: &mut Body, on_message: &OnMessage) -> Result<(StepRecord, usize), Lost> {
+pub async fn receive(body: &mut Body, on_message: &OnMessage) -> Result<(Answer, usize), Lost> {
     let malformed =
         |problem: &dyn std::fmt::Display| Lost::new(format!("its answer cannot be read: {problem}"));
     let mut frames = Frames::default();
@@ -93,10 +93,7 @@ pub async fn receive(body: &mut Body, on_message: &OnMessage) -> Result<(StepRec
                     Err(error) => tracing::debug!(%error, "what an instrument said cannot be read"),
                 },
                 Frame::Record(json) => {
-                    return Ok((
-                        StepRecord::from_json(&json).map_err(|error| malformed(&error))?,
-                        json.len(),
-                    ));
+                    return Ok((Answer::from_json(&json).map_err(|error| malformed(&error))?, json.len()));
                 }
                 Frame::Lost(reason) => return Err(Lost::new(reason)),
             }

@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use inquisitor_journal::execution::{
     Assignment, Declined, Executor, Executors, Lost, Offer, OnMessage, Scope, Worker,
 };
-use inquisitor_journal::{AttemptStore, StepRecord, StepResult, Token};
+use inquisitor_journal::{Answer, AttemptStore, StepResult, Token};
 use inquisitor_peer::{
     Call, Class, ClientOptions, Credentials, Endpoint, ErrorKind, Handler, LocalMember, PeerIdentity, Peers,
     Protocol, Refusal, Request, Response, ServerOptions, Tunnel, WorkerHandler,
@@ -88,7 +88,7 @@ impl Handler for RaftPort {
     }
 }
 
-type Work = Box<dyn FnOnce(Arc<LeaderStore>) -> BoxFuture<'static, StepRecord> + Send>;
+type Work = Box<dyn FnOnce(Arc<LeaderStore>) -> BoxFuture<'static, Answer> + Send>;
 
 /// An executor that runs the work that the test has set for its next attempt.
 #[derive(Default)]
@@ -99,7 +99,7 @@ struct Scripted {
 
 #[async_trait]
 impl Executor for Scripted {
-    async fn run(&self, _: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
+    async fn run(&self, _: &Assignment, _: OnMessage) -> Result<Answer, Lost> {
         let work = self.next.lock().take().unwrap();
         Ok(work(self.store.clone()).await)
     }
@@ -162,11 +162,11 @@ impl Setup {
     }
 
     /// Leases step 0 of the inquiry `mine` and has the worker run `work`. The attempt may read `blobs`.
-    async fn lease<F: Future<Output = StepRecord> + Send + 'static>(
+    async fn lease<F: Future<Output = Answer> + Send + 'static>(
         &self,
         blobs: Vec<Digest>,
         work: impl FnOnce(Arc<LeaderStore>) -> F + Send + 'static,
-    ) -> Result<StepRecord, Lost> {
+    ) -> Result<Answer, Lost> {
         *self.worker.next.lock() = Some(Box::new(|store| Box::pin(work(store))));
         let assignment = Assignment {
             inquiry: "mine".into(),
@@ -184,16 +184,15 @@ impl Setup {
     }
 }
 
-fn with_state(state: Option<Digest>) -> StepRecord {
+fn with_state(state: Option<Digest>) -> Answer {
     let state = state.map(inquisitor_journal::KeptState::Blob);
-    StepRecord {
-        state,
-        ..StepRecord::without_call(
-            StepResult::Inline(Default::default()),
-            Timestamp::from_nanos(1),
-            Timestamp::from_nanos(2),
-        )
-    }
+    let mut answer = Answer::without_call(
+        StepResult::Inline(Default::default()),
+        Timestamp::from_nanos(1),
+        Timestamp::from_nanos(2),
+    );
+    answer.trace.state = state;
+    answer
 }
 
 #[tokio::test]
@@ -217,7 +216,7 @@ async fn a_worker_reads_the_inputs_of_its_lease_and_nothing_else() {
         with_state(Some(store.put_blob(b"state".into()).await.unwrap()))
     };
     let record = setup.lease(vec![own.clone()], work).await.unwrap();
-    assert_eq!(journal.blob(record.state.unwrap().blob().unwrap()).await.unwrap(), b"state");
+    assert_eq!(journal.blob(record.trace.state.unwrap().blob().unwrap()).await.unwrap(), b"state");
 
     let afterwards = &setup.worker.store;
     assert!(

@@ -12,9 +12,10 @@ use inquisitor_model::call::LogLine;
 use inquisitor_values::{Digest, InquiryId, TenantName};
 use serde::{Deserialize, Serialize};
 
+use crate::answer::Answer;
 use crate::events::Event;
 use crate::inquiry::Token;
-use crate::record::{KeptState, StepRecord};
+use crate::parts::KeptState;
 
 /// An attempt that is leased to an executor. The executor reads the plan and the tenant's limits from the
 /// journal.
@@ -69,7 +70,7 @@ pub fn is_worker(executor: &str) -> bool {
     executor.starts_with(WORKER_PREFIX)
 }
 
-/// The error for an attempt that produced no record, because its executor is unreachable, has stopped, or
+/// The error for an attempt that gave no answer, because its executor is unreachable, has stopped, or
 /// cannot store the result. This does not indicate a fault of the instrument.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
@@ -105,13 +106,13 @@ pub type OnMessage = Arc<dyn Fn(InstrumentMessage) + Send + Sync>;
 /// Runs attempts that a driver leased to it.
 #[async_trait]
 pub trait Executor: Send + Sync {
-    /// Runs an attempt to completion. A failure of the instrument is also returned as a record. All blobs
-    /// that the record refers to are in the journal by the time it is returned. `on_message` receives the
+    /// Runs an attempt to completion. A failure of the instrument is also an answer. All blobs
+    /// that the answer refers to are in the journal by the time it is returned. `on_message` receives the
     /// instrument's messages while it runs. Dropping the future ends the attempt.
     ///
     /// # Errors
-    /// Fails if the attempt will produce no record. Another executor may then get the step.
-    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost>;
+    /// Fails if the attempt will give no answer. Another executor may then get the step.
+    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<Answer, Lost>;
 }
 
 /// An executor that reports how many attempts it accepts.

@@ -44,6 +44,9 @@ pub struct Inquiry {
     pub status: Status,
     /// The last finding of a continuous inquiry that has not ended.
     pub interim: Option<Interim>,
+    /// The names of the broker sessions that steps have taken over at an edit, by position in the plan.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub subscriptions: BTreeMap<usize, String>,
     /// Steps that were leased or recorded, by position in the plan.
     pub steps: BTreeMap<usize, StepState>,
 }
@@ -53,14 +56,7 @@ impl_json!(Inquiry, Abort);
 impl Inquiry {
     /// Returns the name of a step's session at its message broker. The name is the same on every member.
     pub fn subscription(&self, step: usize) -> String {
-        self.inherited_subscription(step).unwrap_or_else(|| format!("{} {step}", self.id))
-    }
-
-    /// Returns the name of a step's broker session if the records show that an earlier inquiry started that
-    /// session.
-    pub fn inherited_subscription(&self, step: usize) -> Option<String> {
-        let state = self.steps.get(&step)?;
-        state.record.iter().chain(state.history.iter().map(|(_, record)| record)).next()?.subscription.clone()
+        self.subscriptions.get(&step).cloned().unwrap_or_else(|| format!("{} {step}", self.id))
     }
 
     /// Returns whether a step has been leased, so that a device may have been changed.

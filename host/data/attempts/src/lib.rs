@@ -4,21 +4,26 @@
 //! changes the journal. Most of its types are stored or sent to other hosts, so their serialized form belongs to a
 //! [`DataFormat`](inquisitor_values::DataFormat).
 //!
-//! Start with [`Inquiry`] and [`StepRecord`]. [`execution`] describes how an attempt reaches the executor that runs it.
+//! Start with [`Inquiry`] and [`Answer`]. [`execution`] describes how an attempt reaches the executor that runs it.
 
+mod answer;
 pub mod events;
 pub mod execution;
+mod inbox;
 mod inquiry;
+mod parts;
 mod record;
 pub mod recording;
 pub mod rounds;
 mod route;
 mod store;
 
+pub use self::answer::{Answer, Trace};
+pub use self::inbox::{InboxEnd, InboxRows};
 pub use self::inquiry::{Abort, Inquiry, Interim, Outline, Status, StepState, Token};
-pub use self::record::{
-    Attached, Attempted, KeptState, Listening, MAX_ATTACHED_BYTES, Salvaged, Shortage, SiteRound, StepRecord,
-    StepResult,
+pub use self::parts::{
+    Attached, KeptState, Listening, MAX_ATTACHED_BYTES, Salvaged, Shortage, SiteRound, StepResult,
 };
+pub use self::record::{Attempted, StepRecord};
 pub use self::route::Route;
 pub use self::store::{AttemptStore, JournalError};

@@ -1,17 +1,16 @@
 //! The record of one attempt at a step.
+//!
+//! A round of a watch stores no record. For logs, captures and bundles, the journal shows its trace as one.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
 use inquisitor_manifest::spec::InputValue;
 use inquisitor_model::call::{LogLine, Transcript, Usage};
-use inquisitor_model::cause::SkipReason;
 use inquisitor_model::files::FileRead;
-use inquisitor_model::legacy::steps::is_of_unreadable_row;
-use inquisitor_model::loss::{Loss, Part};
-use inquisitor_model::reading::Observation;
+use inquisitor_model::loss::Loss;
 use inquisitor_values::{Digest, Failure, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
+use crate::answer::{Answer, Trace};
+use crate::parts::{Attached, KeptState, Listening, Salvaged, Shortage, SiteRound, StepResult};
 use crate::recording::{Recording, SessionUse};
 
 /// How an attempt ended.
@@ -31,9 +30,6 @@ pub struct StepRecord {
     pub logs: Option<Attached<Vec<LogLine>>>,
     /// State that the instrument wants kept for its next step.
     pub state: Option<KeptState>,
-    /// The name of the broker session, if the step inherited that session when the manifest was edited.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub subscription: Option<String>,
     /// The instrument's requests that were denied.
     pub denials: Vec<String>,
     /// The time at which the readings' source file was written. No reading in the file can have been taken
@@ -74,64 +70,6 @@ pub struct StepRecord {
 
 impl_json!(StepRecord);
 
-/// The readings that an attempt had taken when it failed.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Salvaged {
-    /// The number of the attempt.
-    pub attempt: u32,
-    /// When the attempt began. This is the time of the readings that have none of their own.
-    pub started: Timestamp,
-    /// The readings, inline or in a blob.
-    pub readings: StepResult,
-}
-
-/// The last round that a site has forwarded for a step.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct SiteRound {
-    /// Why it has failed.
-    pub failure: Option<Failure>,
-    /// Whether the site ran it before it knew of the watch's last edit.
-    pub is_before_edit: bool,
-}
-
-/// Whether a host keeps a device's input for the next round.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Listening {
-    /// The attempt has opened the connection.
-    Begins,
-    /// The connection was open before the attempt, and stays open.
-    Continues,
-    /// A failure has closed the connection.
-    Interrupted,
-}
-
-/// What a host lacks to keep one more instrument open.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Shortage {
-    /// The tenant's share of the memory for open sessions is used up.
-    Memory,
-    /// The tenant's share of the sandbox's instances is used up.
-    Instances,
-    /// The tenant's share of the file descriptors is used up.
-    Files,
-}
-
-impl std::fmt::Display for Shortage {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (lacks, advice) = match self {
-            Self::Memory => ("too little memory", "give the host more memory, or add a worker"),
-            Self::Instances => ("no free sandbox", "give the host more memory, or add a worker"),
-            Self::Files => ("too few file descriptors", "raise the host's limit on open files"),
-        };
-        write!(
-            formatter,
-            "the host has {lacks} to keep this instrument connected, so it connects anew each time; {advice}"
-        )
-    }
-}
-
 /// The record of an attempt, with its place among the attempts at its step.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Attempted {
@@ -148,26 +86,7 @@ pub struct Attempted {
 impl StepRecord {
     /// The record of a step that called no instrument.
     pub fn without_call(result: StepResult, started: Timestamp, ended: Timestamp) -> Self {
-        Self {
-            result,
-            usage: Usage::default(),
-            transcript: None,
-            recording: None,
-            logs: None,
-            state: None,
-            subscription: None,
-            denials: Vec::new(),
-            data_written: None,
-            listening: None,
-            shortage: None,
-            at_site: None,
-            sent_readings: Vec::new(),
-            salvaged: Vec::new(),
-            files: Vec::new(),
-            losses: Vec::new(),
-            started,
-            ended,
-        }
+        Answer::without_call(result, started, ended).into()
     }
 
     /// Returns the digests of the blobs that the record refers to.
@@ -200,17 +119,6 @@ impl StepRecord {
         self.results().map(StepResult::memory).sum()
     }
 
-    /// Removes the instrument's state from the record, if no bundle may show that state.
-    pub fn take_private_state(&mut self) -> Option<Vec<u8>> {
-        match self.state.take() {
-            Some(KeptState::Private(state)) => Some(state),
-            other => {
-                self.state = other;
-                None
-            }
-        }
-    }
-
     /// Returns why the attempt failed. A cancellation is no failure of the instrument.
     pub fn failure(&self) -> Option<&Failure> {
         match &self.result {
@@ -222,159 +130,53 @@ impl StepRecord {
 
     /// Returns how the attempt used its session, if it can be replayed.
     pub fn session(&self) -> Option<SessionUse> {
-        match self.recording {
-            Some(Recording::Kept { session, .. }) => Some(session),
-            _ => None,
-        }
-    }
-
-    /// Whether the attempt failed because the host could not parse a row that had arrived.
-    pub fn has_unreadable_row(&self) -> bool {
-        self.losses.iter().any(|loss| loss.what == Part::Round)
-            || matches!(&self.result, StepResult::Failed(Failure::Failed { message }) if is_of_unreadable_row(message))
+        self.recording.as_ref()?.session()
     }
 }
 
-/// The state that an instrument keeps between two steps. All variants are serialized as a string, because
-/// earlier data formats store a digest string in this field.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(into = "String", try_from = "String")]
-pub enum KeptState {
-    /// The state is stored in the blob with this digest.
-    Blob(Digest),
-    /// The state is stored in the record itself, and has at most [`MAX_ATTACHED_BYTES`] bytes. This needs
-    /// data format 9 or later.
-    Inline(Vec<u8>),
-    /// Like `Inline`, for a state that no bundle may show. The journal stores it beside the record's JSON. This needs data
-    /// format 12 or later.
-    Private(Vec<u8>),
-}
-
-/// The prefixes before the Base64 of a state.
-const INLINE: &str = "base64:";
-const PRIVATE: &str = "private:";
-
-impl From<KeptState> for String {
-    fn from(state: KeptState) -> Self {
-        match state {
-            KeptState::Blob(digest) => digest.to_string(),
-            KeptState::Inline(bytes) => format!("{INLINE}{}", BASE64.encode(bytes)),
-            KeptState::Private(bytes) => format!("{PRIVATE}{}", BASE64.encode(bytes)),
+impl From<Answer> for StepRecord {
+    fn from(Answer { result, salvaged, trace }: Answer) -> Self {
+        Self {
+            result,
+            usage: trace.usage,
+            transcript: trace.transcript,
+            recording: trace.recording,
+            logs: trace.logs,
+            state: trace.state,
+            denials: trace.denials,
+            data_written: trace.data_written,
+            files: trace.files,
+            losses: trace.losses,
+            listening: trace.listening,
+            shortage: trace.shortage,
+            at_site: trace.at_site,
+            sent_readings: Vec::new(),
+            salvaged,
+            started: trace.started,
+            ended: trace.ended,
         }
     }
 }
 
-impl TryFrom<String> for KeptState {
-    type Error = base64::DecodeError;
-
-    fn try_from(text: String) -> Result<Self, Self::Error> {
-        if let Some(bytes) = text.strip_prefix(PRIVATE) {
-            return Ok(Self::Private(BASE64.decode(bytes)?));
-        }
-        Ok(match text.strip_prefix(INLINE) {
-            Some(bytes) => Self::Inline(BASE64.decode(bytes)?),
-            None => Self::Blob(Digest::from_hex(text)),
-        })
-    }
-}
-
-impl KeptState {
-    /// The blob's digest; `None` if the state is inline.
-    pub fn blob(&self) -> Option<&Digest> {
-        if let Self::Blob(digest) = self { Some(digest) } else { None }
-    }
-}
-
-/// A value that a record stores beside its readings. A small value is inline, and a large one is in a blob.
-/// In JSON, a string is the blob's digest.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(untagged)]
-pub enum Attached<T> {
-    /// The digest of the blob that holds the value's JSON.
-    Blob(Digest),
-    /// The value itself. Its JSON has at most [`MAX_ATTACHED_BYTES`].
-    Inline(T),
-}
-
-/// The maximum size in bytes of JSON that is attached inline. Larger values go to a blob.
-pub const MAX_ATTACHED_BYTES: usize = 4 << 10;
-
-impl<T: Serialize> Attached<T> {
-    /// Returns the SHA-256 of the value's JSON, whether the value is inline or in a blob.
-    pub fn digest(&self) -> Digest {
-        match self {
-            Self::Blob(digest) => digest.clone(),
-            Self::Inline(value) => {
-                // Encoding does not fail: the value was encoded before it was attached, or was read from JSON.
-                Digest::of(serde_json::to_vec(value).unwrap_or_default())
-            }
-        }
-    }
-}
-
-impl<T> Attached<T> {
-    /// The blob's digest; `None` if the value is inline.
-    pub fn blob(&self) -> Option<&Digest> {
-        match self {
-            Self::Blob(digest) => Some(digest),
-            Self::Inline(_) => None,
-        }
-    }
-}
-
-/// Readings of an attempt, or why there are none.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum StepResult {
-    /// A small set of readings, stored in the record itself.
-    Inline(Observation),
-    /// The readings are stored in a blob (`encode_readings` in the `codec` crate). This
-    /// variant is used if their JSON is larger than `MAX_INLINE_READINGS_BYTES`.
-    Blob {
-        /// The blob.
-        digest: Digest,
-        /// How many readings it holds.
-        readings: usize,
-        /// The memory size of the readings in bytes ([`Observation::memory`]). 0 if an older version of the
-        /// host recorded them.
-        #[serde(default)]
-        memory: usize,
-    },
-    /// The attempt failed.
-    Failed(Failure),
-    /// The step never ran, because a step that it depends on failed or because the inquiry ended first.
-    Skipped {
-        /// Why the step was skipped.
-        reason: SkipReason,
-    },
-}
-
-impl StepResult {
-    /// Whether the attempt gave an observation, which may be empty.
-    pub fn is_completed(&self) -> bool {
-        matches!(self, Self::Inline(_) | Self::Blob { .. })
-    }
-
-    /// Returns the digest of the blob that holds the readings, if they are in one.
-    pub fn blob(&self) -> Option<&Digest> {
-        if let Self::Blob { digest, .. } = self { Some(digest) } else { None }
-    }
-
-    /// How many readings there are.
-    pub fn readings(&self) -> usize {
-        match self {
-            Self::Inline(observation) => observation.len(),
-            Self::Blob { readings, .. } => *readings,
-            Self::Failed(_) | Self::Skipped { .. } => 0,
-        }
-    }
-
-    /// Estimates the memory in bytes that the readings need while a finding is computed from them.
-    pub fn memory(&self) -> usize {
-        match self {
-            Self::Inline(observation) => observation.memory(),
-            Self::Blob { memory, .. } => *memory,
-            Self::Failed(_) | Self::Skipped { .. } => 0,
-        }
+impl From<StepRecord> for Answer {
+    fn from(record: StepRecord) -> Self {
+        let trace = Trace {
+            usage: record.usage,
+            transcript: record.transcript,
+            recording: record.recording,
+            logs: record.logs,
+            state: record.state,
+            denials: record.denials,
+            data_written: record.data_written,
+            files: record.files,
+            losses: record.losses,
+            listening: record.listening,
+            shortage: record.shortage,
+            at_site: record.at_site,
+            inbox_end: None,
+            started: record.started,
+            ended: record.ended,
+        };
+        Self { result: record.result, salvaged: record.salvaged, trace }
     }
 }

@@ -65,6 +65,14 @@ impl EarlierCalls {
 }
 
 impl Recording {
+    /// Returns how the attempt used its session, if it can be replayed.
+    pub fn session(&self) -> Option<SessionUse> {
+        match self {
+            Self::Kept { session, .. } => Some(*session),
+            Self::Missing { .. } => None,
+        }
+    }
+
     /// Returns the calls that a replay must run first.
     pub fn earlier_calls(&self) -> EarlierCalls {
         match self {

@@ -3,6 +3,7 @@
 use async_trait::async_trait;
 use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName};
 
+use crate::inbox::InboxRows;
 use crate::inquiry::{Inquiry, Outline};
 
 /// Why a request to the journal failed.
@@ -62,11 +63,10 @@ pub trait AttemptStore: Send + Sync {
     /// Read a blob, checked against its digest.
     async fn blob(&self, digest: &Digest) -> Result<Vec<u8>, JournalError>;
 
-    /// Returns the pushed rows that the current round of a step must read. They are JSON Lines, in the order
-    /// in which they were committed. The result is empty if the journal does not support pushed rows.
-    async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+    /// Returns the pushed rows that a step has not read. A step that is behind gets the next part of them.
+    async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<InboxRows, JournalError> {
         let _ = (inquiry, step);
-        Ok(Vec::new())
+        Ok(InboxRows::default())
     }
 
     /// Adds the rows of a broker's messages to the inbox of a step. They are JSON Lines, and are durable when this
@@ -77,9 +77,9 @@ pub trait AttemptStore: Send + Sync {
     }
 
     /// Like [`Self::pushed`], for the rows that a step has [received](Self::receive) until now.
-    async fn received(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+    async fn received(&self, inquiry: &InquiryId, step: usize) -> Result<InboxRows, JournalError> {
         let _ = (inquiry, step);
-        Ok(Vec::new())
+        Ok(InboxRows::default())
     }
 
     /// Returns the client ids of the sessions that a tenant's ended inquiries have left at the broker with this `host:port`.

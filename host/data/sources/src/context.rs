@@ -2,11 +2,11 @@
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use inquisitor_attempts::{AttemptStore, Inquiry};
+use inquisitor_attempts::{AttemptStore, InboxEnd, InboxRows, Inquiry};
 use inquisitor_folder::confine::substrate_file;
 use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_net::secrets::Resolver;
@@ -56,6 +56,8 @@ pub struct Request<'a> {
     pub timeout: Duration,
     /// The limit on processor time for converting a table that is not text.
     pub convert_timeout: Duration,
+    /// A source that takes rows from an inbox notes here how far it has read, even if it fails on them.
+    pub inbox_end: &'a OnceLock<InboxEnd>,
 }
 
 impl Request<'_> {
@@ -63,6 +65,14 @@ impl Request<'_> {
     /// attempt takes a slot for calling its instrument.
     pub fn is_remote(&self) -> bool {
         self.source.url().is_some()
+    }
+
+    /// Notes that the request has taken these rows, and returns their batches.
+    pub(crate) fn take(&self, rows: InboxRows) -> Vec<Vec<u8>> {
+        if let Some(end) = rows.end {
+            self.inbox_end.get_or_init(|| end);
+        }
+        rows.batches
     }
 }
 

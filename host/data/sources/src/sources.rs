@@ -1,7 +1,7 @@
 //! Finds the connector for a request, and runs it under the host's limits.
 
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
 
 use inquisitor_attempts::Inquiry;
 use inquisitor_folder::Folder;
@@ -152,6 +152,7 @@ impl Sources {
         let Some((step, source)) = step.zip(step.and_then(|step| inquiry.plan.source_of_step(step))) else {
             return Err(invalid("the session belongs to no source"));
         };
+        let inbox_end = OnceLock::new();
         let Opening { connector, mut context, .. } = self.find(Request {
             inquiry,
             source,
@@ -159,6 +160,7 @@ impl Sources {
             wanted: Wanted::Access,
             timeout: CONNECT_TIMEOUT,
             convert_timeout: CONNECT_TIMEOUT,
+            inbox_end: &inbox_end,
         })?;
         let deleted = connector.delete_session(&mut context, client_id).await;
         deleted.map_err(|failure| context.explain(failure.into()).failure)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use inquisitor_decision::revisions::reads_alike;
+use inquisitor_decision::revisions::reads_same_rows;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::reading::{CLOCK_TOLERANCE, Observed, RECORD_UNTIL, Reading, Value};
@@ -75,9 +75,7 @@ impl Cursors {
         for step in &after.steps {
             let Some(instrument) = step.action.instrument() else { continue };
             let source = after.source_of_id(instrument);
-            let is_unchanged =
-                reads_alike(before, after, instrument) && before.source_of_id(instrument) == source;
-            if is_unchanged || source.is_some_and(Substrate::is_read_once) {
+            if reads_same_rows(before, after, instrument) || source.is_some_and(Substrate::is_read_once) {
                 kept.extend(self.0.remove_entry(&step.name));
             }
         }

@@ -148,6 +148,11 @@ pub fn reads_alike(before: &Plan, after: &Plan, id: &str) -> bool {
     old.plugin == new.plugin && old.selects_alike(new) && old_units == new_units && before.site == after.site
 }
 
+/// Returns whether an instrument reads the very same rows in two plans, so that what it has delivered is still known.
+pub fn reads_same_rows(before: &Plan, after: &Plan, id: &str) -> bool {
+    reads_alike(before, after, id) && before.source_of_id(id) == after.source_of_id(id)
+}
+
 /// Returns whether an instrument has the same source after an edit, and so the same sensors. Instruments share the columns of
 /// their pushes and streams, and one that is added or removed for another instrument changes nothing.
 pub fn keeps_source(before: &Plan, after: &Plan, id: &str) -> bool {

@@ -1,12 +1,12 @@
 //! The stages of an attempt: wait for the circuit breaker, fetch the data, wait for devices, take a slot, call the instrument, and store the result.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 use inquisitor_attempts::events::Event;
 use inquisitor_attempts::execution::Propagation;
-use inquisitor_attempts::{AttemptStore, Inquiry, KeptState, SiteRound, StepRecord, StepResult};
+use inquisitor_attempts::{Answer, AttemptStore, InboxEnd, Inquiry, KeptState, SiteRound, StepResult, Trace};
 use inquisitor_folder::confine::{FolderGrant, Refusal};
 use inquisitor_manifest::line_and_rest;
 use inquisitor_manifest::plan::{Action, Plan};
@@ -26,6 +26,7 @@ use inquisitor_runtime::{Plugin, Runtime};
 use inquisitor_sources::{Data, Host, Opening, ReadError, Request, Sources, Wanted};
 use inquisitor_values::{Digest, Failure, InquiryId, TimeSpan, Timestamp};
 
+use crate::answer::{StatePlace, answer};
 use crate::attempt::{Attempt, AttemptError};
 use crate::breaker::{BreakerKey, Breakers, open_message};
 use crate::catalogue::Catalogue;
@@ -34,7 +35,6 @@ use crate::crash_guard::CrashGuard;
 use crate::disk::Disk;
 use crate::limits::{self, HostLimits, attempt_timeout, timed_out};
 use crate::named_secrets::NamedSecrets;
-use crate::record::{StatePlace, record};
 use crate::recording::Captured;
 use crate::request::{Call, RequestBuilder};
 use crate::sandbox::{KeptSessions, Running, Sandbox};
@@ -69,7 +69,7 @@ struct Progress {
     running: Running,
     /// When the call got its turn and its slot, if that is the start of the attempt.
     started: Option<Timestamp>,
-    /// The value for [`StepRecord::data_written`]. It is set even if the instrument does not read the data.
+    /// The value for [`Trace::data_written`]. It is set even if the instrument does not read the data.
     data_written: Option<Timestamp>,
     files: Vec<FileRead>,
     losses: Vec<Loss>,
@@ -281,6 +281,7 @@ impl LocalExecutor {
                 wanted: Wanted::Access,
                 timeout,
                 convert_timeout: timeout,
+                inbox_end: &OnceLock::new(),
             };
             let fetching = self.fetch(request, 0);
             // A remote source has its own timeout. A local source needs one here, because it may wait for
@@ -296,13 +297,12 @@ impl LocalExecutor {
         })
     }
 
-    /// Runs one attempt. When this returns, all blobs that the record refers to have been stored. Dropping
+    /// Runs one attempt. When this returns, all blobs that the answer refers to have been stored. Dropping
     /// the future cancels the attempt.
     ///
     /// # Errors
-    /// If no record could be produced. A failure of the instrument is not an error, because it is part of the
-    /// record.
-    pub fn run<'a>(&'a self, attempt: &'a Attempt<'a>) -> BoxFuture<'a, Result<StepRecord, AttemptError>> {
+    /// If there is no answer. A failure of the instrument is not an error, because it is part of the answer.
+    pub fn run<'a>(&'a self, attempt: &'a Attempt<'a>) -> BoxFuture<'a, Result<Answer, AttemptError>> {
         Box::pin(async move {
             let store = self.host().store.as_ref();
             let state = match &attempt.state {
@@ -317,7 +317,7 @@ impl LocalExecutor {
                 // These steps call no instrument. Their records only note in the ledger that their phase was
                 // reached. The finding is computed after the last step.
                 Action::Ask { .. } | Action::Analyze | Action::Report | Action::Close => {
-                    return Ok(StepRecord::without_call(
+                    return Ok(Answer::without_call(
                         StepResult::Inline(Observation::default()),
                         started,
                         Timestamp::now(),
@@ -325,19 +325,27 @@ impl LocalExecutor {
                 }
             };
             let mut progress = Progress::default();
+            let inbox_end = OnceLock::new();
             let report = match attempt.inquiry.plan.instruments.get(id) {
                 None => {
                     Report::failed(Failure::Host { message: format!("the plan has no instrument `{id}`") })
                 }
                 Some(_) if attempt.inquiry.plan.site.is_some() => {
-                    let (mut report, last) = forwarded::report(store, attempt).await?;
+                    let rows = forwarded::unread(store, attempt).await?;
+                    if let Some(end) = rows.end {
+                        inbox_end.get_or_init(|| end);
+                    }
+                    let (mut report, last) = forwarded::report(&rows.batches);
                     progress.at_site = last;
                     progress.losses = std::mem::take(&mut report.losses);
                     report
                 }
                 Some(instrument) => {
                     let call = Call { host: self.host(), attempt, id, instrument, parameters, started };
-                    let report = self.call(&call, state, &mut progress).await.unwrap_or_else(Report::failed);
+                    let report = self
+                        .call(&call, state, &mut progress, &inbox_end)
+                        .await
+                        .unwrap_or_else(Report::failed);
                     if let Some(turn) = progress.running.turn.take() {
                         turn.end(report.result.as_ref().err());
                     }
@@ -348,7 +356,7 @@ impl LocalExecutor {
                 }
             };
             let data_written = progress.data_written.filter(|_| report.usage.rows > 0);
-            let record = record(
+            let mut answer = answer(
                 store,
                 &self.disk,
                 attempt.inquiry,
@@ -358,15 +366,17 @@ impl LocalExecutor {
                 (attempt.number, progress.started.unwrap_or(started)),
             )
             .await?;
-            Ok(StepRecord {
+            answer.trace = Trace {
                 data_written,
                 files: progress.files,
                 losses: losses::bounded(progress.losses),
                 listening: progress.running.listening,
                 shortage: progress.running.shortage,
                 at_site: progress.at_site.map(Box::new),
-                ..record
-            })
+                inbox_end: inbox_end.into_inner(),
+                ..answer.trace
+            };
+            Ok(answer)
         })
     }
 
@@ -377,6 +387,7 @@ impl LocalExecutor {
         call: &Call<'_>,
         state: Option<Vec<u8>>,
         progress: &mut Progress,
+        inbox_end: &OnceLock<InboxEnd>,
     ) -> Result<Report, Failure> {
         let Call { attempt, instrument, .. } = *call;
         let inquiry = attempt.inquiry;
@@ -403,6 +414,7 @@ impl LocalExecutor {
                 wanted,
                 timeout,
                 convert_timeout: limits.wall,
+                inbox_end,
             };
             opening = Some(
                 self.fetch(request, attempt.crashes)

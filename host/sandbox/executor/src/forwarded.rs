@@ -1,6 +1,6 @@
 //! Runs a step whose instrument is at a site. It calls no plugin, and takes the rows that the site has forwarded.
 
-use inquisitor_attempts::{AttemptStore, SiteRound};
+use inquisitor_attempts::{AttemptStore, InboxRows, SiteRound};
 use inquisitor_codec::forwarded::Forwarded;
 use inquisitor_model::call::{LogLevel, LogLine};
 use inquisitor_model::reading::Observation;
@@ -9,16 +9,19 @@ use inquisitor_values::Failure;
 
 use crate::attempt::{Attempt, AttemptError};
 
-/// Returns the readings of all unread rows, and the last round among them.
-pub(crate) async fn report(
+/// Returns the rows that the step has not read.
+pub(crate) async fn unread(
     store: &dyn AttemptStore,
     attempt: &Attempt<'_>,
-) -> Result<(Report, Option<SiteRound>), AttemptError> {
-    let position = attempt.inquiry.plan.steps.iter().position(|step| step.name == attempt.step.name);
-    let pushes = match position {
-        Some(position) => store.pushed(&attempt.inquiry.id, position).await?,
-        None => Vec::new(),
-    };
+) -> Result<InboxRows, AttemptError> {
+    match attempt.inquiry.plan.steps.iter().position(|step| step.name == attempt.step.name) {
+        Some(position) => Ok(store.pushed(&attempt.inquiry.id, position).await?),
+        None => Ok(InboxRows::default()),
+    }
+}
+
+/// Returns the readings of these rows, and the last round among them.
+pub(crate) fn report(pushes: &[Vec<u8>]) -> (Report, Option<SiteRound>) {
     let mut report = Report::failed(Failure::Cancelled);
     let mut all = Observation::default();
     let mut last = None;
@@ -28,7 +31,7 @@ pub(crate) async fn report(
             Ok(decoded) => decoded,
             Err(error) => {
                 let message = format!("a site's row is damaged: {error}");
-                return Ok((Report::failed(Failure::Failed { message }), None));
+                return (Report::failed(Failure::Failed { message }), None);
             }
         };
         all.readings.extend(readings.readings);
@@ -45,7 +48,7 @@ pub(crate) async fn report(
         });
     }
     report.result = Ok(all);
-    Ok((report, last))
+    (report, last)
 }
 
 fn decode(line: &[u8]) -> Result<(Forwarded, Observation), String> {

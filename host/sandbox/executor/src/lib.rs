@@ -6,6 +6,7 @@
 //! Start at [`LocalExecutor::run`]. [`LeaseWorker`] runs the attempts that the driver of another host leases to this one.
 //! [`Replay`] runs a recorded attempt again.
 
+mod answer;
 mod attempt;
 mod breaker;
 pub mod catalogue;
@@ -20,7 +21,6 @@ mod limits;
 mod losses;
 mod named_secrets;
 pub mod offers;
-mod record;
 mod recording;
 mod replay;
 mod request;

@@ -67,7 +67,7 @@ async fn an_attempt_needs_nothing_but_a_store() {
         matches!(&record.result, StepResult::Inline(observation) if observation.len() == 1),
         "{record:?}"
     );
-    assert_eq!(record.usage.rows, 5);
+    assert_eq!(record.trace.usage.rows, 5);
     assert_eq!(journal.count(""), 0, "an executor proposes no command");
 }
 
@@ -87,5 +87,5 @@ async fn a_poll_starts_when_it_has_its_slot() {
     let inquiry = journal.get("it");
     let attempt = attempt(&inquiry);
     let (record, freed) = tokio::join!(executor.run(&attempt), free);
-    assert!(record.unwrap().started >= freed);
+    assert!(record.unwrap().trace.started >= freed);
 }

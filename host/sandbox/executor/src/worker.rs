@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use inquisitor_attempts::StepRecord;
+use inquisitor_attempts::Answer;
 use inquisitor_attempts::events::{Event, Observer};
 use inquisitor_attempts::execution::{
     Assignment, Declined, Executor, InstrumentMessage, Lost, Offer, OnMessage, Worker,
@@ -92,11 +92,7 @@ impl LeaseWorker {
         self.broken_off.cancel();
     }
 
-    async fn run_leased(
-        &self,
-        assignment: &Assignment,
-        observer: Arc<dyn Observer>,
-    ) -> Result<StepRecord, Lost> {
+    async fn run_leased(&self, assignment: &Assignment, observer: Arc<dyn Observer>) -> Result<Answer, Lost> {
         let inquiry = self.inquiries.get(self.executor.host().store.as_ref(), &assignment.inquiry).await?;
         let missing = || Lost::new(format!("the plan has no step {} for an instrument", assignment.step));
         let step = inquiry.plan.steps.get(assignment.step).ok_or_else(missing)?;
@@ -135,8 +131,8 @@ impl LeaseWorker {
         };
         // The trait method is called by its full path, because importing the trait would hide the method
         // `instrument` of the step's action.
-        let record = tracing::Instrument::instrument(self.executor.run(&attempt), span).await;
-        record.map_err(|error| Lost::new(error.to_string()))
+        let answer = tracing::Instrument::instrument(self.executor.run(&attempt), span).await;
+        answer.map_err(|error| Lost::new(error.to_string()))
     }
 
     fn is_open(&self) -> Result<(), Declined> {
@@ -150,7 +146,7 @@ impl LeaseWorker {
 
 #[async_trait]
 impl Executor for LeaseWorker {
-    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost> {
+    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<Answer, Lost> {
         let _counted = Counted::new(self);
         self.is_open().map_err(|declined| Lost::new(declined.to_string()))?;
         let observer = Arc::new(Split { own: self.observer.clone(), on_message });

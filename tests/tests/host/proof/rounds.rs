@@ -40,6 +40,8 @@ fn rounds_that_were_removed_are_named() {
         members.0.keys().filter_map(|path| path.strip_suffix("rounds.jsonl").map(str::to_owned)),
     );
     members.0.retain(|path, _| !entries.iter().any(|entry| path.starts_with(entry)));
+    // The blocks of those rounds go too.
+    members.0.retain(|path, _| !path.starts_with("readings/") || path == "readings/series");
     assert!(members.verified_anew()["not_proved"].to_string().contains("rounds that were due"));
 }
 

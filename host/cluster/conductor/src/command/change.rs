@@ -13,12 +13,11 @@
 //! A change of the types in this module needs a new data format, and an arm in [`Command::format`] for the
 //! commands that use it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use inquisitor_journal::InboxChange;
-use inquisitor_journal::lineage::LineageChange;
-use inquisitor_journal::log::LogChange;
+use inquisitor_journal::lineage::{Chunk, LineageChange};
+use inquisitor_journal::log::{Reader, ReaderCheckpoint};
 use inquisitor_journal::saved::{ReceiverChange, SavedKind};
 use inquisitor_journal::{Command, InlineReports, Route};
 use inquisitor_ledger::Hash;
@@ -57,11 +56,32 @@ pub(crate) enum Proposal {
     SetClusterId(Uuid),
     /// A [`Change::Record`] for one round of a continuous inquiry, which also renews the step's lease. Since data format
     /// 12, [`Change::Block`] takes its place.
-    Round { executor: String, started: Timestamp, record: Change },
-    /// A change of a watch's log. It takes effect only if the change in `with` does.
-    Log { inquiry: InquiryId, change: LogChange, with: Option<Change> },
-    /// A change of the inbox that a step has to itself.
-    Inbox { inquiry: InquiryId, step: u32, change: InboxChange },
+    Round {
+        executor: String,
+        started: Timestamp,
+        record: Change,
+    },
+    /// This variant and those after it exist since data format 13.
+    Append {
+        inquiry: InquiryId,
+        block: Chunk,
+        traces: Block,
+    },
+    Advance {
+        inquiry: InquiryId,
+        reader: Reader,
+        checkpoint: ReaderCheckpoint,
+        with: Option<Change>,
+    },
+    Receive {
+        inquiry: InquiryId,
+        step: u32,
+        rows: String,
+    },
+    Subscriptions {
+        inquiry: InquiryId,
+        names: BTreeMap<usize, String>,
+    },
 }
 
 /// A command as the log stores it.
@@ -221,7 +241,7 @@ pub(crate) enum Change {
         pulled: Option<Pulled>,
         at: Timestamp,
     },
-    /// This variant exists since data format 12.
+    /// Only data format 12 has this variant. Its records hold the readings.
     Block {
         inquiry: InquiryId,
         block: Block,
@@ -242,13 +262,17 @@ impl Proposal {
                 Self::Authorized(*access, Change::from_command(*change)?)
             }
             Command::Decide { access } => Self::Decided(*access),
-            Command::Log { inquiry, change, with } => {
+            Command::Append { inquiry, block, calls } => {
+                Self::Append { inquiry, traces: Block::encode(calls, &block)?, block }
+            }
+            Command::Advance { inquiry, reader, checkpoint, with } => {
                 let with = with.map(|command| Change::from_command(*command)).transpose()?;
-                Self::Log { inquiry, change, with }
+                Self::Advance { inquiry, reader, checkpoint, with }
             }
-            Command::Inbox { inquiry, step, change } => {
-                Self::Inbox { inquiry, step: number("step", step)?, change }
+            Command::Receive { inquiry, step, rows } => {
+                Self::Receive { inquiry, step: number("step", step)?, rows }
             }
+            Command::Subscriptions { inquiry, names } => Self::Subscriptions { inquiry, names },
             plain => Self::Plain(Change::from_command(plain)?),
         })
     }
@@ -257,7 +281,7 @@ impl Proposal {
     pub(crate) fn space_need(&self) -> SpaceNeed {
         let change = match self {
             Self::Plain(change) | Self::Authorized(_, change) => change,
-            Self::Inbox { change: InboxChange::Add(_), .. } => return SpaceNeed::Readings,
+            Self::Receive { .. } => return SpaceNeed::Readings,
             _ => return SpaceNeed::Any,
         };
         match change {
@@ -288,11 +312,12 @@ impl Proposal {
 impl Change {
     pub(super) fn from_command(command: Command) -> Result<Self> {
         Ok(match command {
-            Command::Block { inquiry, rounds } => Self::Block { inquiry, block: Block::encode(rounds)? },
             Command::Authorized { .. }
             | Command::Decide { .. }
-            | Command::Log { .. }
-            | Command::Inbox { .. } => {
+            | Command::Append { .. }
+            | Command::Advance { .. }
+            | Command::Receive { .. }
+            | Command::Subscriptions { .. } => {
                 let problem = "a decision stands for one change, not for another decision";
                 return Err(ConductorError::Command(problem.into()));
             }
@@ -502,7 +527,9 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
             named
         }
         Command::Record { record, .. } => record.blobs().collect(),
-        Command::Block { rounds, .. } => rounds.iter().flat_map(|round| round.record.blobs()).collect(),
+        Command::Append { block, calls, .. } => {
+            calls.iter().flat_map(|call| call.answer.blobs()).chain(block.blob()).collect()
+        }
         Command::Conclude { artifacts, inline, .. } => artifacts
             .iter()
             .map(|(_, digest)| digest)
@@ -511,11 +538,12 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
         Command::InstallPlugin { plugin, .. } | Command::ReplacePlugin { plugin, .. } => vec![&plugin.digest],
         Command::Lineage { change, .. } => change.blobs(),
         Command::Authorized { change, .. } => blobs(change),
-        Command::Log { change, with, .. } => {
-            change.blobs().into_iter().chain(with.iter().flat_map(|with| blobs(with))).collect()
+        Command::Advance { checkpoint, with, .. } => {
+            checkpoint.blobs().chain(with.iter().flat_map(|with| blobs(with))).collect()
         }
         Command::Lease { .. }
-        | Command::Inbox { .. }
+        | Command::Receive { .. }
+        | Command::Subscriptions { .. }
         | Command::KeepRounds { .. }
         | Command::Update { .. }
         | Command::CloseRounds { .. }

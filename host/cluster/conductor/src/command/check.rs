@@ -38,20 +38,26 @@ impl Proposal {
             Self::Plain(change) | Self::Round { record: change, .. } => (None, Some(change)),
             Self::Authorized(access, change) => (Some(access), Some(change)),
             Self::Decided(access) => (Some(access), None),
-            Self::Log { with, .. } => (None, with.as_ref()),
-            Self::SetClusterId(_) | Self::Inbox { .. } => (None, None),
+            Self::Advance { with, .. } => (None, with.as_ref()),
+            Self::SetClusterId(_)
+            | Self::Append { .. }
+            | Self::Receive { .. }
+            | Self::Subscriptions { .. } => (None, None),
         };
         if let Some(change) = change {
             change.check()?;
         }
+        let blobs = match self {
+            Self::Append { block, .. } => Vec::from_iter(block.blob()),
+            Self::Advance { checkpoint, .. } => checkpoint.blobs().collect(),
+            _ => Vec::new(),
+        };
+        for blob in blobs {
+            check_digest("a blob's digest", blob)?;
+        }
         // Fast path: the encoded size of the proposal is usually enough to prove that its ledger entries fit
         // the size limit. The encoding includes every text of those entries, and JSON needs at most six bytes
         // for one byte of text.
-        if let Self::Log { change: of_log, .. } = self {
-            for blob in of_log.blobs() {
-                crate::command::parts::digest(blob)?;
-            }
-        }
         let size = postcard::experimental::serialized_size(self)
             .map_err(|error| ConductorError::Command(error.to_string()))?;
         if (size - change.map_or(0, Change::opaque_bytes)) * 6 <= MAX_ENTRY_BYTES - LEDGER_ENTRY_FRAME_BYTES {

@@ -4,6 +4,7 @@
 use bytes::Bytes;
 use inquisitor_journal::{Attached, StepRecord, StepResult};
 use inquisitor_manifest::plan::Plan;
+use inquisitor_model::files::FileRead;
 use inquisitor_policy::Tenant;
 use inquisitor_values::json::Json;
 use inquisitor_values::{Digest, TenantName, Timestamp, WatchId};
@@ -127,7 +128,7 @@ pub(crate) fn outcome(result: &StepResult) -> &'static str {
     }
 }
 
-pub(crate) fn blob_digests(record: &StepRecord) -> Result<Vec<RawDigest>> {
+fn blob_digests(record: &StepRecord) -> Result<Vec<RawDigest>> {
     record.blobs().map(|text| digest(text)).collect()
 }
 
@@ -138,20 +139,24 @@ impl TenantFacts {
     }
 }
 
-/// Encodes a record as JSON. Unlike [`to_json`], this does not parse the JSON again if all floating-point numbers of the
-/// record are known to be finite. Without files, those are only its readings.
 pub(crate) fn record_json(record: &StepRecord) -> Result<Bytes> {
-    let has_finite_readings = match &record.result {
+    checked_json(record, &record.result, &record.files)
+}
+
+/// Encodes a value that has this result and these files. Unlike [`to_json`], this does not parse the JSON again if all
+/// floating-point numbers are known to be finite. Without files, those are only the readings.
+pub(crate) fn checked_json(value: &impl Json, result: &StepResult, files: &[FileRead]) -> Result<Bytes> {
+    let has_finite_readings = match result {
         StepResult::Inline(observation) => observation.is_finite(),
         _ => true,
     };
     if has_finite_readings
-        && record.files.is_empty()
-        && let Ok(json) = record.to_json()
+        && files.is_empty()
+        && let Ok(json) = value.to_json()
     {
         return Ok(json.into());
     }
-    to_json("the record", record)
+    to_json("the record", value)
 }
 
 /// Serializes a value as JSON, and checks that the JSON can be deserialized again.

@@ -34,7 +34,7 @@ const ONCE: u8 = u8::MAX;
 /// if there is one. It is followed by the text's length (four bytes, little-endian) and the text.
 const TEXT: u8 = u8::MAX - 1;
 
-/// Returns whether the bytes encode a [`Proposal::Log`]. They begin with the number of the variant.
+/// Returns whether the bytes encode a [`Proposal::Append`]. They begin with the number of the variant.
 pub(crate) fn has_rounds(encoded: &[u8]) -> bool {
     matches!(encoded, [5, ..])
 }
@@ -100,8 +100,9 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
         Command::Submit { .. }
             | Command::Lease { .. }
             | Command::Record { .. }
-            | Command::Block { .. }
-            | Command::Log { .. }
+            | Command::Append { .. }
+            | Command::Advance { .. }
+            | Command::Subscriptions { .. }
             | Command::KeepRounds { .. }
             | Command::Update { .. }
             | Command::CloseRounds { .. }
@@ -127,7 +128,7 @@ pub(crate) fn waits_until_applied(command: &Command) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::log::{LogChange, Reader, ReaderCheckpoint};
+    use inquisitor_journal::lineage::{Chunk, ChunkData};
     use uuid::Uuid;
 
     use super::*;
@@ -138,8 +139,9 @@ mod tests {
 
     #[test]
     fn a_block_is_recognized_without_decoding_it() {
-        let change = LogChange::Advance(Reader::Judge, ReaderCheckpoint::default());
-        assert!(has_rounds(&Proposal::Log { inquiry: "q".into(), change, with: None }.encode().unwrap()));
+        let block = Chunk { readings: 0, bytes: 0, data: ChunkData::Inline(Vec::new()) };
+        let append = Command::Append { inquiry: "q".into(), block, calls: Vec::new() };
+        assert!(has_rounds(&Proposal::from_command(append).unwrap().encode().unwrap()));
         assert!(!has_rounds(&Proposal::SetClusterId(Uuid::nil()).encode().unwrap()));
     }
 

@@ -3,12 +3,13 @@
 //! The entry has the fields of any other `step-recorded` entry. Its three digests would take more room than the compressed
 //! round, so it is stored nowhere. It is built again whenever a proof needs it, and so its bytes must never change.
 
+use inquisitor_ledger::Entry;
 use inquisitor_values::{Digest, InquiryId};
 use serde::Deserialize;
 use serde_json::json;
 use serde_json::value::RawValue;
 
-use crate::command::block::StoredRound;
+use crate::command::block::StoredCall;
 use crate::command::entry::entry;
 use crate::error::{ConductorError, Result};
 
@@ -32,12 +33,13 @@ struct BlobPart {
     digest: Digest,
 }
 
-/// Returns the canonical bytes of the entries for the rounds of a block. The first of them has the number `first`.
-pub(crate) fn round_entries(inquiry: &InquiryId, first: u64, rounds: &[StoredRound]) -> Result<Vec<Vec<u8>>> {
-    (first..).zip(rounds).map(|(number, round)| round_entry(inquiry, number, round)).collect()
+/// Returns the canonical bytes of the entries for the calls of a block. The first of them has the number `first`.
+pub(crate) fn round_entries(inquiry: &InquiryId, first: u64, calls: &[StoredCall]) -> Result<Vec<Vec<u8>>> {
+    (first..).zip(calls).map(|(number, call)| Ok(round_entry(inquiry, number, call)?.to_bytes()?)).collect()
 }
 
-fn round_entry(inquiry: &InquiryId, number: u64, round: &StoredRound) -> Result<Vec<u8>> {
+pub(crate) fn round_entry(inquiry: &InquiryId, number: u64, call: &StoredCall) -> Result<Entry> {
+    let round = &call.round;
     let json = &round.record.json;
     let parts: Parts<'_> =
         serde_json::from_slice(json).map_err(|error| ConductorError::damaged("a record", error))?;
@@ -50,7 +52,7 @@ fn round_entry(inquiry: &InquiryId, number: u64, round: &StoredRound) -> Result<
         "round": round.round,
         "attempt": round.attempt,
         "term": round.term,
-        "final": true,
+        "final": call.is_final,
         "outcome": round.outcome,
         "record": Digest::of(json),
         "readings": readings,
@@ -58,7 +60,7 @@ fn round_entry(inquiry: &InquiryId, number: u64, round: &StoredRound) -> Result<
         "transcript": parts.transcript.map(attached_digest),
         "executor": round.executor,
     });
-    Ok(entry("step-recorded", round.ended, Some(inquiry), number, body).to_bytes()?)
+    Ok(entry("step-recorded", round.ended, Some(inquiry), number, body))
 }
 
 /// Returns the digest of an [attached](inquisitor_journal::Attached) value. In JSON, a string is the digest of its blob.
@@ -74,7 +76,7 @@ mod tests {
     use inquisitor_values::Timestamp;
 
     use super::*;
-    use crate::command::block::{RecordBytes, SessionRole};
+    use crate::command::block::{RecordBytes, SessionRole, StoredRound};
 
     #[test]
     fn the_entry_is_the_one_that_stored_ledgers_commit_to() {
@@ -102,6 +104,7 @@ mod tests {
             ),
             readings, record,
         );
-        assert_eq!(String::from_utf8(round_entry(&"q".into(), 6, &round).unwrap()).unwrap(), expected);
+        let call = StoredCall { round, is_final: true, in_block: None, inbox_end: None };
+        assert_eq!(round_entries(&"q".into(), 6, &[call]).unwrap(), [expected.into_bytes()]);
     }
 }

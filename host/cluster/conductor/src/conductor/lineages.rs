@@ -9,7 +9,7 @@ use inquisitor_journal::lineage::{
 };
 use inquisitor_journal::log::{Backlog, Position, Reader, RecordedSummaries};
 use inquisitor_journal::sign_off::SignOff;
-use inquisitor_journal::{Inquiry, JournalError, LineageStore, StepRecord};
+use inquisitor_journal::{Attempted, Inquiry, JournalError, LineageStore, StepRecord};
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{InquiryId, TenantName, Timestamp, WatchId};
 
@@ -138,7 +138,17 @@ impl LineageStore for Conductor {
         first: u32,
     ) -> Result<Vec<(u32, StepRecord)>, JournalError> {
         let attempts = self.attempts(inquiry, step, first..=u32::MAX, ATTEMPTS_AT_ONCE, false).await?;
-        Ok(attempts.into_iter().filter(|one| one.is_final).map(|one| (one.round, one.record)).collect())
+        let mut rounds = Vec::new();
+        let mut salvaged = Vec::new();
+        for Attempted { round, is_final, mut record, .. } in attempts {
+            // The trace of a call has only the readings that this call has salvaged.
+            record.salvaged.retain(|one| !salvaged.contains(one));
+            salvaged.append(&mut record.salvaged);
+            if is_final {
+                rounds.push((round, StepRecord { salvaged: std::mem::take(&mut salvaged), ..record }));
+            }
+        }
+        Ok(rounds)
     }
 
     async fn latest_records(

@@ -2,8 +2,7 @@
 
 use bytes::Bytes;
 use inquisitor_journal::lineage::LineageChange;
-use inquisitor_journal::{Applied, AttemptStore as _, Command, InboxChange, JournalError, KeptState};
-use inquisitor_values::InquiryId;
+use inquisitor_journal::{Applied, AttemptStore as _, Command, JournalError, KeptState};
 
 use super::Conductor;
 use crate::command::change::{self, Proposal};
@@ -30,13 +29,9 @@ impl Conductor {
 
     /// Commits a command whose secrets, if any, are encrypted.
     pub(super) async fn commit_sealed(&self, mut command: Command) -> Result<Applied, JournalError> {
-        // Only a block has room for a state beside its record.
-        let inner = match &mut command {
-            Command::Log { with: Some(with), .. } => with.as_mut(),
-            other => other,
-        };
-        if let Command::Record { record, .. } = inner
-            && let Some(state) = record.take_private_state()
+        // Only the traces of a block have room for a state beside their JSON.
+        if let Command::Record { record, .. } = &mut command
+            && let Some(state) = KeptState::take_private(&mut record.state)
         {
             record.state = Some(KeptState::Blob(self.put_blob(state).await?));
         }
@@ -59,18 +54,6 @@ impl Conductor {
             self.node.applied(&committed).await?;
         }
         Ok(committed.applied)
-    }
-
-    pub(super) async fn change_inbox(
-        &self,
-        inquiry: &InquiryId,
-        step: usize,
-        change: InboxChange,
-    ) -> Result<(), JournalError> {
-        match self.commit_sealed(Command::Inbox { inquiry: inquiry.clone(), step, change }).await? {
-            Applied::Refused(refusal) => Err(JournalError::Unavailable(refusal.to_string())),
-            _ => Ok(()),
-        }
     }
 
     fn check_space(&self, need: SpaceNeed) -> Result<(), JournalError> {

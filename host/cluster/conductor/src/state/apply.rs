@@ -4,7 +4,7 @@
 //! - this module: the order of operations, and the ledger.
 //! - `submission`: accepting an inquiry; `steps`: leases and records; `ending`: findings, and ending an
 //!   inquiry.
-//! - `log`: the log of a watch; `block`: the records of its later rounds; `kept_rounds`: those that outlast the history.
+//! - `log`: the log of a watch; `block`: the traces beside it; `kept_rounds`: those that outlast the history.
 //! - `gathered`: one ledger entry for many rounds; `removal`: removing data for retention.
 //! - `gating`: tenants and their keys, plugins and saved values; `once`: commands that may arrive twice;
 //!   `pushed`: rows that wait for instruments; `lineages`: alarms, pauses, periods and takeovers.
@@ -28,7 +28,7 @@ mod submission;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Applied, Refusal};
 use inquisitor_ledger::{Entry, Frontier};
-use inquisitor_values::InquiryId;
+use inquisitor_values::{InquiryId, Timestamp};
 use uuid::Uuid;
 
 use self::effect::{Effect, already_done};
@@ -97,17 +97,25 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
             steps::renew(rows, record, executor, progress.term, *started)?;
             (None, record)
         }
-        Proposal::Log { inquiry, change, with } => {
+        Proposal::Append { inquiry, block, traces } => {
+            let effect = block::append(rows, progress, inquiry, Some(block), traces)?;
+            close_if_full(rows, progress, traces.ended, inquiry)?;
+            return Ok(effect.applied);
+        }
+        Proposal::Advance { inquiry, reader, checkpoint, with } => {
             if let Some(with) = with {
                 let applied = apply_and_tell(rows, progress, with)?;
                 if applied != Applied::Done {
                     return Ok(applied);
                 }
             }
-            return log::change(rows, inquiry, change);
+            return Ok(log::advance(rows, inquiry, *reader, checkpoint)?.applied);
         }
-        Proposal::Inbox { inquiry, step, change } => {
-            return Ok(pushed::change_own(rows, inquiry, *step, change)?.applied);
+        Proposal::Receive { inquiry, step, rows: lines } => {
+            return Ok(pushed::receive(rows, inquiry, *step, lines)?.applied);
+        }
+        Proposal::Subscriptions { inquiry, names } => {
+            return Ok(pushed::name_subscriptions(rows, inquiry, names)?.applied);
         }
         Proposal::SetClusterId(cluster) => return found(rows, cluster),
     };
@@ -169,11 +177,11 @@ fn tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change, note: &N
             Place::Gathered => {
                 let entry = gathered::add(rows, inquiry, change, progress.term, note)?;
                 progress.gathered.push(Gathered { inquiry: inquiry.to_owned(), entry: entry.into() });
-                return close_if_full(rows, progress, change, inquiry);
+                return close_if_full(rows, progress, change.at(), inquiry);
             }
         }
         if matches!(change, Change::Conclude { .. } | Change::Abort { .. }) {
-            close_before(rows, progress, change, inquiry)?;
+            close_before(rows, progress, change.at(), inquiry)?;
         }
     }
     let index = progress.ledger.size();
@@ -183,25 +191,24 @@ fn tell(rows: &mut RowWriter, progress: &mut Progress, change: &Change, note: &N
 fn close_if_full(
     rows: &mut RowWriter,
     progress: &mut Progress,
-    change: &Change,
+    at: Timestamp,
     inquiry: &InquiryId,
 ) -> Result<()> {
     if gathered::is_full(rows, inquiry)? {
-        close_before(rows, progress, change, inquiry)?;
+        close_before(rows, progress, at, inquiry)?;
     }
     Ok(())
 }
 
-/// Appends one ledger entry that summarizes the inquiry's pending gathered entries, if there are any. The new
-/// entry gets the time of `change`.
+/// Appends one ledger entry that summarizes the inquiry's pending gathered entries, if there are any.
 fn close_before(
     rows: &mut RowWriter,
     progress: &mut Progress,
-    change: &Change,
+    at: Timestamp,
     inquiry: &InquiryId,
 ) -> Result<()> {
     let Some(note) = gathered::close(rows, inquiry)? else { return Ok(()) };
-    let close = Change::CloseRounds { inquiry: inquiry.to_owned(), at: change.at() };
+    let close = Change::CloseRounds { inquiry: inquiry.to_owned(), at };
     let index = progress.ledger.size();
     append_to_ledger(rows, &mut progress.ledger, &close.ledger_entry(index, progress.term, &note))
 }
@@ -227,8 +234,8 @@ fn apply_change(rows: &mut RowWriter, progress: &mut Progress, change: &Change) 
         }
         Change::Record { .. } => steps::record(rows, change, progress.format),
         Change::Block { inquiry, block } => {
-            let effect = block::record(rows, progress, inquiry, block)?;
-            close_if_full(rows, progress, change, inquiry)?;
+            let effect = block::append(rows, progress, inquiry, None, block)?;
+            close_if_full(rows, progress, change.at(), inquiry)?;
             Ok(effect)
         }
         Change::KeepRounds { inquiry, rounds, .. } => kept_rounds::keep_for_alarms(rows, inquiry, rounds),

@@ -119,6 +119,14 @@ impl<'a> Cursors<'a> {
         Ok(stored.unwrap_or(Cursor { from: end, until: end, end }))
     }
 
+    /// Returns how far the next round of a step reads: all pushes so far or, if the step is behind, the next part of them.
+    pub(crate) fn next_end(&self, step: u32, cursor: Cursor) -> u64 {
+        match self.head.behind.get(&step) {
+            Some(backlog) if cursor.from < backlog.due => cursor.end.min(cursor.from + backlog.part),
+            _ => cursor.end,
+        }
+    }
+
     pub(crate) fn set(&mut self, rows: &mut RowWriter, step: u32, cursor: Cursor) -> Result<()> {
         if let Some(listed) = self.head.steps.iter_mut().find(|(own, ..)| *own == step) {
             *listed = (step, cursor.from, cursor.until);

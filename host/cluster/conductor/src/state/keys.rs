@@ -138,3 +138,11 @@ pub(crate) fn prefix_end(prefix: &[u8]) -> Vec<u8> {
     // sorts after every key.
     vec![u8::MAX; 256]
 }
+
+/// Returns the step, the round or the attempt that begins at this byte of a key.
+pub(crate) fn number_at(key: &[u8], at: usize) -> Result<u32> {
+    match key.get(at..).and_then(<[u8]>::first_chunk) {
+        Some(bytes) => Ok(u32::from_be_bytes(*bytes)),
+        None => Err(ConductorError::damaged("the state", "a step's key is too short")),
+    }
+}

@@ -3,14 +3,13 @@
 use std::ops::Range;
 
 use inquisitor_journal::lineage::Chunk;
-use inquisitor_journal::log::{Backlog, Position, Reader, ReaderCheckpoint, RecordedSummaries, StoredBlock};
+use inquisitor_journal::log::{Backlog, Position, Reader, ReaderCheckpoint, RecordedSummaries};
 use inquisitor_values::InquiryId;
 
 use crate::error::Result;
 use crate::state::blocks::RecordReader;
-use crate::state::keys::{inquiry_prefix, numbered_key};
-use crate::state::lineages::link;
-use crate::state::record::RecordRow;
+use crate::state::keys::{inquiry_prefix, number_at, numbered_key};
+use crate::state::record::{LogRow, RecordRow};
 use crate::state::rows::ReadRows;
 use crate::state::table::Table;
 use crate::storage::encoding::{decode, decode_json};
@@ -36,13 +35,9 @@ pub(crate) fn blocks(
     inquiry: &InquiryId,
     positions: Range<Position>,
 ) -> Result<Vec<(Position, Chunk)>> {
-    let lineage = link(rows, inquiry)?.lineage;
     let mut blocks = Vec::new();
-    for (position, row) in rows.numbered(Table::Log, &lineage, positions.start.0..positions.end.0)? {
-        let stored: StoredBlock = decode("a block", &row)?;
-        if stored.inquiry == *inquiry {
-            blocks.push((Position(position), stored.block));
-        }
+    for (position, row) in rows.numbered(Table::Log, inquiry, positions.start.0..positions.end.0)? {
+        blocks.push((Position(position), decode::<LogRow>("a block", &row)?.block));
     }
     Ok(blocks)
 }
@@ -59,11 +54,12 @@ pub(crate) fn recorded_summaries(
 ) -> Result<Vec<RecordedSummaries>> {
     let mut records = RecordReader::new(rows, inquiry);
     let mut found = Vec::new();
-    for (_, row) in rows.starting_with(Table::Records, &inquiry_prefix(inquiry), usize::MAX)? {
+    let prefix = inquiry_prefix(inquiry);
+    for (key, row) in rows.starting_with(Table::Records, &prefix, usize::MAX)? {
         let row: RecordRow = decode("a record", &row)?;
-        let summaries: RecordedSummaries = decode_json("a record", &records.take(row.content)?.json)?;
-        if summaries.memory.is_some() || summaries.judge.is_some() {
-            found.push(summaries);
+        let summaries: RecordedSummaries = decode_json("a record", &records.take(row.content)?.bytes.json)?;
+        if summaries.memory.is_some() || summaries.judge.is_some() || summaries.subscription.is_some() {
+            found.push(RecordedSummaries { step: number_at(&key, prefix.len())? as usize, ..summaries });
         }
     }
     Ok(found)

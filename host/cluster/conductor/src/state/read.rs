@@ -21,8 +21,8 @@ use crate::state::blocks::{self, RecordReader};
 use crate::state::cursors::{Cursor, Cursors, inboxes};
 use crate::state::head::Head;
 use crate::state::keys::{
-    FOR_ALARM, LOWEST_STORED_LEVEL, inquiry_prefix, kept_rounds_prefix, node_key, number_of, numbered_key,
-    prefix_end, record_key, round_key, step_key,
+    FOR_ALARM, LOWEST_STORED_LEVEL, inquiry_prefix, kept_rounds_prefix, node_key, number_at, number_of,
+    numbered_key, prefix_end, record_key, round_key, step_key,
 };
 use crate::state::pushes;
 use crate::state::record::{
@@ -113,6 +113,10 @@ fn defined(view: &View, id: &InquiryId, row: InquiryRow, status: Status) -> Resu
     let plan: PlanRow = view
         .row(Table::Plans, id.as_bytes())?
         .ok_or_else(|| ConductorError::damaged("the state", format!("inquiry {id} has no plan")))?;
+    let mut subscriptions = BTreeMap::new();
+    if row.rounds.is_some() {
+        subscriptions = view.row(Table::Subscriptions, id.as_bytes())?.unwrap_or_default();
+    }
     Ok(Inquiry {
         id: id.to_owned(),
         plan: decode_json("a plan", &plan.plan)?,
@@ -124,6 +128,7 @@ fn defined(view: &View, id: &InquiryId, row: InquiryRow, status: Status) -> Resu
         cancel_requested: row.cancel_requested,
         interim: None,
         status,
+        subscriptions,
         steps: BTreeMap::new(),
     })
 }
@@ -145,6 +150,8 @@ pub struct StoredRecord {
     pub attempt: u32,
     /// JSON of the [`StepRecord`].
     pub json: Bytes,
+    /// The block of the log that has the readings, if the record names it.
+    pub block: Option<Bytes>,
 }
 
 /// Returns the stored records of a step that follow the given round and attempt.
@@ -159,8 +166,13 @@ pub(crate) fn stored_records(
     let round_at = inquiry_prefix(id).len() + 4;
     let view = View::new(store)?;
     let record = |(key, row): (Vec<u8>, Vec<u8>)| {
-        let json = blocks::record(&view, id, decode::<RecordRow>("a record", &row)?.content)?.json;
-        Ok(StoredRecord { round: number_at(&key, round_at)?, attempt: number_at(&key, round_at + 4)?, json })
+        let found = blocks::record(&view, id, decode::<RecordRow>("a record", &row)?.content)?;
+        Ok(StoredRecord {
+            round: number_at(&key, round_at)?,
+            attempt: number_at(&key, round_at + 4)?,
+            block: found.block(),
+            json: found.bytes.json,
+        })
     };
     view.range(Table::Records, &from, &to, MAX_PAGE, false)?.into_iter().map(record).collect()
 }
@@ -255,15 +267,17 @@ pub(crate) fn has_unread_rows(store: &StateStore, inbox: &str, position: u32) ->
     Ok(from < end)
 }
 
-/// The rows of an inbox that the current round of a step reads.
-pub(crate) fn pushed(store: &StateStore, inbox: &str, position: u32) -> Result<Vec<Vec<u8>>> {
+/// Returns the rows of an inbox that a step reads next, and the number of the first push after them.
+pub(crate) fn unread_rows(store: &StateStore, inbox: &str, position: u32) -> Result<(Vec<Vec<u8>>, u64)> {
     let view = View::new(store)?;
-    let Some(cursors) = Cursors::read(&view, inbox)? else { return Ok(Vec::new()) };
-    let Cursor { from, until, .. } = cursors.get(&view, position)?;
-    let from = numbered_key(&[inbox], from);
-    let until = numbered_key(&[inbox], until);
-    let rows = view.range(Table::Pushed, &from, &until, usize::MAX, false)?;
-    rows.into_iter().map(|(_, stored)| pushes::lines_for(position, stored)).collect()
+    let Some(cursors) = Cursors::read(&view, inbox)? else { return Ok((Vec::new(), 0)) };
+    let cursor = cursors.get(&view, position)?;
+    let end = cursors.next_end(position, cursor);
+    let mut batches = Vec::new();
+    for (_, stored) in view.numbered(Table::Pushed, inbox, cursor.from..end)? {
+        batches.push(pushes::lines_for(position, stored)?);
+    }
+    Ok((batches, end))
 }
 
 /// Returns the indexes of the steps that have unread rows in an inbox.
@@ -390,13 +404,6 @@ fn steps(view: &View, id: &InquiryId) -> Result<BTreeMap<usize, StepState>> {
         }
     }
     Ok(steps)
-}
-
-fn number_at(key: &[u8], at: usize) -> Result<u32> {
-    match key.get(at..).and_then(<[u8]>::first_chunk) {
-        Some(bytes) => Ok(u32::from_be_bytes(*bytes)),
-        None => Err(ConductorError::damaged("the state", "a step's key is too short")),
-    }
 }
 
 pub(crate) fn head(store: &StateStore) -> Result<Head> {

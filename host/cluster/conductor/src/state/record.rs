@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use inquisitor_journal::InlineReports;
+use inquisitor_journal::lineage::Chunk;
 use inquisitor_journal::lineage::Delivery;
+use inquisitor_journal::log::Position;
 use inquisitor_model::alarm::{Standing, Topic};
 use inquisitor_policy::{PluginRecord, Pulled};
 use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp, WatchId, default_at_end};
@@ -242,13 +244,19 @@ pub(crate) struct RecordRow {
     pub(crate) content: RecordContent,
 }
 
-/// A record, or its place. Both are stored as bytes, and no JSON begins with the first byte of a place.
+/// A record, or its place. All variants are stored as bytes, and no JSON begins with the first byte of another.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "Bytes", try_from = "Bytes")]
 pub(crate) enum RecordContent {
     Json(Bytes),
     /// This variant exists since data format 12.
     InBlock(BlockPlace),
+    /// The copy of a trace, with the block that has its readings. This variant exists since data format 13.
+    WithBlock {
+        json: Bytes,
+        block: Bytes,
+        index: usize,
+    },
 }
 
 /// The place of a record in [`Table::Blocks`](crate::state::table::Table::Blocks).
@@ -262,6 +270,7 @@ pub(crate) struct BlockPlace {
 }
 
 const IN_BLOCK: u8 = 0;
+const WITH_BLOCK: u8 = 1;
 
 impl From<RecordContent> for Bytes {
     fn from(content: RecordContent) -> Self {
@@ -270,6 +279,9 @@ impl From<RecordContent> for Bytes {
             // Encoding numbers into a vector cannot fail.
             RecordContent::InBlock(place) => {
                 postcard::to_stdvec(&(IN_BLOCK, place)).unwrap_or_default().into()
+            }
+            RecordContent::WithBlock { json, block, index } => {
+                postcard::to_stdvec(&(WITH_BLOCK, json, block, index)).unwrap_or_default().into()
             }
         }
     }
@@ -281,9 +293,29 @@ impl TryFrom<Bytes> for RecordContent {
     fn try_from(bytes: Bytes) -> Result<Self, Self::Error> {
         match bytes.split_first() {
             Some((&IN_BLOCK, place)) => postcard::from_bytes(place).map(Self::InBlock),
+            Some((&WITH_BLOCK, all)) => {
+                postcard::from_bytes(all).map(|(json, block, index)| Self::WithBlock { json, block, index })
+            }
             _ => Ok(Self::Json(bytes)),
         }
     }
+}
+
+/// A block of a watch's log.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct LogRow {
+    pub(crate) block: Chunk,
+    /// The number of the block's traces, if they need its readings. The row is then removed with them.
+    pub(crate) traces: Option<u64>,
+}
+
+/// What keeps the traces of a block.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct BlockUseRow {
+    pub(crate) uses: usize,
+    /// The position of the block in the log, if the traces need its readings. This field exists since data format 13.
+    #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
+    pub(crate) position: Option<Position>,
 }
 
 /// A copy of a row of the table of records. It holds the record itself, because it may outlast the record's block.

@@ -3,13 +3,13 @@
 use std::collections::HashSet;
 
 use inquisitor_journal::lineage::{Chunk, PeriodFinding, SeriesChunk};
-use inquisitor_journal::log::{ReaderCheckpoint, StoredBlock};
+use inquisitor_journal::log::ReaderCheckpoint;
 use inquisitor_journal::sign_off::SignOff;
 use inquisitor_policy::PluginRecord;
 
 use crate::command::parts::{RawDigest, digest};
 use crate::error::Result;
-use crate::state::record::{EndRow, InquiryRow, KeptAttempt, PlanRow, RecordRow};
+use crate::state::record::{EndRow, InquiryRow, KeptAttempt, LogRow, PlanRow, RecordRow};
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
 
@@ -44,7 +44,7 @@ pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<RawDigest>> {
             finding.blobs.iter().map(|blob| digest(blob)).collect::<Result<_>>()?
         }
         Table::Log => Vec::from_iter(
-            decode::<StoredBlock>("a block", row)?.block.blob().map(|blob| digest(blob)).transpose()?,
+            decode::<LogRow>("a block", row)?.block.blob().map(|blob| digest(blob)).transpose()?,
         ),
         Table::LogReaders => {
             let checkpoint: ReaderCheckpoint = decode("a reader's checkpoint", row)?;

@@ -132,17 +132,19 @@ pub(crate) enum Table {
     KeptRounds = 48,
     /// The notes on each alarm, keyed by lineage and alarm id. Since data format 11.
     AlarmNotes = 49,
-    /// The compressed rounds of each block, keyed by inquiry id and the number of its first gathered entry. Since data
+    /// The compressed traces of each block, keyed by inquiry id and the number of its first gathered entry. Since data
     /// format 12.
     Blocks = 50,
     /// The number of [uses](crate::state::blocks::add) that each block still has, keyed like [`Self::Blocks`].
     BlockUse = 51,
-    /// The blocks of each watch's [log](inquisitor_journal::log), keyed by lineage and position. Since data format 13.
+    /// The blocks of each watch's [log](inquisitor_journal::log), keyed by inquiry id and position. Since data format 13.
     Log = 52,
     /// The position of each log's next block, keyed by lineage.
     LogEnds = 53,
     /// The checkpoints of the logs' readers, keyed by inquiry id and reader.
     LogReaders = 54,
+    /// The names of the broker sessions that an inquiry has taken over, keyed by inquiry id.
+    Subscriptions = 55,
 }
 
 impl Table {

@@ -126,7 +126,7 @@ fn size_of(view: &View, blobs: &Blobs, id: &InquiryId, manifest: &str) -> Result
             bytes += blob(report)?;
         }
     }
-    for table in [Table::Records, Table::KeptRounds, Table::Blocks] {
+    for table in [Table::Records, Table::KeptRounds, Table::Blocks, Table::Log] {
         for record in view.iter(table, &inquiry_prefix(id))? {
             let (_, record) = record?;
             bytes += record.len() as u64;

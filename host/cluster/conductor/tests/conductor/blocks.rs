@@ -111,7 +111,6 @@ async fn rounds_in_blocks_read_like_rounds_that_were_recorded_one_by_one() {
             step.leased = None;
             of_steps.push((
                 conductor.attempts(&id, *position, 0..=u32::MAX, 100, true).await.unwrap(),
-                conductor.stored_records(&id, *position, (0, 0)).await.unwrap(),
                 conductor.kept_attempts(&id, *position).await.unwrap(),
             ));
         }
@@ -120,6 +119,9 @@ async fn rounds_in_blocks_read_like_rounds_that_were_recorded_one_by_one() {
             let Entry { kind, time, mut body, .. } = Entry::parse(&bytes, number).unwrap();
             // This field tells of another round, and the entries of a block do without it.
             body.remove("pruned");
+            // A trace names its block, where a record has the readings.
+            body.remove("record");
+            body.remove("readings");
             entries.push((kind, time, body));
         }
         assert!(entries.len() > 100);
@@ -134,7 +136,8 @@ async fn a_block_stays_while_the_history_or_the_latest_ledger_entry_needs_it() {
     let conductor = open(&dir.path().join("data")).await;
     let id = InquiryId::new("q");
     let term = watch(&conductor, "q", 2, 1).await;
-    let round = |step, round| finished(step, round, Token { term, attempt: round + 1 }, readings(1.0));
+    // These traces need no readings, so the readers of the log do not keep them.
+    let round = |step, round| finished(step, round, Token { term, attempt: round + 1 }, failed("silent"));
     let close = || done(&conductor, Command::CloseRounds { inquiry: id.clone(), at: Timestamp::EPOCH });
     let entries = async |first, count| conductor.gathered_entries(&id, first, count).await.unwrap().len();
     done(&conductor, block("q", vec![round(0, 1), round(1, 1)])).await;

@@ -4,8 +4,8 @@
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::Route;
 use inquisitor_journal::{
-    Abort, Applied, AttemptStore as _, Command, Interim, Journal, Refusal, Status, StepRecord, StepResult,
-    Token,
+    Abort, Applied, AttemptStore as _, Command, InboxRows, Interim, Journal, Refusal, Status, StepRecord,
+    StepResult, Token,
 };
 use inquisitor_ledger::{Entry, Frontier};
 use inquisitor_values::{Failure, InquiryId, Timestamp};
@@ -242,10 +242,24 @@ async fn an_inquiry_is_asked_to_end_once() {
     );
 }
 
-/// The rows that the current round of the observing step reads.
-async fn pushed(conductor: &Conductor) -> String {
-    let parts = conductor.pushed(&InquiryId::new("q"), 0).await.unwrap();
-    String::from_utf8(parts.concat()).unwrap()
+fn text(rows: &InboxRows) -> String {
+    String::from_utf8(rows.batches.concat()).unwrap()
+}
+
+/// The pushed rows that the observing step reads next.
+async fn pushed(conductor: &Conductor) -> InboxRows {
+    conductor.pushed(&InquiryId::new("q"), 0).await.unwrap()
+}
+
+/// Ends a round that has read these rows. Only a first round takes a lease.
+async fn end_round(conductor: &Conductor, step: usize, round: u32, rows: &InboxRows, record: StepRecord) {
+    if round == 0 {
+        conductor.propose(lease_round("q", step, 0, 1)).await.unwrap();
+    }
+    let token = Token { term: conductor.status().await.unwrap().term, attempt: round + 1 };
+    let mut call = finished(step, round, token, record);
+    call.answer.trace.inbox_end = rows.end;
+    done(conductor, block("q", vec![call])).await;
 }
 
 async fn push(conductor: &Conductor, rows: &str) -> Applied {
@@ -261,10 +275,9 @@ async fn push(conductor: &Conductor, rows: &str) -> Applied {
 /// Runs a round that ends with `record`. Returns the pushed rows that the round received, and whether the
 /// step is behind afterwards.
 async fn read_round(conductor: &Conductor, round: u32, record: StepRecord) -> (String, bool) {
-    let token = begun(conductor, round, round + 1).await;
     let rows = pushed(conductor).await;
-    done(conductor, record_round("q", 0, round, token, record, true)).await;
-    (rows, conductor.behind(&InquiryId::new("q")).await.unwrap() == [0])
+    end_round(conductor, 0, round, &rows, record).await;
+    (text(&rows), conductor.behind(&InquiryId::new("q")).await.unwrap() == [0])
 }
 
 #[tokio::test]
@@ -305,7 +318,6 @@ async fn received_rows_outlast_a_restart_and_stay_until_a_round_has_read_or_reje
         result: StepResult::Failed(Failure::Failed { message: "no number".into() }),
         ..failed("")
     };
-    // The new row arrives after its round's lease.
     let rounds = [
         ("b", "ab", failed("silent"), true),
         ("c", "a", readings(1.0), true),
@@ -314,19 +326,18 @@ async fn received_rows_outlast_a_restart_and_stay_until_a_round_has_read_or_reje
         ("f", "f", readings(1.0), false),
     ];
     for (round, (new, read, record, is_behind)) in (0..).zip(rounds) {
-        let token = begun(&conductor, round, round + 1).await;
         conductor.receive(&id, 0, new.to_owned()).await.unwrap();
-        assert_eq!(conductor.received(&id, 0).await.unwrap().concat(), read.as_bytes(), "round {round}");
-        assert_eq!(pushed(&conductor).await, "");
-        done(&conductor, record_round("q", 0, round, token, record, true)).await;
+        let rows = conductor.received(&id, 0).await.unwrap();
+        assert_eq!(text(&rows), read, "round {round}");
+        assert_eq!(text(&pushed(&conductor).await), "");
+        end_round(&conductor, 0, round, &rows, record).await;
         assert_eq!(conductor.behind(&id).await.unwrap() == [0], is_behind, "round {round}");
     }
 
     // This round fails before it has asked for its rows.
     conductor.receive(&id, 0, "g".to_owned()).await.unwrap();
-    read_round(&conductor, 5, rejects).await;
-    begun(&conductor, 6, 7).await;
-    assert_eq!(conductor.received(&id, 0).await.unwrap(), [b"g"]);
+    end_round(&conductor, 0, 5, &InboxRows::default(), rejects).await;
+    assert_eq!(text(&conductor.received(&id, 0).await.unwrap()), "g");
 
     done(&conductor, Command::Cancel { inquiry: id.clone(), at: Timestamp::from_nanos(8) }).await;
     conductor.receive(&id, 0, "last".to_owned()).await.unwrap();
@@ -336,7 +347,7 @@ async fn received_rows_outlast_a_restart_and_stay_until_a_round_has_read_or_reje
     )
     .await;
     assert!(conductor.receive(&id, 0, "late".to_owned()).await.is_err());
-    assert!(conductor.received(&id, 0).await.unwrap().is_empty());
+    assert!(conductor.received(&id, 0).await.unwrap().batches.is_empty());
 }
 
 #[tokio::test]
@@ -352,25 +363,20 @@ async fn pushed_rows_are_read_once_by_a_round_that_succeeds() {
     let dir = tempfile::tempdir().unwrap();
     let conductor = watching(dir.path(), 10).await;
     assert_eq!(push(&conductor, "early\n").await, Applied::Done);
-    let first = begun(&conductor, 0, 1).await;
+    let first = pushed(&conductor).await;
     // Rows that are pushed during a round are left for the next round.
     assert_eq!(push(&conductor, "late\n").await, Applied::Done);
-    assert_eq!(pushed(&conductor).await, "early\n");
-    done(&conductor, record_round("q", 0, 0, first, failed("silent"), true)).await;
+    assert_eq!(text(&first), "early\n");
+    end_round(&conductor, 0, 0, &first, failed("silent")).await;
 
     // No rows are lost when a round fails or the host stops.
     conductor.shutdown().await;
     let conductor = open(&dir.path().join("data")).await;
-    let second = begun(&conductor, 1, 2).await;
-    assert_eq!(
-        pushed(&conductor).await,
-        "early\n",
-        "a round after a failure reads no more than the failed one"
-    );
-    done(&conductor, record_round("q", 0, 1, second, readings(1.0), true)).await;
+    let (second, _) = read_round(&conductor, 1, readings(1.0)).await;
+    assert_eq!(second, "early\n", "a round after a failure reads no more than the failed one");
     assert_eq!(read_round(&conductor, 2, readings(1.0)).await, ("late\n".into(), false));
-    let empty = begun(&conductor, 3, 4).await;
-    assert_eq!(pushed(&conductor).await, "");
+    let empty = pushed(&conductor).await;
+    assert_eq!(text(&empty), "");
     let entry =
         rounds(&conductor, 0, 9).await.into_iter().rfind(|entry| entry.kind == "rows-pushed").unwrap();
     assert_eq!(entry.body["count"], 1);
@@ -381,7 +387,7 @@ async fn pushed_rows_are_read_once_by_a_round_that_succeeds() {
         assert_eq!(push(&conductor, &large).await, Applied::Done);
     }
     assert_eq!(push(&conductor, "x").await, Applied::Refused(Refusal::RowsUnread { limit: 16 << 20 }));
-    done(&conductor, record_round("q", 0, 3, empty, readings(2.0), true)).await;
+    end_round(&conductor, 0, 3, &empty, readings(2.0)).await;
     assert_eq!(push(&conductor, "x").await, Applied::Refused(Refusal::RowsUnread { limit: 16 << 20 }));
     read_round(&conductor, 4, readings(3.0)).await;
     assert_eq!(push(&conductor, "x").await, Applied::Done);
@@ -389,7 +395,7 @@ async fn pushed_rows_are_read_once_by_a_round_that_succeeds() {
     let reason = Abort::Cancelled;
     done(&conductor, Command::Abort { inquiry: "q".into(), reason, at: Timestamp::from_nanos(9) }).await;
     assert_eq!(push(&conductor, "x").await, Applied::Refused(Refusal::Ended));
-    assert_eq!(pushed(&conductor).await, "");
+    assert_eq!(text(&pushed(&conductor).await), "");
 }
 
 #[tokio::test]
@@ -433,7 +439,7 @@ async fn each_step_reads_its_pushes_once_and_in_order_however_pushes_and_rounds_
     let mut sent = vec![String::new(); STEPS as usize];
     let mut read = sent.clone();
     let mut rounds = [0; STEPS as usize];
-    let mut leases = [None; STEPS as usize];
+    let mut in_progress: [Option<InboxRows>; STEPS as usize] = Default::default();
     for turn in 0..600 {
         let step = below(STEPS) as usize;
         if turn < 400 && below(3) == 0 {
@@ -443,18 +449,16 @@ async fn each_step_reads_its_pushes_once_and_in_order_however_pushes_and_rounds_
             steps.iter().for_each(|step| sent[*step as usize] += &rows);
             let routes = if is_routed { Some(vec![Route { steps, lines: vec![0] }]) } else { None };
             done(&conductor, Command::Push { inquiry: id.clone(), rows, routes, at: Timestamp::EPOCH }).await;
-        } else if let Some(token) = leases[step].take() {
+        } else if let Some(rows) = in_progress[step].take() {
             let mut record = failed("silent");
             if turn >= 400 || below(4) > 0 {
-                read[step] += str::from_utf8(&conductor.pushed(&id, step).await.unwrap().concat()).unwrap();
+                read[step] += &text(&rows);
                 record = readings(1.0);
             }
-            done(&conductor, record_round("q", step, rounds[step], token, record, true)).await;
+            end_round(&conductor, step, rounds[step], &rows, record).await;
             rounds[step] += 1;
         } else {
-            let lease = lease_round("q", step, rounds[step], rounds[step] + 1);
-            let Applied::Leased(token) = conductor.propose(lease).await.unwrap() else { panic!("no lease") };
-            leases[step] = Some(token);
+            in_progress[step] = Some(conductor.pushed(&id, step).await.unwrap());
         }
         let with_rows = conductor.steps_with_rows(&id).await.unwrap();
         assert!(sent[step].starts_with(&read[step]), "turn {turn}");
@@ -465,14 +469,24 @@ async fn each_step_reads_its_pushes_once_and_in_order_however_pushes_and_rounds_
     assert!(conductor.behind(&id).await.unwrap().is_empty());
 
     // Pushes that were read are removed, so the limit of 16 MiB for unread rows is never reached.
-    if let Some(token) = leases[0] {
-        done(&conductor, record_round("q", 0, rounds[0], token, readings(1.0), true)).await;
-        rounds[0] += 1;
-    }
     for round in rounds[0]..rounds[0] + 20 {
         let routes = Some(vec![Route { steps: vec![0], lines: vec![0] }]);
         let rows = "x".repeat(1_000_000);
         done(&conductor, Command::Push { inquiry: id.clone(), rows, routes, at: Timestamp::EPOCH }).await;
         read_round(&conductor, round, readings(1.0)).await;
     }
+}
+
+#[tokio::test]
+async fn a_step_catches_up_although_a_push_arrives_during_each_round() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = watching(dir.path(), 10).await;
+    push(&conductor, "a").await;
+    read_round(&conductor, 0, failed("silent")).await;
+    for round in 1..6 {
+        let rows = pushed(&conductor).await;
+        push(&conductor, "b").await;
+        end_round(&conductor, 0, round, &rows, readings(1.0)).await;
+    }
+    assert!(conductor.behind(&InquiryId::new("q")).await.unwrap().is_empty());
 }

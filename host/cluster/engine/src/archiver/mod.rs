@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_codec::archive::Archive;
 use inquisitor_journal::lineage::{Chunk, LineageChange, Link};
-use inquisitor_journal::log::{LogChange, Reader, ReaderCheckpoint};
+use inquisitor_journal::log::{Reader, ReaderCheckpoint};
 use inquisitor_journal::{Applied, Command, Inquiry};
 use inquisitor_values::TimeSpan;
 use parking_lot::Mutex;
@@ -118,11 +118,13 @@ impl<'a> Archiver<'a> {
         drop(slot);
 
         let batch = Command::Lineage { inquiry: id.clone(), change, at: self.concluder.clock.now() };
-        let change = LogChange::Advance(
-            Reader::Archiver,
-            ReaderCheckpoint { position, ..ReaderCheckpoint::default() },
-        );
-        let command = Command::Log { inquiry: id.clone(), change, with: Some(Box::new(batch)) };
+        let checkpoint = ReaderCheckpoint { position, ..ReaderCheckpoint::default() };
+        let command = Command::Advance {
+            inquiry: id.clone(),
+            reader: Reader::Archiver,
+            checkpoint,
+            with: Some(Box::new(batch)),
+        };
         let applied = crate::commit::commit(journal, "archiving rounds", command).await?;
         Ok(applied == Applied::Done && blocks.next().is_none())
     }

@@ -16,7 +16,7 @@ use inquisitor_values::Timestamp;
 use crate::commit::{commit, load};
 use crate::error::EngineError;
 use crate::judge::behind;
-use crate::run::{Progress, Recorded, Run};
+use crate::run::{Finished, Progress, Run};
 use crate::signals::{Signals, Stop};
 
 /// The time limit for the last rounds, which read the remaining pushed rows or messages. No other stop signal
@@ -84,7 +84,7 @@ async fn one_more_round(
     run: &Run<'_>,
     progress: &Progress,
     is_chosen: impl Fn(usize) -> bool,
-) -> Result<Vec<Option<Recorded>>, EngineError> {
+) -> Result<Vec<Option<Finished>>, EngineError> {
     let plan = &run.inquiry.plan;
     let mut rounds = Vec::new();
     for &position in progress.done.keys() {

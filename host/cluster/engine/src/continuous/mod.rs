@@ -1,6 +1,7 @@
 //! Continuous inquiries: instruments with a probe interval are observed in rounds, and the finding is updated as readings arrive.
 
 mod alarms;
+mod before_log;
 mod ending;
 mod observe;
 mod present;
@@ -11,18 +12,16 @@ mod tests;
 mod updates;
 
 use futures::FutureExt as _;
-use inquisitor_journal::Inquiry;
-use inquisitor_journal::log::Reader;
 use inquisitor_policy::Origin;
 
 use self::alarms::Alarms;
+pub(crate) use self::before_log::convert;
 pub(crate) use self::present::Inboxes;
 pub(crate) use self::succession::Successions;
 use self::updates::Updates;
 use crate::archiver::Archiver;
 use crate::conclude::{Concluder, Notices};
 use crate::error::EngineError;
-use crate::judge::Judge;
 use crate::periods::Keeper;
 use crate::run::{Progress, Run};
 use crate::signals::Stop;
@@ -43,7 +42,6 @@ pub(crate) async fn work(
     let keeper = Keeper { concluder, inquiry, archiver: &archiver };
     let alarms = Alarms::new(concluder, inquiry);
     let updates = || Updates::new(&alarms, notices, observer.as_ref(), inboxes.open(&inquiry.id));
-    begin_log(concluder, inquiry, &archiver).boxed().await?;
 
     let first_rounds = run.ready_steps(progress, |step| !step.is_final());
     let observed = tokio::select! {
@@ -92,18 +90,4 @@ pub(crate) async fn work(
         keeper.finish().boxed().await?;
     }
     Ok(stop)
-}
-
-/// Converts a watch from before data format 13, before its first block is appended.
-async fn begin_log(
-    concluder: &Concluder,
-    inquiry: &Inquiry,
-    archiver: &Archiver<'_>,
-) -> Result<(), EngineError> {
-    let journal = concluder.journal.as_ref();
-    if inquiry.has_begun() && journal.backlog(&inquiry.id, Reader::Archiver).await?.checkpoint.is_none() {
-        archiver.archive_records().await?;
-        Judge::load(journal, inquiry, &concluder.clock).await?.store(journal, &inquiry.id).await?;
-    }
-    Ok(())
 }

@@ -14,10 +14,9 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use super::alarms::Alarms;
 use super::schedule::Schedule;
 use crate::archiver::Archiver;
-use crate::commit::load;
 use crate::error::EngineError;
 use crate::records::counts;
-use crate::run::{Progress, ReadySteps, Recorded, Run, RunningSteps, broken, skip_reason};
+use crate::run::{Done, Finished, Progress, ReadySteps, Run, RunningSteps, broken, skip_reason};
 use crate::signals::{Stop, past};
 
 /// The number of readings at which the recorded rounds get their ledger entry early. With fewer readings, the
@@ -149,8 +148,8 @@ impl Observing<'_> {
             // Record the interrupted round as skipped, because a round cannot begin until the previous one has its
             // record.
             let reason = "the host was interrupted while this round ran, and its time is over";
-            let recorded = self.skip(position, leased, reason.to_owned()).await?;
-            return Ok(broken(step, &recorded.record));
+            let finished = self.skip(position, leased, reason.to_owned()).await?;
+            return Ok(broken(step, finished.failure.as_ref()));
         }
 
         let until = self.schedule.begin(position, round);
@@ -165,7 +164,7 @@ impl Observing<'_> {
             self.skip(position, round, skip_reason(&plan.steps, missing)).await?;
         } else {
             self.busy.insert(position);
-            // Rounds that only read pushed rows all start together, so that their leases share one commit.
+            // Rounds that only read pushed rows all start together, so that they share one block.
             let exemption = plan.only_reads_pushed_rows(step).then(|| run.leases.exempt());
             let running = run.step(position, round, so_far, self.progress.state(step), Some(until));
             self.running.push(Box::pin(running.inspect(|_| drop(exemption))));
@@ -173,13 +172,13 @@ impl Observing<'_> {
         Ok(None)
     }
 
-    async fn skip(&mut self, position: usize, round: u32, reason: String) -> Result<Recorded, EngineError> {
+    async fn skip(&mut self, position: usize, round: u32, reason: String) -> Result<Finished, EngineError> {
         let so_far = self.progress.of_step(position);
-        let recorded = self.run.skip(position, round, so_far, SkipReason::Other(reason)).await?;
-        self.progress.note(&self.run.inquiry.plan.steps[position], &recorded);
+        let finished = self.run.skip(position, round, so_far, SkipReason::Other(reason)).await?;
+        self.progress.note(&self.run.inquiry.plan.steps[position], &finished);
         self.note_appended(position);
         self.schedule.sleep(position, self.progress, self.run.clock.now());
-        Ok(recorded)
+        Ok(finished)
     }
 
     /// Tells the readers of the log that a step has had a round.
@@ -217,7 +216,7 @@ impl Observing<'_> {
             biased;
             stop = run.signals.stopped() => Ok(Some(stop)),
             // A step gives `None` if this host gave the inquiry up while the step was waiting to retry.
-            Some(recorded) = self.running.next() => Ok(recorded?.and_then(|recorded| self.note(&recorded))),
+            Some(finished) = self.running.next() => Ok(finished?.and_then(|finished| self.note(&finished))),
             () = tokio::time::sleep(pause.into()) => Ok(None),
             () = run.leases.freed_worker(), if lacks_workers => Ok(None),
             () = self.alarms.has_room.notified() => Ok(None),
@@ -225,33 +224,33 @@ impl Observing<'_> {
     }
 
     /// Takes note of a recorded round. Returns the reason if the inquiry must end.
-    fn note(&mut self, recorded: &Recorded) -> Option<Stop> {
-        let position = recorded.position;
+    fn note(&mut self, finished: &Finished) -> Option<Stop> {
+        let position = finished.position;
         let step = &self.run.inquiry.plan.steps[position];
         self.busy.remove(&position);
         self.first_rounds.finish(position);
-        self.readings_since_entry += recorded.record.readings();
+        self.readings_since_entry += finished.readings;
         if let Some(instrument) = step.action.instrument() {
             self.alarms.concluder.vitals.note_round(
                 &self.run.inquiry.id,
                 instrument,
-                &recorded.record.result,
+                finished.failure.as_ref(),
             );
         }
         let plan = &self.run.inquiry.plan;
-        if recorded.record.result.is_completed()
+        if finished.done == Done::Well
             && !plan.only_reads_pushed_rows(step)
-            && plan.probe_interval(step).is_some_and(|interval| recorded.record.usage.wall < interval)
+            && plan.probe_interval(step).is_some_and(|interval| finished.took < interval)
         {
             self.in_time.insert(position);
         }
-        if recorded.round > 0 {
+        if finished.round > 0 {
             self.alarms.has_begun.cancel();
         }
         self.note_appended(position);
-        self.progress.note(step, recorded);
+        self.progress.note(step, finished);
         self.schedule.sleep(position, self.progress, self.run.clock.now());
-        broken(step, &recorded.record)
+        broken(step, finished.failure.as_ref())
     }
 
     /// Gives running rounds time to finish. A round that is cut off loses its reading, and closes its connection
@@ -263,38 +262,16 @@ impl Observing<'_> {
             let has_messages = !self.busy.is_disjoint(&self.run.listeners.positions());
             let grace = if has_messages { LONGEST_IDLE.into() } else { GRACE };
             let end = if *stop == Stop::HandedBack { None } else { Some(stopped + grace) };
-            let recorded = tokio::select! {
-                recorded = self.running.next() => recorded,
+            let finished = tokio::select! {
+                finished = self.running.next() => finished,
                 () = past(end) => None,
             };
-            let Some(recorded) = recorded else { break };
-            if let Some(recorded) = recorded? {
-                self.busy.remove(&recorded.position);
-                self.progress.note(&plan.steps[recorded.position], &recorded);
+            let Some(finished) = finished else { break };
+            if let Some(finished) = finished? {
+                self.busy.remove(&finished.position);
+                self.progress.note(&plan.steps[finished.position], &finished);
             }
-        }
-        drop(self.running);
-        if *stop != Stop::HandedBack {
-            record_salvaged_rounds(self.run, self.progress).await?;
         }
         Ok(())
     }
-}
-
-/// Ends the rounds that were cut off after a failed attempt with readings, so that those readings count.
-async fn record_salvaged_rounds(run: &Run<'_>, progress: &mut Progress) -> Result<(), EngineError> {
-    let rounds = run.salvage.unfinished_rounds();
-    if rounds.is_empty() {
-        return Ok(());
-    }
-    // Only the journal knows how far the dropped rounds have come.
-    let stored = Progress::new(&load(run.journal, &run.inquiry.id).await?);
-    for (position, round) in rounds {
-        let so_far = stored.of_step(position);
-        if so_far.is_unrecorded {
-            let recorded = run.skip(position, round, so_far, SkipReason::InquiryStopped).await?;
-            progress.note(&run.inquiry.plan.steps[position], &recorded);
-        }
-    }
-    Ok(())
 }

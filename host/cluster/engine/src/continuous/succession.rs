@@ -4,10 +4,10 @@
 //! predecessor answers after its last one. The exchange can fail, for example if the leader changes at that
 //! moment. The successor then opens its instruments again. Their states always come from the journal.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
-use inquisitor_journal::Inquiry;
+use inquisitor_journal::{Command, Inquiry, Journal};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{PreflightCheck, Substrate};
 use inquisitor_sources::{Leaving, keeps_listening};
@@ -17,6 +17,7 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::ending::last_rounds;
+use crate::commit::commit;
 use crate::error::EngineError;
 use crate::placement::Home;
 use crate::plugin_state;
@@ -66,14 +67,30 @@ impl Successions {
         {
             let (answer, passed) = oneshot::channel();
             drop(sender.send(Request { successor: run.inquiry.clone(), answer }));
+            let mut names = BTreeMap::new();
             for Passed { position, home, subscription } in passed.await.unwrap_or_default() {
+                names.extend(subscription.clone().map(|name| (position, name)));
                 run.homes.get_mut().extend(home.map(|home| (position, home)));
                 run.inherited.insert(position, Inherited { predecessor: predecessor.clone(), subscription });
             }
+            store_subscriptions(run.journal, &run.inquiry.id, names).await?;
         }
         run.sent_before = sent_before(run.journal, run.inquiry).await?;
         inherit_states(run, progress, &predecessor).await
     }
+}
+
+/// Stores the names of the sessions that an inquiry has taken over, so that its next driver resumes them.
+pub(crate) async fn store_subscriptions(
+    journal: &dyn Journal,
+    inquiry: &InquiryId,
+    names: BTreeMap<usize, String>,
+) -> Result<(), EngineError> {
+    if names.is_empty() {
+        return Ok(());
+    }
+    let command = Command::Subscriptions { inquiry: inquiry.clone(), names };
+    commit(journal, "taking over sessions", command).await.map(drop)
 }
 
 async fn inherit_states(
@@ -158,8 +175,7 @@ pub(super) async fn pass_on(
     let _ = timeout(PATIENCE, run.executor.close_sessions(id, &closed)).await;
     let pass = |(&own, &position): (&usize, &usize)| {
         run.executor.sources().pass_on((id, own), (&successor.id, position));
-        let subscription = listens(own)
-            .then(|| run.inherited_subscription(own).unwrap_or_else(|| run.inquiry.subscription(own)));
+        let subscription = if listens(own) { Some(run.subscription(own)) } else { None };
         Passed { position, home: run.homes.lock().remove(&own), subscription }
     };
     if answer.send(unchanged.iter().map(pass).collect()).is_err() {

@@ -66,7 +66,7 @@ async fn the_rounds_of_one_tick_share_a_block() {
     journal.submit("it", "default", plan);
     let left = drive_for(&engine, 35, |drive| drive.hand_back.cancel()).await;
     assert_eq!(left.steps.values().filter(|step| step.round == 3).count(), 2);
-    assert_eq!(journal.count("block"), 3);
+    assert_eq!(journal.count("block"), 2 + 3, "a first round waits for no other");
 }
 
 #[tokio::test(start_paused = true)]

@@ -117,6 +117,9 @@ impl Driver {
         let continuous = drive.continuous && inquiry.plan.is_continuous();
         let _driven = if continuous { Some(self.concluder.vitals.begin(&id)) } else { None };
 
+        if continuous {
+            continuous::convert(&self.concluder, &mut inquiry).boxed().await?;
+        }
         let mut progress = Progress::new(&inquiry);
         let failed_settings = if continuous { Some(FailedSettings::new(&inquiry)) } else { None };
         for (position, step) in &mut inquiry.steps {

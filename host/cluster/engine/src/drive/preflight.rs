@@ -66,8 +66,8 @@ async fn instruments_open(
             cancel: cancel.clone(),
             observer: Arc::new(Silent),
         };
-        let record = executor.run(&attempt).await.map_err(|error| error.to_string())?;
-        if let StepResult::Failed(failure) = record.result {
+        let answer = executor.run(&attempt).await.map_err(|error| error.to_string())?;
+        if let StepResult::Failed(failure) = answer.result {
             return Err(format!("instrument_availability: `{id}` {failure}"));
         }
     }

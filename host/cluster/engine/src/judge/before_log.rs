@@ -22,7 +22,7 @@ impl Judge {
         inquiry: &Inquiry,
     ) -> Result<Option<Self>, EngineError> {
         let recorded = journal.recorded_summaries(&inquiry.id).await?;
-        if recorded.is_empty() {
+        if recorded.iter().all(|one| one.memory.is_none() && one.judge.is_none()) {
             return Ok(None);
         }
         let memories = || recorded.iter().filter_map(|one| one.memory.as_ref());

@@ -4,7 +4,7 @@ use inquisitor_alarms::{Conditions, Summary};
 use inquisitor_codec::decompress;
 use inquisitor_decision::Carryover;
 use inquisitor_journal::lineage::{Chunk, Succession, SuccessionKind};
-use inquisitor_journal::log::{Backlog, LogChange, Position, Reader, ReaderCheckpoint};
+use inquisitor_journal::log::{Backlog, Position, Reader, ReaderCheckpoint};
 use inquisitor_journal::{Command, Inquiry, Journal, JournalError};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::cause::Cause;
@@ -191,13 +191,9 @@ impl Judge {
             state: Some(store(journal, bytes, 0, (judge.verdict.began, judge.summary.time())).await?),
             further_blobs: judge.verdict.checkpoints.iter().map(|(_, blob)| blob.clone()).collect(),
         };
-        let change = LogChange::Advance(Reader::Judge, checkpoint);
-        commit(
-            journal,
-            "storing the judge's checkpoint",
-            Command::Log { inquiry: inquiry.clone(), change, with: None },
-        )
-        .await?;
+        let command =
+            Command::Advance { inquiry: inquiry.clone(), reader: Reader::Judge, checkpoint, with: None };
+        commit(journal, "storing the judge's checkpoint", command).await?;
         Ok(judge)
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::ops::Range;
 
 use inquisitor_alarms::{COMPARED_DELIVERIES, Round, RoundsByStep, is_each_reading_final};
-use inquisitor_decision::revisions::reads_alike;
+use inquisitor_decision::revisions::reads_same_rows;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_manifest::plan::Plan;
@@ -62,8 +62,7 @@ impl RecentRounds {
             let Some(own) = self.0.remove(&step.name) else { continue };
             let last_round = own.rounds.last().map(|round| round.started);
             if let Some(last_round) = last_round.or(own.inherited.map(|earlier| earlier.last_round))
-                && reads_alike(before, after, id)
-                && before.source_of_id(id) == after.source_of_id(id)
+                && reads_same_rows(before, after, id)
             {
                 let since = own.inherited.map_or(submitted, |earlier| earlier.since);
                 let inherited = Some(Inherited { since, last_round });

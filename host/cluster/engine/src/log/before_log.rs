@@ -26,7 +26,7 @@ impl<'a> RoundsInRecords<'a> {
     pub(crate) async fn next(&mut self, journal: &dyn Journal) -> Result<Option<Round>, EngineError> {
         let Some((number, record)) = self.records.next(journal).await? else { return Ok(None) };
         let plan = &self.inquiry.plan;
-        let mut round = load_round(journal, plan, &plan.steps[self.position], number, &record).await?;
+        let mut round = load_round(journal, plan, &plan.steps[self.position], number, &record.into()).await?;
         self.repeats.remove(&mut round);
         Ok(Some(round))
     }

@@ -3,7 +3,7 @@
 mod before_log;
 
 use inquisitor_journal::lineage::{Chunk, ChunkData};
-use inquisitor_journal::{Journal, JournalError, StepRecord, StepResult};
+use inquisitor_journal::{Answer, Journal, JournalError, StepResult};
 use inquisitor_log::Block;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_resources::blocking::spawn_blocking;
@@ -67,10 +67,10 @@ pub(crate) async fn read_block(
         ChunkData::Inline(bytes) | ChunkData::DatedInline(bytes, _) => bytes,
         ChunkData::Blob(digest) | ChunkData::DatedBlob(digest, _) => match journal.blob(&digest).await {
             Err(damage @ JournalError::Damaged { .. }) => {
-                let record = StepRecord::without_call(StepResult::Inline(Default::default()), first, last);
+                let answer = Answer::without_call(StepResult::Inline(Default::default()), first, last);
                 let steps = plan.steps.iter().filter(|step| counts(step));
                 return Ok(Block {
-                    rounds: steps.map(|step| damaged_round(plan, step, 1, &record, &damage)).collect(),
+                    rounds: steps.map(|step| damaged_round(plan, step, 1, &answer, &damage)).collect(),
                 });
             }
             bytes => bytes?,

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use inquisitor_journal::{Inquiry, StepRecord, StepResult, StepState};
+use inquisitor_journal::{Inquiry, StepResult, StepState};
 use inquisitor_values::Failure;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
@@ -55,10 +55,10 @@ impl Suspects {
         suspect.crashes += u32::from(suspect.executor.take().is_some());
     }
 
-    /// Notes that the step's executor returned a record. This clears the suspicion, unless the record reports
+    /// Notes that the step's executor has answered. This clears the suspicion, unless the result reports
     /// crashes of the host.
-    pub(crate) fn recorded(&self, position: usize, record: &StepRecord) {
-        match crashes(record) {
+    pub(crate) fn recorded(&self, position: usize, result: &StepResult) {
+        match crashes(result) {
             Some(crashes) => self.all().insert(position, Suspect { executor: None, crashes }),
             None => self.all().remove(&position),
         };
@@ -74,15 +74,15 @@ fn suspect(step: &StepState, until: Instant) -> Option<Suspect> {
         // The driver writes these kinds of record itself when no executor has returned one.
         matches!(record.result, StepResult::Skipped { .. } | StepResult::Failed(Failure::Host { .. }))
     });
-    match step.record.as_ref().and_then(crashes) {
+    match step.record.as_ref().and_then(|record| crashes(&record.result)) {
         Some(crashes) => Some(Suspect { executor: None, crashes }),
         None => is_open.then(|| Suspect { executor: Some((step.executor.clone(), until)), crashes: 0 }),
     }
 }
 
-/// Returns the number of host crashes if the record says that the step was abandoned because of them.
-fn crashes(record: &StepRecord) -> Option<u32> {
-    match &record.result {
+/// Returns the number of host crashes if the result says that the step was abandoned because of them.
+fn crashes(result: &StepResult) -> Option<u32> {
+    match result {
         StepResult::Failed(Failure::HostDied { times }) => Some(*times),
         _ => None,
     }

@@ -11,7 +11,7 @@ use inquisitor_journal::execution::{
     Assignment, Executor, Executors as _, InstrumentMessage, Lost, Offer, OnMessage,
 };
 use inquisitor_journal::{
-    Abort, Applied, Command, Inquiry, Journal as _, Refusal, Status, StepRecord, StepResult,
+    Abort, Answer, Applied, Command, Inquiry, Journal as _, Refusal, Status, StepResult,
 };
 use inquisitor_model::reading::Observation;
 use inquisitor_testing::{EPOCH, Heard, MemoryJournal, plan};
@@ -61,7 +61,7 @@ impl Drop for Dropped<'_> {
 
 #[async_trait]
 impl Executor for Remote {
-    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost> {
+    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<Answer, Lost> {
         self.given.lock().unwrap().push(assignment.clone());
         self.begun.notify_one();
         let mut dropped = Dropped(&self.dropped, false);
@@ -73,7 +73,7 @@ impl Executor for Remote {
         }
         dropped.1 = true;
         match &self.does {
-            Does::Record(result) => Ok(StepRecord::without_call(result.clone(), EPOCH, EPOCH)),
+            Does::Record(result) => Ok(Answer::without_call(result.clone(), EPOCH, EPOCH)),
             Does::Vanish => Err(Lost::silently("nothing was heard of it")),
             Does::Decline => Err(Lost::unstarted("it is stopping")),
             _ => Err(Lost::new("it went away")),
@@ -230,16 +230,16 @@ async fn a_record_that_comes_after_the_lease_was_given_to_another_is_refused() {
 
     #[async_trait]
     impl Executor for Late {
-        async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
+        async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<Answer, Lost> {
             let nothing = StepResult::Inline(Observation::default());
-            let record = StepRecord::without_call(nothing, EPOCH, EPOCH);
+            let record = Answer::without_call(nothing, EPOCH, EPOCH);
             let lost = self.lost.given.lock().unwrap()[0].clone();
             let late = Command::Record {
                 inquiry: lost.inquiry,
                 step: lost.step,
                 round: lost.round,
                 token: lost.token,
-                record: Box::new(record.clone()),
+                record: Box::new(record.clone().into()),
                 is_final: true,
             };
             if lost.step == assignment.step {

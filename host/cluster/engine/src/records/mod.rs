@@ -7,6 +7,7 @@ mod round;
 use inquisitor_journal::{Inquiry, Journal, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
 use inquisitor_model::reading::{Observation, Observed};
+use inquisitor_values::Timestamp;
 
 pub(crate) use self::once::OnceRecorded;
 use self::readings::readings_in;
@@ -46,24 +47,29 @@ pub(crate) fn observed(
     record: &StepRecord,
     readings: Option<Observation>,
 ) -> Result<Observed, String> {
-    if let (None, Some(failure)) = (&readings, failure_of(record)) {
+    if let (None, Some(failure)) = (&readings, failure_of(&record.result)) {
         return Err(failure);
     }
-    Ok(with_readings(step, record, readings.unwrap_or_default()))
+    Ok(with_readings(step, record.started, record.data_written, readings.unwrap_or_default()))
 }
 
-fn with_readings(step: &PlannedStep, record: &StepRecord, observation: Observation) -> Observed {
+fn with_readings(
+    step: &PlannedStep,
+    started: Timestamp,
+    data_written: Option<Timestamp>,
+    observation: Observation,
+) -> Observed {
     Observed {
         instrument: step.action.instrument().unwrap_or_default().into(),
         step: step.name.clone(),
-        time: record.data_written.map_or(record.started, |written| written.min(record.started)),
+        time: data_written.map_or(started, |written| written.min(started)),
         observation,
     }
 }
 
 /// Returns why a round did not complete.
-fn failure_of(record: &StepRecord) -> Option<String> {
-    match &record.result {
+pub(crate) fn failure_of(result: &StepResult) -> Option<String> {
+    match result {
         StepResult::Failed(failure) => Some(failure.to_string()),
         StepResult::Skipped { reason } => Some(format!("skipped: {reason}")),
         StepResult::Inline(_) | StepResult::Blob { .. } => None,

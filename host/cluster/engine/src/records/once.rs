@@ -39,7 +39,7 @@ impl OnceRecorded {
         for (position, state) in &inquiry.steps {
             let Some((step, record)) = plan.steps.get(*position).zip(state.record.as_ref()) else { continue };
             if counts(step) {
-                all.add_round(load_round(journal, plan, step, 0, record).await?);
+                all.add_round(load_round(journal, plan, step, 0, &record.clone().into()).await?);
             } else if only_sets(plan, step) {
                 let readings =
                     if has_checks { readings_in(journal, &step.name, record).await? } else { None };
@@ -58,9 +58,9 @@ impl OnceRecorded {
         readings: Option<Observation>,
     ) {
         if counts(step) {
-            return self.add_round(round_of(plan, step, 0, record, readings));
+            return self.add_round(round_of(plan, step, 0, &record.clone().into(), readings));
         }
-        if let Some(message) = failure_of(record) {
+        if let Some(message) = failure_of(&record.result) {
             let instrument = step.action.instrument().unwrap_or_default().into();
             self.failed_settings.push(StepFailure { instrument, step: step.name.clone(), message });
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use inquisitor_codec::decode_readings;
-use inquisitor_journal::{Journal, StepRecord, StepResult};
+use inquisitor_journal::{Journal, Salvaged, StepRecord, StepResult};
 use inquisitor_model::reading::{Observation, Reading};
 use inquisitor_values::Timestamp;
 
@@ -18,11 +18,21 @@ pub async fn readings_in(
     step: &str,
     record: &StepRecord,
 ) -> Result<Option<Observation>, EngineError> {
+    readings_of(journal, step, &record.salvaged, &record.result).await
+}
+
+/// Like [`readings_in`], for the parts of a record or of an answer.
+pub(crate) async fn readings_of(
+    journal: &dyn Journal,
+    step: &str,
+    failed: &[Salvaged],
+    result: &StepResult,
+) -> Result<Option<Observation>, EngineError> {
     let mut salvaged = Vec::new();
-    for attempt in &record.salvaged {
+    for attempt in failed {
         salvaged.push((attempt.started, load(journal, step, &attempt.readings).await?.unwrap_or_default()));
     }
-    Ok(join_attempts(salvaged, load(journal, step, &record.result).await?))
+    Ok(join_attempts(salvaged, load(journal, step, result).await?))
 }
 
 async fn load(

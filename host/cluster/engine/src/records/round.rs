@@ -1,6 +1,6 @@
-//! Turns the final record of a round into its form in the log.
+//! Turns the answer of a call into its round for the log.
 
-use inquisitor_journal::{Journal, JournalError, StepRecord, StepResult};
+use inquisitor_journal::{Answer, Journal, JournalError, StepResult};
 use inquisitor_log::{Delivery, Origin, Round};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
@@ -9,37 +9,37 @@ use inquisitor_model::loss::{Loss, Part};
 use inquisitor_model::reading::Observation;
 use inquisitor_values::Timestamp;
 
-use super::readings::readings_in;
+use super::readings::readings_of;
 use super::{failure_of, with_readings};
 use crate::error::EngineError;
 
-/// Loads the readings of a record, and returns its round. Damaged readings become a loss.
+/// Loads the readings of an answer, and returns its round. Damaged readings become a loss.
 pub(crate) async fn load_round(
     journal: &dyn Journal,
     plan: &Plan,
     step: &PlannedStep,
     number: u32,
-    record: &StepRecord,
+    answer: &Answer,
 ) -> Result<Round, EngineError> {
-    match readings_in(journal, &step.name, record).await {
+    match readings_of(journal, &step.name, &answer.salvaged, &answer.result).await {
         Err(EngineError::Journal(damage @ JournalError::Damaged { .. })) => {
-            Ok(damaged_round(plan, step, number, record, &damage))
+            Ok(damaged_round(plan, step, number, answer, &damage))
         }
-        readings => Ok(round_of(plan, step, number, record, readings?)),
+        readings => Ok(round_of(plan, step, number, answer, readings?)),
     }
 }
 
-/// Returns the round of a record whose readings cannot be read any more.
+/// Returns the round of an answer whose readings cannot be read any more.
 pub(crate) fn damaged_round(
     plan: &Plan,
     step: &PlannedStep,
     number: u32,
-    record: &StepRecord,
+    answer: &Answer,
     damage: &JournalError,
 ) -> Round {
-    let mut round = round_of(plan, step, number, record, None);
+    let mut round = round_of(plan, step, number, answer, None);
     round.failure = Some(damage.to_string());
-    round.losses.push(Loss::new(Part::Round, record.started, record.ended, Cause::Damaged));
+    round.losses.push(Loss::new(Part::Round, answer.trace.started, answer.trace.ended, Cause::Damaged));
     round
 }
 
@@ -47,40 +47,45 @@ pub(super) fn round_of(
     plan: &Plan,
     step: &PlannedStep,
     number: u32,
-    record: &StepRecord,
+    answer: &Answer,
     readings: Option<Observation>,
 ) -> Round {
     let source = plan.source_of_step(step);
     let interval = plan.probe_interval(step);
-    let has_rejected_rows = has_rejected_rows(plan, step, record);
-    let mut losses = record.losses.clone();
+    let has_rejected_rows = has_rejected_rows(plan, step, answer);
+    let mut losses = answer.trace.losses.clone();
     losses.retain(|loss| loss.what != Part::Round);
     // A server's next answer may lack the rejected rows. A file can be corrected, and pushed rows wait for the next round.
-    if let StepResult::Failed(failure) = &record.result
+    if let StepResult::Failed(failure) = &answer.result
         && has_rejected_rows
         && interval.is_some()
         && source.and_then(Substrate::url).is_some()
     {
         let mut cause = Cause::Failed { message: failure.to_string() };
         cause.shorten();
-        losses.push(Loss::new(Part::Round, record.started, record.ended, cause));
+        losses.push(Loss::new(Part::Round, answer.trace.started, answer.trace.ended, cause));
     }
     Round {
         number,
         origin: origin(source),
-        started: record.started,
-        ended: record.ended,
+        started: answer.trace.started,
+        ended: answer.trace.ended,
         // The rows of a first round may be from any time.
         previous_due: interval
             .filter(|_| number > 0)
-            .map_or(Timestamp::EPOCH, |interval| record.started - interval),
+            .map_or(Timestamp::EPOCH, |interval| answer.trace.started - interval),
         delivery: readings.as_ref().map(Delivery::of),
         is_backlog: false,
-        failure: failure_of(record),
+        failure: failure_of(&answer.result),
         has_rejected_rows,
-        is_cut_off: matches!(record.result, StepResult::Skipped { reason: SkipReason::InquiryStopped }),
+        is_cut_off: matches!(answer.result, StepResult::Skipped { reason: SkipReason::InquiryStopped }),
         losses,
-        observed: with_readings(step, record, readings.unwrap_or_default()),
+        observed: with_readings(
+            step,
+            answer.trace.started,
+            answer.trace.data_written,
+            readings.unwrap_or_default(),
+        ),
     }
 }
 
@@ -93,12 +98,12 @@ fn origin(source: Option<&Substrate>) -> Origin {
     }
 }
 
-fn has_rejected_rows(plan: &Plan, step: &PlannedStep, record: &StepRecord) -> bool {
-    let StepResult::Failed(failure) = &record.result else { return false };
+fn has_rejected_rows(plan: &Plan, step: &PlannedStep, answer: &Answer) -> bool {
+    let StepResult::Failed(failure) = &answer.result else { return false };
     let rows_came =
-        record.usage.peak_memory > 0 || plan.source_of_step(step).is_some_and(Substrate::is_read_once);
+        answer.trace.usage.peak_memory > 0 || plan.source_of_step(step).is_some_and(Substrate::is_read_once);
     // If an instrument has capabilities of its own and has read no rows, its device is the more likely cause.
     let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
-    let is_reader = record.usage.rows > 0 || instrument.is_some_and(|own| own.capabilities.is_empty());
-    record.has_unreadable_row() || (!failure.is_transient() && rows_came && is_reader)
+    let is_reader = answer.trace.usage.rows > 0 || instrument.is_some_and(|own| own.capabilities.is_empty());
+    answer.has_unreadable_row() || (!failure.is_transient() && rows_came && is_reader)
 }

@@ -4,8 +4,8 @@
 //! block for all. The watches have the same ticks, so their blocks share one commit.
 
 use futures::future::try_join_all;
-use inquisitor_journal::log::LogChange;
-use inquisitor_journal::{Command, FinishedRound, Inquiry, Journal, JournalError};
+use inquisitor_journal::log::TracedCall;
+use inquisitor_journal::{Command, Inquiry, Journal, JournalError, StepResult};
 use inquisitor_log::{Block, Round};
 use inquisitor_values::{TimeSpan, Timestamp};
 use parking_lot::Mutex;
@@ -25,21 +25,13 @@ const SHORT_TICK: TimeSpan = TimeSpan::from_millis(50);
 /// The time that a tick leaves for the commit, before a step's next round.
 const COMMIT_TIME: TimeSpan = TimeSpan::from_millis(100);
 
-/// A wide watch has several blocks for one tick. Reading the record of one round decompresses all records of its block.
+/// A wide watch has several blocks for one tick. Reading the trace of one round decompresses all traces of its block.
 const MAX_ROUNDS: usize = 32;
 
-/// The record that is committed together with a round.
-pub(super) enum Recording {
-    /// It is stored with the other records of its block.
-    InBlock(Box<FinishedRound>),
-    /// This command stores it. The round then has a block of its own.
-    Alone(Box<Command>),
-}
-
 struct Waiting {
-    /// `None` if the step's readings do not count.
+    /// `None` if the call has nothing for the readers of the log.
     round: Option<Round>,
-    recording: Recording,
+    call: TracedCall,
     committed: oneshot::Sender<()>,
 }
 
@@ -59,11 +51,11 @@ impl OpenBlock {
         journal: &dyn Journal,
         inquiry: &Inquiry,
         round: Option<Round>,
-        recording: Recording,
+        call: TracedCall,
         is_due: impl Future<Output = ()>,
     ) -> Result<(), EngineError> {
         let (sender, mut committed) = oneshot::channel();
-        self.waiting.lock().push(Waiting { round, recording, committed: sender });
+        self.waiting.lock().push(Waiting { round, call, committed: sender });
         let own_turn = async {
             is_due.await;
             self.repeats.lock().await
@@ -94,38 +86,27 @@ async fn commit_all(
 
     let mut rounds = rounds.into_iter();
     let mut senders = Vec::new();
-    let mut shared: Vec<(Block, Vec<FinishedRound>)> = Vec::new();
-    let mut commits = Vec::new();
-    for (Waiting { recording, committed, .. }, has_round) in waiting.into_iter().zip(has_round) {
-        let round = if has_round { rounds.next() } else { None };
-        senders.push(committed);
-        match recording {
-            Recording::Alone(command) => {
-                commits.push(commit_block(
-                    journal,
-                    inquiry,
-                    Block { rounds: Vec::from_iter(round) },
-                    *command,
-                ));
+    let mut blocks: Vec<(Block, Vec<TracedCall>)> = Vec::new();
+    for (Waiting { mut call, committed, .. }, has_round) in waiting.into_iter().zip(has_round) {
+        // First rounds get ledger entries of their own, so they share no block with later ones.
+        let fits =
+            |calls: &[TracedCall]| calls.len() < MAX_ROUNDS && (calls[0].round == 0) == (call.round == 0);
+        let (block, calls) = match blocks.last_mut() {
+            Some(last) if fits(&last.1) => last,
+            _ => blocks.push_mut(Default::default()),
+        };
+        if has_round && let Some(round) = rounds.next() {
+            // A replay needs the whole answer. So an answer that had repeats stays in its trace.
+            if matches!(&call.answer.result, StepResult::Inline(all) if *all == round.observed.observation) {
+                call.in_block = Some(block.rounds.len());
             }
-            Recording::InBlock(record) => match shared.last_mut() {
-                Some((block, records)) if records.len() < MAX_ROUNDS => {
-                    block.rounds.extend(round);
-                    records.push(*record);
-                }
-                _ => shared.push((Block { rounds: Vec::from_iter(round) }, vec![*record])),
-            },
+            block.rounds.push(round);
         }
+        calls.push(call);
+        senders.push(committed);
     }
-    for (block, rounds) in shared {
-        commits.push(commit_block(
-            journal,
-            inquiry,
-            block,
-            Command::Block { inquiry: inquiry.id.clone(), rounds },
-        ));
-    }
-    try_join_all(commits).await?;
+    try_join_all(blocks.into_iter().map(|(block, calls)| commit_block(journal, inquiry, block, calls)))
+        .await?;
 
     repeats.extend(delivered);
     for sender in senders {
@@ -139,10 +120,10 @@ async fn commit_block(
     journal: &dyn Journal,
     inquiry: &Inquiry,
     block: Block,
-    records: Command,
+    calls: Vec<TracedCall>,
 ) -> Result<(), EngineError> {
-    let change = LogChange::Append(store_block(journal, block).await?);
-    let command = Command::Log { inquiry: inquiry.id.clone(), change, with: Some(Box::new(records)) };
+    let command =
+        Command::Append { inquiry: inquiry.id.clone(), block: store_block(journal, block).await?, calls };
     commit(journal, "recording rounds", command).await.map(drop)
 }
 

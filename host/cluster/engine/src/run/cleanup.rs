@@ -66,7 +66,7 @@ impl Run<'_> {
             } else if let Some(message) = held_back(&inquiry.plan, step, |needed| progress.went_well(needed))
             {
                 let result = StepResult::Failed(Failure::Failed { message });
-                progress.note(step, &self.record_without_call(position, 0, so_far, result).await?);
+                progress.note(step, &self.end_without_call(position, 0, so_far, result).await?);
             } else if let Some(recorded) = self.step(position, 0, so_far, progress.state(step), None).await? {
                 progress.note(step, &recorded);
             }
@@ -180,7 +180,7 @@ pub(crate) async fn call_unrecorded(
         cancel,
         observer,
     };
-    match executor.run(&attempt).await.map(|record| record.result) {
+    match executor.run(&attempt).await.map(|answer| answer.result) {
         Ok(StepResult::Failed(failure)) => Some(bounded(failure.to_string())),
         Ok(_) => None,
         Err(error) => Some(format!("its result is unknown: {error}")),

@@ -70,12 +70,10 @@ impl Run<'_> {
         self.observer.event(&self.inquiry.id, event);
     }
 
-    /// The name of a step's session at its broker, if an earlier inquiry began that session.
-    pub(crate) fn inherited_subscription(&self, position: usize) -> Option<String> {
-        match self.inherited.get(&position) {
-            Some(inherited) => inherited.subscription.clone(),
-            None => self.inquiry.inherited_subscription(position),
-        }
+    /// Returns the name of a step's session at its broker.
+    pub(crate) fn subscription(&self, position: usize) -> String {
+        let inherited = self.inherited.get(&position).and_then(|one| one.subscription.clone());
+        inherited.unwrap_or_else(|| self.inquiry.subscription(position))
     }
 
     /// Returns the maximum number of steps that run at the same time.

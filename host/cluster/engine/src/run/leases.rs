@@ -1,4 +1,4 @@
-//! The leases that a driver keeps from round to round. A block renews the leases of its rounds, so a poll
+//! The leases that a driver keeps from round to round. A block renews the leases of its rounds, so a round
 //! needs no command of its own.
 
 use std::collections::BTreeMap;
@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use inquisitor_executor::Device;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
-use inquisitor_manifest::spec::Substrate;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -26,17 +25,15 @@ pub(crate) struct Exemption {
     _counted: Arc<()>,
 }
 
-/// Returns whether the step is a poll. A poll may run a round under its existing lease, before the journal
-/// knows of that round. A step is a poll only if losing such a round costs no more than one missed
-/// measurement.
+/// Returns whether each round of the step needs a lease of its own. That lease shows a later driver that a command may have
+/// been sent, and proves that this host may use an exclusive device.
 ///
-/// Other steps need a lease for each round. The lease fixes which pushed rows the round reads, and proves
-/// that the host may use a broker's session or an exclusive device.
-pub(super) fn is_poll(plan: &Plan, step: &PlannedStep) -> bool {
-    plan.probe_interval(step).is_some()
-        && !step.at_most_once
-        && !plan.source_of_step(step).is_some_and(Substrate::is_read_once)
-        && plan.capabilities_of_step(step).exclusive.is_empty()
+/// Any other round runs under its step's last lease, before the journal knows of it. If it is lost, a poll is missed, and
+/// the rows of an inbox wait for the next round.
+pub(super) fn needs_own_lease(plan: &Plan, step: &PlannedStep) -> bool {
+    plan.probe_interval(step).is_none()
+        || step.at_most_once
+        || !plan.capabilities_of_step(step).exclusive.is_empty()
 }
 
 impl Leases {

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_journal::{Inquiry, Journal, JournalError, Listening, StepRecord, StepResult};
+use inquisitor_journal::{Answer, Inquiry, Journal, JournalError, Listening, StepResult};
 use inquisitor_model::cause::Cause;
 use inquisitor_model::loss::{Loss, Part};
 use inquisitor_values::Timestamp;
@@ -54,19 +54,24 @@ impl Listeners {
         self.0.lock().clear();
     }
 
-    /// Adds a loss to the record, unless its attempt has read all input since the attempt before.
-    pub(super) fn note(&self, position: usize, record: &mut StepRecord) {
+    /// Adds a loss to the answer, unless its attempt has read all input since the attempt before.
+    pub(super) fn note(&self, position: usize, answer: &mut Answer) {
         let mut listeners = self.0.lock();
         if let Some(from) = listeners.remove(&position) {
-            if matches!(record.result, StepResult::Failed(_)) {
-                record.listening = Some(Listening::Interrupted);
+            if matches!(answer.result, StepResult::Failed(_)) {
+                answer.trace.listening = Some(Listening::Interrupted);
             }
-            if record.listening != Some(Listening::Continues) {
-                record.losses.push(Loss::new(Part::Window, from, record.ended, Cause::NotConnected));
+            if answer.trace.listening != Some(Listening::Continues) {
+                answer.trace.losses.push(Loss::new(
+                    Part::Window,
+                    from,
+                    answer.trace.ended,
+                    Cause::NotConnected,
+                ));
             }
         }
-        if record.listening.is_some() {
-            listeners.insert(position, record.ended);
+        if answer.trace.listening.is_some() {
+            listeners.insert(position, answer.trace.ended);
         }
     }
 }
@@ -89,9 +94,11 @@ mod tests {
                 None => StepResult::Failed(Failure::Cancelled),
             };
             let time = Timestamp::from_nanos(time);
-            let mut record = StepRecord { listening, ..StepRecord::without_call(result, time, time) };
-            listeners.note(0, &mut record);
-            spans.extend(record.losses.iter().map(|loss| (loss.from.as_nanos(), loss.until.as_nanos())));
+            let mut answer = Answer::without_call(result, time, time);
+            answer.trace.listening = listening;
+            listeners.note(0, &mut answer);
+            spans
+                .extend(answer.trace.losses.iter().map(|loss| (loss.from.as_nanos(), loss.until.as_nanos())));
         }
         assert_eq!(spans, [(2, 3), (3, 4), (4, 5), (6, 7)]);
     }

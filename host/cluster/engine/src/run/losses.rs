@@ -1,7 +1,7 @@
 //! Carries losses from one attempt of a round to the next. This is needed because findings read only a
 //! round's final record.
 
-use inquisitor_journal::{Inquiry, StepRecord, StepResult};
+use inquisitor_journal::{Answer, Inquiry, StepResult};
 use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::cause::Cause;
@@ -24,34 +24,41 @@ impl RoundLosses {
         Self { has_windows, submitted: inquiry.submitted, earlier: Vec::new() }
     }
 
-    /// Adds the losses of earlier attempts to a record. `was_interrupted` is true if an earlier attempt left
+    /// Adds the losses of earlier attempts to an answer. `was_interrupted` is true if an earlier attempt left
     /// no record.
-    pub(super) fn carry(&mut self, record: &mut StepRecord, was_interrupted: bool) {
+    pub(super) fn carry(&mut self, answer: &mut Answer, was_interrupted: bool) {
         let mut losses = std::mem::take(&mut self.earlier);
-        if record.result.is_completed() {
+        if answer.result.is_completed() {
             losses.retain(|loss| !loss.is_recoverable);
         }
         if self.has_windows && was_interrupted {
             losses.push(Loss::new(
                 Part::Window,
                 self.submitted,
-                record.started,
+                answer.trace.started,
                 Cause::StoppedWhileListening,
             ));
         }
-        if self.has_windows && matches!(record.result, StepResult::Failed(_)) && record.usage.peak_memory > 0
+        if self.has_windows
+            && matches!(answer.result, StepResult::Failed(_))
+            && answer.trace.usage.peak_memory > 0
         {
-            losses.push(Loss::new(Part::Window, record.started, record.ended, Cause::InstrumentFailed));
+            losses.push(Loss::new(
+                Part::Window,
+                answer.trace.started,
+                answer.trace.ended,
+                Cause::InstrumentFailed,
+            ));
         }
-        // Drop the earlier losses that this record reports again, whether with the same length or a greater
+        // Drop the earlier losses that this answer reports again, whether with the same length or a greater
         // one.
         losses.retain(|loss| {
             let is_same =
                 |own: &Loss| own.what == loss.what && (own.from == loss.from || own.what == Part::Page);
-            !record.losses.iter().any(is_same)
+            !answer.trace.losses.iter().any(is_same)
         });
-        record.losses.append(&mut losses);
-        self.earlier.clone_from(&record.losses);
+        answer.trace.losses.append(&mut losses);
+        self.earlier.clone_from(&answer.trace.losses);
     }
 }
 
@@ -61,23 +68,22 @@ mod tests {
 
     use super::*;
 
-    fn failed(losses: Vec<Loss>) -> StepRecord {
-        StepRecord {
-            losses,
-            ..StepRecord::without_call(
-                StepResult::Failed(Failure::Cancelled),
-                Timestamp::from_nanos(10),
-                Timestamp::from_nanos(20),
-            )
-        }
+    fn failed(losses: Vec<Loss>) -> Answer {
+        let mut answer = Answer::without_call(
+            StepResult::Failed(Failure::Cancelled),
+            Timestamp::from_nanos(10),
+            Timestamp::from_nanos(20),
+        );
+        answer.trace.losses = losses;
+        answer
     }
 
     fn cause(message: &str) -> Cause {
         Cause::Failed { message: message.to_owned() }
     }
 
-    fn completed() -> StepRecord {
-        StepRecord::without_call(
+    fn completed() -> Answer {
+        Answer::without_call(
             StepResult::Inline(Default::default()),
             Timestamp::from_nanos(30),
             Timestamp::from_nanos(40),
@@ -93,7 +99,7 @@ mod tests {
         let mut round = RoundLosses { has_windows: false, submitted: Timestamp::EPOCH, earlier: Vec::new() };
         let mut records = [failed(vec![page.clone()]), failed(Vec::new()), completed()];
         records.iter_mut().for_each(|record| round.carry(record, false));
-        assert_eq!(records.map(|record| record.losses), [vec![page.clone()], vec![page], vec![]]);
+        assert_eq!(records.map(|record| record.trace.losses), [vec![page.clone()], vec![page], vec![]]);
     }
 
     #[test]
@@ -106,7 +112,7 @@ mod tests {
         let mut round = RoundLosses { has_windows: false, submitted: Timestamp::EPOCH, earlier: Vec::new() };
         let mut records = [failed(rows.clone()), failed(Vec::new()), failed(rows.clone())];
         records.iter_mut().for_each(|record| round.carry(record, false));
-        assert!(records.iter().all(|record| record.losses == rows));
+        assert!(records.iter().all(|record| record.trace.losses == rows));
     }
 
     #[test]
@@ -114,11 +120,13 @@ mod tests {
         let mut round = RoundLosses { has_windows: true, submitted: Timestamp::EPOCH, earlier: Vec::new() };
         let mut first = failed(Vec::new());
         let mut second = completed();
-        first.usage.peak_memory = 1;
+        first.trace.usage.peak_memory = 1;
         round.carry(&mut first, false);
         round.carry(&mut second, true);
         assert_eq!(
-            Vec::from_iter(second.losses.iter().map(|loss| (loss.from.as_nanos(), loss.until.as_nanos()))),
+            Vec::from_iter(
+                second.trace.losses.iter().map(|loss| (loss.from.as_nanos(), loss.until.as_nanos()))
+            ),
             [(10, 20), (0, 30)]
         );
     }

@@ -1,6 +1,8 @@
-//! Runs the steps of one inquiry: their order, their leases, their retries and their records.
+//! Runs the steps of one inquiry: their order, their calls, and the records or rounds that they leave.
 
+mod attempts;
 mod blocks;
+mod call;
 mod cleanup;
 mod context;
 mod holds;
@@ -9,7 +11,9 @@ mod listeners;
 mod log_lines;
 mod losses;
 mod progress;
+mod retries;
 mod review;
+mod round;
 mod safeguards;
 mod salvage;
 mod schedule;
@@ -26,11 +30,11 @@ pub(crate) use self::holds::Holds;
 pub use self::holds::{Holder, device_holder};
 pub(crate) use self::listeners::Listeners;
 pub(crate) use self::log_lines::LogLines;
-pub(crate) use self::progress::{Done, Progress, Recorded};
+pub(crate) use self::progress::{Done, Finished, Progress};
+pub use self::retries::next_attempt;
 pub(crate) use self::review::broken;
 pub(crate) use self::safeguards::Safeguards;
 pub(crate) use self::salvage::Salvage;
 pub(crate) use self::schedule::{ReadySteps, RunningSteps, skip_reason};
 pub(crate) use self::sent_commands::sent_before;
 pub(crate) use self::settings::FailedSettings;
-pub use self::step::next_attempt;

@@ -3,9 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_journal::{Inquiry, KeptState, StepRecord, StepResult};
+use inquisitor_journal::{Answer, Inquiry, KeptState, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, Plan, PlannedStep};
-use inquisitor_values::{InstrumentId, Timestamp};
+use inquisitor_values::{Failure, InstrumentId, TimeSpan, Timestamp};
+
+use crate::records::failure_of;
 
 /// The progress of one step.
 #[derive(Debug, Clone, Copy, Default)]
@@ -24,6 +26,11 @@ pub(crate) struct StepProgress {
 }
 
 impl StepProgress {
+    /// Returns the number of attempts at a round that failed under an earlier driver.
+    pub(super) fn failed_in(&self, round: u32) -> u32 {
+        if self.leased.0 == round { self.leased.1 } else { 0 }
+    }
+
     /// Returns whether the round must not be attempted again: the step may run at most once, and an earlier
     /// attempt at this round may have run without leaving a record.
     pub(crate) fn is_spent(&self, step: &PlannedStep, round: u32) -> bool {
@@ -31,13 +38,43 @@ impl StepProgress {
     }
 }
 
-/// A round of a step for which the final record has been written.
-pub(crate) struct Recorded {
+/// A step, or a round of one, that has ended and is committed.
+pub(crate) struct Finished {
     pub(crate) position: usize,
     pub(crate) round: u32,
-    /// The attempt that was recorded last.
+    /// The number of the last attempt.
     pub(crate) attempt: u32,
-    pub(crate) record: StepRecord,
+    pub(crate) done: Done,
+    pub(crate) failure: Option<Failure>,
+    pub(crate) readings: usize,
+    /// The time that the instrument has taken.
+    pub(crate) took: TimeSpan,
+    state: Option<KeptState>,
+    pub(super) started: Timestamp,
+    pub(super) ended: Timestamp,
+    /// Why it has failed or was skipped.
+    pub(super) problem: Option<String>,
+    /// The record, for the checks of a test. A round has none.
+    pub(super) record: Option<Box<StepRecord>>,
+}
+
+impl Finished {
+    pub(super) fn new(position: usize, round: u32, attempt: u32, answer: &Answer) -> Self {
+        Self {
+            position,
+            round,
+            attempt,
+            done: Done::of(&answer.result),
+            failure: answer.result.failure().cloned(),
+            readings: answer.readings(),
+            took: answer.trace.usage.wall,
+            state: answer.trace.state.clone(),
+            started: answer.trace.started,
+            ended: answer.trace.ended,
+            problem: failure_of(&answer.result),
+            record: None,
+        }
+    }
 }
 
 /// How the last round of a step ended.
@@ -111,20 +148,19 @@ impl Progress {
         self.done.get(&position) == Some(&Done::Well)
     }
 
-    pub(crate) fn note(&mut self, step: &PlannedStep, recorded: &Recorded) {
-        let done = Done::of(&recorded.record.result);
-        if done == Done::Well {
-            self.states.note(step, &recorded.record);
+    pub(crate) fn note(&mut self, step: &PlannedStep, finished: &Finished) {
+        if finished.done == Done::Well {
+            self.states.note(step, finished.state.as_ref());
         }
-        self.done.insert(recorded.position, done);
+        self.done.insert(finished.position, finished.done);
         let so_far = StepProgress {
-            round: recorded.round,
-            attempts: recorded.attempt,
-            leased: (recorded.round, 0),
+            round: finished.round,
+            attempts: finished.attempt,
+            leased: (finished.round, 0),
             is_unrecorded: false,
-            ended: recorded.record.ended,
+            ended: finished.ended,
         };
-        self.steps.insert(recorded.position, so_far);
+        self.steps.insert(finished.position, so_far);
     }
 
     /// Returns whether a round of this step would have nothing to do. `with_rows` has the steps with unread pushes.
@@ -163,14 +199,14 @@ impl LastStates {
             .collect();
         records.sort_by_key(|(_, record)| record.ended);
         for (step, record) in records {
-            states.note(step, record);
+            states.note(step, record.state.as_ref());
         }
         states
     }
 
-    fn note(&mut self, step: &PlannedStep, record: &StepRecord) {
+    fn note(&mut self, step: &PlannedStep, state: Option<&KeptState>) {
         // The state that a self-test leaves must not influence measurements.
-        if let (Action::Observe { instrument, .. }, Some(state)) = (&step.action, &record.state) {
+        if let (Action::Observe { instrument, .. }, Some(state)) = (&step.action, state) {
             self.0.insert(instrument.clone(), state.clone());
         }
     }

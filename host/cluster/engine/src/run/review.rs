@@ -6,6 +6,7 @@ use inquisitor_journal::{Inquiry, StepRecord, StepResult};
 use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_model::cause::SkipReason;
 use inquisitor_model::finding::Decision;
+use inquisitor_values::Failure;
 
 use super::context::Run;
 use super::progress::{Done, Progress};
@@ -46,7 +47,7 @@ impl Run<'_> {
         if !has_passed && record.result.is_completed() {
             progress.done.insert(position, Done::WithFailedCheck);
         }
-        if let Some(stop) = broken(step, record) {
+        if let Some(stop) = broken(step, record.result.failure()) {
             return Ok(Some(stop));
         }
         if matches!(record.result, StepResult::Skipped { reason: SkipReason::InquiryStopped }) {
@@ -130,13 +131,14 @@ impl Run<'_> {
 }
 
 /// Returns the reason to stop the inquiry because of this record, or `None` if the inquiry continues.
-pub(crate) fn broken(step: &PlannedStep, record: &StepRecord) -> Option<Stop> {
-    match &record.result {
+pub(crate) fn broken(step: &PlannedStep, failure: Option<&Failure>) -> Option<Stop> {
+    let failure = failure?;
+    if matches!(step.action, Action::Ask { .. }) {
         // An operator who does not confirm wants the procedure to stop.
-        StepResult::Failed(_) if matches!(step.action, Action::Ask { .. }) => Some(Stop::Asked),
-        StepResult::Failed(failure) if step.break_on_failure => {
-            Some(Stop::Broken { step: step.name.clone(), message: failure.to_string() })
-        }
-        _ => None,
+        Some(Stop::Asked)
+    } else if step.break_on_failure {
+        Some(Stop::Broken { step: step.name.clone(), message: failure.to_string() })
+    } else {
+        None
     }
 }

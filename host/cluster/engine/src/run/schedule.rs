@@ -9,7 +9,7 @@ use inquisitor_manifest::plan::PlannedStep;
 use inquisitor_model::cause::SkipReason;
 
 use super::context::Run;
-use super::progress::{Done, Progress, Recorded};
+use super::progress::{Done, Finished, Progress};
 use crate::error::EngineError;
 use crate::signals::Stop;
 
@@ -20,7 +20,7 @@ pub(crate) fn skip_reason(steps: &[PlannedStep], missing: usize) -> String {
 
 /// The steps that are currently running.
 pub(crate) type RunningSteps<'a> =
-    FuturesUnordered<Pin<Box<dyn Future<Output = Result<Option<Recorded>, EngineError>> + Send + 'a>>>;
+    FuturesUnordered<Pin<Box<dyn Future<Output = Result<Option<Finished>, EngineError>> + Send + 'a>>>;
 
 impl Run<'_> {
     /// Runs the first round of the steps that are `wanted` and not done, in the plan's order. No step waits
@@ -58,7 +58,9 @@ impl Run<'_> {
             let step = &steps[recorded.position];
             progress.note(step, &recorded);
             ready_steps.finish(recorded.position);
-            if let Some(stop) = Box::pin(self.review(recorded.position, &recorded.record, progress)).await? {
+            if let Some(record) = &recorded.record
+                && let Some(stop) = Box::pin(self.review(recorded.position, record, progress)).await?
+            {
                 return Ok(Some(stop));
             }
         }

@@ -8,8 +8,8 @@ use inquisitor_executor::Devices;
 use inquisitor_journal::{Inquiry, Journal, JournalError, StepResult};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 
+use super::call::not_repeated;
 use super::cleanup::{cleans_up_too, cleanup_steps};
-use super::step::not_repeated;
 
 /// Returns the result of each one-time step that an earlier inquiry of the watch has run, by position. The readings stay with
 /// that inquiry.

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use inquisitor_journal::{Inquiry, StepRecord};
+use inquisitor_journal::Inquiry;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_model::cause::Cause;
 use inquisitor_model::loss::{Loss, Part};
@@ -26,15 +26,15 @@ impl FailedSettings {
         for (position, state) in &inquiry.steps {
             let earlier = state.history.last().map(|(_, record)| record);
             if let Some(record) = state.record.as_ref().or(earlier) {
-                settings.note(&inquiry.plan, *position, record);
+                settings.note(&inquiry.plan, *position, record.result.is_completed());
             }
         }
         settings
     }
 
-    /// Notes the final record of a round.
-    pub(super) fn note(&self, plan: &Plan, position: usize, record: &StepRecord) {
-        if record.result.is_completed() {
+    /// Notes how a round has ended.
+    pub(super) fn note(&self, plan: &Plan, position: usize, is_completed: bool) {
+        if is_completed {
             self.0.lock().remove(&position);
         } else if plan.sets_device(&plan.steps[position]) {
             self.0.lock().insert(position);
@@ -74,9 +74,7 @@ pub(super) fn may_be_outvoted(plan: &Plan, failed: &PlannedStep, step: &PlannedS
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::StepResult;
     use inquisitor_manifest::plan::Action;
-    use inquisitor_values::Failure;
 
     use super::*;
 
@@ -98,10 +96,6 @@ mod tests {
         plan
     }
 
-    fn record(result: StepResult) -> StepRecord {
-        StepRecord::without_call(result, Timestamp::EPOCH, Timestamp::EPOCH)
-    }
-
     fn in_doubt(settings: &FailedSettings, plan: &Plan) -> Vec<usize> {
         let has_loss =
             |step: &usize| settings.loss(plan, *step, Timestamp::EPOCH, Timestamp::EPOCH).is_some();
@@ -112,9 +106,9 @@ mod tests {
     fn later_measurements_are_in_doubt_until_the_setting_succeeds() {
         let plan = plan(&[("before", true), ("supply", false), ("first", true), ("second", true)]);
         let settings = FailedSettings::default();
-        settings.note(&plan, 1, &record(StepResult::Failed(Failure::Cancelled)));
+        settings.note(&plan, 1, false);
         assert_eq!(in_doubt(&settings, &plan), [2, 3]);
-        settings.note(&plan, 1, &record(StepResult::Inline(Default::default())));
+        settings.note(&plan, 1, true);
         assert!(in_doubt(&settings, &plan).is_empty());
     }
 
@@ -124,7 +118,7 @@ mod tests {
             let mut plan = plan(&[("first", counts), ("second", true)]);
             plan.arbitration.max_faulty = max_faulty;
             let settings = FailedSettings::default();
-            settings.note(&plan, 0, &record(StepResult::Failed(Failure::Cancelled)));
+            settings.note(&plan, 0, false);
             assert_eq!(in_doubt(&settings, &plan), expected);
         }
     }

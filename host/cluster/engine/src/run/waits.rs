@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use inquisitor_journal::events::Event;
-use inquisitor_journal::{StepRecord, StepResult};
+use inquisitor_journal::{Answer, StepRecord, StepResult};
 use inquisitor_manifest::plan::PlannedStep;
 
 use super::context::Run;
 use super::settling::{Settled, Settling};
 use crate::commit::load;
 use crate::error::EngineError;
-use crate::records::outcome;
+use crate::records::readings::readings_of;
 
 /// How often the driver looks for the answer. Any member may commit it.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -24,30 +24,31 @@ impl Run<'_> {
         }
     }
 
-    /// Returns whether a step with `stable` ends with this attempt. If the quantity will never be stable, `record`
+    /// Returns whether a step with `stable` ends with this attempt. If the quantity will never be stable, `answer`
     /// is replaced by that failure.
     pub(super) async fn is_last_reading(
         &self,
         step: &PlannedStep,
         settling: &mut Settling<'_>,
-        record: &mut StepRecord,
+        answer: &mut Answer,
     ) -> Result<bool, EngineError> {
-        let Ok(observed) = outcome(self.journal, step, record).await? else { return Ok(true) };
-        match settling.add(&observed.observation, tokio::time::Instant::now()) {
+        let readings = readings_of(self.journal, &step.name, &answer.salvaged, &answer.result).await?;
+        let Some(readings) = readings else { return Ok(true) };
+        match settling.add(&readings, tokio::time::Instant::now()) {
             Settled::Yes => Ok(true),
             Settled::NotYet { fraction, message } => {
                 self.emit(Event::StepProgress { step: step.name.clone(), fraction, message });
                 Ok(false)
             }
             Settled::Never(failure) => {
-                let failed =
-                    StepRecord::without_call(StepResult::Failed(failure), record.started, record.ended);
                 // A replay of the session's later steps needs the recording.
-                *record = StepRecord {
-                    recording: record.recording.take(),
-                    sent_readings: std::mem::take(&mut record.sent_readings),
-                    ..failed
-                };
+                let recording = answer.trace.recording.take();
+                *answer = Answer::without_call(
+                    StepResult::Failed(failure),
+                    answer.trace.started,
+                    answer.trace.ended,
+                );
+                answer.trace.recording = recording;
                 Ok(true)
             }
         }

@@ -1,35 +1,45 @@
-//! Reads the latest readings of an inquiry, as many as a chart or a sparkline shows. Where the inquiry has too few,
-//! they continue from before its edit.
+//! Reads the latest readings of an inquiry, as many as a chart or a sparkline shows.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use inquisitor_decision::revisions::Combined;
 use inquisitor_journal::lineage::{Chunks, Link};
 use inquisitor_journal::{Journal, JournalError, StepRecord};
 use inquisitor_manifest::plan::Plan;
-use inquisitor_model::reading::Observed;
+use inquisitor_model::reading::{CLOCK_TOLERANCE, Observed};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::reader::{SeriesReader, observed_for};
 use super::revisions::Revisions;
+use crate::commit::last_attempt;
 use crate::error::EngineError;
-use crate::records::counts;
-use crate::records::outcome;
+use crate::records::{counts, outcome};
 
-/// Limits on how much is read. The last round of each step is always read completely.
+/// Limits on how much of a watch is read.
 #[derive(Clone, Copy)]
 pub struct Depth {
-    /// The number of rounds to read, summed over all steps.
-    pub rounds: usize,
-    /// The number of readings to read, summed over all steps.
+    /// The number of readings of each series.
+    pub each: usize,
+    /// The approximate number of readings of all series together.
     pub readings: usize,
 }
 
-/// Readings that have been found. Large rounds are not loaded yet, so that the caller can first reserve memory.
-pub struct LatestReadings {
-    before_edit: Vec<Observed>,
-    /// Each record with the position of its step. The records of a step are in their order.
-    records: Vec<(usize, StepRecord)>,
+/// Readings that have been found. They are not loaded yet, so that the caller can first reserve memory.
+pub struct LatestReadings(Found);
+
+enum Found {
+    /// The record of each step of an inquiry that has no series, with the position of the step.
+    Records(Vec<(usize, StepRecord)>),
+    Series(Box<InSeries>),
+}
+
+struct InSeries {
+    revisions: Revisions,
+    reader: SeriesReader,
+    times: Range<Timestamp>,
+    instruments: BTreeSet<String>,
+    each: usize,
 }
 
 impl LatestReadings {
@@ -44,46 +54,43 @@ impl LatestReadings {
         is_wanted: impl Fn(&str) -> bool,
         depth: Depth,
     ) -> Result<Self, EngineError> {
-        let mut steps = Vec::new();
-        for (position, step) in plan.steps.iter().enumerate().filter(|(_, step)| counts(step)) {
-            steps.extend(step.action.instrument().filter(|id| is_wanted(id)).map(|id| (position, id)));
+        if plan.is_continuous() {
+            let instruments =
+                plan.instruments.keys().filter(|id| is_wanted(id)).map(ToString::to_string).collect();
+            return Ok(Self(Found::Series(Box::new(
+                InSeries::find(journal, id, plan, instruments, depth).await?,
+            ))));
         }
         let mut records = Vec::new();
-        let mut lacking = BTreeSet::new();
-        for &(position, instrument) in &steps {
-            let wanted = depth.rounds.div_ceil(steps.len());
-            let latest = journal.latest_records(id, position, wanted).await?;
-            if latest.len() < wanted.min(plan.execution.history as usize) {
-                lacking.insert(instrument);
+        for (position, step) in plan.steps.iter().enumerate() {
+            if counts(step) && step.action.instrument().is_some_and(&is_wanted) {
+                records.extend(last_attempt(journal, id, position).await?.map(|record| (position, record)));
             }
-            let first = records.len();
-            let mut readings = 0;
-            for record in latest.into_iter().filter(StepRecord::has_observation) {
-                readings += record.readings();
-                if readings > depth.readings / steps.len() && records.len() > first {
-                    break;
-                }
-                records.push((position, record));
-            }
-            records[first..].reverse();
         }
-        Ok(Self { before_edit: before_the_edit(journal, id, plan, &lacking).await?, records })
+        Ok(Self(Found::Records(records)))
     }
 
-    /// Returns the number of readings.
+    /// Returns an upper bound on the number of readings.
     pub fn count(&self) -> usize {
-        let in_series: usize = self.before_edit.iter().map(|one| one.observation.len()).sum();
-        let in_records: usize = self.records.iter().map(|(_, record)| record.readings()).sum();
-        in_series + in_records
+        match &self.0 {
+            Found::Records(records) => records.iter().map(|(_, record)| record.readings()).sum(),
+            Found::Series(series) => {
+                usize::try_from(series.reader.at_most(&series.times)).unwrap_or(usize::MAX)
+            }
+        }
     }
 
-    /// Loads the readings. A damaged round is left out, so that it cannot take down the page that reports it.
+    /// Loads the readings. Damaged ones are left out, so that they cannot take down the page that reports them.
     ///
     /// # Errors
     /// If the journal cannot be read.
     pub async fn read(self, journal: &dyn Journal, plan: &Plan) -> Result<Vec<Observed>, EngineError> {
-        let mut observed = self.before_edit;
-        for (position, record) in self.records {
+        let records = match self.0 {
+            Found::Series(series) => return series.read(journal, plan).await,
+            Found::Records(records) => records,
+        };
+        let mut observed = Vec::new();
+        for (position, record) in records {
             match outcome(journal, &plan.steps[position], &record).await {
                 Err(EngineError::Journal(JournalError::Damaged { .. })) => {}
                 read => observed.extend(read?),
@@ -93,32 +100,38 @@ impl LatestReadings {
     }
 }
 
-/// Returns the latest readings of these instruments from before a running inquiry took over, as far back as its history
-/// can reach. Readings under another calibration are left out.
-async fn before_the_edit(
-    journal: &dyn Journal,
-    id: &InquiryId,
-    plan: &Plan,
-    instruments: &BTreeSet<&str>,
-) -> Result<Vec<Observed>, EngineError> {
-    let is_running_edit =
-        matches!(journal.lineage(id).await?.0, Link { takeover: Some(_), successor: None, .. });
-    if instruments.is_empty() || !is_running_edit {
-        return Ok(Vec::new());
-    }
-    let from = Timestamp::now() - plan.longest_interval() * plan.execution.history.into();
-    let mut revisions = Revisions::of(journal, id, &(from..Timestamp::MAX)).await?;
-    let question = Combined::of(plan, &revisions.replaced());
-    let times = from..revisions.newest.submitted;
-    if !revisions.drop_newest() {
-        return Ok(Vec::new());
+impl InSeries {
+    async fn find(
+        journal: &dyn Journal,
+        id: &InquiryId,
+        plan: &Plan,
+        instruments: BTreeSet<String>,
+        depth: Depth,
+    ) -> Result<Self, EngineError> {
+        // A watch that was edited a moment ago goes on from the readings before the edit.
+        let mut from = Timestamp::MAX;
+        if let Link { takeover: Some(_), successor: None, .. } = journal.lineage(id).await?.0 {
+            from = Timestamp::now() - plan.longest_interval() * plan.execution.history.into();
+        }
+        let revisions = Revisions::of(journal, id, &(from..Timestamp::MAX)).await?;
+
+        let all = Timestamp::MIN..Timestamp::MAX;
+        let only = if instruments.len() == 1 { instruments.first().map(String::as_str) } else { None };
+        let mut reader = SeriesReader::open(journal, &revisions, Chunks::Touching(all.clone()), only).await?;
+        reader.retain_imports(|_| false);
+        let end = revisions.newest.status.ended().map_or(Timestamp::MAX, |ended| ended + CLOCK_TOLERANCE);
+        let times = reader.start_of_last(depth.readings as u64, end)..end;
+        Ok(Self { revisions, reader, times, instruments, each: depth.each })
     }
 
-    let reader = SeriesReader::open(journal, &revisions, Chunks::Touching(times.clone()), None).await?;
-    let latest = reader.latest_window(&times);
-    // A damaged chunk leaves a gap in the chart.
-    let (readings, _) = reader.read_sound(journal, latest, u64::MAX).await?;
-    let mut observed = observed_for(readings, &question);
-    observed.retain(|one| instruments.contains(one.instrument.as_str()));
-    Ok(observed)
+    /// Readings under another calibration are left out.
+    async fn read(self, journal: &dyn Journal, plan: &Plan) -> Result<Vec<Observed>, EngineError> {
+        let Self { revisions, reader, times, instruments, each } = self;
+        let (readings, _) = reader.read_sound(journal, times, u64::MAX).await?;
+        let submitted = revisions.at(Timestamp::MIN).submitted..=revisions.newest.submitted;
+        let latest = readings.of_inquiries(&submitted).latest(each);
+        let mut observed = observed_for(latest, &Combined::of(plan, &revisions.replaced()));
+        observed.retain(|one| instruments.contains(one.instrument.as_str()));
+        Ok(observed)
+    }
 }

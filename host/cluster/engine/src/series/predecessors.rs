@@ -1,7 +1,7 @@
 //! Finds out since when an instrument has been watched. A log that could not be read during an edit has rows from
 //! before that edit, and they belong to the series. A probe that was swapped may send rows from its earlier place.
 
-use inquisitor_decision::revisions::{earlier_reader, reads_alike, reads_same_probe};
+use inquisitor_decision::revisions::{earlier_reader, reads_same_probe, reads_same_rows};
 use inquisitor_journal::lineage::SuccessionKind;
 use inquisitor_journal::{Inquiry, Journal, JournalError};
 use inquisitor_values::{InstrumentId, Timestamp};
@@ -43,10 +43,9 @@ impl<'a> Predecessors<'a> {
         while since > earliest
             && let Some(earlier) = self.get(journal, position).await?
         {
-            let has_same_source = earlier.plan.source_of_id(instrument) == plan.source_of_id(instrument);
             // The verdict goes on when a new file joins, and covers all of its rows.
             let has_joined = is_continuation && !earlier.plan.instruments.contains_key(instrument);
-            if !has_joined && (!has_same_source || !reads_alike(&earlier.plan, plan, instrument)) {
+            if !has_joined && !reads_same_rows(&earlier.plan, plan, instrument) {
                 return Ok(since.max(earliest));
             }
             is_continuation = journal.lineage(&earlier.id).await?.0.kind == SuccessionKind::Continuation;

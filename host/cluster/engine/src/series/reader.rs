@@ -202,6 +202,26 @@ impl SeriesReader {
         windows[windows.len().saturating_sub(2)].start..times.end
     }
 
+    /// Returns the time from which there are about this many readings before `end`.
+    pub(crate) fn start_of_last(&self, readings: u64, end: Timestamp) -> Timestamp {
+        let mut ends = Vec::new();
+        for chunk in &self.chunks {
+            // One row from a clock that is ahead must not make a chunk the latest for ever.
+            if let Some((first, last)) = chunk.span().filter(|(first, _)| *first < end) {
+                ends.push((if last > Timestamp::now() { first } else { last }, chunk.readings));
+            }
+        }
+        ends.sort_unstable();
+        let mut found = 0;
+        for (last, more) in ends.into_iter().rev() {
+            if found >= readings {
+                return last + TimeSpan::NANOSECOND;
+            }
+            found += more;
+        }
+        Timestamp::MIN
+    }
+
     /// Fails if a chunk or a round of the range is damaged. A response that is streamed cannot say so once it has begun.
     ///
     /// # Errors

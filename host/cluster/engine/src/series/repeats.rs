@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use inquisitor_decision::revisions::reads_alike;
+use inquisitor_decision::revisions::reads_same_rows;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_log::{Origin, Repeats, Round};
@@ -78,7 +78,9 @@ async fn resume(journal: &dyn Journal, inquiry: &Inquiry, round: &mut Round) -> 
             records = journal.latest_records(&searched.id, position, usize::MAX).await?;
         }
         if let Some(record) = records.iter().find(|record| record.readings() > 0) {
-            repeats.remove(&mut load_round(journal, plan, &plan.steps[position], 0, record).await?);
+            repeats.remove(
+                &mut load_round(journal, plan, &plan.steps[position], 0, &record.clone().into()).await?,
+            );
             break;
         }
         if records.len() >= plan.execution.history as usize {
@@ -89,8 +91,7 @@ async fn resume(journal: &dyn Journal, inquiry: &Inquiry, round: &mut Round) -> 
         }
         let Some(replaced) = journal.replaced(&searched.id).await? else { break };
         let Some(before) = journal.definition(&replaced).await? else { break };
-        let has_same_source = before.plan.source_of_id(instrument) == inquiry.plan.source_of_id(instrument);
-        if !has_same_source || !reads_alike(&before.plan, &inquiry.plan, instrument) {
+        if !reads_same_rows(&before.plan, &inquiry.plan, instrument) {
             break;
         }
         earlier = Some(before);

@@ -11,7 +11,8 @@ use inquisitor_journal::lineage::{
 };
 use inquisitor_journal::log::{Backlog, Position, Reader, RecordedSummaries};
 use inquisitor_journal::{
-    Applied, AttemptStore, Checkpoint, Command, Inquiry, Journal, JournalError, LineageStore, StepRecord,
+    Applied, AttemptStore, Checkpoint, Command, InboxRows, Inquiry, Journal, JournalError, LineageStore,
+    StepRecord,
 };
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{DataFormat, Digest, InquiryId, Timestamp};
@@ -51,7 +52,7 @@ impl AttemptStore for Bridge {
         on(&self.real, async move { member.inquiry(&id).await }).await
     }
 
-    async fn pushed(&self, id: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+    async fn pushed(&self, id: &InquiryId, step: usize) -> Result<InboxRows, JournalError> {
         let member = self.member.clone();
         let id = id.to_owned();
         on(&self.real, async move { member.pushed(&id, step).await }).await

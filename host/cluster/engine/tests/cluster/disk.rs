@@ -11,10 +11,7 @@ use inquisitor_engine::{Drive, Engine};
 use inquisitor_executor::{ExecutorConfig, LocalExecutor};
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
-use inquisitor_journal::log::LogChange;
-use inquisitor_journal::{
-    AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult,
-};
+use inquisitor_journal::{Answer, AttemptStore as _, Command, Journal as _, LineageStore as _, StepResult};
 use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_runtime::{Runtime, RuntimeConfig};
 use inquisitor_values::{Digest, InquiryId, TimeSpan, Timestamp};
@@ -30,7 +27,7 @@ struct Sensors;
 
 #[async_trait]
 impl Executor for Sensors {
-    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
+    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<Answer, Lost> {
         let noise = drawn(assignment.step as u64, assignment.round.into(), 5_000_000);
         let time = time_at(assignment.round.into()) + TimeSpan::from_nanos(noise.unsigned_abs());
         let value = Value::Number((45 + noise % 10) as f64 / 10.0);
@@ -43,7 +40,7 @@ impl Executor for Sensors {
             time: None,
             attributes: Default::default(),
         };
-        Ok(StepRecord::without_call(
+        Ok(Answer::without_call(
             StepResult::Inline(Observation { readings: vec![reading], series: Vec::new() }),
             time,
             time,
@@ -57,7 +54,7 @@ struct Checkpoints(Mutex<BTreeSet<Digest>>);
 
 impl Wiretap for Checkpoints {
     fn is_answered(&self, command: &Command) -> bool {
-        if let Command::Log { change: LogChange::Advance(_, checkpoint), .. } = command {
+        if let Command::Advance { checkpoint, .. } = command {
             self.0.lock().unwrap().extend(checkpoint.further_blobs.iter().cloned());
         }
         true

@@ -15,9 +15,7 @@ use inquisitor_executor::{ExecutorConfig, LocalExecutor};
 use inquisitor_journal::events::Silent;
 use inquisitor_journal::execution::{Assignment, Executor, Executors as _, Lost, Offer, OnMessage};
 use inquisitor_journal::lineage::{Period, Succession, Takeover};
-use inquisitor_journal::{
-    AttemptStore as _, Command, Journal as _, LineageStore as _, StepRecord, StepResult,
-};
+use inquisitor_journal::{Answer, AttemptStore as _, Command, Journal as _, LineageStore as _, StepResult};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::alarm::AlarmCause;
 use inquisitor_model::finding::{Finding, Verdict};
@@ -158,7 +156,7 @@ struct Loggers {
 
 #[async_trait]
 impl Executor for Loggers {
-    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
+    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<Answer, Lost> {
         let minute = 60 * (assignment.inquiry.parse().unwrap_or(0) + i64::from(assignment.round));
         let observation = match &self.plan.steps[assignment.step].action {
             Action::Observe { instrument, .. } => readings(
@@ -168,7 +166,7 @@ impl Executor for Loggers {
             _ => Observation::default(),
         };
         let time = START + self.start.elapsed().into();
-        Ok(StepRecord::without_call(StepResult::Inline(observation), time, time))
+        Ok(Answer::without_call(StepResult::Inline(observation), time, time))
     }
 }
 

@@ -14,7 +14,7 @@ use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::{
     Assignment, Declined, Executor, InstrumentMessage, Lost, Offer, OnMessage, Worker,
 };
-use inquisitor_journal::{Attached, AttemptStore as _, Inquiry, Status, StepRecord, StepResult};
+use inquisitor_journal::{Answer, Attached, AttemptStore as _, Inquiry, Status, StepResult};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::reading::Observation;
 use inquisitor_runtime::{Runtime, RuntimeConfig};
@@ -49,7 +49,7 @@ impl Drop for Dropped<'_> {
 
 #[async_trait]
 impl Executor for Double {
-    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost> {
+    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<Answer, Lost> {
         self.given.lock().unwrap().push(assignment.clone());
         let mut dropped = Dropped(self, false);
         on_message(InstrumentMessage::Progress { fraction: 1.0, message: "done".into() });
@@ -59,12 +59,12 @@ impl Executor for Double {
         let member = self.member.upgrade().ok_or_else(|| Lost::new("gone"))?;
         let transcript = format!("what step {} saw", assignment.step).into_bytes();
         let transcript = member.put_blob(transcript).await.map_err(|error| Lost::new(error.to_string()))?;
-        let mut record = StepRecord::without_call(
+        let mut record = Answer::without_call(
             StepResult::Inline(Observation::default()),
             Timestamp::from_nanos(1),
             Timestamp::from_nanos(2),
         );
-        record.transcript = Some(Attached::Blob(transcript));
+        record.trace.transcript = Some(Attached::Blob(transcript));
         dropped.1 = true;
         Ok(record)
     }

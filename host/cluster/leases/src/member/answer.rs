@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
+use inquisitor_journal::InboxRows;
 use inquisitor_peer::{
     Body, Credentials, Payload, PeerIdentity, Refusal, Request, Response, Tunnel, WorkerHandler,
 };
@@ -91,7 +92,8 @@ impl WorkerService {
             protocol::PUSHED => {
                 let (id, step): StepOf = decode(body).await?;
                 let store = leased(worker.holds(|lease| lease.inquiry == id && lease.step == step))?;
-                let batches = store.pushed(&id, step).await.map_err(failed)?;
+                let InboxRows { batches, end } = store.pushed(&id, step).await.map_err(failed)?;
+                worker.note_inbox_end(&id, step, end);
                 encode(
                     &batches
                         .into_iter()

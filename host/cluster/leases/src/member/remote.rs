@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use inquisitor_journal::execution::{Assignment, Executor, Lost, OnMessage};
-use inquisitor_journal::{StepRecord, StepResult};
+use inquisitor_journal::{Answer, InboxEnd, StepResult, Trace};
 use inquisitor_peer::Body;
-use inquisitor_values::{DataFormat, Digest, Failure};
+use inquisitor_values::{DataFormat, Digest, Failure, InquiryId};
 use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
@@ -46,6 +46,8 @@ struct Lease {
     /// The sender that passes on the attempt's stream when the worker claims the lease. `None` after the
     /// claim.
     unclaimed: Option<oneshot::Sender<Claim>>,
+    /// How far the worker was given the step's inbox.
+    inbox_end: Option<InboxEnd>,
 }
 
 /// A worker's claim of an attempt: the stream of the attempt's frames, and a guard. Dropping the guard tells
@@ -101,6 +103,14 @@ impl RemoteWorker {
         self.state.lock().leases.len()
     }
 
+    pub(super) fn note_inbox_end(&self, inquiry: &InquiryId, step: usize, end: Option<InboxEnd>) {
+        for lease in self.state.lock().leases.values_mut() {
+            if lease.assignment.inquiry == *inquiry && lease.assignment.step == step {
+                lease.inbox_end = end;
+            }
+        }
+    }
+
     pub(super) fn note_stored(&self, digest: Digest, bytes: u64) {
         self.state.lock().stored.put(digest, bytes);
     }
@@ -113,7 +123,10 @@ impl RemoteWorker {
         }
         state.last_ticket += 1;
         let (ticket, (driver, claimed)) = (state.last_ticket, oneshot::channel());
-        state.leases.insert(ticket, Lease { assignment: assignment.clone(), unclaimed: Some(driver) });
+        state.leases.insert(
+            ticket,
+            Lease { assignment: assignment.clone(), unclaimed: Some(driver), inbox_end: None },
+        );
         state.orders.push(Order {
             ticket,
             assignment: assignment.clone(),
@@ -128,37 +141,35 @@ impl RemoteWorker {
     /// Returns the total size of the blobs that a record refers to. The worker must have stored these blobs
     /// itself. Otherwise it could name any blob as the instrument's state, and read that blob with its next
     /// lease.
-    fn size_of_blobs(&self, record: &StepRecord) -> Result<u64, Lost> {
+    fn size_of_blobs(&self, answer: &Answer) -> Result<u64, Lost> {
         let state = self.state.lock();
         let foreign =
             |digest| Lost::new(format!("its record names the blob {digest:.64}, which it has not stored"));
-        record.blobs().map(|digest| state.stored.peek(digest).ok_or_else(|| foreign(digest))).sum()
+        answer.blobs().map(|digest| state.stored.peek(digest).ok_or_else(|| foreign(digest))).sum()
     }
 }
 
 #[async_trait]
 impl Executor for RemoteWorker {
-    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost> {
-        let (_ticket, claimed) = self.order(assignment)?;
+    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<Answer, Lost> {
+        let (ticket, claimed) = self.order(assignment)?;
         let Ok(Ok((mut body, _over))) = timeout(STEP_LEASE, claimed).await else {
             return Err(Lost::unstarted("it left before it began the attempt"));
         };
-        let (record, json_bytes) = stream::receive(&mut body, &on_message).await?;
-        let bytes = self.size_of_blobs(&record)? + json_bytes as u64;
+        let (mut answer, json_bytes) = stream::receive(&mut body, &on_message).await?;
+        // A worker must not decide which rows count as read.
+        answer.trace.inbox_end =
+            self.state.lock().leases.get(&ticket.number).and_then(|lease| lease.inbox_end);
+        let bytes = self.size_of_blobs(&answer)? + json_bytes as u64;
         // Workers do not know the quotas, so the leader enforces them.
         match self.member.exceeded_limit(&assignment.scope.tenant, bytes) {
             Some(message) => {
                 let failure = Failure::Unavailable { message, retry_after: None };
-                let refused =
-                    StepRecord::without_call(StepResult::Failed(failure), record.started, record.ended);
-                Ok(StepRecord {
-                    usage: record.usage,
-                    denials: record.denials,
-                    losses: record.losses,
-                    ..refused
-                })
+                let Trace { usage, denials, losses, inbox_end, started, ended, .. } = answer.trace;
+                let trace = Trace { usage, denials, losses, inbox_end, started, ended, ..Trace::default() };
+                Ok(Answer { result: StepResult::Failed(failure), salvaged: Vec::new(), trace })
             }
-            None => Ok(record),
+            None => Ok(answer),
         }
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use inquisitor_journal::{AttemptStore, Inquiry, JournalError};
+use inquisitor_journal::{AttemptStore, InboxRows, Inquiry, JournalError};
 use inquisitor_peer::{Call, Channel, Class};
 use inquisitor_policy::SECRET_PREFIX;
 use inquisitor_values::json::Json as _;
@@ -89,9 +89,9 @@ impl AttemptStore for LeaderStore {
         Ok(self.ask(protocol::BLOB, digest).await?.into())
     }
 
-    async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<Vec<Vec<u8>>, JournalError> {
+    async fn pushed(&self, inquiry: &InquiryId, step: usize) -> Result<InboxRows, JournalError> {
         let batches: Vec<String> = decode(&self.ask(protocol::PUSHED, (inquiry, step)).await?)?;
-        Ok(batches.into_iter().map(String::into_bytes).collect())
+        Ok(InboxRows { batches: batches.into_iter().map(String::into_bytes).collect(), end: None })
     }
 }
 

@@ -328,9 +328,16 @@ impl Export<'_> {
                         if hides_answers && matches!(record.recording, Some(Recording::Kept { .. })) {
                             record.recording =
                                 Some(Recording::Missing { why: BEHIND_LOGIN.to_owned(), digest: None });
-                            self.members.add_masked(attempt.path(), record.to_json()?).await?;
+                            let mut masked: serde_json::Value = serde_json::from_slice(&stored.json)?;
+                            masked["recording"] = serde_json::to_value(&record.recording)?;
+                            self.members.add_masked(attempt.path(), masked.to_json()?).await?;
                         } else {
                             self.members.add(attempt.path(), stored.json.clone()).await?;
+                        }
+                        if let (Some(digest), Some(block)) = (record.result.blob(), &stored.block)
+                            && !self.members.has(&layout::readings(digest))
+                        {
+                            self.members.add(layout::readings(digest), block.clone()).await?;
                         }
                         self.parts_of(&record, plan.source_of_step(&plan.steps[step])).await?;
                         attempts.insert(attempt);

@@ -7,11 +7,14 @@ use inquisitor_engine::join_attempts;
 use inquisitor_engine::redraw::{FinalRecord, FinalRecords};
 use inquisitor_journal::recording::Recording;
 use inquisitor_journal::{Salvaged, StepRecord, StepResult};
+use inquisitor_log::Block;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::format::counted;
 use inquisitor_model::reading::Observation;
 use inquisitor_report::StepOutcome;
+use inquisitor_values::impl_json;
+use serde::{Deserialize, Serialize};
 
 use super::audit::{Audit, Result, parse, unreadable};
 use super::inputs::{self, Files};
@@ -64,6 +67,7 @@ pub(super) async fn check(
     let mut position = 0;
     let mut files = Files::default();
     let mut salvaged_by_attempt = BTreeMap::new();
+    let mut salvaged_in_rounds = BTreeMap::new();
     for attempt in in_order_of_sessions(audit, &question.plan, &attempts) {
         let path = attempt.path();
         let step = question
@@ -85,7 +89,11 @@ pub(super) async fn check(
         if std::mem::replace(&mut position, attempt.step) != continued_step {
             open = None;
         }
-        let readings = take_readings(audit, &mut record.result)?;
+        let InBlock { in_block } = parse(&path, &bytes)?;
+        let readings = match (in_block, record.result.blob()) {
+            (Some(index), Some(block)) => Some(readings_in_block(audit, block, index)?),
+            _ => take_readings(audit, &mut record.result)?,
+        };
         let mut salvaged = Vec::new();
         for Salvaged { started, mut readings, .. } in record.salvaged.clone() {
             salvaged.push((started, take_readings(audit, &mut readings)?.unwrap_or_default()));
@@ -131,6 +139,13 @@ pub(super) async fn check(
             Shown::NotReplayed(why) => tally.skip(why, name),
             Shown::Differs(why) | Shown::OtherRows(why) => audit.differs(&path, format!("{name}: {why}")),
         }
+        // The failed calls of a watch have given their readings to the log, so the round's last trace does not repeat them.
+        if question.plan.is_continuous() {
+            let earlier: &mut Vec<_> = salvaged_in_rounds.entry((attempt.step, attempt.round)).or_default();
+            salvaged.retain(|one| !earlier.contains(one));
+            earlier.append(&mut salvaged);
+            salvaged.clone_from(earlier);
+        }
         // A later attempt at the same round replaces an earlier one.
         if entry.is_none_or(|entry| entry.said.is_final) {
             let round = (attempt.step, attempt.round);
@@ -158,26 +173,33 @@ pub(super) async fn check(
             );
         }
     }
+    if !question.plan.is_continuous() {
+        check_all_are_carried(audit, &salvaged_by_attempt, &steps.finals);
+    }
     tally.salvaged_without_record = check_salvaged(audit, &attempts, &salvaged_by_attempt, &steps.finals);
     inputs::tell(&mut audit.found, &question.plan, files);
     tally.tell(audit);
     Ok(steps)
 }
 
-/// Checks that each final record has exactly the readings that its round's failed attempts have salvaged. Returns how many
-/// of those attempts the bundle lacks.
-fn check_salvaged(
-    audit: &mut Audit,
-    attempts: &BTreeSet<Attempt>,
-    by_attempt: &BTreeMap<Attempt, Salvaged>,
-    finals: &FinalRecords,
-) -> u64 {
+/// Checks that each final record has the readings that its failed attempts have salvaged.
+fn check_all_are_carried(audit: &mut Audit, by_attempt: &BTreeMap<Attempt, Salvaged>, finals: &FinalRecords) {
     for (attempt, salvaged) in by_attempt {
         let last = finals.get(&(attempt.step, attempt.round));
         if last.is_some_and(|last| !last.record.salvaged.contains(salvaged)) {
             audit.differs(&attempt.path(), "the last record of its round leaves out its readings");
         }
     }
+}
+
+/// Checks that each final record has only readings that its round's failed attempts have salvaged. Returns how many of
+/// those attempts the bundle lacks.
+fn check_salvaged(
+    audit: &mut Audit,
+    attempts: &BTreeSet<Attempt>,
+    by_attempt: &BTreeMap<Attempt, Salvaged>,
+    finals: &FinalRecords,
+) -> u64 {
     let mut lacking = 0;
     for (&(step, round), last) in finals {
         for salvaged in &last.record.salvaged {
@@ -231,6 +253,21 @@ fn check_parts(audit: &mut Audit, path: &str, record: &StepRecord) -> Result<()>
         }
     }
     Ok(())
+}
+
+/// The field with which the trace of a watch says that the blob of its result is a block of the log.
+#[derive(Serialize, Deserialize)]
+struct InBlock {
+    in_block: Option<usize>,
+}
+
+impl_json!(InBlock);
+
+fn readings_in_block(audit: &mut Audit, block: &str, index: usize) -> Result<Observation> {
+    let path = layout::readings(block);
+    let rounds = Block::decode(&audit.member(&path)?).map_err(|error| unreadable(&path, error))?.rounds;
+    let round = rounds.into_iter().nth(index).ok_or_else(|| Difference::new(&path, "it lacks a round"))?;
+    Ok(round.observed.observation)
 }
 
 fn take_readings(audit: &mut Audit, result: &mut StepResult) -> Result<Option<Observation>> {

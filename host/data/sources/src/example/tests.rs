@@ -65,6 +65,7 @@ async fn a_new_source_is_validated_and_read_with_no_change_elsewhere() {
         wanted: Wanted::Rows(0),
         timeout,
         convert_timeout: timeout,
+        inbox_end: &Default::default(),
     };
     let data =
         sources.begin(request).await.unwrap().open(&mut egress.resolver(&inquiry.bounds)).await.unwrap();

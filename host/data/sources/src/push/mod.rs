@@ -40,9 +40,9 @@ impl Connector for Push {
         let Request { inquiry, step, wanted, .. } = context.request;
         let position = inquiry.plan.steps.iter().position(|planned| planned.name == step);
         let mut batches = match (wanted, position) {
-            (Wanted::Rows(_), Some(position)) => {
-                context.host.store.pushed(&inquiry.id, position).await.map_err(unavailable)?
-            }
+            (Wanted::Rows(_), Some(position)) => context
+                .request
+                .take(context.host.store.pushed(&inquiry.id, position).await.map_err(unavailable)?),
             _ => Vec::new(),
         };
         batches.retain(|batch| !batch.is_empty());

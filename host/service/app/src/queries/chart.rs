@@ -16,7 +16,7 @@ use super::{inquiries, periods, range, recent};
 use crate::state::{App, off_thread};
 
 /// How far back a chart reads. This is about as much as the engine keeps for a finding.
-const DEPTH: Depth = Depth { rounds: 100_000, readings: 1_000_000 };
+const DEPTH: Depth = Depth { each: 1_000_000, readings: 1_000_000 };
 
 /// Calls `draw` with the finding and the numeric readings, on a thread that may block.
 pub async fn draw<T: Send + 'static>(

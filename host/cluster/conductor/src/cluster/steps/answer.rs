@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use inquisitor_journal::StepRecord;
+use inquisitor_journal::Answer;
 use inquisitor_journal::execution::{Lost, OnMessage, Worker};
 use inquisitor_leases::{STEP_LEASE, stream};
 use inquisitor_peer::{Payload, Refusal, Response};
@@ -67,7 +67,7 @@ async fn attempt(
     from: u64,
     StepOrder { mut assignment, applied, predecessor, readings }: StepOrder,
     on_message: OnMessage,
-) -> Result<StepRecord, Lost> {
+) -> Result<Answer, Lost> {
     assignment.predecessor = predecessor;
     if let Some(json) = readings {
         assignment.readings = serde_json::from_str(&json).map_err(|error| Lost::new(error.to_string()))?;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::{join, join_all};
-use inquisitor_journal::StepRecord;
+use inquisitor_journal::Answer;
 use inquisitor_journal::execution::{Assignment, Executor, Executors, Lost, Offer, OnMessage, is_worker};
 use inquisitor_leases::{MAX_GIVEN, STEP_LEASE, stream};
 use inquisitor_ledger::Hash;
@@ -95,7 +95,7 @@ struct Member {
 
 #[async_trait]
 impl Executor for Member {
-    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<StepRecord, Lost> {
+    async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<Answer, Lost> {
         let lost = |error: &dyn std::fmt::Display| Lost::unstarted(error.to_string());
         let running = self.node.running().ok_or_else(|| Lost::unstarted("this member has stopped"))?;
         // The leader has already applied the log entry with the lease. So the log up to its `applied` index
@@ -119,17 +119,17 @@ impl Executor for Member {
         let mut reply = channel.open(Class::Request, call).await.map_err(|error| {
             if error.certainly_not_processed() { lost(&error) } else { Lost::silently(error.to_string()) }
         })?;
-        let (record, _) = stream::receive(&mut reply.body, &on_message).await?;
-        self.confirm(&record);
-        Ok(record)
+        let (answer, _) = stream::receive(&mut reply.body, &on_message).await?;
+        self.confirm(&answer);
+        Ok(answer)
     }
 }
 
 impl Member {
-    /// Notes that a majority holds the blobs that `record` refers to. The member that ran the attempt has
+    /// Notes that a majority holds the blobs that `answer` refers to. The member that ran the attempt has
     /// already replicated them, so the command that refers to them need not check again.
-    fn confirm(&self, record: &StepRecord) {
-        for digest in record.blobs().filter_map(|digest| digest.parse::<Hash>().ok()) {
+    fn confirm(&self, answer: &Answer) {
+        for digest in answer.blobs().filter_map(|digest| digest.parse::<Hash>().ok()) {
             self.node.transfers.confirmed.note(digest);
         }
     }

@@ -1,73 +1,111 @@
-//! Applies a block: all of its rounds are recorded, or none.
+//! Applies a block: it is appended with the traces of all its calls, or not at all.
 
 use inquisitor_journal::Refusal;
+use inquisitor_journal::lineage::Chunk;
 use inquisitor_values::InquiryId;
 
 use super::effect::{Effect, already_done, done_without_entry, no_such_inquiry, refused};
-use super::inquiries::inquiry_row;
+use super::inquiries::{inquiry_row, put_inquiry};
 use super::kept_rounds::RoundOf;
 use super::progress::{Gathered, Progress};
 use super::steps::{Lease, RoundEnd, grant, lease_refusal};
-use super::{gathered, pushed};
-use crate::command::block::{Block, StoredRound};
-use crate::command::round_entry::round_entries;
+use super::{append_to_ledger, gathered, log, pushed};
+use crate::command::block::{Block, StoredCall, StoredRound};
+use crate::command::round_entry::{round_entries, round_entry};
 use crate::error::Result;
 use crate::state::blocks;
 use crate::state::head::read_format;
-use crate::state::keys::{numbered_key, record_key, step_key};
+use crate::state::keys::{record_key, step_key};
 use crate::state::record::{
     BlockPlace, InquiryRow, InquiryStage, KeptAttempt, RecordContent, RecordRow, StepRow,
 };
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
-/// Records the rounds of a block, and adds a gathered entry for each.
-pub(super) fn record(
+/// Appends a block, and stores its traces. Data format 12 has no block beside the traces.
+pub(super) fn append(
     rows: &mut RowWriter,
     progress: &mut Progress,
     id: &InquiryId,
-    block: &Block,
+    block: Option<&Chunk>,
+    traces: &Block,
 ) -> Result<Effect> {
     let Some(mut inquiry) = inquiry_row(rows, id)? else { return no_such_inquiry(id) };
-    let rounds = StoredRound::decode_all(&block.rounds)?;
+    let calls = StoredCall::decode_all(&traces.rounds)?;
     let mut steps = Vec::new();
-    for round in &rounds {
+    for StoredCall { round, .. } in &calls {
         let step: StepRow = rows.row(Table::Steps, &step_key(id, round.step))?.unwrap_or_default();
-        if let Some(refusal) = refusal(&inquiry, &step, round, progress.term) {
+        if let Some(refusal) = refusal(rows, (id, &inquiry), &step, round, progress.term)? {
             // If the first answer was lost, the proposer must learn that the block is stored.
-            return if is_stored(rows, id, round, block)? { already_done() } else { refused(refusal) };
+            return if is_stored(rows, id, round)? { already_done() } else { refused(refusal) };
         }
         steps.push(step);
     }
 
     let number = gathered::next_number(rows, id)?;
-    let format = read_format(rows)?;
-    blocks::add(rows, id, number, block, rounds.len())?;
-    for (index, (round, mut step)) in rounds.iter().zip(steps).enumerate() {
-        if !has_own_lease(&step, round) {
-            grant(rows, (id, &mut inquiry), &mut step, &renewal(round), &round.executor)?;
-            pushed::take(rows, id, round.step)?;
-        }
-        let key = record_key(id, round.step, round.round, round.attempt);
-        let content = RecordContent::InBlock(BlockPlace { block: number, index, session: round.session });
-        let row = RecordRow { term: round.term, is_final: true, blobs: round.blobs.clone(), content };
-        rows.put_row(Table::Records, &key, &row)?;
-        pushed::round_ended(rows, id, round.step, &round.outcome)?;
-        let of = RoundOf { inquiry: id, step: round.step, round: round.round };
-        RoundEnd { of, outcome: &round.outcome, format }.apply(
-            rows,
-            &inquiry,
-            step,
-            KeptAttempt { key, row },
-        )?;
+    let needs_readings = calls.iter().any(|call| call.in_block.is_some());
+    let mut position = None;
+    if let Some(block) = block {
+        position = Some(log::append(rows, id, block, if needs_readings { Some(number) } else { None })?);
+    }
+    // First rounds have entries of their own in the ledger, so a client that comes later sees that each step has begun.
+    let are_first = calls.iter().all(|call| call.round.round == 0);
+    if !are_first {
+        blocks::add(rows, id, number, traces, calls.len(), position.filter(|_| needs_readings))?;
+    }
+    for (index, (call, step)) in calls.iter().zip(steps).enumerate() {
+        let content = if are_first {
+            RecordContent::Json(call.round.record.json.clone())
+        } else {
+            RecordContent::InBlock(BlockPlace { block: number, index, session: call.round.session })
+        };
+        note_call(rows, (id, &mut inquiry), step, call, content)?;
     }
 
-    let entries = round_entries(id, number, &rounds)?;
-    gathered::append(rows, id, &entries)?;
-    for entry in entries {
-        progress.gathered.push(Gathered { inquiry: id.clone(), entry: entry.into() });
+    if are_first {
+        for call in &calls {
+            inquiry.recorded += u32::from(call.is_final);
+            let entry = round_entry(id, progress.ledger.size(), call)?;
+            append_to_ledger(rows, &mut progress.ledger, &entry)?;
+        }
+        put_inquiry(rows, id, &inquiry)?;
+    } else {
+        let entries = round_entries(id, number, &calls)?;
+        gathered::append(rows, id, &entries)?;
+        for entry in entries {
+            progress.gathered.push(Gathered { inquiry: id.clone(), entry: entry.into() });
+        }
     }
     done_without_entry()
+}
+
+/// Adds a call to the history of its step, and moves the step's position in its inbox.
+fn note_call(
+    rows: &mut RowWriter,
+    (id, inquiry): (&InquiryId, &mut InquiryRow),
+    mut step: StepRow,
+    call: &StoredCall,
+    content: RecordContent,
+) -> Result<()> {
+    let round = &call.round;
+    let is_leased = has_own_lease(&step, round);
+    if !is_leased {
+        grant(rows, (id, inquiry), &mut step, &renewal(round), &round.executor)?;
+    }
+    // A lease has already given its round the pushes so far.
+    if !is_leased || call.inbox_end.is_some() {
+        pushed::take_until(rows, id, round.step, call.inbox_end)?;
+    }
+    let key = record_key(id, round.step, round.round, round.attempt);
+    let row = RecordRow { term: round.term, is_final: call.is_final, blobs: round.blobs.clone(), content };
+    rows.put_row(Table::Records, &key, &row)?;
+    if !call.is_final {
+        return rows.put_row(Table::Steps, &step_key(id, round.step), &step);
+    }
+    pushed::round_ended(rows, id, round.step, &round.outcome)?;
+    let of = RoundOf { inquiry: id, step: round.step, round: round.round };
+    let end = RoundEnd { of, outcome: &round.outcome, format: read_format(rows)? };
+    end.apply(rows, inquiry, step, KeptAttempt { key, row }).map(drop)
 }
 
 fn has_own_lease(step: &StepRow, round: &StoredRound) -> bool {
@@ -79,24 +117,31 @@ fn renewal(round: &StoredRound) -> Lease {
     Lease { step: round.step, round: round.round, attempt: round.attempt, term: round.term, at: round.ended }
 }
 
-/// Returns why a round cannot be recorded, if it cannot. `term` is the term of the block's log entry.
-fn refusal(inquiry: &InquiryRow, step: &StepRow, round: &StoredRound, term: u64) -> Option<Refusal> {
-    if inquiry.stage != InquiryStage::Running {
+/// Returns why a call cannot be stored, if it cannot. `term` is the term of the block's entry in the Raft log.
+fn refusal(
+    rows: &impl ReadRows,
+    (id, inquiry): (&InquiryId, &InquiryRow),
+    step: &StepRow,
+    round: &StoredRound,
+    term: u64,
+) -> Result<Option<Refusal>> {
+    Ok(if inquiry.stage != InquiryStage::Running {
         Some(Refusal::Ended)
     } else if has_own_lease(step, round) {
-        None
+        // A token is valid for only one call.
+        let is_used = rows.has(Table::Records, &record_key(id, round.step, round.round, round.attempt))?;
+        if is_used { Some(Refusal::LeaseLost) } else { None }
     } else if round.term != term {
         Some(Refusal::LeaseLost)
     } else {
         lease_refusal(inquiry, step, &renewal(round))
-    }
+    })
 }
 
-/// Returns whether a round is recorded as a part of this very block.
-fn is_stored(rows: &impl ReadRows, id: &InquiryId, round: &StoredRound, block: &Block) -> Result<bool> {
-    let row = rows.row(Table::Records, &record_key(id, round.step, round.round, round.attempt))?;
-    let Some(RecordRow { content: RecordContent::InBlock(place), .. }) = row else { return Ok(false) };
-    Ok(rows
-        .get(Table::Blocks, &numbered_key(&[id], place.block))?
-        .is_some_and(|stored| stored == block.rounds))
+/// Returns whether this very call is stored.
+fn is_stored(rows: &impl ReadRows, id: &InquiryId, round: &StoredRound) -> Result<bool> {
+    let row: Option<RecordRow> =
+        rows.row(Table::Records, &record_key(id, round.step, round.round, round.attempt))?;
+    let Some(row) = row else { return Ok(false) };
+    Ok(row.term == round.term && blocks::record(rows, id, row.content)?.bytes.json == round.record.json)
 }

@@ -113,7 +113,7 @@ fn keep(rows: &mut RowWriter, of: RoundOf<'_>, reason: &str, attempts: Vec<KeptA
 
 /// Replaces the place of a record by the record itself.
 fn with_record(rows: &impl ReadRows, inquiry: &InquiryId, mut attempt: KeptAttempt) -> Result<KeptAttempt> {
-    attempt.row.content = RecordContent::Json(blocks::record(rows, inquiry, attempt.row.content)?.json);
+    attempt.row.content = blocks::record(rows, inquiry, attempt.row.content)?.copy();
     Ok(attempt)
 }
 
@@ -135,9 +135,11 @@ fn role(row: &RecordRow) -> SessionRole {
     }
     match &row.content {
         RecordContent::InBlock(place) => place.session,
-        RecordContent::Json(json) => match serde_json::from_slice(json) {
-            Ok(Part { recording: Recording::Kept { session, .. } }) => SessionRole::of(Some(session)),
-            _ => SessionRole::Alone,
-        },
+        RecordContent::Json(json) | RecordContent::WithBlock { json, .. } => {
+            match serde_json::from_slice(json) {
+                Ok(Part { recording: Recording::Kept { session, .. } }) => SessionRole::of(Some(session)),
+                _ => SessionRole::Alone,
+            }
+        }
     }
 }

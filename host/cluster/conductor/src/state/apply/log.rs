@@ -1,42 +1,39 @@
 //! Appends to the [log of a watch](inquisitor_journal::log), and removes the blocks that its readers have passed.
 
-use std::ops::Range;
-
-use inquisitor_journal::log::{LogChange, Position, Reader, ReaderCheckpoint, StoredBlock};
-use inquisitor_journal::{Applied, Refusal};
+use inquisitor_journal::lineage::Chunk;
+use inquisitor_journal::log::{Position, Reader, ReaderCheckpoint};
 use inquisitor_values::InquiryId;
 
+use super::effect::{Effect, already_done, done_without_entry, no_such_inquiry, refused};
 use super::inquiries::inquiry_row;
 use crate::error::Result;
-use crate::state::keys::{inquiry_prefix, numbered_key};
+use crate::state::blocks;
+use crate::state::keys::numbered_key;
 use crate::state::lineages::{link, link_and_lineage};
-use crate::state::log::{END, blocks, checkpoint, reader_key};
-use crate::state::record::InquiryStage;
+use crate::state::log::{checkpoint, reader_key};
+use crate::state::record::{InquiryStage, LogRow};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
+use crate::storage::encoding::decode;
+use inquisitor_journal::Refusal;
 
-pub(super) fn change(rows: &mut RowWriter, inquiry: &InquiryId, change: &LogChange) -> Result<Applied> {
-    let Some(row) = inquiry_row(rows, inquiry)? else {
-        return Ok(Applied::Refused(Refusal::NoSuchInquiry { inquiry: inquiry.clone() }));
-    };
-    if row.stage != InquiryStage::Running {
-        return Ok(Applied::Refused(Refusal::Ended));
-    }
-    match change {
-        LogChange::Append(block) => {
-            append(rows, &StoredBlock { inquiry: inquiry.clone(), block: block.clone() })
-        }
-        LogChange::Advance(reader, next) => advance(rows, inquiry, *reader, next),
-    }
-}
-
-fn append(rows: &mut RowWriter, stored: &StoredBlock) -> Result<Applied> {
-    let lineage = link(rows, &stored.inquiry)?.lineage;
+/// Appends a block, and returns its position. `traces` is as in [`LogRow`].
+pub(super) fn append(
+    rows: &mut RowWriter,
+    inquiry: &InquiryId,
+    block: &Chunk,
+    traces: Option<u64>,
+) -> Result<Position> {
+    let lineage = link(rows, inquiry)?.lineage;
     let position: Position = rows.row(Table::LogEnds, lineage.as_bytes())?.unwrap_or_default();
-    rows.put_row(Table::Log, &numbered_key(&[&lineage], position.0), stored)?;
+    rows.put_row(
+        Table::Log,
+        &numbered_key(&[inquiry], position.0),
+        &LogRow { block: block.clone(), traces },
+    )?;
     rows.put_row(Table::LogEnds, lineage.as_bytes(), &position.next())?;
 
-    let archiver = reader_key(&stored.inquiry, Reader::Archiver);
+    let archiver = reader_key(inquiry, Reader::Archiver);
     if !rows.has(Table::LogReaders, &archiver)? {
         rows.put_row(
             Table::LogReaders,
@@ -44,44 +41,39 @@ fn append(rows: &mut RowWriter, stored: &StoredBlock) -> Result<Applied> {
             &ReaderCheckpoint { position, ..ReaderCheckpoint::default() },
         )?;
     }
-    Ok(Applied::Done)
+    Ok(position)
 }
 
-fn advance(
+pub(super) fn advance(
     rows: &mut RowWriter,
     inquiry: &InquiryId,
     reader: Reader,
     next: &ReaderCheckpoint,
-) -> Result<Applied> {
+) -> Result<Effect> {
+    let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
+    if row.stage != InquiryStage::Running {
+        return refused(Refusal::Ended);
+    }
     let own = position_of(rows, inquiry, reader)?;
     if next.position < own {
-        return Ok(Applied::AlreadyDone);
+        return already_done();
     }
     let other = match reader {
         Reader::Archiver => position_of(rows, inquiry, Reader::Judge)?,
         Reader::Judge => position_of(rows, inquiry, Reader::Archiver)?,
     };
     rows.put_row(Table::LogReaders, &reader_key(inquiry, reader), next)?;
-    remove_blocks(rows, inquiry, own.min(other)..next.position.min(other))?;
-    Ok(Applied::Done)
+    for (position, row) in rows.numbered(Table::Log, inquiry, own.min(other).0..next.position.min(other).0)? {
+        match decode::<LogRow>("a block", &row)?.traces {
+            Some(number) => blocks::release(rows, inquiry, number)?,
+            None => rows.delete(Table::Log, &numbered_key(&[inquiry], position))?,
+        }
+    }
+    done_without_entry()
 }
 
 fn position_of(rows: &impl ReadRows, inquiry: &InquiryId, reader: Reader) -> Result<Position> {
     Ok(checkpoint(rows, inquiry, reader)?.map(|checkpoint| checkpoint.position).unwrap_or_default())
-}
-
-fn remove_blocks(rows: &mut RowWriter, inquiry: &InquiryId, positions: Range<Position>) -> Result<()> {
-    let lineage = link(rows, inquiry)?.lineage;
-    for (position, _) in blocks(rows, inquiry, positions)? {
-        rows.delete(Table::Log, &numbered_key(&[&lineage], position.0))?;
-    }
-    Ok(())
-}
-
-/// Removes the blocks and the readers of an inquiry.
-pub(super) fn remove(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
-    remove_blocks(rows, inquiry, Position::default()..END)?;
-    rows.delete_starting_with(Table::LogReaders, &inquiry_prefix(inquiry))
 }
 
 /// Forgets where the log ends, if the lineage is about to lose its last inquiry.

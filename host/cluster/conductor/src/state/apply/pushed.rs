@@ -1,8 +1,7 @@
 //! Keeps pushed rows and the messages of brokers in their [inboxes](crate::state::cursors) until instruments have read them.
 //!
-//! Rows are numbered in commit order. The last row that a round reads is determined when the round is leased,
-//! or for a subscription when the round asks. So every attempt sees all rows that were acknowledged before it began.
-//! The rows count as read once the round produces readings. Rows that all steps have read are removed. A step that has
+//! Rows are numbered in commit order. A call gets all rows that were acknowledged before it asked, and its block says how
+//! far it has read. The rows count as read once the round produces readings. Rows that all steps have read are removed. A step that has
 //! caught up counts a push as read at once if the push has no route to it.
 //!
 //! A round may fail because it has too many rows. So after a failed round, the next round reads only the
@@ -11,8 +10,10 @@
 //! push. Otherwise the step would never get past that push, and would miss every violation in later rows. A step
 //! skips the rejected messages of a broker at once, because its round reports them as a loss.
 
+use std::collections::BTreeMap;
+
 use inquisitor_journal::saved::SavedKind;
-use inquisitor_journal::{Applied, InboxChange, Refusal, Route};
+use inquisitor_journal::{Applied, InboxEnd, Refusal, Route};
 use inquisitor_values::{InquiryId, Timestamp};
 
 use super::effect::{Effect, already_done, done, no_such_inquiry, refused};
@@ -48,23 +49,26 @@ pub(super) fn push(
     add(rows, inquiry, &Vec::from_iter((0..row.steps).filter(observes)), lines, routes)
 }
 
-/// Changes the inbox that a step has to itself. A cancelled inquiry still takes rows, because the step's last round ends
+/// Adds to the inbox that a step has to itself. A cancelled inquiry still takes rows, because the step's last round ends
 /// its subscription before it reads them.
-pub(super) fn change_own(
-    rows: &mut RowWriter,
-    inquiry: &InquiryId,
-    step: u32,
-    change: &InboxChange,
-) -> Result<Effect> {
+pub(super) fn receive(rows: &mut RowWriter, inquiry: &InquiryId, step: u32, lines: &str) -> Result<Effect> {
     let Some(row) = inquiry_row(rows, inquiry)? else { return no_such_inquiry(inquiry) };
     if row.stage != InquiryStage::Running {
         return refused(Refusal::Ended);
     }
-    let inbox = own_inbox(inquiry, step);
-    match change {
-        InboxChange::Add(lines) => add(rows, &inbox, &[step], lines.as_bytes(), None),
-        InboxChange::Take => take(rows, &inbox, step).and_then(|()| done()),
+    add(rows, &own_inbox(inquiry, step), &[step], lines.as_bytes(), None)
+}
+
+pub(super) fn name_subscriptions(
+    rows: &mut RowWriter,
+    inquiry: &InquiryId,
+    names: &BTreeMap<usize, String>,
+) -> Result<Effect> {
+    if inquiry_row(rows, inquiry)?.is_none() {
+        return no_such_inquiry(inquiry);
     }
+    rows.put_row(Table::Subscriptions, inquiry.as_bytes(), names)?;
+    done()
 }
 
 /// Adds rows to an inbox. `readers` is sorted.
@@ -120,21 +124,45 @@ pub(super) fn once(
     Ok(effect)
 }
 
-/// Determines which rows of an inbox a round will read. These are all rows so far or, if the step is behind, the next part
-/// of its backlog.
-pub(super) fn take(rows: &mut RowWriter, inbox: &str, step: u32) -> Result<()> {
-    let Some(mut cursors) = Cursors::read(rows, inbox)? else { return Ok(()) };
-    let mut cursor = cursors.get(rows, step)?;
-    let end = cursor.end;
+/// Gives a round the pushes that it would read now.
+pub(super) fn take(rows: &mut RowWriter, inquiry: &InquiryId, step: u32) -> Result<()> {
+    let Some(mut cursors) = Cursors::read(rows, inquiry)? else { return Ok(()) };
+    let cursor = cursors.get(rows, step)?;
+    let until = cursors.next_end(step, cursor);
     match cursors.head.behind.get_mut(&step) {
-        Some(Backlog { due, part, .. }) if cursor.from < *due => {
-            cursor.until = end.min(cursor.from + *part);
-            *due = end;
-        }
-        _ if cursor.until == end => return Ok(()),
-        _ => cursor.until = end,
+        Some(Backlog { due, .. }) if cursor.from < *due => *due = cursor.end,
+        _ if cursor.until == until => return Ok(()),
+        _ => {}
     }
-    cursors.set(rows, step, cursor)?;
+    cursors.set(rows, step, Cursor { until, ..cursor })?;
+    cursors.write(rows)
+}
+
+/// Gives a round the rows that its call has read. A call that has read no push has failed on them all, or needs none.
+pub(super) fn take_until(
+    rows: &mut RowWriter,
+    inquiry: &InquiryId,
+    step: u32,
+    end: Option<InboxEnd>,
+) -> Result<()> {
+    let (inbox, until) = match end {
+        Some(InboxEnd::Pushes(until)) => (inquiry.to_string(), until),
+        Some(InboxEnd::Messages(until)) => {
+            take(rows, inquiry, step)?;
+            (own_inbox(inquiry, step), until)
+        }
+        None => return take(rows, inquiry, step),
+    };
+    let Some(mut cursors) = Cursors::read(rows, &inbox)? else { return Ok(()) };
+    let cursor = cursors.get(rows, step)?;
+    let until = until.min(cursor.end).max(cursor.from);
+    if let Some(Backlog { due, part, .. }) = cursors.head.behind.get_mut(&step)
+        && cursor.from < *due
+    {
+        // A call that got less than its part has read all there was. The rows since then are no backlog.
+        *due = if until < cursor.from + *part { until } else { cursor.end };
+    }
+    cursors.set(rows, step, Cursor { until, ..cursor })?;
     cursors.write(rows)
 }
 

@@ -27,8 +27,10 @@ pub(super) fn remove(rows: &mut RowWriter, inquiry: &InquiryId, rule: &str, at: 
     for table in [Table::Inquiries, Table::Plans, Table::Ends] {
         rows.delete(table, id)?;
     }
-    if rows.has(Table::RemovedReadings, id)? {
-        rows.delete(Table::RemovedReadings, id)?;
+    for table in [Table::RemovedReadings, Table::Subscriptions] {
+        if rows.has(table, id)? {
+            rows.delete(table, id)?;
+        }
     }
     rows.delete(Table::Order, &row.sequence.to_be_bytes())?;
     rows.delete(Table::TenantOrder, &numbered_key(&[&row.tenant], row.sequence))?;
@@ -65,9 +67,10 @@ pub(super) fn remove_readings(
 }
 
 fn remove_records(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
-    for table in [Table::Records, Table::KeptRounds, Table::Blocks, Table::BlockUse] {
+    for table in
+        [Table::Records, Table::KeptRounds, Table::Blocks, Table::BlockUse, Table::Log, Table::LogReaders]
+    {
         rows.delete_starting_with(table, &inquiry_prefix(inquiry))?;
     }
-    log::remove(rows, inquiry)?;
     gathered::remove(rows, inquiry)
 }

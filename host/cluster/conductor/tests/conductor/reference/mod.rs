@@ -183,6 +183,7 @@ impl Model {
             self.made.insert((bounds.tenant.clone(), key.clone()), id.to_owned());
         }
         let inquiry = Inquiry {
+            subscriptions: Default::default(),
             id: id.clone(),
             plan: plan.clone(),
             manifest: Digest::from_hex(manifest.to_owned()),

@@ -5,17 +5,20 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use inquisitor_conductor::{Conductor, ConductorConfig, InquiryFilter, InquiryState};
+use inquisitor_journal::lineage::{Chunk, ChunkData};
+use inquisitor_journal::log::TracedCall;
 use inquisitor_journal::{
-    Abort, Applied, AttemptStore as _, Command, FinishedRound, Journal, Refusal, StepRecord, StepResult,
-    Token,
+    Abort, Applied, AttemptStore as _, Command, Journal, Refusal, StepRecord, StepResult, Token,
 };
 use inquisitor_ledger::Entry;
+use inquisitor_log::{Block, Round};
 use inquisitor_manifest::plan::{Action, Plan, PlannedInstrument, PlannedStep};
 use inquisitor_manifest::spec::{
     Analysis, Arbitration, Capabilities, Execution, Falsification, Limits, Reporting,
 };
 use inquisitor_model::call::Usage;
 use inquisitor_model::finding::{Finding, Reason, Verdict};
+use inquisitor_model::reading::Observed;
 use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_policy::{
     Access, Bounds, DEFAULT_TENANT, KeyRecord, Origin, PluginRecord, Policy, Role, Tenant,
@@ -146,12 +149,31 @@ pub fn record_round(
     Command::Record { inquiry: inquiry.into(), step, round, token, record: Box::new(record), is_final }
 }
 
-pub fn finished(step: usize, round: u32, token: Token, record: StepRecord) -> FinishedRound {
-    FinishedRound { step, round, token, executor: "local".into(), record }
+pub fn finished(step: usize, round: u32, token: Token, record: StepRecord) -> TracedCall {
+    TracedCall {
+        step,
+        round,
+        token,
+        executor: "local".into(),
+        is_final: true,
+        answer: record.into(),
+        in_block: None,
+    }
 }
 
-pub fn block(inquiry: &str, rounds: Vec<FinishedRound>) -> Command {
-    Command::Block { inquiry: inquiry.into(), rounds }
+/// Returns a block with the readings of these calls, as the engine would append it.
+pub fn block(inquiry: &str, mut calls: Vec<TracedCall>) -> Command {
+    let mut block = Block::default();
+    for call in &mut calls {
+        if let StepResult::Inline(observation) = call.answer.result.clone() {
+            call.in_block = Some(block.rounds.len());
+            let observed =
+                Observed { instrument: "i".into(), step: "s".into(), time: Timestamp::EPOCH, observation };
+            block.rounds.push(Round::of(observed));
+        }
+    }
+    let block = Chunk { readings: 1, bytes: 1, data: ChunkData::Inline(block.encode().unwrap()) };
+    Command::Append { inquiry: inquiry.into(), block, calls }
 }
 
 pub fn update(inquiry: &str, reason: &str) -> Command {
@@ -310,7 +332,6 @@ pub fn with_result(result: StepResult) -> StepRecord {
         recording: None,
         logs: None,
         state: None,
-        subscription: None,
         denials: Vec::new(),
         started: Timestamp::from_nanos(2_500_000_000),
         ended: Timestamp::from_nanos(3_000_000_000),

@@ -3,7 +3,7 @@ use std::sync::LazyLock;
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_executor::Device;
-use inquisitor_journal::StepRecord;
+use inquisitor_journal::Answer;
 use inquisitor_journal::execution::{Assignment, Lost, OnMessage};
 
 use super::*;
@@ -15,7 +15,7 @@ struct Nobody;
 
 #[async_trait]
 impl Executor for Nobody {
-    async fn run(&self, _: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
+    async fn run(&self, _: &Assignment, _: OnMessage) -> Result<Answer, Lost> {
         Err(Lost::new("nobody"))
     }
 }

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use http::{Request, Response};
 use inquisitor_executor::{NoRoom, Storage, Work};
 use inquisitor_journal::execution::{Assignment, Executor, Lost, OnMessage};
-use inquisitor_journal::{StepRecord, StepResult};
+use inquisitor_journal::{Answer, StepResult};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::reading::{Observation, Reading, Value};
 use inquisitor_net::http::{Destination, Exchange, Transport};
@@ -92,13 +92,13 @@ impl Environment for Outside {
 
 #[async_trait]
 impl Executor for Outside {
-    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
+    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<Answer, Lost> {
         let plans = self.plans.lock().unwrap();
         let result = match &plans[&assignment.inquiry].steps[assignment.step].action {
             Action::Observe { instrument, .. } => self.read(instrument),
             _ => StepResult::Inline(Observation::default()),
         };
-        Ok(StepRecord::without_call(result, self.calendar(), self.calendar()))
+        Ok(Answer::without_call(result, self.calendar(), self.calendar()))
     }
 }
 

@@ -10,7 +10,7 @@ use inquisitor_executor::LocalExecutor;
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_journal::execution::{Assignment, Executor, Lost, OnMessage};
 use inquisitor_journal::{
-    Applied, AttemptStore as _, Command, Journal as _, LineageStore as _, Route, StepRecord, StepResult,
+    Answer, Applied, AttemptStore as _, Command, InboxEnd, Journal as _, LineageStore as _, Route, StepResult,
 };
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::finding::{Finding, State, SubjectFinding};
@@ -104,7 +104,7 @@ impl Surroundings {
     }
 
     /// Returns the rows of a round, or `None` if the round fails.
-    async fn fetch(&self, assignment: &Assignment) -> Option<Vec<Row>> {
+    async fn fetch(&self, assignment: &Assignment, inbox_end: &mut Option<InboxEnd>) -> Option<Vec<Row>> {
         let time = self.time();
         match self.world.delivery {
             Delivery::Polled if self.world.fault_at(time).is_some() => None,
@@ -115,7 +115,9 @@ impl Surroundings {
             }]),
             Delivery::Logged { rows } => self.world.log(time, rows),
             Delivery::Pushed => {
-                let lines = self.journal.pushed(&assignment.inquiry, assignment.step).await.unwrap().concat();
+                let pushed = self.journal.pushed(&assignment.inquiry, assignment.step).await.unwrap();
+                *inbox_end = pushed.end;
+                let lines = pushed.batches.concat();
                 let mut rows = Vec::new();
                 for line in String::from_utf8(lines).unwrap().lines() {
                     let (taken, date, value) = serde_json::from_str(line).unwrap();
@@ -213,8 +215,9 @@ impl Environment for Surroundings {
 
 #[async_trait]
 impl Executor for Surroundings {
-    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<StepRecord, Lost> {
+    async fn run(&self, assignment: &Assignment, _: OnMessage) -> Result<Answer, Lost> {
         let mut result = StepResult::Inline(Observation::default());
+        let mut inbox_end = None;
         if let Action::Observe { instrument, .. } = &self.plan.steps[assignment.step].action {
             let blamed_at = self.blamed_at.lock().unwrap().clone();
             if let Some(executor) = blamed_at {
@@ -222,11 +225,11 @@ impl Executor for Surroundings {
                     executor.crash_guard().begin(&"tenant".into(), &["world", instrument], 2).await
                 {
                     let result = StepResult::Failed(Failure::HostDied { times });
-                    return Ok(StepRecord::without_call(result, self.calendar(), self.calendar()));
+                    return Ok(Answer::without_call(result, self.calendar(), self.calendar()));
                 }
                 *self.blamed_at.lock().unwrap() = None;
             }
-            let rows = self.fetch(assignment).await;
+            let rows = self.fetch(assignment, &mut inbox_end).await;
             result = match &rows {
                 Some(rows) => StepResult::Inline(self.observation(instrument, rows)),
                 None => StepResult::Failed(Failure::Failed { message: "no answer".to_owned() }),
@@ -236,12 +239,14 @@ impl Executor for Surroundings {
                 self.unrecorded.lock().unwrap().insert(step, (self.time(), rows.unwrap_or_default()));
             }
         }
-        Ok(StepRecord::without_call(result, self.calendar(), self.calendar()))
+        let mut answer = Answer::without_call(result, self.calendar(), self.calendar());
+        answer.trace.inbox_end = inbox_end;
+        Ok(answer)
     }
 }
 
 impl Surroundings {
-    fn note_record(&self, inquiry: &InquiryId, step: usize, record: &StepRecord) {
+    fn note_record(&self, inquiry: &InquiryId, step: usize, record: &Answer) {
         if let Some((time, rows)) = self.unrecorded.lock().unwrap().remove(&(inquiry.clone(), step))
             && record.result.is_completed()
         {
@@ -252,13 +257,8 @@ impl Surroundings {
 
 impl Wiretap for Surroundings {
     fn is_answered(&self, command: &Command) -> bool {
-        let records = if let Command::Log { with: Some(with), .. } = command { with } else { command };
-        match records {
-            Command::Record { inquiry, step, record, .. } => self.note_record(inquiry, *step, record),
-            Command::Block { inquiry, rounds } => {
-                rounds.iter().for_each(|round| self.note_record(inquiry, round.step, &round.record));
-            }
-            _ => {}
+        if let Command::Append { inquiry, calls, .. } = command {
+            calls.iter().for_each(|call| self.note_record(inquiry, call.step, &call.answer));
         }
         if let Command::Update { finding, .. } = command {
             self.shows_ok.store(shows_ok(finding), Ordering::Relaxed);

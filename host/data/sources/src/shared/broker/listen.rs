@@ -191,7 +191,7 @@ async fn messages<P: Protocol>(
         Some(leaving) => listener.close::<P>(endpoint, asked, leaving).await,
         None => None,
     };
-    let (rows, so_far, mut losses) = listener.take(context.host, (inquiry.id.clone(), position)).await?;
+    let (rows, so_far, mut losses) = listener.take(context, (inquiry.id.clone(), position)).await?;
     losses.extend(handover);
     match (rows, connected) {
         // Rows that arrived before the connection broke still count.

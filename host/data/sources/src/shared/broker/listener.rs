@@ -26,7 +26,7 @@ use super::parameters::Topics;
 use super::protocol::Protocol;
 use super::subscription::Subscription;
 use crate::connector::Session;
-use crate::context::{CONNECT_TIMEOUT, Context, Host, Leaving};
+use crate::context::{CONNECT_TIMEOUT, Context, Leaving};
 use crate::failure::unavailable;
 use crate::shared::spool::spool_parts;
 
@@ -348,12 +348,13 @@ impl Listener {
     /// produced a row, and the losses.
     pub(super) async fn take(
         &self,
-        host: &Host,
+        context: &Context<'_>,
         step: Step,
     ) -> Result<(Option<File>, RowsSoFar, Vec<Loss>), Failure> {
         // Rows that cannot be committed now wait for a later round.
         self.inbox.commit(Some(step.clone())).await;
-        let batches = host.store.received(&step.0, step.1).await.map_err(unavailable)?;
+        let host = context.host;
+        let batches = context.request.take(host.store.received(&step.0, step.1).await.map_err(unavailable)?);
         let rows =
             if batches.is_empty() { None } else { Some(spool_parts(&host.threads, batches, 0).await?) };
         let mut buffer = self.inbox.buffer.lock();

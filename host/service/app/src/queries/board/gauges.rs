@@ -272,8 +272,7 @@ fn last_in(unit: &str, from: &str, spots: impl Iterator<Item = Spot>) -> Vec<Spo
     let Ok(converter) = Converter::between(from, unit) else { return Vec::new() };
     let mut spots: Vec<Spot> = spots.collect();
     spots.sort_by_key(|spot| spot.time);
-    // Remove duplicates, because a file source returns the same rows in every round.
-    spots.dedup();
+
     let last = spots[spots.len().saturating_sub(POINTS)..].iter();
     last.map(|spot| Spot { value: converter.value(spot.value), ..*spot })
         .filter(|spot| spot.value.is_finite())

@@ -176,8 +176,9 @@ async fn add_courses(app: &App, principal: &Principal, group: &mut Group) {
     }
     let copies: Vec<Gauge> = own.iter().map(|gauge| (*gauge).clone()).collect();
     let instruments: BTreeSet<String> = copies.iter().map(|gauge| gauge.instrument.clone()).collect();
-    let points = gauges::POINTS * instruments.len();
-    let depth = Depth { rounds: points, readings: (20 * points).max(gauges::POINTS * copies.len()) };
+    // An axiom may exclude some readings, and needs the earlier ones to compare with.
+    let each = 2 * gauges::POINTS;
+    let depth = Depth { each, readings: each * copies.len() };
     let courses = recent::latest(
         app,
         principal,

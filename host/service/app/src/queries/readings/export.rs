@@ -1,21 +1,18 @@
 //! Exports the readings of an inquiry, a period or a range as CSV.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::FutureExt as _;
 use inquisitor_access::error::Result;
 use inquisitor_access::gate::Principal;
-use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
+use inquisitor_api_types::readings::ReadingItem;
 use inquisitor_codec::archive::{Entry, Provenance};
-use inquisitor_engine::{Revisions, SeriesReader};
-use inquisitor_journal::lineage::Chunks;
-use inquisitor_manifest::plan::Action;
-use inquisitor_model::reserved::IMPORTED;
+
 use inquisitor_resources::shares::Share;
 use inquisitor_values::Timestamp;
 
 use super::exclusions::Exclusions;
+use super::of_series::InquirySeries;
 use super::reader::{Parts, Reader, Selection};
 use super::sheet::{Lines, Sheet};
 use super::stored::{Stored, item_of};
@@ -83,62 +80,31 @@ impl Stored {
 pub(super) struct Export {
     /// The response slot, which is held until everything is sent.
     pub(super) _turn: Share,
-    pub(super) revisions: Revisions,
+    pub(super) series: InquirySeries,
     pub(super) parts: Parts,
     pub(super) exclusions: Exclusions,
     pub(super) selection: Selection,
-    pub(super) since: Timestamp,
 }
 
 impl Export {
     pub(super) async fn csv(self, app: Arc<App>, principal: Principal) -> Result<Lines> {
-        let mut series = SeriesReader::default();
-        if self.revisions.newest.plan.is_continuous() {
-            let journal = app.conductor.as_ref();
-            let times = self.since..Timestamp::MAX;
-            let instrument = self.selection.instrument.as_deref();
-            series =
-                SeriesReader::open(journal, &self.revisions, Chunks::Touching(times.clone()), instrument)
-                    .await?;
-            series.check(journal, &times).await?;
-        }
-        Sheet::stream(app, principal, self.revisions.newest.plan.time_zone(), &COLUMNS, |sheet| {
-            self.write(sheet, series).boxed()
-        })
+        self.series.check(&app).await?;
+        let zone = self.series.revisions.newest.plan.time_zone();
+        Sheet::stream(app, principal, zone, &COLUMNS, |sheet| self.write(sheet).boxed())
     }
 
-    async fn write(mut self, mut sheet: Sheet, series: SeriesReader) -> Result<()> {
-        let inquiry = self.revisions.newest.clone();
+    async fn write(mut self, mut sheet: Sheet) -> Result<()> {
+        let inquiry = self.series.revisions.newest.clone();
         while let Some((position, parts)) = self.parts.next_step(&sheet.app).await? {
-            let step = &inquiry.plan.steps[position];
-            let instrument = step.action.instrument().unwrap_or_default();
-            if inquiry.plan.probe_interval(step).is_some()
-                && matches!(step.action, Action::Observe { counts: true, .. })
-            {
-                // The finding lists the exclusions of the rounds in the history.
-                let arrivals = BTreeMap::from_iter(parts.iter().map(|part| (part.round, part.ended)));
-                let last_listed = arrivals.last_key_value().map(|(round, _)| *round);
+            if let Some(stored) = self.series.of_step(position, Timestamp::MIN) {
+                let mark = self.series.marker(position, &parts, &self.selection, &self.exclusions);
                 let line = |from: Provenance, mut item: ReadingItem| {
-                    if item.step != step.name || !self.selection.takes(&item) {
-                        return None;
-                    }
-                    if from.submitted == inquiry.submitted && !item.attributes.contains_key(IMPORTED) {
-                        match arrivals.get(&from.round) {
-                            Some(arrived) => self.exclusions.mark(&mut item, *arrived),
-                            None if Some(from.round) > last_listed => item.used = ReadingUse::Undecided,
-                            None => {}
-                        }
-                    }
-                    Some((cells(&item), item))
+                    if mark(from, &mut item) { Some((cells(&item), item)) } else { None }
                 };
-                let stored = Stored::new(
-                    series.of_instrument(instrument),
-                    self.revisions.clone(),
-                    self.since..Timestamp::MAX,
-                );
                 stored.write(&mut sheet, line).await?;
                 continue;
             }
+            let instrument = inquiry.plan.steps[position].action.instrument().unwrap_or_default();
             for part in parts {
                 let mut reader = Reader::open(&sheet.app, part, sheet.principal.sees()).await?;
                 reader.quantities().for_each(|quantity| {

@@ -37,7 +37,6 @@ impl Selection {
 /// The readings of one round of a step.
 #[derive(Clone)]
 pub(super) struct Part {
-    pub(super) position: usize,
     pub(super) round: u32,
     step: Arc<str>,
     instrument: Arc<str>,
@@ -69,10 +68,10 @@ pub(super) struct Parts {
 }
 
 impl Parts {
-    /// Creates a sequence of parts that begins at step `from.0`, round `from.1`.
-    pub(super) fn new(inquiry: &InquiryId, plan: &Plan, selection: &Selection, from: (usize, u32)) -> Self {
+    /// Creates a sequence of parts that begins at the step with the position `from`.
+    pub(super) fn new(inquiry: &InquiryId, plan: &Plan, selection: &Selection, from: usize) -> Self {
         let is_other = |asked: &Option<String>, own: &str| asked.as_deref().is_some_and(|asked| asked != own);
-        let steps = plan.steps.iter().enumerate().skip(from.0).filter_map(|(position, step)| {
+        let steps = plan.steps.iter().enumerate().skip(from).filter_map(|(position, step)| {
             let Action::Observe { instrument, counts, .. } = &step.action else { return None };
             let is_wanted =
                 !is_other(&selection.step, &step.name) && !is_other(&selection.instrument, instrument);
@@ -81,20 +80,10 @@ impl Parts {
                 step: step.name.as_str().into(),
                 instrument: instrument.as_str().into(),
                 counts: *counts,
-                rounds: RecordedRounds::new(inquiry, position, if position == from.0 { from.1 } else { 0 }),
+                rounds: RecordedRounds::new(inquiry, position, 0),
             })
         });
         Self { steps: steps.collect() }
-    }
-
-    pub(super) async fn next(&mut self, app: &App) -> Result<Option<Part>> {
-        while let Some(step) = self.steps.front_mut() {
-            if let Some(part) = step.next_part(app).await? {
-                return Ok(Some(part));
-            }
-            self.steps.pop_front();
-        }
-        Ok(None)
     }
 
     /// The position of the next step, and all its parts.
@@ -122,7 +111,6 @@ impl Observed {
                 StepResult::Failed(_) | StepResult::Skipped { .. } => continue,
             };
             return Ok(Some(Part {
-                position: self.position,
                 round,
                 step: self.step.clone(),
                 instrument: self.instrument.clone(),
@@ -288,7 +276,6 @@ pub(super) mod tests {
 
     pub(crate) fn reader(observation: Observation) -> Reader {
         let part = Part {
-            position: 2,
             round: 0,
             step: "measure".into(),
             instrument: "probe".into(),

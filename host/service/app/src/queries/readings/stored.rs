@@ -47,6 +47,11 @@ impl Stored {
         Self { readers: reader.split(), revisions, times }
     }
 
+    /// Like [`Self::new`], for a reader of one instrument. The windows then follow each other in time.
+    pub(super) fn of_one(reader: SeriesReader, revisions: Revisions, times: Range<Timestamp>) -> Self {
+        Self { readers: vec![reader], revisions, times }
+    }
+
     /// Returns the windows of each instrument's imports, and then those of the watch's own readings.
     pub(in crate::queries) fn windows(&self) -> Vec<UnreadWindow<'_>> {
         let mut windows = Vec::new();

@@ -1,8 +1,7 @@
-//! Turns the report of a call into the record of an attempt. Small data are stored inline in the record, and
-//! large data in blobs.
+//! Turns the report of a call into its answer. Small data stay in the answer, and large data go to blobs.
 
 use inquisitor_attempts::{
-    Attached, AttemptStore, Inquiry, KeptState, MAX_ATTACHED_BYTES, Salvaged, StepRecord, StepResult,
+    Answer, Attached, AttemptStore, Inquiry, KeptState, MAX_ATTACHED_BYTES, Salvaged, StepResult, Trace,
 };
 use inquisitor_codec::{Encoding, MAX_INLINE_READINGS_BYTES, encode_readings, is_surely_inline};
 use inquisitor_model::reading::Observation;
@@ -25,9 +24,8 @@ pub(crate) enum StatePlace {
     Blob,
 }
 
-/// Stores the blobs of a report and returns its record. The attempt is recorded as failed if the tenant has
-/// no room left.
-pub(crate) async fn record(
+/// Stores the blobs of a report and returns its answer. The call counts as failed if the tenant has no room left.
+pub(crate) async fn answer(
     store: &dyn AttemptStore,
     disk: &Disk,
     inquiry: &Inquiry,
@@ -35,8 +33,8 @@ pub(crate) async fn record(
     captured: Option<Captured>,
     state_place: StatePlace,
     (attempt, started): (u32, Timestamp),
-) -> Result<StepRecord, AttemptError> {
-    // The readings of a poll are encoded only once, as a part of their record.
+) -> Result<Answer, AttemptError> {
+    // The readings of a poll are encoded only as a part of their block.
     let readings = match report.readings() {
         Some(observation) if !is_surely_inline(observation) => {
             encode_readings(observation, Encoding::of(observation.len()))
@@ -47,8 +45,9 @@ pub(crate) async fn record(
     // If the readings cannot be stored, nothing else is stored either. The log lines and the transcript are
     // useless without the readings.
     let not_kept = |failure| {
-        let record = StepRecord::without_call(StepResult::Failed(failure), started, Timestamp::now());
-        Ok(StepRecord { usage, denials: denials.clone(), ..record })
+        let trace =
+            Trace { usage, denials: denials.clone(), started, ended: Timestamp::now(), ..Trace::default() };
+        Ok(Answer { result: StepResult::Failed(failure), salvaged: Vec::new(), trace })
     };
     let Some(readings) = readings else {
         let what = "bytes of stored readings".to_owned();
@@ -79,8 +78,7 @@ pub(crate) async fn record(
             StepResult::Failed(failure)
         }
     };
-    Ok(StepRecord {
-        result,
+    let trace = Trace {
         usage,
         logs: if logs.is_empty() { None } else { Some(attach(store, logs, log_lines).await?) },
         transcript: Some(attach(store, transcript, transcribed).await?),
@@ -92,19 +90,12 @@ pub(crate) async fn record(
             None => None,
             Some(state) => Some(keep_state(store, state, state_place).await?),
         },
-        subscription: None,
-        data_written: None,
-        listening: None,
-        shortage: None,
-        at_site: None,
-        sent_readings: Vec::new(),
-        salvaged: kept,
-        files: Vec::new(),
-        losses: Vec::new(),
         denials,
         started,
         ended: Timestamp::now(),
-    })
+        ..Trace::default()
+    };
+    Ok(Answer { result, salvaged: kept, trace })
 }
 
 /// `encoded` is the stored form of the observation. It is empty if the observation is surely small enough for its record.
@@ -167,7 +158,7 @@ mod tests {
         let report = Report { result: Ok(observation.clone()), ..Report::failed(Failure::Cancelled) };
 
         let kept =
-            record(&journal, &Disk(None), &inquiry, report, None, StatePlace::Blob, (1, Timestamp::EPOCH))
+            answer(&journal, &Disk(None), &inquiry, report, None, StatePlace::Blob, (1, Timestamp::EPOCH))
                 .await
                 .unwrap()
                 .result;

@@ -1,0 +1,50 @@
+//! Converts a running watch from before data format 13, before its first round is appended.
+
+use std::collections::BTreeMap;
+
+use inquisitor_journal::log::Reader;
+use inquisitor_journal::{Command, Inquiry};
+use inquisitor_log::Block;
+
+use super::succession::store_subscriptions;
+use crate::archiver::Archiver;
+use crate::commit::commit;
+use crate::conclude::Concluder;
+use crate::error::EngineError;
+use crate::judge::Judge;
+use crate::log::store_block;
+use crate::records::{counts, load_round};
+
+/// Does nothing for a watch that has a log, or has not begun.
+pub(crate) async fn convert(concluder: &Concluder, inquiry: &mut Inquiry) -> Result<(), EngineError> {
+    let journal = concluder.journal.as_ref();
+    if !inquiry.has_begun() || journal.backlog(&inquiry.id, Reader::Archiver).await?.checkpoint.is_some() {
+        return Ok(());
+    }
+    let recorded = journal.recorded_summaries(&inquiry.id).await?.into_iter();
+    let names = BTreeMap::from_iter(recorded.filter_map(|one| Some((one.step, one.subscription?))));
+    inquiry.subscriptions.extend(names.clone());
+    store_subscriptions(journal, &inquiry.id, names).await?;
+    Archiver::new(concluder, inquiry).archive_records().await?;
+    Judge::load(journal, inquiry, &concluder.clock).await?.store(journal, &inquiry.id).await?;
+
+    // A round that waits for a retry may already have readings.
+    let mut block = Block::default();
+    for (position, state) in &inquiry.steps {
+        let step = &inquiry.plan.steps[*position];
+        if let (None, Some(failed)) = (&state.record, state.earlier.last())
+            && counts(step)
+            && failed.readings() > 0
+        {
+            block
+                .rounds
+                .push(load_round(journal, &inquiry.plan, step, state.round, &failed.clone().into()).await?);
+        }
+    }
+    if block.rounds.is_empty() {
+        return Ok(());
+    }
+    let block = store_block(journal, block).await?;
+    let command = Command::Append { inquiry: inquiry.id.clone(), block, calls: Vec::new() };
+    commit(journal, "converting a watch", command).await.map(drop)
+}
