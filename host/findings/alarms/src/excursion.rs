@@ -9,9 +9,6 @@ use super::limit::Limit;
 use super::news::News;
 use super::topic::TopicAlarms;
 
-/// A sender that empties its buffer sends the next part within this time.
-const BETWEEN_PARTS: TimeSpan = TimeSpan::from_mins(5);
-
 /// The last value of an excursion that is beyond the limit.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 struct LastBeyond {
@@ -24,12 +21,12 @@ struct LastBeyond {
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub(super) struct Growth {
-    /// The length of the excursion before it grew.
-    length: TimeSpan,
-    /// Its peak before it grew.
-    peak: f64,
-    /// When it grew last.
-    at: Timestamp,
+    /// Where the excursion began before it grew.
+    since: Timestamp,
+    /// Its last value before it grew.
+    until: Timestamp,
+    /// The number of values that have made it longer or worse.
+    values: u32,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -49,7 +46,10 @@ pub(super) struct Excursion {
     last_beyond: Option<LastBeyond>,
     /// Whether an alarm has covered the excursion.
     pub(super) is_told: bool,
-    /// Whether that alarm is still open.
+    /// Whether a second alarm has covered it, or a part of it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_told_twice: bool,
+    /// Whether its alarm is still open.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_open_alarm: bool,
     /// How it has grown since an alarm last covered it.
@@ -76,6 +76,7 @@ impl Excursion {
             end: None,
             last_beyond: None,
             is_told: false,
+            is_told_twice: false,
             has_open_alarm: false,
             growth: None,
             has_dip: false,
@@ -142,6 +143,7 @@ impl Excursion {
         self.last_beyond =
             self.last_beyond.into_iter().chain(other.last_beyond).max_by_key(|last| last.sample.time);
         self.not_before = self.not_before.into_iter().chain(other.not_before).min();
+        self.is_told_twice |= other.is_told_twice || (self.is_told && other.is_told);
         self.is_told |= other.is_told;
         self.has_open_alarm |= other.has_open_alarm;
         self.growth = self.growth.or(other.growth);
@@ -151,22 +153,25 @@ impl Excursion {
     }
 
     /// Notes whether a new value has changed the excursion, which before had this episode and lasted until this time.
-    pub(super) fn note_growth(&mut self, (episode, until): (Episode, Timestamp), now: Timestamp) {
+    pub(super) fn note_growth(&mut self, (episode, until): (Episode, Timestamp)) {
         if (episode, until) != (self.episode, self.until) {
-            let first = Growth { length: until.since(episode.since), peak: episode.peak, at: now };
-            self.growth = Some(Growth { at: now, ..self.growth.unwrap_or(first) });
+            self.growth.get_or_insert(Growth { since: episode.since, until, values: 0 }).values += 1;
         }
     }
 
-    /// Lets an excursion that is over open another alarm, if late values have shown that the first one understates it.
-    /// That waits until no such value has come for a while, so that a buffer of many parts causes one further alarm.
-    pub(super) fn raise_again_if_understated(&mut self, news: &News<'_>) {
-        let Some(growth) = self.growth else { return };
-        let is_longer = self.until.since(self.episode.since) > growth.length + news.max_age;
-        let is_understated = is_longer || self.episode.peak != growth.peak;
-        let has_settled = news.now.since(growth.at) >= BETWEEN_PARTS;
-        if self.is_told && is_understated && has_settled && self.fine_before.is_some() && self.end.is_some() {
+    /// Lets the excursion open another alarm, if late values have shown that the first one understates it. That waits until
+    /// it has grown up to fine values, so that a buffer which arrives in many parts causes one further alarm. A single value
+    /// has only swapped places with its neighbour.
+    pub(super) fn raise_again_if_understated(&mut self, reach: TimeSpan) {
+        let (Some(growth), Some(before), Some(end)) = (self.growth, self.fine_before, self.end) else {
+            return;
+        };
+        let may_begin_earlier = self.episode.since < growth.since && self.episode.since > before + reach;
+        let may_end_later = self.until > growth.until && end.time > self.until + reach;
+        let is_whole = !may_begin_earlier && !may_end_later;
+        if self.is_told && !self.is_told_twice && growth.values > 1 && is_whole {
             self.is_told = false;
+            self.is_told_twice = true;
             self.news = Some(self.episode.peak);
             self.raised = Some(Sample { time: self.until, value: self.episode.peak, uncertainty: 0.0 });
         }

@@ -150,7 +150,7 @@ impl Excursions {
             let mut excursion = known.into_iter().fold(own, |own, known| known.merge(&own, limit.side));
             excursion.news = Some(sample.value);
             if let Some(extent) = known_extent {
-                excursion.note_growth(extent, news.now);
+                excursion.note_growth(extent);
             }
             if limit.is_beyond(&sample) {
                 excursion.has_dip |= before.is_some_and(|before| {
@@ -169,7 +169,7 @@ impl Excursions {
         let written_limit = if limit.side.is_upper { limit.limits.max } else { limit.limits.min };
         for excursion in &mut self.0 {
             if !alarms.is_open() {
-                excursion.raise_again_if_understated(news);
+                excursion.raise_again_if_understated(news.max_age);
             }
             let Some(latest) = excursion.news else { continue };
             let readings = Progress { latest, peak: excursion.episode.peak };
