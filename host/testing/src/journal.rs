@@ -75,10 +75,12 @@ impl MemoryJournal {
                     self.apply_call(inquiry.clone(), call)?;
                 }
                 self.log.lock().unwrap().push(format!("block {inquiry}"));
-                let mut all = self.series.lock().unwrap();
-                let series = all.entry(inquiry).or_default();
-                series.blocks.push(block);
-                series.readers.entry(Reader::Archiver).or_default();
+                if let Some(block) = block {
+                    let mut all = self.series.lock().unwrap();
+                    let series = all.entry(inquiry).or_default();
+                    series.blocks.push(block);
+                    series.readers.entry(Reader::Archiver).or_default();
+                }
                 Ok(Applied::Done)
             }
             Command::Advance { inquiry, reader, checkpoint, with } => {

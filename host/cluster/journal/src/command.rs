@@ -81,8 +81,8 @@ pub enum Command {
     Append {
         /// The inquiry.
         inquiry: InquiryId,
-        /// An encoded [`Block`](inquisitor_log::Block).
-        block: Chunk,
+        /// An encoded [`Block`](inquisitor_log::Block), or `None` if no call has anything for the readers of the log.
+        block: Option<Chunk>,
         /// At most one call of each step. Either all are first rounds, or none.
         calls: Vec<TracedCall>,
     },

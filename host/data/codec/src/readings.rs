@@ -49,25 +49,29 @@ impl Encoding {
 pub fn is_surely_inline(observation: &Observation) -> bool {
     /// The most bytes of a number, with its delimiter.
     const NUMBER: usize = 25;
-    /// The most bytes that one byte of a text takes, which is the length of `\u0000`.
+    /// The most bytes that an escaped character takes, which is the length of `\u0000`.
     const ESCAPE: usize = 6;
     /// The most bytes of a reading or a series without its texts, attributes and columns.
     const FRAME: usize = 200;
     /// The same for an attribute.
     const ATTRIBUTE_FRAME: usize = 50;
 
+    fn escaped(text: &str) -> usize {
+        text.bytes().map(|byte| if byte < b' ' || byte == b'"' || byte == b'\\' { ESCAPE } else { 1 }).sum()
+    }
+
     fn text_bytes(value: &Value) -> usize {
         match value {
-            Value::Text(text) => text.len(),
-            Value::Bytes(bytes) => bytes.len(),
+            Value::Text(text) => escaped(text),
+            Value::Bytes(bytes) => ESCAPE * bytes.len(),
             Value::Number(_) | Value::Integer(_) | Value::Boolean(_) => 0,
         }
     }
 
     fn described(quantity: &str, unit: &str, attributes: &BTreeMap<String, Value>) -> usize {
-        let mut bytes = FRAME + ESCAPE * (quantity.len() + unit.len());
+        let mut bytes = FRAME + escaped(quantity) + escaped(unit);
         for (name, value) in attributes {
-            bytes += ATTRIBUTE_FRAME + ESCAPE * (name.len() + text_bytes(value));
+            bytes += ATTRIBUTE_FRAME + escaped(name) + text_bytes(value);
         }
         bytes
     }
@@ -78,7 +82,7 @@ pub fn is_surely_inline(observation: &Observation) -> bool {
     let mut bytes = FRAME;
     for reading in &observation.readings {
         bytes += described(&reading.quantity, &reading.unit, &reading.attributes);
-        bytes += ESCAPE * text_bytes(&reading.value);
+        bytes += text_bytes(&reading.value);
     }
     for series in &observation.series {
         bytes += described(&series.quantity, &series.unit, &series.attributes);

@@ -18,6 +18,8 @@ pub struct Round {
     pub started: Timestamp,
     /// The calendar time at which the call ended.
     pub ended: Timestamp,
+    /// The number of the round, or `None` for stored readings that only serve as neighbours. The judge does not use it.
+    pub number: Option<u32>,
 }
 
 impl Round {

@@ -102,14 +102,14 @@ impl_json!(ShownCall);
 
 impl Block {
     /// Encodes the calls whose readings are in `block`.
-    pub(crate) fn encode(mut calls: Vec<TracedCall>, block: &Chunk) -> Result<Self> {
+    pub(crate) fn encode(mut calls: Vec<TracedCall>, block: Option<&Chunk>) -> Result<Self> {
         calls.sort_by_key(|one| one.step);
         let has_each_step_once = calls.is_sorted_by(|one, next| one.step < next.step);
         if !has_each_step_once || !calls.iter().map(|one| one.round == 0).all_equal() {
             let problem = "a block has at most one call of each step, and only first rounds or none";
             return Err(ConductorError::Command(problem.to_owned()));
         }
-        let inline = block.inline().ok().map(Digest::of);
+        let inline = block.and_then(|block| block.inline().ok()).map(Digest::of);
         let calls = calls
             .into_iter()
             .map(|call| StoredCall::of(call, inline.as_ref()))

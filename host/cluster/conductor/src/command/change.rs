@@ -64,7 +64,7 @@ pub(crate) enum Proposal {
     /// This variant and those after it exist since data format 13.
     Append {
         inquiry: InquiryId,
-        block: Chunk,
+        block: Option<Chunk>,
         traces: Block,
     },
     Advance {
@@ -263,7 +263,7 @@ impl Proposal {
             }
             Command::Decide { access } => Self::Decided(*access),
             Command::Append { inquiry, block, calls } => {
-                Self::Append { inquiry, traces: Block::encode(calls, &block)?, block }
+                Self::Append { inquiry, traces: Block::encode(calls, block.as_ref())?, block }
             }
             Command::Advance { inquiry, reader, checkpoint, with } => {
                 let with = with.map(|command| Change::from_command(*command)).transpose()?;
@@ -527,9 +527,11 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
             named
         }
         Command::Record { record, .. } => record.blobs().collect(),
-        Command::Append { block, calls, .. } => {
-            calls.iter().flat_map(|call| call.answer.blobs()).chain(block.blob()).collect()
-        }
+        Command::Append { block, calls, .. } => calls
+            .iter()
+            .flat_map(|call| call.answer.blobs())
+            .chain(block.as_ref().and_then(Chunk::blob))
+            .collect(),
         Command::Conclude { artifacts, inline, .. } => artifacts
             .iter()
             .map(|(_, digest)| digest)

@@ -48,7 +48,7 @@ impl Proposal {
             change.check()?;
         }
         let blobs = match self {
-            Self::Append { block, .. } => Vec::from_iter(block.blob()),
+            Self::Append { block: Some(block), .. } => Vec::from_iter(block.blob()),
             Self::Advance { checkpoint, .. } => checkpoint.blobs().collect(),
             _ => Vec::new(),
         };

@@ -128,7 +128,6 @@ pub(crate) fn waits_until_applied(command: &Command) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_journal::lineage::{Chunk, ChunkData};
     use uuid::Uuid;
 
     use super::*;
@@ -139,8 +138,7 @@ mod tests {
 
     #[test]
     fn a_block_is_recognized_without_decoding_it() {
-        let block = Chunk { readings: 0, bytes: 0, data: ChunkData::Inline(Vec::new()) };
-        let append = Command::Append { inquiry: "q".into(), block, calls: Vec::new() };
+        let append = Command::Append { inquiry: "q".into(), block: None, calls: Vec::new() };
         assert!(has_rounds(&Proposal::from_command(append).unwrap().encode().unwrap()));
         assert!(!has_rounds(&Proposal::SetClusterId(Uuid::nil()).encode().unwrap()));
     }

@@ -29,11 +29,20 @@ impl Conductor {
 
     /// Commits a command whose secrets, if any, are encrypted.
     pub(super) async fn commit_sealed(&self, mut command: Command) -> Result<Applied, JournalError> {
-        // Only the traces of a block have room for a state beside their JSON.
-        if let Command::Record { record, .. } = &mut command
-            && let Some(state) = KeptState::take_private(&mut record.state)
-        {
-            record.state = Some(KeptState::Blob(self.put_blob(state).await?));
+        // Only the traces of later rounds have room for a state beside their JSON.
+        let states = match &mut command {
+            Command::Record { record, .. } => vec![&mut record.state],
+            Command::Append { calls, .. } => calls
+                .iter_mut()
+                .filter(|call| call.round == 0)
+                .map(|call| &mut call.answer.trace.state)
+                .collect(),
+            _ => Vec::new(),
+        };
+        for state in states {
+            if let Some(private) = KeptState::take_private(state) {
+                *state = Some(KeptState::Blob(self.put_blob(private).await?));
+            }
         }
         // Every release reads a decision. An operator must be able to remove the member that holds up an upgrade, and
         // that request is recorded first.

@@ -98,7 +98,7 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
             (None, record)
         }
         Proposal::Append { inquiry, block, traces } => {
-            let effect = block::append(rows, progress, inquiry, Some(block), traces)?;
+            let effect = block::append(rows, progress, inquiry, block.as_ref(), traces)?;
             close_if_full(rows, progress, traces.ended, inquiry)?;
             return Ok(effect.applied);
         }

@@ -206,3 +206,14 @@ async fn a_private_state_needs_no_blob_and_is_not_in_the_json_that_a_bundle_show
         assert!(!str::from_utf8(&stored.json).unwrap().contains("private"));
     }
 }
+
+#[tokio::test]
+async fn a_first_round_keeps_the_private_state_that_it_has_inherited() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = crate::rounds::watching(dir.path(), 8).await;
+    let token = leased(&conductor, "q", 0, 1).await;
+    let private = StepRecord { state: Some(KeptState::Private(b"key".to_vec())), ..readings(1.0) };
+    done(&conductor, block("q", vec![finished(0, 0, token, private)])).await;
+    let state = conductor.record(&InquiryId::new("q"), (0, 0, 1)).unwrap().unwrap().state.unwrap();
+    assert_eq!(conductor.blob(state.blob().unwrap()).await.unwrap(), b"key");
+}

@@ -11,7 +11,7 @@ use crate::support::*;
 
 fn append(byte: u8) -> Command {
     let block = Chunk { readings: 1, bytes: 1, data: ChunkData::Inline(vec![byte]) };
-    Command::Append { inquiry: "q".into(), block, calls: Vec::new() }
+    Command::Append { inquiry: "q".into(), block: Some(block), calls: Vec::new() }
 }
 
 fn advance(reader: Reader, position: u64) -> Command {

@@ -44,7 +44,7 @@ pub(crate) async fn convert(concluder: &Concluder, inquiry: &mut Inquiry) -> Res
     if block.rounds.is_empty() {
         return Ok(());
     }
-    let block = store_block(journal, block).await?;
+    let block = Some(store_block(journal, block).await?);
     let command = Command::Append { inquiry: inquiry.id.clone(), block, calls: Vec::new() };
     commit(journal, "converting a watch", command).await.map(drop)
 }

@@ -14,6 +14,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use super::alarms::Alarms;
 use super::schedule::Schedule;
 use crate::archiver::Archiver;
+use crate::commit::load;
 use crate::error::EngineError;
 use crate::records::counts;
 use crate::run::{Done, Finished, Progress, ReadySteps, Run, RunningSteps, broken, skip_reason};
@@ -272,6 +273,26 @@ impl Observing<'_> {
                 self.progress.note(&plan.steps[finished.position], &finished);
             }
         }
+        let is_any_cut_off = !self.running.is_empty();
+        drop(self.running);
+        if is_any_cut_off && *stop != Stop::HandedBack {
+            end_rounds_with_readings(self.run, self.progress).await?;
+        }
         Ok(())
     }
+}
+
+/// Ends the rounds that were cut off after a failed call with readings. Bundles and a site's outbox take only whole rounds.
+async fn end_rounds_with_readings(run: &Run<'_>, progress: &mut Progress) -> Result<(), EngineError> {
+    // Only the journal knows how far the dropped rounds have come.
+    let inquiry = load(run.journal, &run.inquiry.id).await?;
+    let stored = Progress::new(&inquiry);
+    for (&position, state) in &inquiry.steps {
+        if state.record.is_none() && state.earlier.iter().any(|failed| failed.readings() > 0) {
+            let finished =
+                run.skip(position, state.round, stored.of_step(position), SkipReason::InquiryStopped).await?;
+            progress.note(&run.inquiry.plan.steps[position], &finished);
+        }
+    }
+    Ok(())
 }

@@ -33,8 +33,7 @@ pub(super) struct RecentRounds(BTreeMap<String, OfStep>);
 #[derive(Default, Serialize, Deserialize)]
 struct OfStep {
     rounds: Vec<Round>,
-    /// The number of each round. Neighbours have none.
-    numbers: Vec<Option<u32>>,
+
     /// The series has readings up to this date that `rounds` lacks, or that are its first.
     dropped_until: Option<Timestamp>,
     /// Set if the step has gone on after an edit.
@@ -81,8 +80,7 @@ impl RecentRounds {
             step.late =
                 Some(step.late.map_or((date, date), |(first, last)| (first.min(date), last.max(date))));
         }
-        step.rounds.push(Round { observed, started, ended });
-        step.numbers.push(Some(number));
+        step.rounds.push(Round { observed, started, ended, number: Some(number) });
     }
 
     pub(super) fn readings(&self) -> usize {
@@ -179,24 +177,24 @@ impl OfStep {
         });
         if !neighbours.is_empty() {
             observed.observation = neighbours;
-            self.rounds.insert(0, Round { ended: started.max(observed.time), observed, started });
-            self.numbers.insert(0, None);
+            self.rounds
+                .insert(0, Round { ended: started.max(observed.time), observed, started, number: None });
         }
     }
 
     /// Keeps the rounds with readings from `settled` on, and `kept` before them. After the host's clock was set back, all
     /// seem that recent, so no more than `most` stay.
     fn drop_old(&mut self, settled: Timestamp, kept: usize, most: usize) {
-        let mut rounds = Vec::from_iter(self.rounds.drain(..).zip(self.numbers.drain(..)));
-        rounds.retain(|(round, number)| number.is_some() && !round.observed.observation.is_empty());
+        let mut rounds = std::mem::take(&mut self.rounds);
+        rounds.retain(|round| round.number.is_some() && !round.observed.observation.is_empty());
         let first_unsettled =
-            rounds.iter().position(|(round, _)| latest_date(round) >= settled).unwrap_or(rounds.len());
+            rounds.iter().position(|round| latest_date(round) >= settled).unwrap_or(rounds.len());
         let dropped = first_unsettled.saturating_sub(kept).max(rounds.len().saturating_sub(most.max(kept)));
         if dropped > 0 {
-            let dates = rounds[..=dropped].iter().map(|(round, _)| latest_date(round));
+            let dates = rounds[..=dropped].iter().map(latest_date);
             self.dropped_until = self.dropped_until.max(dates.max());
         }
-        for (mut round, number) in rounds.into_iter().skip(dropped) {
+        for mut round in rounds.into_iter().skip(dropped) {
             let mut dates = Vec::from_iter(round.observed.times());
             if dates.len() > 2 * ROWS_OF_A_ROUND {
                 let oldest_kept = dates.len() - ROWS_OF_A_ROUND;
@@ -210,7 +208,6 @@ impl OfStep {
                 self.dropped_until = self.dropped_until.max(Some(cut));
             }
             self.rounds.push(round);
-            self.numbers.push(number);
         }
     }
 
@@ -218,11 +215,9 @@ impl OfStep {
     /// not tell, this is the latest round.
     fn round_that_raised(&self, incident: &Incident) -> Option<u32> {
         let excursion = incident.since..=incident.raised;
-        let found = self
-            .rounds
-            .iter()
-            .rposition(|round| round.observed.times().any(|time| excursion.contains(&time)));
-        found.and_then(|index| self.numbers[index]).or(*self.numbers.last()?)
+        let found =
+            self.rounds.iter().rfind(|round| round.observed.times().any(|time| excursion.contains(&time)));
+        found.and_then(|round| round.number).or(self.rounds.last()?.number)
     }
 }
 

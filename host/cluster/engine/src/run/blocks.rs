@@ -122,8 +122,8 @@ async fn commit_block(
     block: Block,
     calls: Vec<TracedCall>,
 ) -> Result<(), EngineError> {
-    let command =
-        Command::Append { inquiry: inquiry.id.clone(), block: store_block(journal, block).await?, calls };
+    let block = if block.rounds.is_empty() { None } else { Some(store_block(journal, block).await?) };
+    let command = Command::Append { inquiry: inquiry.id.clone(), block, calls };
     commit(journal, "recording rounds", command).await.map(drop)
 }
 

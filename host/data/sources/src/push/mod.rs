@@ -3,12 +3,17 @@
 mod router;
 
 use std::collections::HashSet;
+use std::num::NonZeroUsize;
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use inquisitor_columns::notes;
 use inquisitor_manifest::ParameterProblem;
-use inquisitor_manifest::spec::Substrate;
+use inquisitor_manifest::spec::{Parameters, Substrate};
 use inquisitor_substrate::message::Decoder;
+use inquisitor_values::InquiryId;
+use lru::LruCache;
+use parking_lot::Mutex;
 
 pub use self::router::Router;
 use crate::connector::{Connector, Kind, Output, Registration};
@@ -20,8 +25,45 @@ use crate::shared::spool::spool_parts;
 /// The name by which error messages refer to the rows.
 const NAME: &str = "the pushed rows";
 
-#[derive(Default)]
-struct Push;
+/// The number of inquiries whose forms are remembered.
+const MAX_FORMS: NonZeroUsize = NonZeroUsize::new(1024).unwrap();
+
+struct Push {
+    /// The form of the stored rows of each inquiry. Working it out takes longer than reading a round's rows.
+    forms: Mutex<LruCache<InquiryId, Arc<Form>>>,
+}
+
+/// How the rows in an inbox are read.
+struct Form {
+    /// The parameters of the source that this is the form of.
+    source: Parameters,
+    has_times: bool,
+    plain: Parameters,
+    with_notes: Parameters,
+}
+
+impl Default for Push {
+    fn default() -> Self {
+        Self { forms: Mutex::new(LruCache::sparse(MAX_FORMS)) }
+    }
+}
+
+impl Push {
+    fn form(&self, inquiry: &InquiryId, source: Parameters) -> Result<Arc<Form>, Vec<ParameterProblem>> {
+        if let Some(known) = self.forms.lock().get(inquiry).filter(|known| known.source == source) {
+            return Ok(known.clone());
+        }
+        let decoder = Decoder::new(&source)?;
+        let form = Arc::new(Form {
+            source,
+            has_times: decoder.has_times(),
+            plain: decoder.stored_parameters(),
+            with_notes: decoder.stored_parameters_with_notes(),
+        });
+        self.forms.lock().put(inquiry.clone(), form.clone());
+        Ok(form)
+    }
+}
 
 inventory::submit!(Registration::of::<Push>());
 
@@ -36,8 +78,8 @@ impl Connector for Push {
     }
 
     async fn read(&self, context: &mut Context<'_>) -> Result<Output, ReadError> {
-        let decoder = Decoder::new(&context.parameters()?).map_err(problems)?;
         let Request { inquiry, step, wanted, .. } = context.request;
+        let form = self.form(&inquiry.id, context.parameters()?).map_err(problems)?;
         let position = inquiry.plan.steps.iter().position(|planned| planned.name == step);
         let mut batches = match (wanted, position) {
             (Wanted::Rows(_), Some(position)) => context
@@ -49,16 +91,15 @@ impl Connector for Push {
         // Without the column, an instrument need not look at the rows twice.
         let has_notes =
             batches.iter().any(|batch| memchr::memmem::find(batch, notes::COLUMN.as_bytes()).is_some());
-        let parameters =
-            if has_notes { decoder.stored_parameters_with_notes() } else { decoder.stored_parameters() };
-        if decoder.has_times() && batches.len() > 1 {
+        let parameters = if has_notes { &form.with_notes } else { &form.plain };
+        if form.has_times && batches.len() > 1 {
             batches = without_repeats(&batches);
         }
         if batches.iter().map(Vec::len).sum::<usize>() <= FEW_BYTES {
-            return parse_few(context, &batches.concat(), NAME, &parameters).map(Output::Parsed);
+            return parse_few(context, &batches.concat(), NAME, parameters).map(Output::Parsed);
         }
         let file = spool_parts(&context.host.threads, batches, 0).await?;
-        Ok(Output::Spooled { file, name: NAME, parameters, losses: Vec::new() })
+        Ok(Output::Spooled { file, name: NAME, parameters: parameters.clone(), losses: Vec::new() })
     }
 }
 

@@ -151,7 +151,12 @@ impl Fridge {
                 if self.delivered.contains(&name((sensor, date, value))) { None } else { Some(date) }
             });
             self.delivered.extend(dated_rows(observed).map(name));
-            self.logged.push(Round { observed: with_rows(observed, new), started: *called, ended: *called });
+            self.logged.push(Round {
+                number: None,
+                observed: with_rows(observed, new),
+                started: *called,
+                ended: *called,
+            });
         }
     }
 

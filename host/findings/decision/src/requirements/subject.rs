@@ -455,6 +455,9 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
     /// Returns the name that a subject has in all revisions of the manifest.
     fn declared_name(&self, subject: &str) -> SubjectName {
         let plan = self.evidence.plan;
+        if plan.earlier.instruments.is_empty() {
+            return subject.into();
+        }
         plan.renamed(subject, |id| plan.earlier.instrument(id)).into()
     }
 

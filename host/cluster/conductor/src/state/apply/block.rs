@@ -22,7 +22,7 @@ use crate::state::record::{
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 
-/// Appends a block, and stores its traces. Data format 12 has no block beside the traces.
+/// Stores some traces, and appends their block if they have one.
 pub(super) fn append(
     rows: &mut RowWriter,
     progress: &mut Progress,

@@ -173,7 +173,7 @@ pub fn block(inquiry: &str, mut calls: Vec<TracedCall>) -> Command {
         }
     }
     let block = Chunk { readings: 1, bytes: 1, data: ChunkData::Inline(block.encode().unwrap()) };
-    Command::Append { inquiry: inquiry.into(), block, calls }
+    Command::Append { inquiry: inquiry.into(), block: Some(block), calls }
 }
 
 pub fn update(inquiry: &str, reason: &str) -> Command {
