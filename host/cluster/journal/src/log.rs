@@ -28,8 +28,8 @@ pub struct TracedCall {
     pub is_final: bool,
     /// The answer.
     pub answer: Answer,
-    /// The index of the block's round that has exactly the readings of the answer. They are then not stored again. The
-    /// block must be inline.
+    /// The index of the block's round that has exactly the readings of the answer. They are then not stored again, unless
+    /// the round is a first one or the block is a blob.
     pub in_block: Option<usize>,
 }
 

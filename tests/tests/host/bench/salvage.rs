@@ -115,3 +115,25 @@ fn a_watch_that_ends_before_its_retry_keeps_the_reading() {
     assert_eq!(get(&format!("{inquiry}/readings")).unwrap()["items"][0]["value"], 9.2);
     assert_agrees(&export(&host, &id, &[]));
 }
+
+#[test]
+fn a_later_round_keeps_the_reading_of_each_call_and_its_bundle_agrees() {
+    // All three calls of the first round fail, and so does the first call of the second.
+    let address = supply(&[5.0, 5.0, 5.0, 9.2]);
+    let mut manifest = manifest(&address, 3, 0.1);
+    manifest["instruments"][0]["probeInterval"] = "2s".into();
+    let host = Server::start();
+    assert_eq!(host.run(["tenant", "set", "default", "--allow-tcp", &address]).code, 0);
+    let get = |path: &str| serde_json::from_slice::<Value>(&host.ask("GET", path, b"")?).ok();
+    let submitted = host.ask("POST", "/v1/inquiries", manifest.to_string().as_bytes()).unwrap();
+    let id = serde_json::from_slice::<Value>(&submitted).unwrap()["id"].as_str().unwrap().to_owned();
+    let inquiry = format!("/v1/inquiries/{id}");
+    let voltages = host.until("a reading after the warm one", || {
+        let items = get(&format!("{inquiry}/readings?quantity=voltage"))?["items"].as_array()?.clone();
+        Some(Vec::from_iter(items.iter().map(|item| item["value"].clone()))).filter(|all| all.len() > 4)
+    });
+    assert_eq!(voltages[..5], [5.0, 5.0, 5.0, 9.2, 5.0]);
+    assert_eq!(host.run(["inquiry", "cancel", &id]).code, 0);
+    host.until("the end", || get(&inquiry).filter(|inquiry| inquiry["status"] != "running"));
+    assert_agrees(&export(&host, &id, &[]));
+}

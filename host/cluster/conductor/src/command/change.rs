@@ -27,12 +27,12 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use crate::command::additions::Additions;
-use crate::command::block::Block;
 use crate::command::facts::{
     PlanFacts, RecordFacts, TenantFacts, idempotency, number, record_json, rounds, to_json,
 };
 use crate::command::key::{KeyFacts, KeyLimits, KeyRow};
 use crate::command::parts::{OriginRow, digest};
+use crate::command::traces::Traces;
 use crate::error::{ConductorError, Result};
 use crate::storage::encoding::encode;
 use crate::storage::volume::SpaceNeed;
@@ -65,7 +65,7 @@ pub(crate) enum Proposal {
     Append {
         inquiry: InquiryId,
         block: Option<Chunk>,
-        traces: Block,
+        traces: Traces,
     },
     Advance {
         inquiry: InquiryId,
@@ -244,7 +244,7 @@ pub(crate) enum Change {
     /// Only data format 12 has this variant. Its records hold the readings.
     Block {
         inquiry: InquiryId,
-        block: Block,
+        block: Traces,
     },
     /// This variant exists since data format 12.
     KeepRounds {
@@ -263,7 +263,7 @@ impl Proposal {
             }
             Command::Decide { access } => Self::Decided(*access),
             Command::Append { inquiry, block, calls } => {
-                Self::Append { inquiry, traces: Block::encode(calls, block.as_ref())?, block }
+                Self::Append { inquiry, traces: Traces::encode(calls, block.as_ref())?, block }
             }
             Command::Advance { inquiry, reader, checkpoint, with } => {
                 let with = with.map(|command| Change::from_command(*command)).transpose()?;

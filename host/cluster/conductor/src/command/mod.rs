@@ -7,7 +7,6 @@
 //! watches, and `round_entry` builds their entries.
 
 pub(crate) mod additions;
-pub(crate) mod block;
 pub(crate) mod change;
 pub(crate) mod check;
 pub(crate) mod entry;
@@ -16,3 +15,4 @@ pub(crate) mod key;
 pub(crate) mod logged;
 pub(crate) mod parts;
 pub(crate) mod round_entry;
+pub(crate) mod traces;

@@ -9,8 +9,8 @@ use serde::Deserialize;
 use serde_json::json;
 use serde_json::value::RawValue;
 
-use crate::command::block::StoredCall;
 use crate::command::entry::entry;
+use crate::command::traces::StoredCall;
 use crate::error::{ConductorError, Result};
 
 /// The parts of a record's JSON that have digests of their own.
@@ -76,7 +76,7 @@ mod tests {
     use inquisitor_values::Timestamp;
 
     use super::*;
-    use crate::command::block::{RecordBytes, SessionRole, StoredRound};
+    use crate::command::traces::{RecordBytes, SessionRole, StoredRound};
 
     #[test]
     fn the_entry_is_the_one_that_stored_ledgers_commit_to() {

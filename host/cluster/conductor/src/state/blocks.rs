@@ -15,8 +15,8 @@ use inquisitor_journal::{KeptState, StepRecord, StepResult};
 use inquisitor_model::reading::Observation;
 use inquisitor_values::InquiryId;
 
-use crate::command::block::{Block, RecordBytes, StoredCall};
 use crate::command::round_entry::round_entries;
+use crate::command::traces::{RecordBytes, StoredCall, Traces};
 use crate::error::{ConductorError, Result};
 use crate::state::keys::numbered_key;
 use crate::state::record::{BlockUseRow, LogRow, RecordContent};
@@ -30,7 +30,7 @@ pub(crate) fn add(
     rows: &mut RowWriter,
     inquiry: &InquiryId,
     number: u64,
-    traces: &Block,
+    traces: &Traces,
     calls: usize,
     position: Option<Position>,
 ) -> Result<()> {
@@ -110,11 +110,11 @@ pub(crate) fn record(rows: &impl ReadRows, inquiry: &InquiryId, content: RecordC
 pub(crate) struct RecordReader<'a, R> {
     rows: &'a R,
     inquiry: &'a InquiryId,
-    decoded: HashMap<u64, Traces>,
+    decoded: HashMap<u64, Decoded>,
 }
 
 /// The traces of a block, and the block itself if they need it.
-type Traces = (Vec<StoredCall>, Option<Rc<LogBlock>>);
+type Decoded = (Vec<StoredCall>, Option<Rc<LogBlock>>);
 
 impl<'a, R: ReadRows> RecordReader<'a, R> {
     pub(crate) fn new(rows: &'a R, inquiry: &'a InquiryId) -> Self {
@@ -143,7 +143,7 @@ impl<'a, R: ReadRows> RecordReader<'a, R> {
     }
 }
 
-fn traces(rows: &impl ReadRows, inquiry: &InquiryId, number: u64) -> Result<Traces> {
+fn traces(rows: &impl ReadRows, inquiry: &InquiryId, number: u64) -> Result<Decoded> {
     let key = numbered_key(&[inquiry], number);
     let calls = StoredCall::decode_all(&rows.get(Table::Blocks, &key)?.ok_or_else(missing)?)?;
     let Some(BlockUseRow { position: Some(position), .. }) = rows.row(Table::BlockUse, &key)? else {

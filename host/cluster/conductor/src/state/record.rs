@@ -12,8 +12,8 @@ use inquisitor_policy::{PluginRecord, Pulled};
 use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp, WatchId, default_at_end};
 use serde::{Deserialize, Serialize};
 
-use crate::command::block::SessionRole;
 use crate::command::parts::{OriginRow, RawDigest, RepeatedSteps};
+use crate::command::traces::SessionRole;
 
 /// The fields of an inquiry that change over time, and the fields that lists show.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

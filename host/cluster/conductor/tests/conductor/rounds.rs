@@ -334,9 +334,10 @@ async fn received_rows_outlast_a_restart_and_stay_until_a_round_has_read_or_reje
         assert_eq!(conductor.behind(&id).await.unwrap() == [0], is_behind, "round {round}");
     }
 
-    // This round fails before it has asked for its rows.
+    // The second of these rounds fails before it has asked for its rows.
     conductor.receive(&id, 0, "g".to_owned()).await.unwrap();
-    end_round(&conductor, 0, 5, &InboxRows::default(), rejects).await;
+    end_round(&conductor, 0, 5, &conductor.received(&id, 0).await.unwrap(), failed("silent")).await;
+    end_round(&conductor, 0, 6, &InboxRows::default(), rejects).await;
     assert_eq!(text(&conductor.received(&id, 0).await.unwrap()), "g");
 
     done(&conductor, Command::Cancel { inquiry: id.clone(), at: Timestamp::from_nanos(8) }).await;

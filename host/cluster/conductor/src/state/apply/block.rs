@@ -10,8 +10,8 @@ use super::kept_rounds::RoundOf;
 use super::progress::{Gathered, Progress};
 use super::steps::{Lease, RoundEnd, grant, lease_refusal};
 use super::{append_to_ledger, gathered, log, pushed};
-use crate::command::block::{Block, StoredCall, StoredRound};
 use crate::command::round_entry::{round_entries, round_entry};
+use crate::command::traces::{StoredCall, StoredRound, Traces};
 use crate::error::Result;
 use crate::state::blocks;
 use crate::state::head::read_format;
@@ -28,7 +28,7 @@ pub(super) fn append(
     progress: &mut Progress,
     id: &InquiryId,
     block: Option<&Chunk>,
-    traces: &Block,
+    traces: &Traces,
 ) -> Result<Effect> {
     let Some(mut inquiry) = inquiry_row(rows, id)? else { return no_such_inquiry(id) };
     let calls = StoredCall::decode_all(&traces.rounds)?;
@@ -102,7 +102,7 @@ fn note_call(
     if !call.is_final {
         return rows.put_row(Table::Steps, &step_key(id, round.step), &step);
     }
-    pushed::round_ended(rows, id, round.step, &round.outcome)?;
+    pushed::round_ended(rows, id, round.step, &round.outcome, call.inbox_end)?;
     let of = RoundOf { inquiry: id, step: round.step, round: round.round };
     let end = RoundEnd { of, outcome: &round.outcome, format: read_format(rows)? };
     end.apply(rows, inquiry, step, KeptAttempt { key, row }).map(drop)

@@ -8,7 +8,7 @@ use inquisitor_values::InquiryId;
 use serde::Deserialize;
 
 use super::effect::{Effect, done_without_entry};
-use crate::command::block::SessionRole;
+use crate::command::traces::SessionRole;
 use crate::error::Result;
 use crate::state::blocks;
 use crate::state::keys::{FOR_ALARM, kept_rounds_prefix, prefix_end, round_key, step_key};

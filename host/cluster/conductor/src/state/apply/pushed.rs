@@ -166,22 +166,27 @@ pub(super) fn take_until(
     cursors.write(rows)
 }
 
-/// Moves a step's cursor according to the outcome of its round.
-pub(super) fn round_ended(rows: &mut RowWriter, inquiry: &InquiryId, step: u32, outcome: &str) -> Result<()> {
-    let own = own_inbox(inquiry, step);
-    match outcome {
-        "completed" => {
-            read(rows, inquiry, step)?;
-            read(rows, &own, step)
+/// Moves a step's cursors according to the outcome of its round, whose last call has read an inbox up to `end`.
+pub(super) fn round_ended(
+    rows: &mut RowWriter,
+    inquiry: &InquiryId,
+    step: u32,
+    outcome: &str,
+    end: Option<InboxEnd>,
+) -> Result<()> {
+    // Every member must decide alike, whatever its release. So this list stays, even if `Failure::is_transient` changes.
+    let may_work_later = matches!(outcome, "unavailable" | "wall-limit" | "host" | "cancelled" | "skipped");
+    if outcome == "completed" {
+        read(rows, inquiry, step)?;
+    } else {
+        not_read(rows, inquiry, step, !may_work_later)?;
+    }
+    match end {
+        Some(InboxEnd::Messages(_)) if may_work_later => {
+            not_read(rows, &own_inbox(inquiry, step), step, false)
         }
-        "unavailable" | "wall-limit" | "host" | "cancelled" | "skipped" => {
-            not_read(rows, inquiry, step, false)?;
-            not_read(rows, &own, step, false)
-        }
-        _ => {
-            not_read(rows, inquiry, step, true)?;
-            read(rows, &own, step)
-        }
+        Some(InboxEnd::Messages(_)) => read(rows, &own_inbox(inquiry, step), step),
+        _ => Ok(()),
     }
 }
 

@@ -166,7 +166,7 @@ pub(super) fn record(rows: &mut RowWriter, change: &Change, format: u16) -> Resu
         return Ok(Applied::Done.into());
     }
     if facts.readings.is_some() || format >= TRACKS_UNREAD_ROWS {
-        pushed::round_ended(rows, inquiry, step, &facts.outcome)?;
+        pushed::round_ended(rows, inquiry, step, &facts.outcome, None)?;
     }
     let end = RoundEnd {
         of: RoundOf { inquiry, step, round },

@@ -18,12 +18,12 @@ use crate::error::{ConductorError, Result};
 use crate::storage::compression::{compress, decompress};
 use crate::storage::encoding::{decode, encode};
 
-/// The first byte of [`Block::rounds`] since data format 13. Before, it began like any compressed row.
+/// The first byte of [`Traces::rounds`] since data format 13. Before, it began like any compressed row.
 const HAS_CALLS: u8 = 0;
 
 /// The traces of one block.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Block {
+pub(crate) struct Traces {
     /// When the last of the rounds ended.
     pub(crate) ended: Timestamp,
     /// A compressed list of [`StoredCall`], in the order of the steps.
@@ -100,7 +100,7 @@ struct ShownCall {
 
 impl_json!(ShownCall);
 
-impl Block {
+impl Traces {
     /// Encodes the calls whose readings are in `block`.
     pub(crate) fn encode(mut calls: Vec<TracedCall>, block: Option<&Chunk>) -> Result<Self> {
         calls.sort_by_key(|one| one.step);
@@ -153,7 +153,7 @@ impl StoredCall {
         Ok(Self { round, is_final, in_block, inbox_end })
     }
 
-    /// Decodes [`Block::rounds`].
+    /// Decodes [`Traces::rounds`].
     pub(crate) fn decode_all(stored: &[u8]) -> Result<Vec<Self>> {
         if let Some((&HAS_CALLS, calls)) = stored.split_first() {
             return decode("the traces of a block", &decompress(calls)?);
