@@ -62,7 +62,9 @@ impl Attachments {
             "in UTC"
         };
         let history = match finding.estimates.iter().filter_map(|estimate| estimate.since).min() {
-            Some(since) => format!(" Readings before {} are no longer kept.", times.at(since)),
+            Some(since) => {
+                format!(" Readings before {} are only in the series of the watch.", times.at(since))
+            }
             None => String::new(),
         };
         let counted = format::counted(count, "reading");

@@ -78,8 +78,8 @@ pub enum ReadingUse {
     /// The inquiry has no finding that could include this reading.
     Undecided,
     /// It is unknown whether the finding uses the reading. A finding lists only the first 1000 exclusions and
-    /// counts the rest, and this reading may be among the rest. Readings that are older than the history also
-    /// have this status.
+    /// counts the rest, and this reading may be among the rest. Imported readings also have this
+    /// status, and so do readings from before the history if the watch has an axiom.
     Unlisted,
 }
 

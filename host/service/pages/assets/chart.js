@@ -168,7 +168,7 @@
         this.data.paused.length && "grey bar at the top: alarms paused",
         hasExcluded && "dots: excluded readings, which do not set the scale",
         this.outside().length && "faded: outside the period",
-        this.data.is_recent && "older readings are no longer kept here",
+        this.data.is_recent && "older readings are not shown",
         this.data.has_times && (this.timeZone ? "times as written in the files" : `times in ${Intl.DateTimeFormat().resolvedOptions().timeZone}`),
         "drag to zoom",
       ];

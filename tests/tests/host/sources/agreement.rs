@@ -79,6 +79,18 @@ fn stored(host: &Server, watch: &str) -> Vec<f64> {
     rows.iter().map(|(_, value)| value.parse().unwrap()).collect()
 }
 
+/// Returns the values of the inquiry's list of readings, which is fetched in small pages.
+fn listed(host: &Server, watch: &str) -> Vec<Value> {
+    let mut values = Vec::new();
+    let mut cursor = String::new();
+    loop {
+        let page = document(host, &format!("/v1/inquiries/{watch}/readings?limit=7{cursor}"));
+        values.extend(page["items"].as_array().unwrap().iter().map(|item| item["value"].clone()));
+        let Some(next) = page["next"].as_str() else { return values };
+        cursor = format!("&cursor={next}");
+    }
+}
+
 fn until_stored(host: &Server, readings: usize) {
     for watch in WATCHES {
         host.until(&format!("{readings} readings of {watch}"), || {
@@ -146,6 +158,9 @@ fn agree(seed: u64, broker: &str) {
         let range = document(&host, &format!("/v1/inquiries/{watch}/periods/1h.."));
         assert_eq!(range["verdict"], expected_of_host, "{watch} with seed {seed}: {range:#}");
         assert_eq!(verdict_of_check(&host, &export(&host, watch)), expected, "{watch} with seed {seed}");
+        let exported =
+            column(&export(&host, watch), "value").into_iter().map(|value| value.parse::<f64>().unwrap());
+        assert_eq!(listed(&host, watch), Vec::from_iter(exported), "{watch} with seed {seed}");
         submit(&host, &senders.manifest(watch, &topic, "Edited"), &["--replace"]);
     }
 

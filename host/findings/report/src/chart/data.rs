@@ -199,15 +199,15 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         !self.finding.has_instrument(id) || self.instruments.as_ref().is_none_or(|all| all.contains(&id))
     }
 
-    /// Returns the time from which readings are still stored, if a running inquiry has dropped its older
-    /// readings. Returns `None` otherwise.
-    pub(super) fn kept_since(&self) -> Option<Timestamp> {
-        let own = self.finding.estimates.iter().find(|estimate| estimate.quantity == self.quantity);
-        // A derived quantity has no estimate of its own, so use the latest start among all estimates.
-        own.map_or_else(
-            || self.finding.estimates.iter().filter_map(|estimate| estimate.since).max(),
-            |own| own.since,
-        )
+    /// Returns the time of the first reading, if the chart may lack older readings of a watch.
+    pub(super) fn shown_since(&self) -> Option<Timestamp> {
+        // Only a watch whose estimates leave out its older readings can have more than a chart gets.
+        self.finding.estimates.iter().find_map(|estimate| estimate.since)?;
+        let first = self.readings().map(|number| number.time).min()?;
+        let begins_there = |asked: &RequirementFinding| {
+            asked.records.iter().filter_map(|record| record.max_gap).any(|gap| first <= asked.from + gap)
+        };
+        if self.finding.requirements.iter().any(begins_there) { None } else { Some(first) }
     }
 
     /// Converts values from `unit` to the chart's unit. A value that cannot be converted becomes NaN.

@@ -139,20 +139,20 @@ pub(super) fn draw(
     if records.series.iter().any(|series| series.usable.is_reduced()) {
         frame.explain(Key::None, "reduced to the least and greatest reading of each short stretch");
     }
-    if let Some(since) = selection.kept_since() {
-        frame.explain(Key::None, format!("readings before {} are no longer kept", times.at(since)));
+    if let Some(since) = selection.shown_since() {
+        frame.explain(Key::None, format!("readings before {} are not shown", times.at(since)));
     }
     frame.finish()
 }
 
 /// Extends the time range to the period of a requirement, so that time without readings is visible at both
-/// ends. If a running inquiry has kept only its latest readings, the range starts at the first kept reading.
+/// ends. If only the latest readings of a watch are shown, the range starts at the first of them.
 fn with_period(
     (first, last): (Timestamp, Timestamp),
     asked: &RequirementFinding,
     selection: &Selection<'_, '_>,
 ) -> (Timestamp, Timestamp) {
-    (if selection.kept_since().is_some() { first } else { first.min(asked.from) }, last.max(asked.until))
+    (if selection.shown_since().is_some() { first } else { first.min(asked.from) }, last.max(asked.until))
 }
 
 /// Fades the time that no requirement covers.

@@ -156,7 +156,7 @@ impl Plot {
             has_times,
             lines: lines.chain(consensus(selection)).collect(),
             period: periods.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))),
-            is_recent: selection.kept_since().is_some(),
+            is_recent: selection.shown_since().is_some(),
             levels: Vec::new(),
             guard_bands: Vec::new(),
             excursions: Vec::new(),

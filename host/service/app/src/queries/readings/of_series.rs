@@ -52,7 +52,8 @@ impl InquirySeries {
     }
 
     /// Returns a function that marks a stored reading, and returns whether it is a selected one of the step. `parts` are
-    /// the rounds in the step's history. The finding lists the exclusions of those.
+    /// the rounds in the step's history. The finding lists the exclusions of those. Without an axiom, an older reading
+    /// has none.
     pub(super) fn marker<'a>(
         &'a self,
         position: usize,
@@ -64,12 +65,15 @@ impl InquirySeries {
         let arrivals = BTreeMap::from_iter(parts.iter().map(|part| (part.round, part.ended)));
         let last_listed = arrivals.last_key_value().map(|(round, _)| *round);
         move |from, item| {
-            if from.submitted == inquiry.submitted && !item.attributes.contains_key(IMPORTED) {
-                match arrivals.get(&from.round) {
-                    Some(arrived) => exclusions.mark(item, *arrived),
-                    None if Some(from.round) > last_listed => item.used = ReadingUse::Undecided,
-                    None => {}
+            let is_own = from.submitted == inquiry.submitted;
+            match arrivals.get(&from.round) {
+                _ if item.attributes.contains_key(IMPORTED) => {}
+                Some(arrived) if is_own => exclusions.mark(item, *arrived),
+                None if is_own && Some(from.round) > last_listed => item.used = ReadingUse::Undecided,
+                _ if self.revisions.at(item.time.0).plan.falsification.axioms.is_empty() => {
+                    exclusions.mark(item, Timestamp::MIN);
                 }
+                _ => {}
             }
             item.step == inquiry.plan.steps[position].name && selection.takes(item)
         }
