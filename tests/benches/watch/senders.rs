@@ -5,8 +5,8 @@ use std::net::TcpStream;
 use std::ops::Range;
 use std::process::Command;
 
-use inquisitor_tests::Need;
 use inquisitor_tests::peers::{Peer, free_port, start, wait_for};
+use inquisitor_tests::{Need, needs};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -49,6 +49,7 @@ impl Senders {
                 }
             }
             Way::Mqtt => {
+                needs(&[Need::Mosquitto]);
                 let port = free_port();
                 let process = start(Command::new(Need::Mosquitto.program()).args(["-p", &port.to_string()]));
                 wait_for(port);
