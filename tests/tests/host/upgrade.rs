@@ -1,4 +1,4 @@
-//! Rolling upgrades from the last release. `tests/README.md` says how its binary is named.
+//! Rolling upgrades. `tests/README.md` says how the other binaries are named.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -6,7 +6,7 @@ use std::process::Command;
 use inquisitor_tests::cluster::Cluster;
 use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::{API_KEY, PATIENCE, get};
-use inquisitor_tests::{Need, inquisitor, needs, old_release};
+use inquisitor_tests::{Need, inquisitor, needs, old_release, released};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -103,12 +103,12 @@ impl Store {
         self.acknowledged.push(value);
     }
 
-    /// Waits until the watch has stored every acknowledged value.
-    fn until_all_are_stored(&self) {
+    /// Waits until this member shows every acknowledged value.
+    fn until_all_are_stored(&self, member: usize) {
         self.cluster.until("all acknowledged readings", || {
             let path = "/v1/inquiries/store/periods/1h../readings";
             let request = Request::get(path).with(&[("X-Inquisitor-Key", API_KEY)]);
-            let answer = ask(self.cluster.address(0), &request, PATIENCE).ok()?;
+            let answer = ask(self.cluster.address(member), &request, PATIENCE).ok()?;
             if !answer.is_good() {
                 return None;
             }
@@ -117,7 +117,6 @@ impl Store {
         });
     }
 
-    /// Replaces one member at a time, and checks after each that the watch goes on.
     fn status(&self, member: usize) -> Value {
         self.cluster.until("the status", || self.cluster.status(member))
     }
@@ -135,7 +134,7 @@ impl Store {
     fn assert_missed_nothing(&self) {
         let Self { cluster, hook, before, .. } = self;
         let upgraded = Timestamp::now();
-        self.until_all_are_stored();
+        self.until_all_are_stored(0);
         let after = cluster.until("the delayed alarms", || {
             push(cluster, 0, "warm", 12.0);
             alarms(cluster, 5, 2)
@@ -192,7 +191,7 @@ fn the_last_release_works_until_its_last_member_is_upgraded_and_misses_nothing()
         assert!(!try_push(&store.cluster, member, "warm", 20.0));
         // The old member still takes rows, whichever member leads.
         store.push_warm(2);
-        store.until_all_are_stored();
+        store.until_all_are_stored(0);
     }
     // Without the old member, an upgraded one leads. Its metric raises the alert `InquisitorNoStepSlots`.
     store.cluster.stop(2);
@@ -207,5 +206,28 @@ fn the_last_release_works_until_its_last_member_is_upgraded_and_misses_nothing()
     store.replace(2, inquisitor);
     store.until_format(13);
     store.push_warm(0);
+    store.assert_missed_nothing();
+}
+
+#[test]
+#[ignore = "slow: a delay must outlast six restarts"]
+fn builds_of_one_format_roll_forward_and_back_without_a_pause() {
+    let has_second_build = std::env::var_os("INQUISITOR_TEST_OPTIMIZED").is_some();
+    let mut store = Store::start(inquisitor);
+    for build in [if has_second_build { released } else { inquisitor }, inquisitor] {
+        for member in 0..3 {
+            store.cluster.stop(member);
+            let other = (member + 1) % 3;
+            store.push_warm(other);
+            store.until_all_are_stored(other);
+
+            store.cluster.use_program(build);
+            store.cluster.start_member(member);
+            store.cluster.until_ready(member);
+            store.push_warm(member);
+            store.until_all_are_stored(member);
+        }
+        store.until_format(13);
+    }
     store.assert_missed_nothing();
 }
