@@ -9,7 +9,7 @@ use inquisitor_journal::{Command, Inquiry, Journal, JournalError, StepResult};
 use inquisitor_log::{Block, Round};
 use inquisitor_values::{TimeSpan, Timestamp};
 use parking_lot::Mutex;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 
 use crate::commit::commit;
 use crate::error::EngineError;
@@ -41,9 +41,25 @@ pub(crate) struct OpenBlock {
     waiting: Mutex<Vec<Waiting>>,
     /// Locked while a block is committed. On a busy host, the next block grows meanwhile.
     repeats: tokio::sync::Mutex<RepeatsByStep>,
+    /// Each call that is in progress holds a receiver.
+    calls: watch::Sender<()>,
 }
 
 impl OpenBlock {
+    /// Counts a call as in progress, until the result is dropped.
+    pub(super) fn expect_call(&self) -> watch::Receiver<()> {
+        self.calls.subscribe()
+    }
+
+    /// Waits until the block of a round that has just ended is due. Its step has this `interval`.
+    pub(super) async fn tick(&self, now: Timestamp, next_round: Timestamp, interval: TimeSpan) {
+        tokio::time::sleep(next_tick(now, next_round, interval).since(now).into()).await;
+        if now >= next_round {
+            // The host may be overloaded. Blocks with one round each would then cost it a third of its polls.
+            let _ = tokio::time::timeout(TICK.into(), self.calls.closed()).await;
+        }
+    }
+
     /// Adds a round, and waits until it is committed. That begins when `is_due` completes, unless another round is due
     /// earlier. If the future is dropped before that, the round is withdrawn.
     pub(super) async fn append(
@@ -127,8 +143,7 @@ async fn commit_block(
     commit(journal, "recording rounds", command).await.map(drop)
 }
 
-/// Returns when the block of a round that has just ended is committed. Its step has this `interval`.
-pub(super) fn next_tick(now: Timestamp, next_round: Timestamp, interval: TimeSpan) -> Timestamp {
+fn next_tick(now: Timestamp, next_round: Timestamp, interval: TimeSpan) -> Timestamp {
     let tick = now.round_down(TICK) + TICK;
     if tick + COMMIT_TIME <= next_round {
         return tick;

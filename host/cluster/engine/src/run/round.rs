@@ -6,7 +6,6 @@ use inquisitor_log::Round;
 use inquisitor_sources::keeps_listening;
 use inquisitor_values::{Failure, Timestamp};
 
-use super::blocks::next_tick;
 use super::call::{Called, Calls};
 use super::context::Run;
 use super::losses::RoundLosses;
@@ -26,7 +25,9 @@ impl Run<'_> {
         let mut failed = so_far.failed_in(round);
         let mut losses = RoundLosses::new(self.inquiry, step);
         loop {
+            let in_progress = self.block.expect_call();
             let Some(mut called) = self.call(&mut calls).await? else { return Ok(None) };
+            drop(in_progress);
             self.listeners.note(position, &mut called.answer);
             losses.carry(&mut called.answer, round == 0 && calls.number > failed + 1);
             calls.add_state(&mut called.answer);
@@ -95,16 +96,14 @@ impl Run<'_> {
         let call =
             TracedCall { step: position, round: number, token, executor, is_final, answer, in_block: None };
 
-        // A round that only reads pushed rows is exempt from its start.
+        // The round needs no worker while it waits. One that only reads pushed rows has never taken one.
         let _exemption = if plan.only_reads_pushed_rows(step) { None } else { Some(self.leases.exempt()) };
         // A call with a lease of its own does not wait, because a crash before its commit would cost more than one reading.
-        let next_round = next_round.filter(|_| self.leases.term(position).is_some());
+        let may_wait = self.leases.term(position).is_some();
         let is_due = async {
-            if let Some((next_round, interval)) = next_round.zip(plan.probe_interval(step)) {
-                let now = self.clock.now();
-                let wait = next_tick(now, next_round, interval).since(now);
+            if may_wait && let Some((next_round, interval)) = next_round.zip(plan.probe_interval(step)) {
                 tokio::select! {
-                    () = tokio::time::sleep(wait.into()) => {}
+                    () = self.block.tick(self.clock.now(), next_round, interval) => {}
                     _ = self.signals.stopped() => {}
                 }
             }
