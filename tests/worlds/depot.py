@@ -76,8 +76,11 @@ class Depot:
 
     def lose_power(self):
         """Waits until the host has recorded what it has read, so that the oracle knows each reading that it must have."""
+        # A poll may be on its way. It would be answered after the kill, and count as a reading that the host has lost.
+        self.host.settle()
         while self.host.now - self.readings[-1].time < 5:
             self.host.run_until(self.host.now + 2.5)
+            self.host.settle()
         self.host.kill()
 
     def allow(self, addresses):

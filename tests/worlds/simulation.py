@@ -122,7 +122,7 @@ class SimulatedHost:
 
     def run_until(self, moment):
         while self.now < moment:
-            self._settle()
+            self.settle()
             self._advance(min(self.step, moment - self.now))
 
     def request(self, method, path, body=None, headers=None):
@@ -144,12 +144,12 @@ class SimulatedHost:
 
     def _wait_for(self, condition, real_seconds=0):
         deadline = self.now + TIMEOUT
-        self._settle()
+        self.settle()
         while not condition():
             assert self.now < deadline, "the host does not answer"
             self._advance(SHORT_STEP)
             time.sleep(real_seconds)
-            self._settle()
+            self.settle()
 
     def _advance(self, seconds):
         for host in self.hosts:
@@ -169,7 +169,7 @@ class SimulatedHost:
         written.write_text(f"{self.start + timedelta(seconds=self.now):%Y-%m-%d %H:%M:%S.%f}")
         written.replace(self.folder / "time")
 
-    def _settle(self):
+    def settle(self):
         """Waits until the host has nothing to do at the present time."""
         deadline = time.monotonic() + TIMEOUT
         # A thread may wake another one during a look, so one look is not enough.
