@@ -111,7 +111,6 @@ impl<'a> Archiver<'a> {
             readings += block.readings;
             head.add_block(block, None).await?;
             next = Some(position.next());
-            tokio::task::consume_budget().await;
         }
         let Some(position) = next else { return Ok(true) };
         let change = self.change(link, head.archive).await?;

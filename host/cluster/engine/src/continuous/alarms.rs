@@ -42,9 +42,6 @@ const QUIET_INTERVALS: u64 = 4;
 /// because a person can change it with a pause.
 const DELAY_CHECK: Duration = Duration::from_secs(15);
 
-/// The checkpoint is stored after this many readings at the latest. The next driver reads all blocks after it at once.
-const READINGS_PER_CHECKPOINT: usize = 200_000;
-
 /// The timeout and the polling interval with which the judge waits, after an edit, for the last rounds of the predecessor.
 const PREDECESSOR: (TimeSpan, Duration) = (TimeSpan::from_secs(10), Duration::from_millis(50));
 
@@ -236,10 +233,7 @@ impl<'a> Alarms<'a> {
         let rounds_per_checkpoint =
             self.max_unseen() as usize * self.plan.steps.iter().filter(|step| counts(step)).count();
         let news = &judge.news;
-        if news.needs_checkpoint
-            || news.rounds >= rounds_per_checkpoint
-            || news.readings >= READINGS_PER_CHECKPOINT
-        {
+        if news.needs_checkpoint || news.rounds >= rounds_per_checkpoint || judge.is_far_from_checkpoint() {
             judge = judge.store(journal, &inquiry.id).await?;
         }
         *slot = Some(judge);

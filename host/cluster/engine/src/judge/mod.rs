@@ -173,9 +173,16 @@ impl Judge {
         }
     }
 
-    /// Returns whether [`Self::advance`] takes less time than moving it to another thread.
+    /// Returns whether reading the blocks since the checkpoint again would cost much more than storing a new one. A new
+    /// leader reads those of all watches at once.
+    pub(crate) fn is_far_from_checkpoint(&self) -> bool {
+        self.news.readings >= (10 * self.recent.readings()).clamp(5_000, 200_000)
+    }
+
+    /// Returns whether [`Self::advance`] takes only a few milliseconds. Longer calls need a thread of their own. A new leader
+    /// calls the judges of all watches at once, and its heartbeats would wait behind them.
     pub(crate) fn is_quick(&self, plan: &Plan) -> bool {
-        const FEW_READINGS: usize = 8000;
+        const FEW_READINGS: usize = 2000;
         let has_formulas = !plan.derived.is_empty()
             || plan.falsification.axioms.iter().any(|axiom| axiom.quantity().is_none());
         let rules = (plan.requirements.len() + plan.falsification.axioms.len()).max(1);

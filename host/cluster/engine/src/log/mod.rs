@@ -62,6 +62,8 @@ pub(crate) async fn read_block(
     plan: &Plan,
     stored: Chunk,
 ) -> Result<Block, EngineError> {
+    // A reader may have many blocks to read, and the host's other tasks must not wait for all of them.
+    tokio::task::yield_now().await;
     let (first, last) = stored.span().unwrap_or_default();
     let bytes = match stored.data {
         ChunkData::Inline(bytes) | ChunkData::DatedInline(bytes, _) => bytes,

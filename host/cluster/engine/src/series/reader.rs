@@ -87,7 +87,6 @@ impl SeriesReader {
             if let Some(blocks) = blocks.remove(&inquiry.id) {
                 for block in blocks {
                     head.add_block(block, collected).boxed().await?;
-                    tokio::task::consume_budget().await;
                 }
             } else if let Some(mut link) = links.remove(&inquiry.id) {
                 head.add_records(&mut link.archived, collected).boxed().await?;
