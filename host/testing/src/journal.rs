@@ -8,8 +8,8 @@ use std::sync::{Mutex, MutexGuard};
 use async_trait::async_trait;
 use inquisitor_journal::log::{Reader, TracedCall};
 use inquisitor_journal::{
-    Applied, AttemptStore, Checkpoint, Command, Inquiry, Interim, Journal, JournalError, Refusal, Status,
-    StepState, Token,
+    Applied, AttemptStore, Checkpoint, Command, Inquiry, Interim, Journal, JournalError, Refusal,
+    RoundCounts, Status, StepState, Token,
 };
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Bounds, Origin};
@@ -160,6 +160,7 @@ impl MemoryJournal {
                     earlier: Vec::new(),
                     record: None,
                     history: Vec::new(),
+                    counted: RoundCounts::default(),
                 });
                 let last = state.token.attempt;
                 if attempt != last + 1 {

@@ -1,6 +1,5 @@
 //! The lineages of a [`MemoryJournal`]. Its inquiries have no edits, alarms or periods.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
@@ -9,7 +8,7 @@ use inquisitor_journal::lineage::{
     SuccessionKind,
 };
 use inquisitor_journal::log::{Backlog, Position, Reader, RecordedSummaries};
-use inquisitor_journal::{AttemptStore as _, Inquiry, JournalError, LineageStore, StepRecord};
+use inquisitor_journal::{JournalError, LineageStore, StepRecord};
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{InquiryId, Timestamp};
 
@@ -43,10 +42,6 @@ impl LineageStore for MemoryJournal {
             delivered: Timestamp::MIN,
         };
         Ok((link, lineage))
-    }
-
-    async fn definition(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
-        Ok(self.inquiry(id).await?.map(|whole| Inquiry { steps: BTreeMap::new(), interim: None, ..whole }))
     }
 
     async fn watch(&self, _: &InquiryId, _: Timestamp) -> Result<Watch, JournalError> {

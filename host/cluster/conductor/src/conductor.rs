@@ -389,6 +389,11 @@ impl AttemptStore for Conductor {
         Ok(self.inquiry_into(id, |inquiry| inquiry).await?)
     }
 
+    async fn definition(&self, inquiry: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
+        let inquiry = inquiry.to_owned();
+        Ok(self.read(move |store| read::definition(store, &inquiry)).await?)
+    }
+
     fn left_sessions(&self, tenant: &TenantName, broker: &str) -> Result<Vec<String>, JournalError> {
         let all = self.all_saved::<LeftSession>(Some(tenant))?;
         Ok(all.into_iter().filter(|left| left.value.broker == broker).map(|left| left.name).collect())

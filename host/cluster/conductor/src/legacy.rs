@@ -29,3 +29,5 @@ pub(crate) const LISTS_MISSING_BLOBS: DataFormat = DataFormat(11);
 pub(crate) const KEEPS_FAILED_ROUNDS: DataFormat = DataFormat(11);
 /// The first data format in which a person's acknowledgement replaces one of the host.
 pub(crate) const REPLACES_AUTOMATIC_ACKNOWLEDGEMENT: DataFormat = DataFormat(11);
+/// The first data format in which the place of a trace has the number of its readings.
+pub(crate) const COUNTS_READINGS: DataFormat = DataFormat(13);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use async_trait::async_trait;
-use inquisitor_attempts::{AttemptStore, Inquiry, JournalError, StepRecord};
+use inquisitor_attempts::{AttemptStore, JournalError, StepRecord};
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{InquiryId, TenantName, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -107,9 +107,6 @@ pub trait LineageStore: Send + Sync {
         let (link, _) = self.lineage(inquiry).await?;
         Ok(link.replaced())
     }
-
-    /// Returns the inquiry without the states of its steps and without its interim finding.
-    async fn definition(&self, inquiry: &InquiryId) -> Result<Option<Inquiry>, JournalError>;
 
     /// Returns the current alarm state of each topic, and the pauses that end after `since`.
     async fn watch(&self, inquiry: &InquiryId, since: Timestamp) -> Result<Watch, JournalError>;

@@ -231,7 +231,38 @@ pub struct StepState {
     pub earlier: Vec<StepRecord>,
     /// The final record of this round, or `None` if the round has none yet.
     pub record: Option<StepRecord>,
-    /// The final records of earlier rounds, each with its round number, oldest first. The plan's
-    /// `execution.history` limits their number.
+    /// Final records of earlier rounds, each with its round number, oldest first. Together with `record`, they include the
+    /// latest round and the latest completed round that the step keeps.
     pub history: Vec<(u32, StepRecord)>,
+    /// The other rounds that the step keeps. They are only counted, because their records would take too much memory.
+    #[serde(default)]
+    pub counted: RoundCounts,
+}
+
+/// What some rounds of a step have brought.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RoundCounts {
+    /// The number of rounds.
+    pub rounds: usize,
+    /// The rounds that did not complete.
+    pub failed: usize,
+    /// The failed rounds in which no attempt has brought readings.
+    pub empty: usize,
+    /// The readings of all rounds.
+    pub readings: usize,
+}
+
+impl RoundCounts {
+    /// Counts a round that ended with this record.
+    pub fn add(&mut self, record: &StepRecord) {
+        self.add_completed(record.readings());
+        self.failed += usize::from(!record.result.is_completed());
+        self.empty += usize::from(!record.has_observation());
+    }
+
+    /// Counts a round that completed with so many readings.
+    pub fn add_completed(&mut self, readings: usize) {
+        self.rounds += 1;
+        self.readings += readings;
+    }
 }

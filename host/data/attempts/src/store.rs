@@ -1,5 +1,7 @@
 //! The store from which an attempt reads its inputs, and in which it leaves large results.
 
+use std::collections::BTreeMap;
+
 use async_trait::async_trait;
 use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName};
 
@@ -50,6 +52,11 @@ pub trait AttemptStore: Send + Sync {
 
     /// Returns the current state of the inquiry.
     async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError>;
+
+    /// Returns the inquiry without the states of its steps and without its interim finding.
+    async fn definition(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
+        Ok(self.inquiry(id).await?.map(|whole| Inquiry { steps: BTreeMap::new(), interim: None, ..whole }))
+    }
 
     /// Returns the outline of an inquiry. A journal that stores outlines separately can override this method
     /// to avoid reading the whole inquiry.

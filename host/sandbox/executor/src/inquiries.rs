@@ -52,9 +52,8 @@ impl InquiryCache {
 }
 
 async fn read(store: &dyn AttemptStore, id: &InquiryId) -> Result<(Arc<Inquiry>, usize), Lost> {
-    match store.inquiry(id).await {
-        Ok(Some(mut inquiry)) => {
-            (inquiry.steps, inquiry.interim) = Default::default();
+    match store.definition(id).await {
+        Ok(Some(inquiry)) => {
             let memory = inquiry.plan.to_json().map_or(0, |plan| memory_of(&plan));
             Ok((Arc::new(inquiry), memory))
         }

@@ -13,7 +13,7 @@ use inquisitor_access::gate::policy::{saved_secrets_of, uses_of_secrets};
 use inquisitor_conductor::{InquiryFilter, Summary, SummaryStage};
 use inquisitor_declared::RESOURCE_TAG;
 use inquisitor_journal::saved::{SavedSecret, SecretHolder, WrittenPlace};
-use inquisitor_journal::{AttemptStore as _, Command, LineageStore as _};
+use inquisitor_journal::{AttemptStore as _, Command};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::written_secrets::{Replaced, WrittenSecret, WrittenSecrets, saved_name};
 use inquisitor_manifest::{Parsed, parse_bytes};

@@ -9,7 +9,7 @@ use inquisitor_journal::lineage::{
 };
 use inquisitor_journal::log::{Backlog, Position, Reader, RecordedSummaries};
 use inquisitor_journal::sign_off::SignOff;
-use inquisitor_journal::{Attempted, Inquiry, JournalError, LineageStore, StepRecord};
+use inquisitor_journal::{Attempted, JournalError, LineageStore, StepRecord};
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{InquiryId, TenantName, Timestamp, WatchId};
 
@@ -106,11 +106,6 @@ impl Conductor {
 impl LineageStore for Conductor {
     async fn lineage(&self, inquiry: &InquiryId) -> Result<(Link, Lineage), JournalError> {
         Ok(self.read_few(|store| lineages::link_and_lineage(&View::new(store)?, inquiry))?)
-    }
-
-    async fn definition(&self, inquiry: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
-        let inquiry = inquiry.to_owned();
-        Ok(self.read(move |store| read::definition(store, &inquiry)).await?)
     }
 
     async fn watch(&self, inquiry: &InquiryId, since: Timestamp) -> Result<Watch, JournalError> {

@@ -6,7 +6,8 @@ use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use inquisitor_journal::{
-    Attempted, BASIS, InlineReports, Inquiry, Interim, Outline, Status, StepRecord, StepState, Token,
+    Attempted, BASIS, InlineReports, Inquiry, Interim, Outline, RoundCounts, Status, StepRecord, StepState,
+    Token,
 };
 use inquisitor_ledger::{
     Checkpoint, Hash, LedgerError, NodeReader, consistency_proof, export_checkpoint_line, inclusion_proof,
@@ -26,7 +27,8 @@ use crate::state::keys::{
 };
 use crate::state::pushes;
 use crate::state::record::{
-    EndRow, InquiryRow, InquiryStage, KeptAttempt, MadeRow, PlanRow, RecordRow, Removed, StepRow,
+    BlockPlace, EndRow, InquiryRow, InquiryStage, KeptAttempt, MadeRow, PlanRow, RecordContent, RecordRow,
+    Removed, StepRow,
 };
 use crate::state::rows::{ReadRows, View};
 use crate::state::store::StateStore;
@@ -379,31 +381,49 @@ fn steps(view: &View, id: &InquiryId) -> Result<BTreeMap<usize, StepState>> {
             earlier: Vec::new(),
             record: None,
             history: Vec::new(),
+            counted: RoundCounts::default(),
         };
         steps.insert(number_at(&key, prefix.len())? as usize, state);
     }
     let mut records = RecordReader::new(view, id);
-    // The keys sort by step, round and attempt.
-    for (key, value) in view.starting_with(Table::Records, &prefix, usize::MAX)? {
+    // The keys sort by step, round and attempt, so the latest record of each step comes first here.
+    for (key, value) in view.starting_with(Table::Records, &prefix, usize::MAX)?.into_iter().rev() {
         let row: RecordRow = decode("a record", &value)?;
         let step = number_at(&key, prefix.len())? as usize;
         let round = number_at(&key, prefix.len() + 4)?;
         let state = steps.get_mut(&step).ok_or_else(|| {
             ConductorError::damaged("the state", format!("step {step} was recorded without a lease"))
         })?;
-        if round != state.round && !row.is_final {
-            continue;
-        }
-        let record = records.take(row.content)?.decode()?;
-        if round != state.round {
-            state.history.push((round, record));
-        } else if row.is_final {
-            state.record = Some(record);
-        } else {
-            state.earlier.push(record);
+        match (round == state.round, row.is_final) {
+            (true, true) => state.record = Some(records.take(row.content)?.decode()?),
+            (true, false) => state.earlier.insert(0, records.take(row.content)?.decode()?),
+            (false, true) => add_earlier_round(state, round, row.content, &mut records)?,
+            (false, false) => {}
         }
     }
     Ok(steps)
+}
+
+/// Adds a round that is older than all that the step has so far. Most rounds are counted without reading their block.
+fn add_earlier_round(
+    state: &mut StepState,
+    round: u32,
+    content: RecordContent,
+    records: &mut RecordReader<'_, View>,
+) -> Result<()> {
+    let oldest = state.history.first().map(|(_, record)| record).or(state.record.as_ref());
+    let has_completed = oldest.is_some_and(|record| record.result.is_completed());
+    if has_completed && let RecordContent::InBlock(BlockPlace { readings: Some(readings), .. }) = content {
+        state.counted.add_completed(readings as usize);
+        return Ok(());
+    }
+    let record = records.take(content)?.decode()?;
+    if oldest.is_none() || (!has_completed && record.result.is_completed()) {
+        state.history.insert(0, (round, record));
+    } else {
+        state.counted.add(&record);
+    }
+    Ok(())
 }
 
 pub(crate) fn head(store: &StateStore) -> Result<Head> {

@@ -267,6 +267,9 @@ pub(crate) struct BlockPlace {
     pub(crate) index: usize,
     /// This is known without reading the block.
     pub(crate) session: SessionRole,
+    /// The number of readings, if the call has completed. This field exists since data format 13.
+    #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
+    pub(crate) readings: Option<u64>,
 }
 
 const IN_BLOCK: u8 = 0;

@@ -3,7 +3,7 @@
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::recording::{Recording, SessionUse, StoredTape};
 use inquisitor_journal::{
-    Applied, AttemptStore as _, Command, Journal as _, KeptState, Refusal, StepRecord, Token,
+    Applied, AttemptStore as _, Command, Journal as _, KeptState, Refusal, RoundCounts, StepRecord, Token,
 };
 use inquisitor_ledger::Entry;
 use inquisitor_values::{InquiryId, Timestamp};
@@ -62,6 +62,23 @@ async fn a_block_renews_the_leases_of_its_rounds_and_is_recorded_once_and_whole(
 
     let steps = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().steps;
     assert_eq!(Vec::from_iter(steps.values().map(|step| (step.round, step.missed))), [(3, 2), (1, 0)]);
+}
+
+#[tokio::test]
+async fn an_inquiry_has_the_latest_round_and_the_latest_completed_one_and_counts_the_others() {
+    let dir = tempfile::tempdir().unwrap();
+    let conductor = open(&dir.path().join("data")).await;
+    let term = watch(&conductor, "q", 1, 100).await;
+    for round in 1..=40 {
+        let has_failed = round == 7 || round > 37;
+        poll(&conductor, term, round, if has_failed { failed("silent") } else { readings(round.into()) })
+            .await;
+    }
+
+    let step = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().steps.remove(&0).unwrap();
+    assert_eq!((step.history, step.record), (vec![(37, readings(37.0))], Some(failed("silent"))));
+    let each = readings(0.0).readings();
+    assert_eq!(step.counted, RoundCounts { rounds: 39, failed: 3, empty: 3, readings: 36 * each });
 }
 
 /// One watch gets blocks, and its twin a lease and a record for each round. The blocks are so wide that they are split.

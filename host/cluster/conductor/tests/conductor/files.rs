@@ -65,5 +65,5 @@ async fn what_is_purged_and_pruned_makes_no_file_grow_for_ever() {
     conductor.shutdown().await;
     let conductor = Conductor::open(config).await.unwrap();
     let kept = conductor.inquiry(&InquiryId::new("watch-0")).await.unwrap().unwrap();
-    assert_eq!((kept.steps[&0].round, kept.steps[&0].history.len()), (ROUNDS - 1, 1));
+    assert_eq!((kept.steps[&0].round, kept.steps[&0].counted.rounds), (ROUNDS - 1, 1));
 }

@@ -6,7 +6,7 @@ use inquisitor_policy::{DEFAULT_TENANT, Tenant};
 use inquisitor_values::{Digest, Timestamp};
 use proptest::prelude::*;
 
-use crate::reference::Model;
+use crate::reference::{Model, as_read};
 use crate::support::*;
 
 /// A generated test command. Its ids are small numbers, so that commands often concern the same inquiries and
@@ -250,7 +250,7 @@ async fn compare(draws: Vec<(bool, Draw)>) -> Result<(), TestCaseError> {
     };
     for (id, expected) in &model.inquiries {
         let found = conductor.inquiry(id).await.unwrap();
-        prop_assert_eq!(found.as_ref(), Some(expected));
+        prop_assert_eq!(found, Some(as_read(expected.clone())));
         let missed: u64 = expected.steps.values().map(|step| step.missed).sum();
         prop_assert_eq!(conductor.summary(id).await.unwrap().unwrap().missed, missed);
     }

@@ -72,7 +72,7 @@ async fn rounds_follow_one_another_and_those_in_between_were_missed() {
     let step = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().steps.remove(&0).unwrap();
     assert_eq!(step.earlier, [failed("silent")]);
     assert_eq!(step.record, Some(readings(4.0)));
-    assert_eq!(step.history, [(0, readings(0.0))]);
+    assert_eq!((step.history, step.counted.rounds), (vec![], 1));
     let gathered = rounds(&conductor, 0, 2).await;
     assert_eq!(gathered[1].body["round"], 4);
 
@@ -96,7 +96,7 @@ async fn the_oldest_round_makes_room_and_the_ledger_says_so() {
         tokens.push(observe(&conductor, round, attempt).await);
     }
     let step = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().steps.remove(&0).unwrap();
-    assert_eq!((step.history, step.record), (vec![(3, readings(3.0))], Some(readings(4.0))));
+    assert_eq!((step.counted.rounds, step.record), (1, Some(readings(4.0))));
     let gathered = rounds(&conductor, 0, 3).await;
     let pruned: Vec<_> =
         gathered.iter().map(|entry| entry.body.get("pruned").and_then(serde_json::Value::as_u64)).collect();

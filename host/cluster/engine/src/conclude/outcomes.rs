@@ -1,6 +1,6 @@
 //! Summarizes how each step of an inquiry ended.
 
-use inquisitor_journal::{Inquiry, StepRecord, StepResult, StepState};
+use inquisitor_journal::{Inquiry, RoundCounts, StepRecord, StepResult, StepState};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_model::files::FileRead;
 use inquisitor_report::{StepOutcome, StepStatus};
@@ -39,10 +39,14 @@ fn rows_wait_for(plan: &Plan, step: &PlannedStep) -> bool {
 }
 
 fn outcome(state: &StepState, rows_wait: bool) -> (StepStatus, Option<String>, usize) {
-    let rounds: Vec<&StepRecord> =
+    let records: Vec<&StepRecord> =
         state.history.iter().map(|(_, record)| record).chain(&state.record).collect();
-    let Some(last) = rounds.last() else { return (StepStatus::NotRun, None, 0) };
-    let readings = rounds.iter().map(|record| record.readings()).sum();
+    let Some(last) = records.last() else { return (StepStatus::NotRun, None, 0) };
+    let mut counts = state.counted;
+    for record in &records {
+        counts.add(record);
+    }
+    let RoundCounts { rounds, failed, empty, readings } = counts;
     let (outcome, message) = match &last.result {
         StepResult::Inline(_) | StepResult::Blob { .. } => (StepStatus::Completed, None),
         StepResult::Failed(failure) => {
@@ -53,12 +57,10 @@ fn outcome(state: &StepState, rows_wait: bool) -> (StepStatus, Option<String>, u
     if state.round == 0 && state.missed == 0 {
         return (outcome, message, readings);
     }
-    let failed = rounds.iter().filter(|record| !record.result.is_completed()).count();
     let mut notes = Vec::new();
     if failed > 0 {
-        let empty = rounds.iter().filter(|record| !record.has_observation()).count();
         let how = if empty == failed { "brought no readings" } else { "did not complete" };
-        notes.push(format!("{failed} of the last {} rounds {how}", rounds.len()));
+        notes.push(format!("{failed} of the last {rounds} rounds {how}"));
     }
     if state.missed > 0 && !rows_wait {
         notes.push(match state.missed {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use inquisitor_decision::revisions::Replaced;
 use inquisitor_journal::lineage::Succession;
-use inquisitor_journal::{Inquiry, LineageStore};
+use inquisitor_journal::{Inquiry, Journal};
 use inquisitor_model::cause::Cause;
 use inquisitor_model::loss::{Loss, Losses, Part};
 use inquisitor_values::{InquiryId, Timestamp};
@@ -34,7 +34,7 @@ impl Revisions {
     /// # Errors
     /// If the journal cannot be read, or has no such inquiry.
     pub async fn of(
-        store: &dyn LineageStore,
+        store: &dyn Journal,
         id: &InquiryId,
         times: &Range<Timestamp>,
     ) -> Result<Self, EngineError> {

@@ -104,12 +104,6 @@ impl LineageStore for Bridge {
         on(&self.real, async move { member.lineage(&id).await }).await
     }
 
-    async fn definition(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
-        let member = self.member.clone();
-        let id = id.to_owned();
-        on(&self.real, async move { member.definition(&id).await }).await
-    }
-
     async fn watch(&self, id: &InquiryId, since: Timestamp) -> Result<Watch, JournalError> {
         let member = self.member.clone();
         let id = id.to_owned();

@@ -66,10 +66,7 @@ impl WorkerService {
             protocol::INQUIRY => {
                 let id: InquiryId = decode(body).await?;
                 let store = leased(worker.holds(|lease| lease.inquiry == id))?;
-                let mut inquiry = store.inquiry(&id).await.map_err(failed)?;
-                if let Some(inquiry) = &mut inquiry {
-                    (inquiry.steps, inquiry.interim) = Default::default();
-                }
+                let inquiry = store.definition(&id).await.map_err(failed)?;
                 inquiry.to_json().map(Payload::from).map_err(failed)
             }
             protocol::SECRETS => {
@@ -77,7 +74,7 @@ impl WorkerService {
                 let store = leased(worker.holds(|lease| lease.inquiry == id))?;
                 encode(
                     &store
-                        .inquiry(&id)
+                        .definition(&id)
                         .await
                         .map_err(failed)?
                         .map(|one| one.bounds.saved_secrets)

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inquisitor_conductor::Conductor;
 use inquisitor_engine::outcomes;
-use inquisitor_journal::{AttemptStore as _, LineageStore as _};
+use inquisitor_journal::AttemptStore as _;
 use inquisitor_model::files::FileRead;
 use inquisitor_report::unselected_labels;
 use inquisitor_values::InquiryId;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use inquisitor_access::error::Result;
 use inquisitor_access::gate::Principal;
-use inquisitor_journal::{AttemptStore as _, Inquiry, LineageStore as _};
+use inquisitor_journal::{AttemptStore as _, Inquiry};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Input, InputKind, Manifest};
 use inquisitor_manifest::{Edition, digest, parse_stored};

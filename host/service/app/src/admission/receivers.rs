@@ -8,7 +8,7 @@ use inquisitor_access::gate::{Action, Permit, Principal};
 use inquisitor_access::keys::checked_name;
 use inquisitor_api_types::receivers::{ReceiverSummary, TestResults};
 use inquisitor_journal::saved::{ReceiverChange, SavedKind};
-use inquisitor_journal::{Command, LineageStore as _};
+use inquisitor_journal::{AttemptStore as _, Command, LineageStore as _};
 use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_net::Trust;
 use inquisitor_notices::{NamedReceiver, Recipient, send_test};

@@ -7,7 +7,7 @@ use inquisitor_conductor::SummaryStage;
 use inquisitor_decision::revisions::reads_alike;
 use inquisitor_engine::plugin_state::lost_states;
 use inquisitor_journal::lineage::{Succession, Takeover};
-use inquisitor_journal::{Command, Inquiry, LineageStore as _};
+use inquisitor_journal::{AttemptStore as _, Command, Inquiry, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_report::changes::release_of;

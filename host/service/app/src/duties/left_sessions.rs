@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use inquisitor_access::error::Result;
 use inquisitor_journal::saved::{LeftSession, Saved, SavedKind};
-use inquisitor_journal::{AttemptStore as _, Command, Journal as _, LineageStore as _};
+use inquisitor_journal::{AttemptStore as _, Command, Journal as _};
 use inquisitor_values::{TimeSpan, Timestamp};
 use tokio::time::Instant;
 

@@ -7,7 +7,7 @@ use futures::future::BoxFuture;
 use inquisitor_access::error::Result;
 use inquisitor_access::gate::Principal;
 use inquisitor_api_types::failures::{FailedRound, FailedRounds};
-use inquisitor_journal::{Attempted, Inquiry, LineageStore as _};
+use inquisitor_journal::{AttemptStore as _, Attempted, Inquiry, LineageStore as _};
 use inquisitor_manifest::plan::{PlannedInstrument, PlannedStep};
 use inquisitor_values::InquiryId;
 

@@ -2,7 +2,7 @@
 
 use inquisitor_conductor::{Conductor, SummaryStage};
 use inquisitor_journal::lineage::StoredAlarm;
-use inquisitor_journal::{Inquiry, JournalError, LineageStore as _};
+use inquisitor_journal::{AttemptStore as _, Inquiry, JournalError, LineageStore as _};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::alarm::{Alarm, AlarmCause};
 use inquisitor_model::subject::Instruments as _;

@@ -4,7 +4,7 @@ use std::fmt;
 
 use inquisitor_conductor::{Conductor, Summary, SummaryStage};
 use inquisitor_declared::{DECLARED, RESOURCE_TAG};
-use inquisitor_journal::{Abort, JournalError, LineageStore as _, Status};
+use inquisitor_journal::{Abort, AttemptStore as _, JournalError, Status};
 use inquisitor_policy::Origin;
 use inquisitor_values::InquiryId;
 use serde_json::Value;

@@ -13,6 +13,7 @@ use super::{append_to_ledger, gathered, log, pushed};
 use crate::command::round_entry::{round_entries, round_entry};
 use crate::command::traces::{StoredCall, StoredRound, Traces};
 use crate::error::Result;
+use crate::legacy::COUNTS_READINGS;
 use crate::state::blocks;
 use crate::state::head::read_format;
 use crate::state::keys::{record_key, step_key};
@@ -53,11 +54,14 @@ pub(super) fn append(
     if !are_first {
         blocks::add(rows, id, number, traces, calls.len(), position.filter(|_| needs_readings))?;
     }
+    let counts_readings = read_format(rows)? >= COUNTS_READINGS;
     for (index, (call, step)) in calls.iter().zip(steps).enumerate() {
         let content = if are_first {
             RecordContent::Json(call.round.record.json.clone())
         } else {
-            RecordContent::InBlock(BlockPlace { block: number, index, session: call.round.session })
+            let session = call.round.session;
+            let readings = call.round.readings.filter(|_| counts_readings);
+            RecordContent::InBlock(BlockPlace { block: number, index, session, readings })
         };
         note_call(rows, (id, &mut inquiry), step, call, content)?;
     }

@@ -4,7 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_journal::{Applied, Command, Inquiry, Interim, Refusal, Status, StepRecord, StepState, Token};
+use inquisitor_journal::{
+    Applied, Command, Inquiry, Interim, Refusal, RoundCounts, Status, StepRecord, StepState, Token,
+};
 use inquisitor_manifest::plan::{Action, Plan};
 use inquisitor_model::finding::Verdict;
 use inquisitor_policy::{Bounds, DEFAULT_TENANT, KeyRecord, PluginRecord, Tenant};
@@ -452,6 +454,7 @@ fn lease(
         earlier: Vec::new(),
         record: None,
         history: Vec::new(),
+        counted: RoundCounts::default(),
     });
     (state.token, state.leased) = (token, Some(at));
     if round > state.round {
@@ -461,4 +464,18 @@ fn lease(
         state.round = round;
     }
     Ok(Applied::Leased(token))
+}
+
+/// Returns an inquiry as a host reads it. Each step has the records of its latest round and of its latest completed one.
+pub fn as_read(mut inquiry: Inquiry) -> Inquiry {
+    for state in inquiry.steps.values_mut() {
+        let mut rounds = state.history.clone();
+        rounds.extend(state.record.clone().map(|record| (state.round, record)));
+        let completed = rounds.iter().rfind(|(_, record)| record.result.is_completed());
+        let read = [rounds.last(), completed].map(|found| found.map(|(round, _)| *round));
+        for (_, record) in state.history.extract_if(.., |(round, _)| !read.contains(&Some(*round))) {
+            state.counted.add(&record);
+        }
+    }
+    inquiry
 }

@@ -232,7 +232,7 @@ impl Buffer {
 
 #[cfg(test)]
 mod tests {
-    use inquisitor_attempts::{StepResult, Token};
+    use inquisitor_attempts::{RoundCounts, StepResult, Token};
 
     use super::super::decode::Rows;
     use super::*;
@@ -267,6 +267,7 @@ mod tests {
             earlier: Vec::new(),
             record: Some(record),
             history: Vec::new(),
+            counted: RoundCounts::default(),
         }
     }
 

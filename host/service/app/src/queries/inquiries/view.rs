@@ -321,7 +321,7 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: Timesta
             attempts: outcome.attempts,
             round: state.map_or(0, |state| state.round),
             missed: state.map_or(0, |state| state.missed),
-            history: state.map_or(0, |state| state.history.len()),
+            history: state.map_or(0, |state| state.history.len() + state.counted.rounds),
             executor: state.map(|state| state.executor.clone()),
             readings: outcome.readings,
             files: outcome.files,

@@ -11,7 +11,9 @@ use inquisitor_decision::revisions::reads_alike;
 use inquisitor_engine::Submission;
 use inquisitor_journal::lineage::{Succession, SuccessionKind, Takeover};
 use inquisitor_journal::saved::{Saved, SavedKind};
-use inquisitor_journal::{Command, Inquiry, LineageStore as _, SiteRound, Status, StepRecord, StepResult};
+use inquisitor_journal::{
+    AttemptStore as _, Command, Inquiry, LineageStore as _, SiteRound, Status, StepRecord, StepResult,
+};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_notices::OutdatedWatch;
 use inquisitor_values::text::bounded;

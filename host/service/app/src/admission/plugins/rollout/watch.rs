@@ -8,7 +8,7 @@ use inquisitor_api_types::plugins::Plugin;
 use inquisitor_api_types::rollouts::Outdated;
 use inquisitor_engine::plugin_state::lost_states;
 use inquisitor_journal::lineage::Succession;
-use inquisitor_journal::{Command, Inquiry, LineageStore as _};
+use inquisitor_journal::{AttemptStore as _, Command, Inquiry};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_values::{Digest, InquiryId};
