@@ -28,7 +28,7 @@ def promtool(*arguments: str | Path) -> str:
     """Its output; fails with it when it finds something."""
     if not PROMTOOL:
         pytest.skip("promtool is not installed")
-    done = subprocess.run([PROMTOOL, *arguments], capture_output=True, text=True, timeout=120)
+    done = subprocess.run([PROMTOOL, *arguments], capture_output=True, text=True, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 

@@ -21,6 +21,9 @@ fn damage_the_chunk(server: &Server) -> (PathBuf, Vec<u8>) {
     let (file, sound) = server.until("a chunk", || {
         let folders = std::fs::read_dir(server.folder().join("data/blobs")).ok()?.flatten();
         let files = folders.filter_map(|folder| std::fs::read_dir(folder.path()).ok()).flatten().flatten();
+        // A file has another name while the host writes it.
+        let files =
+            files.filter(|file| file.file_name().as_encoded_bytes().iter().all(u8::is_ascii_hexdigit));
         let mut contents = files.filter_map(|file| Some((file.path(), std::fs::read(file.path()).ok()?)));
         contents.find(|(_, bytes)| bytes.starts_with(b"inq9"))
     });
@@ -141,7 +144,8 @@ fn outlives_the_end_of_its_watch(more: &str) -> Server {
     assert_eq!(verdict(), "VERIFIED");
 
     let (file, sound) = damage_the_chunk(&server);
-    assert_eq!(verdict(), "INCONCLUSIVE");
+    // The chunk's file is there shortly before its batch is committed.
+    server.until("a verdict without the chunk", || (verdict() == "INCONCLUSIVE").then_some(()));
     read(&server, "fridge", 12.0);
     server.until("the alarm", || {
         (json(&server, "alarm list --inquiry fridge")[0]["peak"] == 12.0).then_some(())

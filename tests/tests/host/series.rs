@@ -6,7 +6,8 @@ use serde_json::{Value, json};
 use crate::fridge::{FRIDGE, entries, fill_history, json, read, submit, succeeded};
 
 pub(crate) fn text(server: &Server, path: &str) -> String {
-    String::from_utf8(server.ask("GET", path, b"").unwrap_or_else(|| panic!("{path}"))).unwrap()
+    let body = server.ask("GET", path, b"");
+    String::from_utf8(body.unwrap_or_else(|| panic!("{path}; the host's log:\n{}", server.log()))).unwrap()
 }
 
 pub(crate) fn column(table: &str, name: &str) -> Vec<String> {
