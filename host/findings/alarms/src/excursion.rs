@@ -162,14 +162,21 @@ impl Excursion {
     /// Lets the excursion open another alarm, if late values have shown that the first one understates it. That waits until
     /// it has grown up to fine values, so that a buffer which arrives in many parts causes one further alarm. A single value
     /// has only swapped places with its neighbour.
-    pub(super) fn raise_again_if_understated(&mut self, reach: TimeSpan) {
+    pub(super) fn raise_again_if_understated(
+        &mut self,
+        reach: TimeSpan,
+        limit: &Limit<'_>,
+        alarms: &TopicAlarms<'_>,
+    ) {
         let (Some(growth), Some(before), Some(end)) = (self.growth, self.fine_before, self.end) else {
             return;
         };
         let may_begin_earlier = self.episode.since < growth.since && self.episode.since > before + reach;
         let may_end_later = self.until > growth.until && end.time > self.until + reach;
         let is_whole = !may_begin_earlier && !may_end_later;
-        if self.is_told && !self.is_told_twice && growth.values > 1 && is_whole {
+        // The first alarm may have opened in a gap, which the late values show to be mostly fine.
+        let has_lasted = alarms.due(self.start(), limit.delay_at(self.episode.peak)) <= self.until;
+        if self.is_told && !self.is_told_twice && growth.values > 1 && is_whole && has_lasted {
             self.is_told = false;
             self.is_told_twice = true;
             self.news = Some(self.episode.peak);

@@ -169,7 +169,7 @@ impl Excursions {
         let written_limit = if limit.side.is_upper { limit.limits.max } else { limit.limits.min };
         for excursion in &mut self.0 {
             if !alarms.is_open() {
-                excursion.raise_again_if_understated(news.max_age);
+                excursion.raise_again_if_understated(news.max_age, limit, alarms);
             }
             let Some(latest) = excursion.news else { continue };
             let readings = Progress { latest, peak: excursion.episode.peak };

@@ -71,7 +71,7 @@ impl Failures<'_> {
         let standing = self.watch.standings.get(&topic);
         let is_covered = standing
             .is_some_and(|standing| standing.is_open || standing.at >= requirement.from || is_inherited);
-        if is_covered || self.is_paused(&topic, self.now) {
+        if is_covered || self.was_told_as_excursion(requirement, &topic) || self.is_paused(&topic, self.now) {
             return None;
         }
         let unit = requirement.written_unit.as_ref().unwrap_or(&requirement.unit);
@@ -85,6 +85,20 @@ impl Failures<'_> {
             raised: self.not_before_last(&topic, self.now),
             topic,
         })
+    }
+
+    /// Instruments can seem to fail alone although they have failed together, if a wrong clock has given two rows one date.
+    /// The judge has then told the excursion. With an allowance, that alarm does not say that the requirement has failed.
+    fn was_told_as_excursion(&self, requirement: &RequirementFinding, topic: &Topic) -> bool {
+        let allows_nothing =
+            self.plan.requirements.iter().any(|asked| asked.id == requirement.id && asked.allow.is_empty());
+        let has_alarm = |cause: AlarmCause| {
+            let standing = self.watch.standings.get(&Topic { cause, ..topic.clone() });
+            standing.is_some_and(|standing| standing.is_open || standing.at >= requirement.from)
+        };
+        topic.cause == AlarmCause::InstrumentsFail
+            && allows_nothing
+            && (has_alarm(AlarmCause::Above) || has_alarm(AlarmCause::Below))
     }
 
     /// The alarm opens for a departure that reaches beyond the last alarm. It closes once the asserted state is as certain

@@ -51,6 +51,15 @@ fn a_buffer_that_drains_beside_live_readings_is_told_whole_in_the_end() {
 }
 
 #[test]
+fn late_rows_open_no_further_alarm_for_an_excursion_that_was_shorter_than_the_delay() {
+    let mut fridge = after(pushed(delayed(15)), &[(0, 5.0), (1, 20.0), (2, 20.0)]);
+    fridge.round(20, &[]);
+    fridge.round(30, &[(30, 5.0)]);
+    fridge.round(31, &[(3, 20.0), (4, 20.0), (5, 5.0), (31, 5.0)]);
+    assert_eq!(fridge.alarms.iter().filter(|(cause, ..)| *cause == Above).count(), 1);
+}
+
+#[test]
 fn the_latest_excursions_are_remembered_for_further_late_rows() {
     let mut doors = Vec::from_iter((1..12).flat_map(|turn| [(turn * 20, 11.0), (turn * 20 + 1, 5.0)]));
     doors.extend([(250, 11.0), (256, 11.0)]);

@@ -26,8 +26,8 @@ const TOGETHER: usize = 25;
 
 /// Rare worlds that have shown a fault: too many alarms for late rows, stored rows after a step of the host's clock, late rows of a log across edits, and
 /// edits while a clock is wrong.
-const FOUND_FAULTS: [u64; 16] =
-    [53, 134, 269, 294, 346, 700, 1067, 1084, 1400, 1567, 1661, 2132, 2949, 3000, 3530, 4082];
+const FOUND_FAULTS: [u64; 18] =
+    [53, 134, 269, 294, 346, 591, 700, 895, 1067, 1084, 1400, 1567, 1661, 2132, 2949, 3000, 3530, 4082];
 /// The same with people: an edit while the disk is full, and a refused message about two alarms.
 const FOUND_FAULTS_WITH_PEOPLE: [u64; 2] = [346, 557];
 /// A world in which the readings that close an alarm arrive among edits.
