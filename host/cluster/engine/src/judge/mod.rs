@@ -176,7 +176,11 @@ impl Judge {
     /// Returns whether reading the blocks since the checkpoint again would cost much more than storing a new one. A new
     /// leader reads those of all watches at once.
     pub(crate) fn is_far_from_checkpoint(&self) -> bool {
-        self.news.readings >= (10 * self.recent.readings()).clamp(5_000, 200_000)
+        /// A small checkpoint costs a commit, whatever its size.
+        const FEWEST: usize = 5_000;
+        /// The next driver holds these readings in memory.
+        const MOST: usize = 200_000;
+        self.news.readings >= (10 * self.recent.readings()).clamp(FEWEST, MOST)
     }
 
     /// Returns whether [`Self::advance`] takes only a few milliseconds. Longer calls need a thread of their own. A new leader
