@@ -7,7 +7,7 @@ use inquisitor_tests::server::Server;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
-use crate::fridge::{FRIDGE, fill_history, json, read, submit, succeeded};
+use crate::fridge::{FRIDGE, entries, fill_history, json, read, submit, succeeded};
 use crate::periods::{daily, periods};
 use crate::series::{column, text};
 
@@ -143,9 +143,11 @@ fn outlives_the_end_of_its_watch(more: &str) -> Server {
     let verdict = || json(&server, "period show fridge 1h..")["verdict"].clone();
     assert_eq!(verdict(), "VERIFIED");
 
-    let (file, sound) = damage_the_chunk(&server);
     // The chunk's file is there shortly before its batch is committed.
-    server.until("a verdict without the chunk", || (verdict() == "INCONCLUSIVE").then_some(()));
+    let has_readings = |batch: &Value| batch["commitments"].as_array().is_some_and(|all| !all.is_empty());
+    server.until("a batch", || entries(&server, "rounds-recorded").into_iter().find(has_readings));
+    let (file, sound) = damage_the_chunk(&server);
+    assert_eq!(verdict(), "INCONCLUSIVE");
     read(&server, "fridge", 12.0);
     server.until("the alarm", || {
         (json(&server, "alarm list --inquiry fridge")[0]["peak"] == 12.0).then_some(())
@@ -163,7 +165,7 @@ fn outlives_the_end_of_its_watch(more: &str) -> Server {
 #[test]
 fn a_damaged_chunk_is_not_merged_away() {
     let server = outlives_the_end_of_its_watch("");
-    assert_eq!(crate::fridge::entries(&server, "series-sealed").len(), 1);
+    assert_eq!(entries(&server, "series-sealed").len(), 1);
 }
 
 #[test]

@@ -34,6 +34,10 @@ async fn observe(conductor: &Conductor, round: u32, attempt: u32) -> Token {
     token
 }
 
+async fn kept(conductor: &Conductor) -> Vec<(u32, StepRecord)> {
+    inquisitor_journal::LineageStore::rounds(conductor, &InquiryId::new("q"), 0, 0).await.unwrap()
+}
+
 #[tokio::test]
 async fn rounds_follow_one_another_and_those_in_between_were_missed() {
     let dir = tempfile::tempdir().unwrap();
@@ -72,7 +76,7 @@ async fn rounds_follow_one_another_and_those_in_between_were_missed() {
     let step = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().steps.remove(&0).unwrap();
     assert_eq!(step.earlier, [failed("silent")]);
     assert_eq!(step.record, Some(readings(4.0)));
-    assert_eq!((step.history, step.counted.rounds), (vec![], 1));
+    assert_eq!(kept(&conductor).await, [(0, readings(0.0)), (4, readings(4.0))]);
     let gathered = rounds(&conductor, 0, 2).await;
     assert_eq!(gathered[1].body["round"], 4);
 
@@ -95,8 +99,7 @@ async fn the_oldest_round_makes_room_and_the_ledger_says_so() {
     for (round, attempt) in [(0, 1), (1, 2), (3, 3), (4, 4)] {
         tokens.push(observe(&conductor, round, attempt).await);
     }
-    let step = conductor.inquiry(&InquiryId::new("q")).await.unwrap().unwrap().steps.remove(&0).unwrap();
-    assert_eq!((step.counted.rounds, step.record), (1, Some(readings(4.0))));
+    assert_eq!(kept(&conductor).await, [(3, readings(3.0)), (4, readings(4.0))]);
     let gathered = rounds(&conductor, 0, 3).await;
     let pruned: Vec<_> =
         gathered.iter().map(|entry| entry.body.get("pruned").and_then(serde_json::Value::as_u64)).collect();
