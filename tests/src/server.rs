@@ -10,8 +10,9 @@ use crate::http::{Request, ask};
 use crate::polling::patiently;
 use crate::{Ended, binary, inquisitor, plugin, released, settle};
 
-/// How long an expected event may take on a busy machine, which may also have to compile the plugins first.
-pub const PATIENCE: Duration = Duration::from_secs(180);
+/// How long an expected event may take on a busy machine, which may also have to compile the plugins first. A host compiles
+/// at a low priority, so that takes minutes beside the other tests.
+pub const PATIENCE: Duration = Duration::from_secs(480);
 
 /// Seconds for a plugin's `timeout` that a test does not expect to pass. The host allows no more for an HTTP request.
 pub const LONG_TIMEOUT: u64 = 60;

@@ -141,7 +141,9 @@ impl Plant {
         static WATCHES: AtomicUsize = AtomicUsize::new(0);
         let manifest = json!({
             "id": format!("tank-{}", WATCHES.fetch_add(1, Ordering::Relaxed)),
-            "instruments": [instrument], "execution": { "retry_policy": { "max_attempts": 1 } },
+            "instruments": [instrument],
+            // A finding counts only the readings of about one history, and the default lasts less than a minute here.
+            "execution": { "history": 5000, "retry_policy": { "max_attempts": 1 } },
             "requirements": [{ "quantity": "level", "unit": "m", "max": 5, "max_gap": "1h", "allow": allow }],
         });
         let manifest = manifest.to_string();
