@@ -3,25 +3,30 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, join_all};
 use inquisitor_api_types::receivers::TestResult;
 use inquisitor_journal::lineage::{Delivery, LineageChange, Notice, Receipt};
 use inquisitor_journal::saved::SavedKind;
 use inquisitor_journal::{Command, Journal as _, JournalError};
 use inquisitor_manifest::spec::ReceiverKind;
 use inquisitor_values::TenantName;
+use parking_lot::Mutex;
 use serde_json::Value;
+use tokio::time::Instant;
 
 use crate::alarms::{Group, Item, deliveries, with_causes};
 use crate::bulletins::{Board, Bulletin, Condition};
 use crate::message::{Message, by_urgency};
 use crate::recipient::Recipient;
 use crate::sender::Sender;
-use crate::services::{self, Channel, SendResult, alertmanager, pagerduty, webhook};
+use crate::services::{self, Channel, SendResult, Undelivered, alertmanager, pagerduty, webhook};
 use crate::watches::Watches;
 
 /// How long a test waits for the greeting of a mail server. A person is waiting for the result.
 const TEST_GREETING_TIMEOUT: Duration = Duration::from_secs(25);
+
+/// A batch begins no further request after this time. The next batch has the rest, behind the alarms that are new by then.
+const LONGEST_BATCH: Duration = Duration::from_secs(10);
 
 /// Batches, keyed by [`Recipient::queue_name`].
 pub(super) type Batches = BTreeMap<String, Batch>;
@@ -73,12 +78,20 @@ impl Batch {
         matches!(self.content, Content::Alarms(_) | Content::Heartbeat) && self.due_items().next().is_none()
     }
 
-    pub(super) async fn run(&self, sender: &Sender) -> SendResult {
-        let channel = sender.open_channel(&self.to)?;
-        channel.redacted(self.send(sender, &channel).await)
+    /// Returns how many requests of this batch could be under way at once.
+    pub(super) fn width(&self) -> usize {
+        let is_one_request =
+            self.to.receiver.is_person() || self.to.receiver.kind == ReceiverKind::Alertmanager;
+        if is_one_request { 1 } else { self.due_items().count().max(1) }
     }
 
-    async fn send(&self, sender: &Sender, channel: &Channel) -> SendResult {
+    /// Sends the batch, with up to `at_once` requests at a time.
+    pub(super) async fn run(&self, sender: &Sender, at_once: usize) -> SendResult {
+        let channel = sender.open_channel(&self.to)?;
+        channel.redacted(self.send(sender, &channel, at_once).await)
+    }
+
+    async fn send(&self, sender: &Sender, channel: &Channel, at_once: usize) -> SendResult {
         let items = match &self.content {
             Content::Alarms(items) => items,
             Content::Verdict { name, id, body } => {
@@ -101,7 +114,7 @@ impl Batch {
                 alertmanager::post(channel, items).await?;
                 self.note(sender, items, None).await
             }
-            _ => self.send_singly(sender, channel, items).await,
+            _ => self.send_singly(sender, channel, items, at_once).await,
         }
     }
 
@@ -145,31 +158,47 @@ impl Batch {
         Ok(())
     }
 
-    /// Sends one request per notice. For PagerDuty, the alarms of the host's outage are one incident.
-    async fn send_singly(&self, sender: &Sender, channel: &Channel, items: &[Item]) -> SendResult {
-        let is_pager = channel.receiver.kind == ReceiverKind::Pagerduty;
-        let mut outcome = Ok(());
-        for incident in Vec::from_iter(items.chunk_by(|a, b| {
-            is_pager
-                && a.downtime.is_some()
-                && (a.downtime, &a.notices, a.round()) == (b.downtime, &b.notices, b.round())
-        })) {
-            for &notice in &incident[0].notices {
-                let sent = match is_pager {
-                    true => pagerduty::post(channel, incident, notice).await,
-                    false => webhook::post_alarm(channel, &incident[0], notice).await,
-                };
-                match sent {
-                    Ok(()) => self.note(sender, incident, Some(notice)).await?,
-                    Err(error) if error.is_of_notice => {
-                        outcome = Err(error);
-                        break;
+    /// Sends one request per notice. The notices about one sensor and cause keep their order. After a failure that is not
+    /// about one notice, only the requests under way are finished.
+    async fn send_singly(
+        &self,
+        sender: &Sender,
+        channel: &Channel,
+        items: &[Item],
+        at_once: usize,
+    ) -> SendResult {
+        let began = Instant::now();
+        let unsent = Mutex::new(sequences(items, channel.receiver.kind).into_iter());
+        let outcome = Mutex::new(Ok(()));
+        let has_failed = || outcome.lock().as_ref().is_err_and(|error: &Undelivered| !error.is_of_notice);
+        let take_next = || if began.elapsed() < LONGEST_BATCH { unsent.lock().next() } else { None };
+        let send = async || {
+            while let Some(sequence) = take_next() {
+                for incident in sequence {
+                    if has_failed() {
+                        return;
                     }
-                    Err(error) => return Err(error),
+                    if let Err(error) = self.send_incident(sender, channel, incident).await
+                        && !has_failed()
+                    {
+                        *outcome.lock() = Err(error);
+                    }
                 }
             }
+        };
+        join_all(Vec::from_iter((0..at_once).map(|_| send()))).await;
+        outcome.into_inner()
+    }
+
+    async fn send_incident(&self, sender: &Sender, channel: &Channel, incident: &[Item]) -> SendResult {
+        for &notice in &incident[0].notices {
+            match channel.receiver.kind {
+                ReceiverKind::Pagerduty => pagerduty::post(channel, incident, notice).await?,
+                _ => webhook::post_alarm(channel, &incident[0], notice).await?,
+            }
+            self.note(sender, incident, Some(notice)).await?;
         }
-        outcome
+        Ok(())
     }
 
     /// Records the notices of these items as delivered. If `only` is given, records just that notice.
@@ -202,6 +231,27 @@ impl Batch {
         }
         Ok(futures::future::try_join_all(proposals).await.map(drop)?)
     }
+}
+
+/// Divides alarms into sequences that do not depend on each other. Each has incidents, and an incident is one alarm. For
+/// PagerDuty, the alarms of the host's outage are one incident.
+fn sequences(items: &[Item], kind: ReceiverKind) -> Vec<Vec<&[Item]>> {
+    let downtime = |item: &Item| item.downtime.filter(|_| kind == ReceiverKind::Pagerduty);
+    let is_same_incident = |a: &Item, b: &Item| {
+        downtime(a).is_some() && (a.downtime, &a.notices, a.round()) == (b.downtime, &b.notices, b.round())
+    };
+    let mut sequences: Vec<Vec<&[Item]>> = Vec::new();
+    let mut positions = BTreeMap::new();
+    for incident in items.chunk_by(is_same_incident) {
+        let first = &incident[0];
+        let about = downtime(first).ok_or((&first.one.stored.lineage, &first.alarm().incident.topic));
+        let position = *positions.entry(about).or_insert(sequences.len());
+        if position == sequences.len() {
+            sequences.push(Vec::new());
+        }
+        sequences[position].push(incident);
+    }
+    sequences
 }
 
 /// Returns the batches of the bulletins about these conditions that recipients have not accepted yet.

@@ -29,10 +29,13 @@ use crate::watches::Watches;
 const TICK: Duration = Duration::from_secs(1);
 /// How often the running watches and their conditions are looked at.
 const SURVEY_EVERY: Duration = Duration::from_secs(5);
-/// The maximum number of batches that are sent concurrently. Even when this limit is reached, each tenant may
-/// send up to `MIN_BATCHES` batches.
-const MAX_BATCHES: usize = 200;
-const MIN_BATCHES: usize = 10;
+/// The maximum number of requests that are under way. Even when this limit is reached, each tenant may have `MIN_REQUESTS`.
+const MAX_REQUESTS: usize = 512;
+const MIN_REQUESTS: usize = 10;
+/// The most of them that go to one receiver, so that a receiver which hangs leaves enough for the others.
+const MAX_OF_RECEIVER: usize = 64;
+/// The most of them that belong to one batch, so that the other watches of its receiver need not wait.
+const MAX_OF_BATCH: usize = MAX_OF_RECEIVER / 2;
 /// The maximum number of waiting alarms that a saved [`Failure`] lists.
 const MAX_LISTED: usize = 1000;
 /// How long a member that has stopped tries to say so before it starts again.
@@ -266,12 +269,19 @@ impl Drop for ZeroAtEnd<'_> {
 struct Scheduler {
     sender: Arc<Sender>,
     slots: Shares,
+    /// The requests to each receiver, whichever of its queues they belong to.
+    receivers: HashMap<String, Shares>,
     queues: HashMap<String, Queue>,
 }
 
 impl Scheduler {
     fn new(sender: Arc<Sender>) -> Self {
-        Self { sender, slots: Shares::with_least(MAX_BATCHES, MIN_BATCHES), queues: HashMap::new() }
+        Self {
+            sender,
+            slots: Shares::with_least(MAX_REQUESTS, MIN_REQUESTS),
+            receivers: HashMap::new(),
+            queues: HashMap::new(),
+        }
     }
 
     /// Takes the results of the batches that have ended. If `waits` is set, waits for the others.
@@ -294,15 +304,27 @@ impl Scheduler {
 
     fn start(&mut self, batches: Batches) {
         self.queues.retain(|name, queue| batches.contains_key(name) || queue.idle());
+        self.receivers.retain(|_, requests| requests.taken() > 0);
         for (name, batch) in batches {
             let queue = self.queues.entry(name).or_default();
             let Some(batch) = queue.take(batch) else { continue };
-            let Ok(slot) = self.slots.take(Some(&batch.to.tenant), 1, "notices under way") else { continue };
+            let of_receiver =
+                self.receivers.entry(batch.to.queue_name("")).or_insert_with(|| Shares::new(MAX_OF_RECEIVER));
+            let take_slot = || {
+                Some([
+                    of_receiver.take(None, 1, "").ok()?,
+                    self.slots.take(Some(&batch.to.tenant), 1, "").ok()?,
+                ])
+            };
+            let slots = Vec::from_iter(std::iter::from_fn(take_slot).take(batch.width().min(MAX_OF_BATCH)));
+            if slots.is_empty() {
+                continue;
+            }
             let alarms = batch.due_items().map(|item| item.alarm().id).collect();
             let sender = self.sender.clone();
             let task = tokio::spawn(async move {
-                let _held = slot;
-                let sent = batch.run(&sender).await;
+                let sent = batch.run(&sender, slots.len()).await;
+                drop(slots);
                 if let Err(error) = &sent {
                     let tenant = batch.to.tenant.as_str();
                     tracing::warn!(
