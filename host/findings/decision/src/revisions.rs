@@ -299,6 +299,7 @@ impl Combined {
                 all.cover(position, asked, covered(plan, asked).map(|(id, _)| &names[id.as_str()]), &time);
             }
         }
+        all.renamed.reverse();
         all
     }
 
@@ -319,7 +320,7 @@ impl Combined {
             }
         }
         if name != id {
-            self.renamed.insert(0, (id.to_owned(), until, name.to_owned()));
+            self.renamed.push((id.to_owned(), until, name.to_owned()));
         }
     }
 

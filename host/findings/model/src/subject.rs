@@ -18,7 +18,7 @@ const MARK: char = '@';
 pub const PRIME: char = '\'';
 
 /// An instrument, or one of its channels.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Subject<'n> {
     /// The id of the instrument. For a consensus or a derived quantity, this is its name.
     pub instrument: &'n str,

@@ -209,7 +209,7 @@ pub fn as_option(setting: &Setting) -> Option<(&'static str, Vec<String>)> {
 /// readings, but `--accuracy` takes it in the unit of the limits.
 fn in_unit_of_limits(asked: &RequirementFinding, accuracy: &str) -> Option<String> {
     asked.written_unit.as_ref()?;
-    let exact = Scale::of(asked).convert_difference(asked.max.or(asked.min)?, accuracy.parse().ok()?);
+    let exact = Scale::of_limits(asked).convert_difference(asked.max.or(asked.min)?, accuracy.parse().ok()?);
     // Round down to two digits, because a larger value might leave the requirement undecided.
     let step = 10_f64.powf(exact.log10().floor() - 1.0);
     Some(format::significant((exact / step + 1e-9).floor() * step, 2))

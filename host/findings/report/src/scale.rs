@@ -26,8 +26,22 @@ pub struct Scale {
 }
 
 impl Scale {
-    /// Creates the formatter for the values of a requirement.
+    /// Creates the formatter for the values of a requirement. This looks at all subjects, so call it once for all of them.
     pub fn of(finding: &RequirementFinding) -> Self {
+        let mut scale = Self::of_limits(finding);
+        let extremes =
+            finding.subjects.iter().flat_map(|subject| [subject.least, subject.greatest]).flatten();
+        let places = |one: Extreme| {
+            let uncertainty =
+                one.expanded_uncertainty.map(|expanded| scale.convert_difference(one.value, expanded));
+            places(scale.convert(one.value), uncertainty, &scale.limits)
+        };
+        scale.places = extremes.map(places).max().unwrap_or(0);
+        scale
+    }
+
+    /// Like [`Self::of`], for limits, differences and the unit. Readings would not get the same decimal places.
+    pub fn of_limits(finding: &RequirementFinding) -> Self {
         // Use the unit in which the limits were written only if converting to it preserves the order of
         // values. Otherwise "above" would mean "below".
         let written = finding.written_unit.as_ref().and_then(|written| {
@@ -40,14 +54,6 @@ impl Scale {
         let bounds = finding.allowances.iter().flat_map(|one| [one.up_to, one.down_to]);
         scale.limits =
             bounds.chain([finding.min, finding.max]).flatten().map(|one| scale.convert(one)).collect();
-        let extremes =
-            finding.subjects.iter().flat_map(|subject| [subject.least, subject.greatest]).flatten();
-        let places = |one: Extreme| {
-            let uncertainty =
-                one.expanded_uncertainty.map(|expanded| scale.convert_difference(one.value, expanded));
-            places(scale.convert(one.value), uncertainty, &scale.limits)
-        };
-        scale.places = extremes.map(places).max().unwrap_or(0);
         scale
     }
 

@@ -1,6 +1,6 @@
 //! Reads the readings of a range of time, from chunks and from the rounds that are not archived yet.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -312,10 +312,8 @@ impl SeriesReader {
 /// Converts the archive to observations that have the instrument ids of the combined plan `question`. Late
 /// readings from instruments that are not in that plan are left out.
 pub fn observed_for(archive: Archive, question: &Combined) -> Vec<Observed> {
-    let present = BTreeSet::from_iter(archive.columns().map(|(shape, _)| shape.instrument.to_string()));
-    let renamed = question.renamed.iter().filter(|(id, ..)| present.contains(id));
-    let archive = renamed.fold(archive, |archive, (id, until, name)| archive.renamed(id, *until, name));
     archive
+        .renamed(&question.renamed)
         .into_observed()
         .into_iter()
         .filter(|one| question.plan.instruments.contains_key(&one.instrument))

@@ -345,17 +345,26 @@ impl Archive {
         own
     }
 
-    /// Reassigns the entries of instrument `id` that are earlier than `until` to the instrument id `name`.
+    /// Reassigns earlier entries to other instruments. With `(id, until, name)`, the entries of `id` before the time `until`
+    /// belong to `name`. The oldest comes first.
     #[must_use]
-    pub fn renamed(self, id: &str, until: Timestamp, name: &str) -> Self {
+    pub fn renamed(self, renames: &[(String, Timestamp, String)]) -> Self {
+        let mut by_id: HashMap<&str, Vec<(Timestamp, &str)>> = HashMap::new();
+        for (id, until, name) in renames {
+            by_id.entry(id).or_default().push((*until, name));
+        }
         let mut renamed = Self::default();
         for mut column in self.columns {
-            if column.shape.instrument == id {
+            for (until, name) in by_id.get(column.shape.instrument.as_str()).into_iter().flatten() {
                 let (before, after): (Vec<usize>, Vec<usize>) =
-                    (0..column.times.len()).partition(|row| column.times[*row] < until);
-                renamed.add(column.select(&after));
-                column = column.select(&before);
-                column.shape.instrument = name.into();
+                    (0..column.times.len()).partition(|row| column.times[*row] < *until);
+                if before.is_empty() {
+                    continue;
+                }
+                let mut earlier = column.select(&before);
+                earlier.shape.instrument = (*name).into();
+                renamed.add(earlier);
+                column = column.select(&after);
             }
             renamed.add(column);
         }

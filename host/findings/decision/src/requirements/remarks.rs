@@ -1,5 +1,7 @@
 //! Remarks about suspicious features of a record. They are shown with the verdict, and never change it.
 
+use std::collections::BTreeMap;
+
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
 use inquisitor_model::finding::{MAX_OF_ONE_KIND, RecordEnd, Remark, RequirementFinding};
@@ -210,19 +212,22 @@ fn differences(asked: &Requirement, finding: &RequirementFinding) -> Option<Rema
 }
 
 /// Returns a remark for each subject whose record starts late or ends early.
-fn short_records(plan: &Plan, asked: &RequirementFinding) -> impl Iterator<Item = Remark> {
+fn short_records<'a>(plan: &'a Plan, asked: &'a RequirementFinding) -> impl Iterator<Item = Remark> {
     let record_end =
         |own: Timestamp, of_period: Timestamp| RecordEnd { at: own, missing: own.abs_diff(of_period) };
+    // The record of an instrument has several parts if it was calibrated anew, or if readings were imported. A part without
+    // a start or an end of its own has that of the period.
+    let mut ends: BTreeMap<Subject<'_>, (Timestamp, Timestamp)> = BTreeMap::new();
+    for part in &asked.subjects {
+        let (first, last) =
+            ends.entry(sensor_of(plan, &part.subject)).or_insert((Timestamp::MAX, Timestamp::MIN));
+        *first = part.from.unwrap_or(Timestamp::MIN).min(*first);
+        *last = part.until.unwrap_or(Timestamp::MAX).max(*last);
+    }
     asked.subjects.iter().filter_map(move |subject| {
-        // The record of an instrument has several parts if it was calibrated anew, or if readings were imported.
-        let parts = || {
-            asked
-                .subjects
-                .iter()
-                .filter(|part| sensor_of(plan, &part.subject) == sensor_of(plan, &subject.subject))
-        };
-        let from = subject.from.filter(|own| parts().all(|part| part.from >= Some(*own)));
-        let until = subject.until.filter(|own| parts().all(|part| part.until.is_some_and(|end| end <= *own)));
+        let (first, last) = ends[&sensor_of(plan, &subject.subject)];
+        let from = subject.from.filter(|own| *own == first);
+        let until = subject.until.filter(|own| *own == last);
         from.or(until)?;
         Some(Remark::ShortRecord {
             subject: subject.subject.clone(),

@@ -87,7 +87,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
         let seen = requirements.iter().find(|asked| asked.subjects.iter().any(|one| one.least.is_some()));
         Self {
             quantity: quantity.to_owned(),
-            unit: seen.map_or_else(|| unit.to_owned(), |asked| Scale::of(asked).unit().to_owned()),
+            unit: seen.map_or_else(|| unit.to_owned(), |asked| Scale::of_limits(asked).unit().to_owned()),
             estimate,
             requirements,
             instruments: instruments.map(|all| all.iter().map(String::as_str).collect()),
@@ -116,7 +116,7 @@ impl<'a, 'n: 'a> Selection<'a, 'n> {
             periods.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1))).unwrap_or((last.from, last.until));
         Self {
             quantity: last.quantity.clone(),
-            unit: Scale::of(last).unit().to_owned(),
+            unit: Scale::of_limits(last).unit().to_owned(),
             requirements: parts.to_vec(),
             estimate: None,
             instruments: Some(

@@ -15,12 +15,16 @@ mod stretches;
 mod subject;
 mod unreadable;
 
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
 use inquisitor_decision::numbers::Numbers;
 use inquisitor_manifest::spec::ArtifactKind;
-use inquisitor_model::finding::Finding;
+use inquisitor_model::finding::{Finding, RequirementFinding};
 
 use crate::document::{Block, Cell, Document, Table};
 use crate::parameters::ArtifactOptions;
+use crate::scale::Scale;
 use crate::sensors::SensorTable;
 use crate::times::Times;
 use crate::wording::Reader;
@@ -33,6 +37,8 @@ const CONSOLE_WIDTH: usize = 100;
 pub(crate) struct Report<'a, 'n> {
     input: &'a ReportInput<'a>,
     finding: &'a Finding,
+    /// By the ids of the finding's requirements.
+    scales: BTreeMap<&'a str, Rc<Scale>>,
     numbers: &'a Numbers<'n>,
     times: &'a Times,
     options: &'a ArtifactOptions,
@@ -54,9 +60,12 @@ impl<'a, 'n> Report<'a, 'n> {
         options: &'a ArtifactOptions,
         attachments: &'a [(String, String)],
     ) -> Self {
+        let scales =
+            input.finding.requirements.iter().map(|asked| (asked.id.as_str(), Rc::new(Scale::of(asked))));
         Self {
             input,
             finding: input.finding,
+            scales: scales.collect(),
             numbers,
             times,
             options,
@@ -64,6 +73,11 @@ impl<'a, 'n> Report<'a, 'n> {
             shown_remarks: 0,
             blocks: Vec::new(),
         }
+    }
+
+    /// Returns the scale of one of the finding's requirements.
+    fn scale_of(&self, asked: &RequirementFinding) -> Rc<Scale> {
+        self.scales[asked.id.as_str()].clone()
     }
 
     pub(crate) fn write(mut self, kind: ArtifactKind, title: &str) -> Result<Document, ReportError> {

@@ -1,6 +1,8 @@
 //! The sections that explain a requirement's decision: excursions, the use of allowances, gaps, and the
 //! reasons for each instrument.
 
+use std::rc::Rc;
+
 use inquisitor_model::finding::{Decision, RequirementFinding, SubjectFinding};
 use inquisitor_model::format;
 use inquisitor_values::{TimeSpan, Timestamp};
@@ -35,7 +37,7 @@ struct Stretch<'a> {
 struct Explained<'a> {
     asked: &'a RequirementFinding,
     subject: &'a SubjectFinding,
-    scale: Scale,
+    scale: Rc<Scale>,
     /// Empty if the section has no other subject.
     name: String,
 }
@@ -46,7 +48,7 @@ impl Report<'_, '_> {
         if let Some(table) = sensors {
             let all = Vec::from_iter(table.rows().filter_map(|row| {
                 let (asked, subject) = self.source_of(row)?;
-                Some(Explained { asked, subject, scale: Scale::of(asked), name: row.label() })
+                Some(Explained { asked, subject, scale: self.scale_of(asked), name: row.label() })
             }));
             self.reasons("Findings", &all);
             self.excursions("Excursions", &all);
@@ -57,7 +59,7 @@ impl Report<'_, '_> {
         for asked in worst_first(self.finding) {
             let all = Vec::from_iter(asked.subjects.iter().map(|subject| {
                 let name = if asked.subjects.len() > 1 { subject.subject.to_string() } else { String::new() };
-                Explained { asked, subject, scale: Scale::of(asked), name }
+                Explained { asked, subject, scale: self.scale_of(asked), name }
             }));
             self.reasons(&self.titled("Findings", asked), &all);
             if is_judged_by_point(self.finding, asked) {

@@ -93,7 +93,7 @@ impl Report<'_, '_> {
     /// Returns the instrument's accuracy in the unit of the limits, if it is given as a plain number.
     fn accuracy(&self, id: &str, planned: &PlannedInstrument) -> Option<String> {
         let mut requirements = self.finding.requirements.iter().filter(|asked| asked.expression.is_none());
-        let scale = Scale::of(requirements.find(|asked| {
+        let scale = Scale::of_limits(requirements.find(|asked| {
             asked.records.iter().any(|record| self.input.plan.is_part_of(&record.subject, id))
         })?);
         self.accuracy_in(&scale, id, planned)

@@ -141,7 +141,7 @@ fn reasons(subjects: &[&SubjectFinding], scale: &Scale, reader: Reader<'_>) -> V
 
 /// Formats the limits, such as `2 to 8 °C` or `at least 2 °C`.
 pub fn limits(finding: &RequirementFinding) -> String {
-    let scale = Scale::of(finding);
+    let scale = Scale::of_limits(finding);
     if let Some(within) = &finding.within {
         return tolerance(within, finding.written_unit.as_ref().unwrap_or(&finding.unit));
     }
@@ -187,7 +187,7 @@ pub fn rule_in_words(finding: &RequirementFinding) -> String {
     };
     let guard = finding.subjects.iter().filter_map(|subject| subject.guard_band).reduce(f64::max);
     let at = finding.max.or(finding.min).unwrap_or_default();
-    let band = guard.map(|guard| format!("guard band {}; ", Scale::of(finding).difference(at, guard)));
+    let band = guard.map(|guard| format!("guard band {}; ", Scale::of_limits(finding).difference(at, guard)));
     let each = if finding.subjects.len() > 1 { " for each instrument" } else { "" };
     format!(
         "{}risk of a false statement at most {} %{each}",

@@ -107,7 +107,7 @@ impl Term {
 
 /// Returns what [`shared_steps`] needs for one subject, besides the limits and the period.
 pub(crate) fn terms(finding: &RequirementFinding, subject: &SubjectFinding) -> [Term; 5] {
-    let scale = Scale::of(finding);
+    let scale = Scale::of_limits(finding);
     let band = match finding.risk {
         Some(risk) => {
             let at = finding.max.or(finding.min).unwrap_or_default();

@@ -53,14 +53,17 @@ pub async fn until(app: &App, principal: &Principal, id: &InquiryId, until: Time
     let details = periods::details(app, principal, id, &range).await?;
     // A sensor whose settings were edited in this time has a part for each setting.
     let mut parts: BTreeMap<_, Vec<Part<'_>>> = BTreeMap::new();
+    let mut scales = BTreeMap::new();
     for asked in &details.finding.requirements {
+        scales.insert(&asked.id, Scale::of(asked));
         for subject in &asked.subjects {
             parts.entry((&subject.subject, &asked.quantity, &asked.unit)).or_default().push((asked, subject));
         }
     }
+    let name_of = board::names(app, id).await?;
     let mut rows = Vec::new();
     for ((subject, ..), parts) in parts {
-        rows.push(row(board::name_of(app, id, subject).await?, &parts));
+        rows.push(row(name_of(subject), &parts, &scales[&parts[0].0.id]));
     }
     rows.sort_by_cached_key(|row| (row.decision == Decision::Conforms, natural_order(&row.name)));
     Ok(DailyCheck { range: details.period.name, rows })
@@ -69,8 +72,7 @@ pub async fn until(app: &App, principal: &Principal, id: &InquiryId, until: Time
 type Part<'a> = (&'a RequirementFinding, &'a SubjectFinding);
 
 /// `parts` must not be empty.
-fn row(name: String, parts: &[Part<'_>]) -> Row {
-    let scale = Scale::of(parts[0].0);
+fn row(name: String, parts: &[Part<'_>], scale: &Scale) -> Row {
     let shown = |value: Option<f64>| {
         value.map(|value| format::with_unit(&scale.number(value), scale.unit())).unwrap_or_default()
     };

@@ -80,7 +80,14 @@ impl EndedInquiries {
 
 /// Caches the latest response for each type and key, until that response expires.
 #[derive(Default)]
-pub(crate) struct Recent(Mutex<HashMap<(TypeId, String), Slot>>);
+pub(crate) struct Recent(Mutex<Slots>);
+
+#[derive(Default)]
+struct Slots {
+    by_key: HashMap<(TypeId, String), Slot>,
+    /// When the expired entries were last dropped.
+    swept: Option<Instant>,
+}
 
 /// A cache entry. It is locked while its response is computed, so that other requests wait for that response
 /// instead of computing their own.
@@ -117,12 +124,16 @@ impl Recent {
     fn slot(&self, key: (TypeId, String)) -> Slot {
         let now = Instant::now();
         let mut slots = self.0.lock();
-        slots.retain(|_, slot| {
-            let is_fresh =
-                |answer: &Option<CachedValue>| answer.as_ref().is_some_and(|answer| now < answer.until);
-            slot.try_lock().map_or(true, |answer| is_fresh(&answer) || Arc::strong_count(slot) > 1)
-        });
-        slots.entry(key).or_default().clone()
+        // A page may ask for thousands of entries, and must not look at all others for each.
+        if slots.swept.is_none_or(|swept| now >= swept + MIN_FRESH) {
+            slots.swept = Some(now);
+            slots.by_key.retain(|_, slot| {
+                let is_fresh =
+                    |answer: &Option<CachedValue>| answer.as_ref().is_some_and(|answer| now < answer.until);
+                slot.try_lock().map_or(true, |answer| is_fresh(&answer) || Arc::strong_count(slot) > 1)
+            });
+        }
+        slots.by_key.entry(key).or_default().clone()
     }
 }
 

@@ -116,7 +116,7 @@ impl Report<'_, '_> {
         let mut figures = [row.range.clone(), None, None, None];
         if let Some((asked, subject)) = self.source_of(row) {
             // The range has the unit for all figures.
-            let scale = Scale::of(asked);
+            let scale = self.scale_of(asked);
             let own = KeyFigures::of_subject(asked, subject, &scale);
             figures = [
                 own.range(),
@@ -139,7 +139,7 @@ impl Report<'_, '_> {
         if subject.least.is_none() {
             return Vec::new();
         }
-        let mut terms = vec![self.accuracy_term(subject, &Scale::of(asked))];
+        let mut terms = vec![self.accuracy_term(subject, &Scale::of_limits(asked))];
         terms.extend(rule::terms(asked, subject));
         terms.push(match row.period {
             Some((from, until)) if row.period != table.period => {
