@@ -53,7 +53,7 @@ pub fn thermometer(digest: &str) -> PlannedInstrument {
         version: "1.0.0".into(),
         digest: digest.into(),
         parameters: Default::default(),
-        only_reads_pushed_rows: false,
+        only_reads_rows: false,
         named_device: None,
         signer: None,
         script_line: None,

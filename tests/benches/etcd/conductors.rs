@@ -151,7 +151,7 @@ fn submit(inquiry: InquiryId, manifest: Digest) -> Command {
         site: None,
         kind: None,
         tags: Vec::new(),
-        instruments: BTreeMap::new(),
+        instruments: Default::default(),
         steps: vec![PlannedStep {
             at_most_once: false,
             name: "a".into(),
@@ -161,7 +161,8 @@ fn submit(inquiry: InquiryId, manifest: Digest) -> Command {
             needs: Vec::new(),
             break_on_failure: false,
             ..PlannedStep::default()
-        }],
+        }]
+        .into(),
         substrate: None,
         execution: Default::default(),
         preflight: Vec::new(),

@@ -16,6 +16,7 @@ mod cluster;
 mod cold_room;
 mod connections;
 mod crash;
+mod crowds;
 mod desk;
 mod devices;
 mod drivers;

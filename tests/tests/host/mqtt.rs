@@ -96,7 +96,24 @@ fn plugin_call_listens_if_the_address_is_granted() {
     assert_eq!(denied["outcome"], "capability-denied");
 }
 
-/// A broker, and a host that may reach it directly and through a front that only speaks MQTT 3.1.1.
+/// Starts a front of the broker at this port that only speaks MQTT 3.1.1, and returns its address.
+pub(crate) fn old_front(port: u16) -> String {
+    device(move |client| {
+        let mut connect = [0; 9];
+        client.read_exact(&mut connect)?;
+        if connect[8] != 4 {
+            client.write_all(b"\x20\x02\0\x01")?;
+            return client.read_to_end(&mut Vec::new()).map(drop);
+        }
+        let mut broker = TcpStream::connect(("127.0.0.1", port))?;
+        broker.write_all(&connect)?;
+        let (mut requests, mut onward) = (client.try_clone()?, broker.try_clone()?);
+        thread::spawn(move || copy(&mut requests, &mut onward).and(onward.shutdown(Shutdown::Both)));
+        copy(&mut broker, client).and(client.shutdown(Shutdown::Both))
+    })
+}
+
+/// A broker, and a host that may reach it directly and through an [`old_front`].
 struct Plant {
     _broker: Peer,
     address: String,
@@ -108,19 +125,7 @@ impl Plant {
     fn new() -> Self {
         let (broker, port) = mosquitto();
         let address = format!("127.0.0.1:{port}");
-        let old_address = device(move |client| {
-            let mut connect = [0; 9];
-            client.read_exact(&mut connect)?;
-            if connect[8] != 4 {
-                client.write_all(b"\x20\x02\0\x01")?;
-                return client.read_to_end(&mut Vec::new()).map(drop);
-            }
-            let mut broker = TcpStream::connect(("127.0.0.1", port))?;
-            broker.write_all(&connect)?;
-            let (mut requests, mut onward) = (client.try_clone()?, broker.try_clone()?);
-            thread::spawn(move || copy(&mut requests, &mut onward).and(onward.shutdown(Shutdown::Both)));
-            copy(&mut broker, client).and(client.shutdown(Shutdown::Both))
-        });
+        let old_address = old_front(port);
         let host = Server::start();
         host.run(["tenant", "set", "default", "--allow-tcp", &address, "--allow-tcp", &old_address]);
         Self { _broker: broker, address, old_address, host }
@@ -189,7 +194,7 @@ impl Plant {
 }
 
 /// Sends the messages at once with QoS 1 and these properties of MQTT 5, and waits until the broker has them.
-fn send(address: &str, topic: &str, properties: &[u8], messages: &[&str]) {
+pub(crate) fn send(address: &str, topic: &str, properties: &[u8], messages: &[&str]) {
     let mut packets = b"\x10\x0d\0\x04MQTT\x05\x02\0\0\0\0\0".to_vec();
     for (id, message) in (1_u16..).zip(messages) {
         let [topic_length, length] =

@@ -70,8 +70,13 @@ impl Relay {
         state.is_refusing = false;
     }
 
+    /// How many clients have connected since the last cut.
+    pub(crate) fn clients(&self) -> usize {
+        self.state.lock().unwrap().clients.len()
+    }
+
     /// Whether a client has connected since the last cut.
     pub(crate) fn has_client(&self) -> bool {
-        !self.state.lock().unwrap().clients.is_empty()
+        self.clients() > 0
     }
 }

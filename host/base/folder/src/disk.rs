@@ -32,7 +32,7 @@ pub fn has_room_for_large_data(file: impl AsHandle) -> io::Result<bool> {
 ///
 /// # Errors
 /// Fails if the operating system does not report the free space.
-pub(crate) fn room_for_large_data(file: impl AsHandle) -> io::Result<u64> {
+pub fn room_for_large_data(file: impl AsHandle) -> io::Result<u64> {
     let (free, default_reserve) = free(file)?;
     Ok(free.saturating_sub(2 * default_reserve))
 }

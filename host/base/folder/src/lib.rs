@@ -20,5 +20,5 @@ mod folder;
 #[cfg(test)]
 mod tests;
 
-pub use disk::{has_room, has_room_for_large_data};
+pub use disk::{has_room, has_room_for_large_data, room_for_large_data};
 pub use folder::{Error, Folder, file, plain};

@@ -5,7 +5,9 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::LazyLock;
 
-use inquisitor_values::{Digest, InstrumentId, TenantName, TimeSpan, Timestamp, impl_json};
+use inquisitor_values::{
+    Digest, InstrumentId, SharedMap, SharedVec, TenantName, TimeSpan, Timestamp, impl_json,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -49,12 +51,12 @@ pub struct Plan {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub points: Vec<Point>,
     /// Instruments by id.
-    pub instruments: BTreeMap<InstrumentId, PlannedInstrument>,
+    pub instruments: SharedMap<InstrumentId, PlannedInstrument>,
     /// The names that people see instead of the ids of some instruments. They never affect a finding.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub names: BTreeMap<String, String>,
     /// Steps in a topological order: a step depends only on steps before it.
-    pub steps: Vec<PlannedStep>,
+    pub steps: SharedVec<PlannedStep>,
     /// The default data source, for instruments that have no source of their own. Use [`Plan::source_of`] to
     /// get an instrument's source.
     pub substrate: Option<Substrate>,
@@ -183,7 +185,7 @@ impl Plan {
     /// needs only the rows that its `where` selects, and needs no round while it has no rows.
     pub fn only_reads_pushed_rows(&self, step: &PlannedStep) -> bool {
         let instrument = step.action.instrument().and_then(|id| self.instruments.get(id));
-        (self.site.is_some() || instrument.is_some_and(|instrument| instrument.only_reads_pushed_rows))
+        (self.site.is_some() || instrument.is_some_and(|instrument| instrument.only_reads_rows))
             && self.probe_interval(step).is_some()
             && matches!(self.source_of_step(step), Some(Substrate::Push { .. }))
     }
@@ -408,10 +410,10 @@ pub struct PlannedInstrument {
     /// The capabilities of this instrument alone, in addition to [`Plan::capabilities`].
     #[serde(default, skip_serializing_if = "Capabilities::is_empty")]
     pub capabilities: Capabilities,
-    /// Whether the plugin declares that it only turns rows into readings, and those rows are pushed. A member that
-    /// does not know this field runs needless rounds, with the same readings. So it needs no data format.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub only_reads_pushed_rows: bool,
+    /// Whether the plugin declares that it only turns rows into readings, and those rows are pushed or come from a broker.
+    /// It then needs only the rows that its `where` selects. Without this field it gets all, with the same readings.
+    #[serde(default, rename = "only_reads_pushed_rows", skip_serializing_if = "std::ops::Not::not")]
+    pub only_reads_rows: bool,
     /// Read it through [`Plan::named_device`]. A member that does not know this field takes no turns, as its release never
     /// did. So it needs no data format.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -13,6 +13,7 @@ use rustls::{
     AlertDescription, CertificateError, ClientConfig, DigitallySignedStruct, Error, InconsistentKeys,
     RootCertStore, SignatureScheme,
 };
+use sha2::{Digest as _, Sha256};
 
 use crate::authorities::{default_trust, roots};
 use crate::crypto::{client_builder, crypto_provider};
@@ -22,6 +23,7 @@ use crate::crypto::{client_builder, crypto_provider};
 pub struct Trust {
     pub(crate) to: String,
     pub(crate) config: Arc<ClientConfig>,
+    digest: [u8; 32],
 }
 
 /// An error in setting up TLS. The message never contains certificates or keys.
@@ -44,6 +46,11 @@ impl Trust {
         &self.to
     }
 
+    /// A digest of the certificates and the identity. It tells whether two connections would authenticate alike.
+    pub fn digest(&self) -> [u8; 32] {
+        self.digest
+    }
+
     /// Trusts a server at `to` that presents one of these certificates (PEM), or a certificate signed by one
     /// of them. If `certificates` is empty, trusts the default certificate authorities. `identity` is the
     /// host's own certificate and private key (PEM), in case the server asks for them.
@@ -51,8 +58,9 @@ impl Trust {
     /// # Errors
     /// If the certificates or the identity are not valid.
     pub fn new(to: String, certificates: &str, identity: Option<&str>) -> Result<Self, TrustError> {
+        let digest = Sha256::digest([certificates, identity.unwrap_or_default()].join("\0")).into();
         if certificates.is_empty() && identity.is_none() {
-            return Ok(Self { to, config: default_trust() });
+            return Ok(Self { to, config: default_trust(), digest });
         }
         let wrong = |why: String| TrustError::Certificates(to.clone(), why);
         let config = match certificates {
@@ -72,7 +80,7 @@ impl Trust {
                 config.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(identity)))
             }
         };
-        Ok(Self { to, config: Arc::new(config) })
+        Ok(Self { to, config: Arc::new(config), digest })
     }
 }
 

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::memory::{LITTLE, MemoryPool};
-use crate::shares::Share;
+use crate::shares::{Claim, Share};
 
 /// The memory of one call, in MiB. It is returned when the last clone is dropped. The default covers any amount.
 #[derive(Clone, Default)]
@@ -37,9 +37,9 @@ enum Held {
     Small(Share),
     /// A share of the pool for large requests. `None` after the call has given it up to wait for more.
     Large(Option<Share>),
-    Most {
-        _share: Share,
-    },
+    Most(Share),
+    /// The call has returned its share while it waits for a device. The function puts the next share in its place.
+    Suspended(Claim, fn(Share) -> Self),
 }
 
 impl Reservation {
@@ -64,11 +64,11 @@ impl Reservation {
         let Some(shared) = &self.0 else { return true };
         let amount = amount.min(shared.most);
         match &mut shared.state.lock().held {
-            Held::Most { .. } => true,
+            Held::Most(_) => true,
             Held::Small(share) | Held::Large(Some(share)) if amount <= share.amount() => true,
             Held::Small(share) => amount <= LITTLE && share.resize(amount),
             Held::Large(Some(share)) => share.resize(amount),
-            Held::Large(None) => false,
+            Held::Large(None) | Held::Suspended(..) => false,
         }
     }
 
@@ -80,7 +80,32 @@ impl Reservation {
         }
         let _waiting = Waiting::begin(shared);
         let share = shared.pool.large().wait(Some(&shared.tenant), shared.most).await;
-        shared.state.lock().held = Held::Most { _share: share };
+        shared.state.lock().held = Held::Most(share);
+    }
+
+    /// Returns the memory to the pool until [`Self::resume`]. The caller accounts for what the call keeps meanwhile.
+    pub fn suspend(&self) {
+        let Some(shared) = &self.0 else { return };
+        let mut state = shared.state.lock();
+        state.held = match std::mem::replace(&mut state.held, Held::Large(None)) {
+            Held::Small(share) => Held::Suspended(share.release(), Held::Small),
+            Held::Large(Some(share)) => Held::Suspended(share.release(), |share| Held::Large(Some(share))),
+            Held::Most(share) => Held::Suspended(share.release(), Held::Most),
+            without_share => without_share,
+        };
+    }
+
+    /// Waits for `first`, and then for the memory that was [suspended](Self::suspend). Neither wait uses up the call's time.
+    pub async fn resume(&self, first: impl Future<Output = ()>) {
+        let Some(shared) = &self.0 else { return first.await };
+        let _waiting = Waiting::begin(shared);
+        first.await;
+        let held = std::mem::replace(&mut shared.state.lock().held, Held::Large(None));
+        let held = match held {
+            Held::Suspended(claim, hold) => hold(claim.wait().await),
+            held => held,
+        };
+        shared.state.lock().held = held;
     }
 
     /// Returns how long the call has waited for more memory so far.
@@ -183,6 +208,16 @@ mod tests {
         }
         timeout(2 * MINUTE, calls.join_all()).await.expect("no deadlock");
         assert_eq!(pool.large().taken() + pool.small_calls().taken(), 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_suspended_call_holds_nothing_and_gets_as_much_again() {
+        let pool = MemoryPool::new(WHOLE);
+        let call = small_call(&pool).await;
+        call.suspend();
+        assert_eq!(pool.small_calls().taken(), 0);
+        call.resume(sleep(MINUTE)).await;
+        assert_eq!((pool.small_calls().taken(), call.waited()), (4, MINUTE));
     }
 
     #[tokio::test(start_paused = true)]

@@ -46,6 +46,13 @@ pub struct Share {
     amount: usize,
 }
 
+/// The right to wait for the units of a [`Share`] again.
+pub struct Claim {
+    of: Shares,
+    tenant: Option<String>,
+    amount: usize,
+}
+
 /// Which limit kept a request from getting units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Exhausted {
@@ -275,7 +282,19 @@ impl Drop for Next<'_> {
     }
 }
 
+impl Claim {
+    /// Waits for the units.
+    pub async fn wait(self) -> Share {
+        self.of.wait(self.tenant.as_deref(), self.amount).await
+    }
+}
+
 impl Share {
+    /// Returns the units to the pool for now.
+    pub fn release(self) -> Claim {
+        Claim { of: self.of.clone(), tenant: self.tenant.clone(), amount: self.amount }
+    }
+
     /// Returns the number of units.
     pub fn amount(&self) -> usize {
         self.amount

@@ -34,8 +34,9 @@ pub use queries::{RaftStatus, StoreSizes};
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_journal::execution::{Executors, Worker};
-use inquisitor_journal::saved::{FailedCleanup, LeftSession, Saved};
+use inquisitor_journal::saved::{FailedCleanup, LeftSession, Saved, SavedKind};
 use inquisitor_journal::sites::{Site, SiteStatus};
+use inquisitor_journal::{Reception, Refusal, SessionMember};
 use inquisitor_ledger::Signer;
 use inquisitor_peer::WorkerHandler;
 use openraft::ServerState;
@@ -422,8 +423,39 @@ impl AttemptStore for Conductor {
         Ok(InboxRows { batches, end: Some(InboxEnd::Pushes(end)) })
     }
 
-    async fn receive(&self, inquiry: &InquiryId, step: usize, rows: String) -> Result<(), JournalError> {
+    async fn receive(
+        &self,
+        inquiry: &InquiryId,
+        step: usize,
+        rows: String,
+    ) -> Result<Reception, JournalError> {
         match self.commit_sealed(Command::Receive { inquiry: inquiry.clone(), step, rows }).await? {
+            Applied::Refused(Refusal::RowsUnread { .. }) => Ok(Reception::Full),
+            Applied::Refused(Refusal::Ended | Refusal::NoSuchInquiry { .. }) => Ok(Reception::Ended),
+            Applied::Refused(refusal) => Err(JournalError::Unavailable(refusal.to_string())),
+            _ => Ok(Reception::Stored),
+        }
+    }
+
+    fn session_member(&self, tenant: &TenantName, name: &str) -> Result<Option<SessionMember>, JournalError> {
+        Ok(self.saved(tenant, name)?)
+    }
+
+    fn session_members(&self, tenant: &TenantName) -> Result<Vec<(String, SessionMember)>, JournalError> {
+        Ok(self.all_saved(Some(tenant))?.into_iter().map(|saved| (saved.name, saved.value)).collect())
+    }
+
+    async fn save_session_member(
+        &self,
+        tenant: &TenantName,
+        name: &str,
+        member: Option<&SessionMember>,
+    ) -> Result<(), JournalError> {
+        let command = match member {
+            Some(member) => Command::save(tenant, name, member),
+            None => Command::discard(SavedKind::SessionMember, tenant, name),
+        };
+        match self.commit_command(command).await? {
             Applied::Refused(refusal) => Err(JournalError::Unavailable(refusal.to_string())),
             _ => Ok(()),
         }

@@ -47,7 +47,7 @@ impl Overload {
         if state.skipped * POLLS_PER_SKIP > state.due {
             let text = format!(
                 "the host has too much to do, and has skipped {} of the last {} polls; lengthen `probeInterval`, add \
-                 processors or workers, or raise MAX_STEPS and `max_workers` if the devices answer slowly",
+                 processors or workers, or raise MAX_MEMORY if many devices answer slowly",
                 state.skipped, state.due
             );
             tracing::warn!("{text}");

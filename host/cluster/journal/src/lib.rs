@@ -21,8 +21,9 @@ mod traits;
 
 pub use inquisitor_attempts::{
     Abort, Answer, Attached, AttemptStore, Attempted, InboxEnd, InboxRows, Inquiry, Interim, JournalError,
-    KeptState, Listening, MAX_ATTACHED_BYTES, Outline, RoundCounts, Route, Salvaged, SiteRound, Status,
-    StepRecord, StepResult, StepState, Token, Trace, events, execution, recording, rounds,
+    KeptState, Listening, MAX_ATTACHED_BYTES, Outline, Reception, RoundCounts, Route, Salvaged,
+    SessionMember, SiteRound, Status, StepRecord, StepResult, StepState, Token, Trace, events, execution,
+    recording, rounds,
 };
 
 pub use self::command::{Applied, Command, Refusal};

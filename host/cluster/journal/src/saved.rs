@@ -2,6 +2,7 @@
 //!
 //! The state stores them as JSON. They may hold secrets, so neither they nor their digests enter the ledger.
 
+use inquisitor_attempts::SessionMember;
 use inquisitor_model::finding::Verdict;
 use inquisitor_values::{InquiryId, InstrumentId, TenantName, Timestamp};
 use serde::de::DeserializeOwned;
@@ -76,6 +77,8 @@ pub enum SavedKind {
     LedgerKey,
     /// The key or the person that has created a key.
     KeyCreator,
+    /// See [`SessionMember`].
+    SessionMember,
 }
 
 impl SavedKind {
@@ -86,7 +89,9 @@ impl SavedKind {
             // One watch alone can have a thousand sensors, each with a password.
             Self::Secret => MAX_SAVED * 10,
             // These belong to watches and their readings, which the tenant's quota limits.
-            Self::LastDelivery | Self::Seals | Self::Trial | Self::OutdatedWatch => usize::MAX,
+            Self::LastDelivery | Self::Seals | Self::Trial | Self::OutdatedWatch | Self::SessionMember => {
+                usize::MAX
+            }
             // There is at most one for each key, and the keys have a limit of their own.
             Self::KeyCreator => usize::MAX,
             _ => MAX_SAVED,
@@ -109,6 +114,7 @@ impl SavedKind {
             Self::Sample => "samples",
             Self::FailedCleanup => "failed cleanups",
             Self::LeftSession => "sessions left at brokers",
+            Self::SessionMember => "members of sessions at brokers",
             Self::Bulletins => "bulletins",
             Self::Account => "accounts",
             Self::Session => "sessions",
@@ -254,6 +260,10 @@ pub struct LeftSession {
     pub step: usize,
     /// The `host:port` of the broker.
     pub broker: String,
+}
+
+impl Savable for SessionMember {
+    const KIND: SavedKind = SavedKind::SessionMember;
 }
 
 impl Savable for LeftSession {

@@ -206,6 +206,8 @@ pub enum InstrumentMessage {
     },
     /// A log line.
     Log(LogLine),
+    /// The attempt waits for a device or a server, and takes no call slot meanwhile.
+    Waiting,
 }
 
 impl InstrumentMessage {
@@ -220,11 +222,12 @@ impl InstrumentMessage {
         }
     }
 
-    /// Converts the message into an event of the step named `step`.
-    pub fn into_event(self, step: String) -> Event {
+    /// Converts the message into an event of the step named `step`. Returns `None` if it is only for the driver.
+    pub fn into_event(self, step: String) -> Option<Event> {
         match self {
-            Self::Progress { fraction, message } => Event::StepProgress { step, fraction, message },
-            Self::Log(line) => Event::StepLog { step, line },
+            Self::Progress { fraction, message } => Some(Event::StepProgress { step, fraction, message }),
+            Self::Log(line) => Some(Event::StepLog { step, line }),
+            Self::Waiting => None,
         }
     }
 }

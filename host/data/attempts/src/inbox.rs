@@ -1,4 +1,4 @@
-//! The rows that a call takes from an inbox.
+//! The rows that a call takes from an inbox, and the subscriptions that fill an inbox.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,4 +20,26 @@ pub struct InboxRows {
     pub batches: Vec<Vec<u8>>,
     /// `None` on a worker, whose leader notes the position.
     pub end: Option<InboxEnd>,
+}
+
+/// What has become of the rows of a broker's messages.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Reception {
+    /// The rows are durable.
+    Stored,
+    /// The inbox has too many unread rows.
+    Full,
+    /// The inquiry has ended.
+    Ended,
+}
+
+/// A step that shares a persistent session at a broker with other steps.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SessionMember {
+    /// The name under which the broker keeps the session.
+    pub client_id: String,
+    /// The topic filters of the step.
+    pub filters: Vec<String>,
+    /// Whether the step no longer gets the session's messages. The broker may still have its filters.
+    pub has_left: bool,
 }

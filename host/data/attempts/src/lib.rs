@@ -19,7 +19,7 @@ mod route;
 mod store;
 
 pub use self::answer::{Answer, Trace};
-pub use self::inbox::{InboxEnd, InboxRows};
+pub use self::inbox::{InboxEnd, InboxRows, Reception, SessionMember};
 pub use self::inquiry::{Abort, Inquiry, Interim, Outline, RoundCounts, Status, StepState, Token};
 pub use self::parts::{
     Attached, KeptState, Listening, MAX_ATTACHED_BYTES, Salvaged, Shortage, SiteRound, StepResult,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName};
 
-use crate::inbox::InboxRows;
+use crate::inbox::{InboxRows, Reception, SessionMember};
 use crate::inquiry::{Inquiry, Outline};
 
 /// Why a request to the journal failed.
@@ -76,9 +76,13 @@ pub trait AttemptStore: Send + Sync {
         Ok(InboxRows::default())
     }
 
-    /// Adds the rows of a broker's messages to the inbox of a step. They are JSON Lines, and are durable when this
-    /// method returns. Fails if the inbox or the disk is full.
-    async fn receive(&self, inquiry: &InquiryId, step: usize, rows: String) -> Result<(), JournalError> {
+    /// Adds the rows of a broker's messages to the inbox of a step. They are JSON Lines. Fails if the disk is full.
+    async fn receive(
+        &self,
+        inquiry: &InquiryId,
+        step: usize,
+        rows: String,
+    ) -> Result<Reception, JournalError> {
         let _ = (inquiry, step, rows);
         Err(JournalError::Invalid("only a leader listens between rounds".to_owned()))
     }
@@ -96,5 +100,34 @@ pub trait AttemptStore: Send + Sync {
     fn left_sessions(&self, tenant: &TenantName, broker: &str) -> Result<Vec<String>, JournalError> {
         let _ = (tenant, broker);
         Ok(Vec::new())
+    }
+
+    /// Returns a tenant's member of a shared session by its name.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    fn session_member(&self, tenant: &TenantName, name: &str) -> Result<Option<SessionMember>, JournalError> {
+        let _ = (tenant, name);
+        Ok(None)
+    }
+
+    /// Returns the members of all of a tenant's shared sessions, with their names.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    fn session_members(&self, tenant: &TenantName) -> Result<Vec<(String, SessionMember)>, JournalError> {
+        let _ = tenant;
+        Ok(Vec::new())
+    }
+
+    /// Saves a member of a shared session, or removes it if `member` is `None`.
+    async fn save_session_member(
+        &self,
+        tenant: &TenantName,
+        name: &str,
+        member: Option<&SessionMember>,
+    ) -> Result<(), JournalError> {
+        let _ = (tenant, name, member);
+        Err(JournalError::Invalid("only a leader listens between rounds".to_owned()))
     }
 }

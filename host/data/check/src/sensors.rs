@@ -72,6 +72,8 @@ pub(crate) fn of(
 /// Returns the unit of one sensor's rows, for a file whose unit column holds several different units.
 fn unit_of(source: &dyn Source, value: &str, sensor: &Sensor) -> Result<Option<String>, SourceError> {
     let where_equal = conditions(sensor.iter().map(|(column, label)| (column.as_str(), label)));
+    let fork = source.fork(Default::default());
+    let source = fork.as_deref().unwrap_or(source);
     let mut rows =
         source.open(&Selection { columns: vec![value.to_owned()], where_equal, ..Selection::default() })?;
     while rows.next(MAX_BATCH_ROWS)?.is_some() {}

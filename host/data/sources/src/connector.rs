@@ -32,9 +32,9 @@ pub(crate) trait Connector: Send + Sync {
     async fn read(&self, context: &mut Context<'_>) -> Result<Output, ReadError>;
 
     /// Whether [`Connector::read`] is known to write rows to the disk. If so, the caller first waits for a
-    /// disk slot.
-    fn needs_disk(&self, source: &Substrate) -> bool {
-        source.url().is_some()
+    /// disk slot. A source that asks a server takes the slot itself, once the answer is large.
+    fn needs_disk(&self, _source: &Substrate) -> bool {
+        false
     }
 
     /// Frees the rows that were buffered for a step's round. It is called once the round is recorded and
@@ -54,12 +54,12 @@ pub(crate) trait Connector: Send + Sync {
     /// inquiry and its position.
     fn pass_on(&self, _from: (&InquiryId, usize), _to: (&InquiryId, usize)) {}
 
-    /// Returns the inquiry's sessions that a broker may still have, and that no successor has taken over.
-    fn sessions(&self, _inquiry: &InquiryId) -> Vec<Session> {
+    /// Ends the subscriptions that an ended inquiry still has. Returns the sessions that stay at their brokers.
+    async fn end(&self, _inquiry: &InquiryId) -> Vec<LeftSession> {
         Vec::new()
     }
 
-    /// Deletes one of the [`Connector::sessions`] at the source's broker.
+    /// Deletes a session that [`Connector::end`] has returned, at the source's broker.
     async fn delete_session(&self, _context: &mut Context<'_>, _client_id: &str) -> Result<(), Failure> {
         Ok(())
     }
@@ -68,9 +68,9 @@ pub(crate) trait Connector: Send + Sync {
     fn forget(&self, _inquiry: &InquiryId) {}
 }
 
-/// The persistent session of a step at its broker.
-pub struct Session {
-    /// The position of the step in its plan.
+/// A persistent session that no step needs any more, and that its broker may still have.
+pub struct LeftSession {
+    /// The position of a step that has the login.
     pub step: usize,
     /// The `host:port` of the broker.
     pub broker: String,

@@ -20,6 +20,7 @@ use inquisitor_values::{Failure, TenantName};
 
 use crate::failure::{ReadError, file_failure, invalid, redact_losses, unavailable};
 use crate::recent::RecentMessages;
+use crate::shared::spool::DiskSlot;
 
 /// The timeout for connecting to a server, and for its first answer.
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -100,6 +101,8 @@ pub enum Leaving {
 pub(crate) struct Pools {
     /// Slots for writing rows to the disk.
     pub(crate) disk: Shares,
+    /// The memory in which connections to brokers read their messages, counted in KiB.
+    pub(crate) connections: Shares,
     /// The memory for the messages of brokers that are not committed yet, counted in KiB.
     pub(crate) messages: Shares,
     pub(crate) recent_messages: Arc<RecentMessages>,
@@ -113,7 +116,7 @@ pub(crate) struct Context<'a> {
     /// Resolves references to secrets, and remembers each resolved secret so that it can be redacted.
     pub(crate) secrets: Resolver<'a>,
     /// The disk slot. It is held for as long as the rows are being read, because they occupy disk space.
-    pub(crate) disk_slot: Option<Share>,
+    pub(crate) disk_slot: DiskSlot,
     /// Whether the server has begun to send rows. See [`Context::answer_begins`].
     pub(crate) has_begun: AtomicBool,
 }
@@ -152,13 +155,6 @@ impl<'a> Context<'a> {
         redactor.redact_failure(&mut error.failure);
         redact_losses(&mut error.losses, &redactor);
         if self.has_begun.load(Ordering::Relaxed) { ReadError::cut_short(error.failure) } else { error }
-    }
-
-    /// Waits for a slot for writing to the disk, unless this request already holds one.
-    pub(crate) async fn reserve_disk(&mut self) {
-        if self.disk_slot.is_none() {
-            self.disk_slot = Some(self.pools.disk.wait(Some(self.tenant()), 1).await);
-        }
     }
 
     /// Waits until this many MiB of memory are available, and reserves them.

@@ -30,7 +30,7 @@ mod shared;
 mod sources;
 
 pub use self::child::child_main;
-pub use self::connector::{Session, check_parameters};
+pub use self::connector::{LeftSession, check_parameters};
 pub use self::context::{Host, Leaving, Request, Wanted};
 pub use self::data::{Data, FileCopy, blob_of_tenant, file_read, reads_database, without_tenant};
 pub use self::failure::{ReadError, file_failure, redact_losses};

@@ -5,11 +5,12 @@ use std::collections::VecDeque;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 
+use inquisitor_manifest::spec::Substrate;
 use inquisitor_values::{Timestamp, WatchId};
 use lru::LruCache;
 use parking_lot::Mutex;
 
-const MAX_WATCHES: NonZeroUsize = NonZeroUsize::new(64).expect("not zero");
+pub(crate) const MAX_WATCHES: NonZeroUsize = NonZeroUsize::new(64).expect("not zero");
 /// The limits for the messages of one watch. A larger message is not kept.
 const MAX_MESSAGES: usize = 1024;
 const MAX_BYTES: usize = 256 << 10;
@@ -17,12 +18,20 @@ const MAX_BYTES: usize = 256 << 10;
 /// A message as it arrived.
 #[derive(Debug, Clone)]
 pub struct RecentMessage {
-    /// The instrument that has subscribed to the message, or `None` if the message was pushed to all of them.
-    pub subscriber: Option<Arc<str>>,
+    /// The broker and the topics that have brought the message, or `None` if the message was pushed.
+    pub subscription: Option<Arc<str>>,
     /// The bytes, which may be compressed.
     pub body: Arc<[u8]>,
     /// When the message arrived.
     pub received: Timestamp,
+}
+
+impl RecentMessage {
+    /// Returns the [`Self::subscription`] of a source's messages.
+    pub fn subscription_of(source: &Substrate) -> Option<Arc<str>> {
+        let topics = source.parameters().get("topics").map(ToString::to_string);
+        Some(format!("{} {}", source.url()?, topics.unwrap_or_default()).into())
+    }
 }
 
 #[derive(Default)]
@@ -42,11 +51,11 @@ impl Default for RecentMessages {
 
 impl RecentMessages {
     /// Keeps a message, and forgets the oldest ones of its watch if they exceed a limit.
-    pub fn note(&self, watch: &WatchId, subscriber: Option<Arc<str>>, body: &[u8], received: Timestamp) {
+    pub fn note(&self, watch: &WatchId, subscription: Option<Arc<str>>, body: &[u8], received: Timestamp) {
         if body.len() > MAX_BYTES {
             return;
         }
-        let message = RecentMessage { subscriber, body: body.into(), received };
+        let message = RecentMessage { subscription, body: body.into(), received };
         let mut all = self.0.lock();
         let own = all.get_or_insert_mut_ref(watch, OfWatch::default);
         own.bytes += body.len();

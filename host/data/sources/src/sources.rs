@@ -13,13 +13,14 @@ use inquisitor_substrate::file::Origin;
 use inquisitor_substrate::table::Table;
 use inquisitor_values::{Failure, InquiryId};
 
-use crate::connector::{Connector, Kind, Output, Registration, Session, unknown_scheme};
+use crate::connector::{Connector, Kind, LeftSession, Output, Registration, unknown_scheme};
 use crate::context::{CONNECT_TIMEOUT, Context, Host, Leaving, Pools, Request, Wanted};
 use crate::data::Data;
 use crate::failure::{ReadError, invalid, invalid_at, unavailable};
 use crate::recent::RecentMessages;
 use crate::shared::broker::MIN_MESSAGE_KIB;
 use crate::shared::parse::{Input, parse, table_problems};
+use crate::shared::spool::DiskSlot;
 
 /// The maximum number of requests that write rows to the disk at once, and the number that each tenant is
 /// guaranteed. Each request may write [`DISK_PER_SLOT`] bytes, so a host with a small disk has fewer slots.
@@ -45,16 +46,17 @@ pub struct Opening<'a> {
 }
 
 impl Sources {
-    /// Creates the sources. `message_kib` is the memory, in KiB, for buffering broker messages between two
-    /// rounds.
+    /// Creates the sources. `message_kib` is the memory, in KiB, for the connections to brokers and their messages.
     pub fn new(host: Host, message_kib: usize) -> Self {
         // The temporary folder may not exist yet, so check the free space at its nearest existing ancestor.
         let disk = tempfile::env::temp_dir().ancestors().find_map(|folder| Folder::open(folder).ok());
         let room = disk.map_or(u64::MAX, |disk| disk.room_for_large_data());
         let slots = usize::try_from(room / DISK_PER_SLOT).unwrap_or(MAX_DISK_SLOTS);
+        let messages = |kib: usize| Shares::with_least(kib.max(MIN_MESSAGE_KIB), MIN_MESSAGE_KIB);
         let pools = Pools {
             disk: Shares::with_least(slots.clamp(2 * MIN_DISK_SLOTS, MAX_DISK_SLOTS), MIN_DISK_SLOTS),
-            messages: Shares::with_least(message_kib.max(MIN_MESSAGE_KIB), MIN_MESSAGE_KIB),
+            connections: messages(message_kib - message_kib / 8),
+            messages: messages(message_kib / 8),
             recent_messages: Arc::default(),
         };
         let connectors =
@@ -77,9 +79,9 @@ impl Sources {
     /// # Errors
     /// Fails if this host has no connector for the source.
     pub async fn begin<'a>(&'a self, request: Request<'a>) -> Result<Opening<'a>, Failure> {
-        let mut opening = self.find(request)?;
+        let opening = self.find(request)?;
         if opening.connector.needs_disk(request.source) {
-            opening.context.reserve_disk().await;
+            opening.context.disk_slot.take().await;
         }
         Ok(opening)
     }
@@ -93,7 +95,7 @@ impl Sources {
             pools: &self.pools,
             request,
             secrets,
-            disk_slot: None,
+            disk_slot: DiskSlot::of(self.pools.disk.clone(), request.inquiry.bounds.tenant.clone()),
             has_begun: AtomicBool::new(false),
         };
         Ok(Opening { connector: connector.as_ref(), context, fetched: None })
@@ -133,12 +135,16 @@ impl Sources {
         self.connectors.iter().for_each(|(_, connector)| connector.pass_on(from, to));
     }
 
-    /// Returns the inquiry's sessions that a broker may still have, and that no successor has taken over.
-    pub fn sessions(&self, inquiry: &InquiryId) -> Vec<Session> {
-        self.connectors.iter().flat_map(|(_, connector)| connector.sessions(inquiry)).collect()
+    /// Ends the subscriptions that an ended inquiry still has. Returns the sessions that stay at their brokers.
+    pub async fn end(&self, inquiry: &InquiryId) -> Vec<LeftSession> {
+        let mut left = Vec::new();
+        for (_, connector) in &self.connectors {
+            left.extend(connector.end(inquiry).await);
+        }
+        left
     }
 
-    /// Deletes one of the [`Sources::sessions`] of an inquiry that has ended. `step` is the position of its step.
+    /// Deletes a session that [`Sources::end`] has returned. `step` is the position of its step.
     ///
     /// # Errors
     /// If the broker cannot be reached, or refuses the step's login.
@@ -196,7 +202,7 @@ impl Opening<'_> {
     pub async fn open(mut self, secrets: &mut Resolver<'_>) -> Result<Data, ReadError> {
         let mut data = self.parse().await.map_err(|error| self.context.explain(error))?;
         secrets.merge(self.context.secrets).map_err(invalid)?;
-        data.shares.extend(self.context.disk_slot);
+        data.disk_slot = self.context.disk_slot;
         Ok(data)
     }
 

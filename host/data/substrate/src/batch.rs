@@ -1,5 +1,8 @@
 //! Typed columnar batches, and the traits for the sources that yield them.
 
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
 use inquisitor_columns::labels::StatusField;
 use inquisitor_model::explanation::Explanation;
 
@@ -143,6 +146,13 @@ pub trait Source: Send + Sync {
     /// # Errors
     /// If a column does not exist or the source cannot be read.
     fn open(&self, selection: &Selection) -> Result<Box<dyn Rows>, SourceError>;
+
+    /// Returns the same file for one of many instruments, with losses and counts of its own. Its reading ends when `stop`
+    /// is set. All forks together make one pass over the file, if each selects its rows by a label. Returns `None` if the
+    /// source is not one file.
+    fn fork(&self, _stop: Arc<AtomicBool>) -> Option<Arc<dyn Source>> {
+        None
+    }
 
     /// Returns whether `columns`, `open` or the readers may block on a disk or a network. If they cannot, as
     /// with rows in memory, the caller can avoid switching threads, which costs more than reading a small

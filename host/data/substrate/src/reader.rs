@@ -12,6 +12,11 @@ pub trait Records: Send {
     /// Advances to the next record. Returns false if there are no more records.
     fn advance(&mut self) -> Result<bool, SourceError>;
 
+    /// The number of records before the current one that `advance` has passed over, because no filter would match them.
+    fn left_out(&self) -> u64 {
+        0
+    }
+
     /// Returns the current record's value in a column. The value has the column's type.
     fn cell(&self, column: usize) -> Result<Cell<'_>, SourceError>;
 
@@ -209,7 +214,7 @@ impl<R: Records> Rows for Reader<R> {
             }
             self.records.accept();
             if batch.rows == 0 {
-                batch.first_row = self.next_row - 1;
+                batch.first_row = self.next_row - 1 + self.records.left_out();
             }
             batch.rows += 1;
             if self.filters.is_empty() {

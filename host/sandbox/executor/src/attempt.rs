@@ -8,6 +8,9 @@ use inquisitor_manifest::plan::{Action, PlannedStep};
 use inquisitor_manifest::secret::names_in;
 use tokio_util::sync::CancellationToken;
 
+/// Called when an attempt waits for a device or a server, and takes no call slot meanwhile. It may be called several times.
+pub type OnWaiting = Option<Arc<dyn Fn() + Send + Sync>>;
+
 /// One attempt at a step.
 pub struct Attempt<'a> {
     /// The inquiry. The executor does not read the states of its steps.
@@ -28,6 +31,8 @@ pub struct Attempt<'a> {
     pub cancel: CancellationToken,
     /// Receives the instrument's log lines and progress.
     pub observer: Arc<dyn Observer>,
+    /// Lets the leader give the attempt's slot to another one.
+    pub on_waiting: OnWaiting,
 }
 
 impl Attempt<'_> {

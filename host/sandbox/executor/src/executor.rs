@@ -49,6 +49,9 @@ const RETAINED_DIVISOR: usize = 8;
 /// tenants may hold all slots for minutes.
 const MIN_CALLS: usize = 1;
 
+/// An attempt that has waited this long for the rows of a server no longer counts against the slots of its host.
+const SLOW_SERVER: Duration = Duration::from_millis(50);
+
 /// Runs attempts in this process.
 pub struct LocalExecutor {
     name: String,
@@ -346,6 +349,7 @@ impl LocalExecutor {
                         .call(&call, state, &mut progress, &inbox_end)
                         .await
                         .unwrap_or_else(Report::failed);
+                    progress.running.shares.clear();
                     if let Some(turn) = progress.running.turn.take() {
                         turn.end(report.result.as_ref().err());
                     }
@@ -416,12 +420,14 @@ impl LocalExecutor {
                 convert_timeout: limits.wall,
                 inbox_end,
             };
-            opening = Some(
-                self.fetch(request, attempt.crashes)
-                    .await
-                    .map_err(|error| progress.failed(error, &secrets()))?,
-            );
+            let fetched = tokio::select! {
+                biased;
+                fetched = self.fetch(request, attempt.crashes) => fetched,
+                never = tell_of_slow_server(attempt), if request.is_remote() => never,
+            };
+            opening = Some(fetched.map_err(|error| progress.failed(error, &secrets()))?);
         }
+        let _among_hanging = self.sandbox.turn_among_hanging(attempt).await;
         progress.running.turn = self.sandbox.turn(call, timeout).await?;
         // Count the call against its tenant's share here, unless the leader has already done so. The leader
         // never counts attempts that need a serial port or an exclusive device.
@@ -429,7 +435,7 @@ impl LocalExecutor {
             let granted = inquiry.plan.capabilities_of_step(attempt.step);
             granted.serial.is_empty() && granted.exclusive.is_empty()
         };
-        let _slot = self.call_slots.wait((!is_counted).then_some(tenant), 1).await;
+        progress.running.shares.push(self.call_slots.wait((!is_counted).then_some(tenant), 1).await);
         // Readings arrive at the start of their round. So a wait of the host must not look like a silence of the device.
         if opening.is_none() {
             progress.started = Some(Timestamp::now());
@@ -525,6 +531,13 @@ impl LocalExecutor {
         }
         Ok(())
     }
+}
+
+/// Tells the leader if a source's server takes a while, so that a server that hangs holds no slot there.
+async fn tell_of_slow_server(attempt: &Attempt<'_>) -> ! {
+    tokio::time::sleep(SLOW_SERVER).await;
+    attempt.on_waiting.iter().for_each(|on_waiting| on_waiting());
+    std::future::pending().await
 }
 
 /// Builds the event that reports a call. `since` is the time at which the plugin was called, or `None` if it

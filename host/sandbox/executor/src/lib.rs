@@ -34,7 +34,7 @@ mod tests;
 mod turns;
 mod worker;
 
-pub use self::attempt::{Attempt, AttemptError};
+pub use self::attempt::{Attempt, AttemptError, OnWaiting};
 pub use self::breaker::BreakerPolicy;
 pub use self::config::ExecutorConfig;
 pub use self::crash_guard::{CrashGuard, Guarded};

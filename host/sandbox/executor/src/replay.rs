@@ -116,6 +116,7 @@ impl<'a> Replay<'a> {
         };
         let tape = self.tape;
         let request = SessionRequest {
+            seat: None,
             parameters: with_placeholders(&instrument.parameters)?,
             facts: Facts {
                 inquiry: self.inquiry.to_owned(),

@@ -55,6 +55,7 @@ fn attempt(inquiry: &Inquiry) -> Attempt<'_> {
         is_counted: true,
         cancel: CancellationToken::new(),
         observer: Arc::new(Silent),
+        on_waiting: None,
     }
 }
 

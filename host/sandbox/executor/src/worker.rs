@@ -92,7 +92,7 @@ impl LeaseWorker {
         self.broken_off.cancel();
     }
 
-    async fn run_leased(&self, assignment: &Assignment, observer: Arc<dyn Observer>) -> Result<Answer, Lost> {
+    async fn run_leased(&self, assignment: &Assignment, on_message: OnMessage) -> Result<Answer, Lost> {
         let inquiry = self.inquiries.get(self.executor.host().store.as_ref(), &assignment.inquiry).await?;
         let missing = || Lost::new(format!("the plan has no step {} for an instrument", assignment.step));
         let step = inquiry.plan.steps.get(assignment.step).ok_or_else(missing)?;
@@ -127,7 +127,8 @@ impl LeaseWorker {
             state: assignment.state.clone(),
             is_counted: true,
             cancel,
-            observer,
+            observer: Arc::new(Split { own: self.observer.clone(), on_message: on_message.clone() }),
+            on_waiting: Some(Arc::new(move || on_message(InstrumentMessage::Waiting))),
         };
         // The trait method is called by its full path, because importing the trait would hide the method
         // `instrument` of the step's action.
@@ -149,9 +150,8 @@ impl Executor for LeaseWorker {
     async fn run(&self, assignment: &Assignment, on_message: OnMessage) -> Result<Answer, Lost> {
         let _counted = Counted::new(self);
         self.is_open().map_err(|declined| Lost::new(declined.to_string()))?;
-        let observer = Arc::new(Split { own: self.observer.clone(), on_message });
         tokio::select! {
-            done = self.run_leased(assignment, observer) => done,
+            done = self.run_leased(assignment, on_message) => done,
             // Hand the attempt back when the disk is full, because other hosts may have room.
             () = self.executor.disk().filled(Work::Once) => Err(Lost::new(Declined::DiskFull.to_string())),
             () = self.broken_off.cancelled() => Err(Lost::new("it stops, and the attempt was not done in time")),

@@ -34,7 +34,7 @@ fn mebibytes(bytes: u64) -> usize {
 ///
 /// Most of a new linear memory is never written: it is the guest's unused stack, or data that all instances of the plugin
 /// share. A Python instance has 31 MiB, and writes about 5.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Addresses {
     /// The main linear memory, as large as it was when the instrument had opened.
     pub(crate) memory: Range<usize>,
@@ -42,13 +42,25 @@ pub(crate) struct Addresses {
     pub(crate) stack_top: usize,
 }
 
-impl Addresses {
-    /// Returns the bytes that an instance keeps, if its linear memories have `memory` bytes together. What cannot be
-    /// measured counts in full.
-    pub(crate) fn kept_bytes(&self, memory: usize) -> usize {
-        let written = private_bytes(self.memory.clone()).unwrap_or(self.memory.len());
-        let elsewhere = memory.saturating_sub(self.memory.len());
-        let stack = self.stack_top.saturating_sub(GUEST_STACK)..self.stack_top;
-        written + elsewhere + private_bytes(stack).unwrap_or(SESSION_OVERHEAD) + SESSION_OVERHEAD
+/// What a session holds of the host while its guest does not run.
+pub struct Footprint {
+    pub(crate) addresses: Addresses,
+    /// The size of all linear memories, in bytes.
+    pub(crate) memory: usize,
+    /// The bytes outside the instance.
+    pub(crate) beside: usize,
+    /// The number of sockets and HTTP requests.
+    pub connections: usize,
+}
+
+impl Footprint {
+    /// Measures the bytes of the host's memory. What cannot be measured counts in full.
+    pub fn bytes(&self) -> usize {
+        let Addresses { memory, stack_top } = &self.addresses;
+        let written = private_bytes(memory.clone()).unwrap_or(memory.len());
+        let elsewhere = self.memory.saturating_sub(memory.len());
+        let stack =
+            private_bytes(stack_top.saturating_sub(GUEST_STACK)..*stack_top).unwrap_or(SESSION_OVERHEAD);
+        written + elsewhere + stack + self.beside + SESSION_OVERHEAD
     }
 }

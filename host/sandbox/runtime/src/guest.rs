@@ -11,14 +11,18 @@ use rand_chacha::ChaCha20Rng;
 use tokio_util::sync::CancellationToken;
 use wasmtime::component::ResourceTable;
 use wasmtime::{CallHook, Store, StoreContextMut, UpdateDeadline};
+use wasmtime_wasi_http::p2::bindings::http::types::{
+    FutureIncomingResponse, FutureTrailers, IncomingBody, IncomingResponse,
+};
 
 use crate::ended::Ended;
 use crate::entropy::Entropy;
-use crate::footprint::{Addresses, needed_mib};
+use crate::footprint::{Addresses, Footprint, needed_mib};
 use crate::handles::MAX_RESOURCES;
 use crate::limiter::Limiter;
 use crate::logs::Logs;
 use crate::request::{Facts, Limits, Listener, SessionRequest};
+use crate::seat::Seat;
 use crate::tape::Tape;
 use crate::wasi_state::Wasi;
 
@@ -38,6 +42,7 @@ pub(crate) struct Guest {
     pub(crate) table: ResourceTable,
     pub(crate) wasi: Wasi,
     pub(crate) limiter: Limiter,
+    pub(crate) seat: Option<Arc<dyn Seat>>,
     pub(crate) addresses: Addresses,
     pub(crate) meter: Meter,
     pub(crate) tape: Tape,
@@ -111,6 +116,7 @@ impl Guest {
             calendar_lag: request.calendar_lag(),
             wasi: Wasi::new(request.grants),
             limiter: Limiter::new(&request.limits, request.reservation),
+            seat: request.seat,
             addresses: Addresses::default(),
             meter: Meter {
                 host_calls: 0,
@@ -152,6 +158,7 @@ impl Guest {
         self.rows_tape = request.rows_tape();
         self.calendar_lag = request.calendar_lag();
         self.limiter.reservation = request.reservation;
+        self.seat = request.seat;
         self.entropy = Some(request.entropy);
         (self.tape, self.rows_digest) = (request.tape, None);
         self.logs.resume(request.listener.clone());
@@ -174,6 +181,30 @@ impl Guest {
     /// Returns the size limit of a result, in bytes.
     pub(crate) fn result_limit(&self) -> u64 {
         self.limits.result_of_memory(self.limiter.memory())
+    }
+
+    /// Includes the room for what the session's devices may send while the guest does not run.
+    pub(crate) fn footprint(&mut self) -> Footprint {
+        let state = self.state.as_ref().map_or(0, Vec::len);
+        let tape = if self.seat.is_some() { self.tape.recorded_bytes() } else { 0 };
+        Footprint {
+            addresses: self.addresses.clone(),
+            memory: self.limiter.memory() as usize,
+            beside: self.limiter.table_bytes() as usize + state + tape + self.wasi.inputs.capacity(),
+            connections: self.open_sockets() + self.open_requests(),
+        }
+    }
+
+    fn open_requests(&mut self) -> usize {
+        let entries = self.table.iter_mut();
+        entries
+            .filter(|entry| {
+                entry.is::<FutureIncomingResponse>()
+                    || entry.is::<IncomingResponse>()
+                    || entry.is::<IncomingBody>()
+                    || entry.is::<FutureTrailers>()
+            })
+            .count()
     }
 
     /// Returns the MiB that the call needs now.

@@ -19,6 +19,7 @@
 //! | `engine`, `ticker`, `budget` | wasmtime's settings, the thread that interrupts guests, the machine's memory |
 //! | `guest`, `limiter`, `call` | what a session owns, its memory limits, one call from start to outcome |
 //! | `footprint` | the host's memory that a session needs in a call, and keeps between calls |
+//! | `seat` | giving up the call's share of the host while the guest waits |
 //! | `purpose` | telling a plugin that a call is a round or a cleanup |
 //! | `kept` | what is kept of an instrument between two steps |
 //! | `tape`, `linking` | the answers of the host, recorded or replayed; linking a function through them |
@@ -62,6 +63,7 @@ pub mod request;
 mod resident;
 mod rows_digest;
 mod runtime;
+mod seat;
 mod session;
 mod shipped;
 mod stack;
@@ -80,11 +82,12 @@ pub use config::{CompileLimits, CompilerCommand, RuntimeConfig};
 pub use description::{Calibration, Capability, Description, Lifecycle, Quantity};
 pub use entropy::Entropy;
 pub use error::{LoadError, RuntimeError, UnknownImport};
-pub use footprint::reserve;
+pub use footprint::{Footprint, reserve};
 pub use kept::without_checkpoint;
 pub use plugin::Plugin;
 pub use purpose::Purpose;
 pub use runtime::{CacheStatus, Runtime};
+pub use seat::Seat;
 pub use session::{Session, SessionEnd};
 pub use shipped::{CompileError, compile_ahead};
 pub use tape::Tape;

@@ -10,6 +10,7 @@ use wasmtime::component::{ComponentNamedList, Lift, Linker, LinkerInstance, Lowe
 
 use crate::ended::Ended;
 use crate::guest::Guest;
+use crate::seat::wait_without_seat;
 use crate::tape::{Optional, Tape, Taped};
 
 /// The return type of a host function. It is converted into either a value for the component or a trap.
@@ -162,10 +163,21 @@ async fn await_answer<P: 'static, R: Returned>(
         return Ok(played?);
     }
     let deadline = guest.meter.deadline + guest.limiter.reservation.waited();
-    let Some(returned) = until(deadline, live(guest, parameters)).await else {
-        return Err(Ended(guest.limits.out_of_time()).into());
+    let seated = guest.seat.clone().map(|seat| (seat, guest.footprint()));
+    let (value, was_unseated) = {
+        let waiting = until(deadline, live(guest, parameters));
+        let (returned, was_unseated) = match &seated {
+            Some((seat, footprint)) => wait_without_seat(seat.as_ref(), footprint, waiting).await,
+            None => (waiting.await, false),
+        };
+        let Some(returned) = returned else { return Err(Ended(guest.limits.out_of_time()).into()) };
+        (returned.value(guest)?, was_unseated)
     };
-    returned.value(guest).inspect(|value| tape(guest).record(call, value))
+    tape(guest).record(call, &value);
+    if let Some((seat, _)) = seated.filter(|_| was_unseated) {
+        seat.take_again().await;
+    }
+    Ok(value)
 }
 
 /// Gives up waiting at the deadline. The guest then ends with an error, to which wasmtime adds the guest's stack.

@@ -19,6 +19,7 @@ use crate::ended::Ended;
 use crate::entropy::Entropy;
 use crate::handles::{FEW_SOCKETS, MAX_RESOURCES, MAX_SOCKETS};
 use crate::purpose::Purpose;
+use crate::seat::Seat;
 use crate::tape::Tape;
 
 /// The inputs and permissions of a session. The session has no access to anything else.
@@ -32,6 +33,8 @@ pub struct SessionRequest {
     pub limits: Limits,
     /// The host's memory for the step, from [`reserve`](crate::reserve). The session extends it as it grows.
     pub reservation: Reservation,
+    /// What the call gives up while its guest waits, if anything.
+    pub seat: Option<Arc<dyn Seat>>,
     /// The capabilities granted to the session.
     pub grants: Grants,
     /// The data source, or `None` if the inquiry has none.
@@ -63,6 +66,7 @@ impl Default for SessionRequest {
             facts: Facts::default(),
             limits: Limits::default(),
             reservation: Reservation::default(),
+            seat: None,
             grants: Grants::default(),
             substrate: None,
             state: None,

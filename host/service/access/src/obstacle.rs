@@ -165,6 +165,7 @@ fn in_chart(obstacles: &[Obstacle]) -> String {
         })
         .map(|option| match option {
             "--allow-secret" => "secrets.allow",
+            "--max-memory" => "resources.limits.memory",
             "--substrate-dir" => "substrate",
             "--allow-network" => "env (ALLOW_NETWORK)",
             "--allow-write" => "env (ALLOW_WRITE) and extraVolumes",

@@ -16,6 +16,7 @@
 //!   other parts of that state. Its gate comes from [`inquisitor_access`].
 
 pub mod admission;
+mod capacity;
 pub mod config;
 pub mod duties;
 pub mod hub;

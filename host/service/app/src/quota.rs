@@ -15,6 +15,8 @@ use inquisitor_values::TenantName;
 use parking_lot::RwLock;
 use tokio::sync::Mutex;
 
+use crate::capacity;
+
 /// How often the storage of tenants is measured.
 pub(crate) const EVERY: Duration = Duration::from_secs(60);
 
@@ -173,9 +175,11 @@ pub(crate) fn obstacles(stored: Usage, tenant: &Tenant) -> Vec<Obstacle> {
     inquiries.into_iter().chain(bytes).collect()
 }
 
-/// Returns whether the quota is the only reason for a refusal.
+/// Returns whether the quota or the memory for watches is the only reason for a refusal.
 pub(crate) fn is_only_obstacle(obstacles: &Obstacles) -> bool {
     let violations = &obstacles.violations;
     !violations.is_empty()
-        && violations.iter().all(|violation| violation.rule == INQUIRIES_RULE || violation.rule == BYTES_RULE)
+        && violations
+            .iter()
+            .all(|violation| [INQUIRIES_RULE, BYTES_RULE, capacity::RULE].contains(&violation.rule.as_str()))
 }

@@ -18,6 +18,7 @@ use inquisitor_runtime::Runtime;
 use inquisitor_values::InquiryId;
 use tokio::sync::mpsc;
 
+use crate::capacity::Capacity;
 use crate::config::ServerConfig;
 use crate::hub::Hub;
 use crate::metrics::Metrics;
@@ -110,7 +111,7 @@ pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartErr
         );
     }
     let config = ServerConfig { max_body_bytes, ..config };
-    let dispatch = DispatchConfig { max_running: config.max_running, ..DispatchConfig::default() };
+    let dispatch = DispatchConfig { max_running: config.max_running };
     let dispatcher = Dispatcher::new(engine.clone(), observer, dispatch);
     let readiness = Arc::<Readiness>::default();
     let for_workers = MemberParts {
@@ -129,6 +130,7 @@ pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartErr
         provider: config.provider.clone().map(|provider| Provider::new(provider, executor.clone())),
     };
     Ok(Arc::new(App {
+        capacity: Capacity::new(runtime.memory().whole() * 2 / 3),
         gate: Gate::new(gate_config, conductor.clone(), metrics.denials.clone()),
         plugins: Plugins::new(catalogue, runtime, uploads, readiness.clone()),
         execution: Execution { engine, executor, dispatcher, leased, workers },

@@ -97,7 +97,7 @@ pub(super) async fn describe(conductor: &Conductor, id: &InquiryId) -> Result<Op
         calibrations_due: calibrations_due
             .map(|(id, due)| (inquiry.plan.name_of(&id).to_owned(), due))
             .collect(),
-        instruments: inquiry.plan.instruments.into_keys().collect(),
+        instruments: inquiry.plan.instruments.keys().cloned().collect(),
         identity: WatchId { tenant: inquiry.bounds.tenant, id: inquiry.plan.manifest_id },
         name: inquiry.plan.name,
         outdated: None,

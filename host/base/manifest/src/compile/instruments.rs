@@ -75,7 +75,10 @@ impl<'a> Compiler<'a> {
             let script = plugin.parameters_schema.script();
             let granted = self.manifest.capabilities.and(capabilities);
             let broker = broker::source(plugin, parameters, &granted);
-            let is_pushed = matches!(self.manifest.source_of(instrument), Some(Substrate::Push { .. }));
+            let gets_messages = matches!(
+                self.manifest.source_of(instrument),
+                Some(Substrate::Push { .. } | Substrate::Stream { .. })
+            );
             for member in &self.members[index] {
                 let one = PlannedInstrument {
                     plugin: plugin.name.clone(),
@@ -89,7 +92,7 @@ impl<'a> Compiler<'a> {
                     calibrations: calibrations.clone(),
                     quantities: plugin.quantities.iter().map(|quantity| quantity.name.clone()).collect(),
                     capabilities: capabilities.clone(),
-                    only_reads_pushed_rows: is_pushed && plugin.parameters_schema.only_reads_rows(),
+                    only_reads_rows: gets_messages && plugin.parameters_schema.only_reads_rows(),
                     named_device: NamedDevice::find(&plugin.parameters_schema, parameters, &granted),
                 };
                 planned.insert(InstrumentId::new(&member.id), one);

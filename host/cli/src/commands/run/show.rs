@@ -8,7 +8,7 @@ use inquisitor_conductor::Conductor;
 use inquisitor_engine::outcomes;
 use inquisitor_journal::{Checkpoint, Inquiry, Journal as _, Status};
 use inquisitor_report::{StepOutcome, Summary, failed_cleanups, printable};
-use inquisitor_values::{InquiryId, InstrumentId};
+use inquisitor_values::{InquiryId, InstrumentId, SharedMap};
 use serde::Serialize;
 
 use super::drive::Driven;
@@ -37,7 +37,7 @@ struct Document<'a> {
     #[serde(flatten)]
     status: &'a Status,
     steps: &'a [StepOutcome],
-    instruments: &'a std::collections::BTreeMap<InstrumentId, inquisitor_manifest::plan::PlannedInstrument>,
+    instruments: &'a SharedMap<InstrumentId, inquisitor_manifest::plan::PlannedInstrument>,
     ledger: &'a Checkpoint,
 }
 

@@ -27,6 +27,7 @@ pub(crate) mod log;
 pub(crate) mod machine;
 pub(crate) mod memtable;
 mod packs;
+mod plans;
 mod pushes;
 pub(crate) mod read;
 pub(crate) mod record;

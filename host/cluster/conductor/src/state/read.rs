@@ -25,6 +25,7 @@ use crate::state::keys::{
     FOR_ALARM, LOWEST_STORED_LEVEL, inquiry_prefix, kept_rounds_prefix, node_key, number_at, number_of,
     numbered_key, prefix_end, record_key, round_key, step_key,
 };
+use crate::state::plans::Planned;
 use crate::state::pushes;
 use crate::state::record::{
     BlockPlace, EndRow, InquiryRow, InquiryStage, KeptAttempt, MadeRow, PlanRow, RecordContent, RecordRow,
@@ -112,19 +113,17 @@ fn whole(view: &View, id: &InquiryId, row: InquiryRow) -> Result<Inquiry> {
 }
 
 fn defined(view: &View, id: &InquiryId, row: InquiryRow, status: Status) -> Result<Inquiry> {
-    let plan: PlanRow = view
-        .row(Table::Plans, id.as_bytes())?
-        .ok_or_else(|| ConductorError::damaged("the state", format!("inquiry {id} has no plan")))?;
+    let Planned { plan, base_dir, bounds } = planned(view, id)?;
     let mut subscriptions = BTreeMap::new();
     if row.rounds.is_some() {
         subscriptions = view.row(Table::Subscriptions, id.as_bytes())?.unwrap_or_default();
     }
     Ok(Inquiry {
         id: id.to_owned(),
-        plan: decode_json("a plan", &plan.plan)?,
+        plan,
         manifest: row.manifest,
-        base_dir: plan.base_dir,
-        bounds: super::saved::with_secrets(view, decode_json("the bounds of an inquiry", &plan.bounds)?)?,
+        base_dir,
+        bounds: super::saved::with_secrets(view, bounds)?,
         origin: row.origin.into(),
         submitted: row.submitted,
         cancel_requested: row.cancel_requested,
@@ -135,8 +134,19 @@ fn defined(view: &View, id: &InquiryId, row: InquiryRow, status: Status) -> Resu
     })
 }
 
+fn planned(view: &View, id: &InquiryId) -> Result<Planned> {
+    view.plans.get(id, || {
+        let row = view.row(Table::Plans, id.as_bytes())?;
+        row.ok_or_else(|| ConductorError::damaged("the state", format!("inquiry {id} has no plan")))
+    })
+}
+
 pub(crate) fn plan(store: &StateStore, id: &InquiryId) -> Result<Option<Plan>> {
-    stored_plan(store, id)?.map(|json| decode_json("a plan", &json)).transpose()
+    let view = View::new(store)?;
+    if !view.has(Table::Inquiries, id.as_bytes())? {
+        return Ok(None);
+    }
+    Ok(Some(planned(&view, id)?.plan))
 }
 
 pub(crate) fn stored_plan(store: &StateStore, id: &InquiryId) -> Result<Option<Bytes>> {

@@ -17,6 +17,7 @@ use sha2::{Digest as _, Sha256};
 use crate::error::Result;
 use crate::state::file::FileReader;
 use crate::state::keys::{number_of, numbered_key, prefix_end};
+use crate::state::plans::Plans;
 use crate::state::store::{StateStore, Unflushed};
 use crate::state::table::{ChangedRow, Counts, Row, Table};
 use crate::storage::encoding::{decode, encode};
@@ -96,17 +97,23 @@ pub(crate) struct View {
     recent: Unflushed,
     file: Arc<FileReader>,
     pub(crate) vault: Arc<Vault>,
+    pub(crate) plans: Arc<Plans>,
 }
 
 impl View {
     pub(crate) fn new(store: &StateStore) -> Result<Self> {
         let (recent, file) = store.begin_read()?;
-        Ok(Self { recent, file, vault: store.vault.clone() })
+        Ok(Self { recent, file, vault: store.vault.clone(), plans: store.plans.clone() })
     }
 
     /// Creates a view of only the rows in the file, without the unflushed rows in memory.
     pub(crate) fn of_file(file: Arc<FileReader>) -> Result<Self> {
-        Ok(Self { recent: Unflushed::none(file.counts()?), file, vault: Arc::default() })
+        Ok(Self {
+            recent: Unflushed::none(file.counts()?),
+            file,
+            vault: Arc::default(),
+            plans: Arc::default(),
+        })
     }
 
     /// The rows whose keys begin with `prefix`, one at a time.

@@ -23,6 +23,7 @@ use crate::error::{ConductorError, Result};
 use crate::state::file::{FileReader, FileWriter, RowBytes};
 use crate::state::keys::prefix_end;
 use crate::state::memtable::Memtable;
+use crate::state::plans::Plans;
 use crate::state::table::{ChangedRow, Counts, Table};
 use crate::storage::database::{Commit, Store};
 use crate::storage::format::mark;
@@ -49,6 +50,7 @@ pub(crate) struct StateStore {
     released: Mutex<Option<HashSet<RawDigest>>>,
     /// The keys for saved secrets.
     pub(crate) vault: Arc<Vault>,
+    pub(crate) plans: Arc<Plans>,
 }
 
 /// A memtable that is being flushed to the file.
@@ -114,8 +116,8 @@ impl StateStore {
         let file = Store::open(path, CACHE_BYTES)?;
         let found = FileReader::new(&file)?;
         let recent = Mutex::new(Unflushed::none(found.counts()?));
-        let (writing, flushing, released) = Default::default();
-        let store = Self { file, recent, writing, flushing, released, vault: Arc::default() };
+        let (writing, flushing, released, vault, plans) = Default::default();
+        let store = Self { file, recent, writing, flushing, released, vault, plans };
         if found.row_bytes()?.is_none() && found.range(Table::Meta, &[], &prefix_end(&[]))?.next().is_some() {
             tracing::info!("the state of an earlier version is compressed, which is done once");
             store.replace(|rows| found.for_each(|table, key, value| rows.put(table, key, value)))?;

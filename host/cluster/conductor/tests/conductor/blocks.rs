@@ -14,7 +14,7 @@ use crate::support::*;
 async fn watch(conductor: &Conductor, id: &str, steps: usize, history: u32) -> u64 {
     let mut plan = continuous(history, &conductor.put_blob(b"component".to_vec()).await.unwrap());
     plan.manifest_id = id.to_owned();
-    plan.steps = vec![plan.steps[0].clone(); steps];
+    plan.steps = vec![plan.steps[0].clone(); steps].into();
     done(conductor, submit(id, &manifest(conductor).await, plan)).await;
     let mut term = 0;
     for step in 0..steps {

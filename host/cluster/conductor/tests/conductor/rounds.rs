@@ -2,11 +2,11 @@
 //! cancellation.
 
 use inquisitor_conductor::Conductor;
-use inquisitor_journal::Route;
 use inquisitor_journal::{
     Abort, Applied, AttemptStore as _, Command, InboxRows, Interim, Journal, Refusal, Status, StepRecord,
     StepResult, Token,
 };
+use inquisitor_journal::{Reception, Route};
 use inquisitor_ledger::{Entry, Frontier};
 use inquisitor_values::{Failure, InquiryId, Timestamp};
 
@@ -350,7 +350,7 @@ async fn received_rows_outlast_a_restart_and_stay_until_a_round_has_read_or_reje
         Command::Abort { inquiry: id.clone(), reason: Abort::Cancelled, at: Timestamp::from_nanos(9) },
     )
     .await;
-    assert!(conductor.receive(&id, 0, "late".to_owned()).await.is_err());
+    assert_eq!(conductor.receive(&id, 0, "late".to_owned()).await.unwrap(), Reception::Ended);
     assert!(conductor.received(&id, 0).await.unwrap().batches.is_empty());
 }
 
@@ -431,7 +431,7 @@ async fn each_step_reads_its_pushes_once_and_in_order_however_pushes_and_rounds_
     let conductor = open(&dir.path().join("data")).await;
     let manifest = manifest(&conductor).await;
     let mut plan = continuous(10, &conductor.put_blob(b"component".to_vec()).await.unwrap());
-    plan.steps = vec![plan.steps[0].clone(); STEPS as usize];
+    plan.steps = vec![plan.steps[0].clone(); STEPS as usize].into();
     done(&conductor, submit("q", &manifest, plan)).await;
     let id = InquiryId::new("q");
 

@@ -1,10 +1,10 @@
 //! Summarizes how each step of an inquiry ended.
 
 use inquisitor_journal::{Inquiry, RoundCounts, StepRecord, StepResult, StepState};
-use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_model::files::FileRead;
 use inquisitor_report::{StepOutcome, StepStatus};
-use inquisitor_sources::keeps_listening;
+
+use crate::run::reads_inbox;
 
 /// Returns how each step ended, for reports and for displays of the inquiry. For a repeated step, the outcome
 /// is that of the last round. The step's attempts are counted over all rounds, and its readings over the
@@ -15,7 +15,7 @@ pub fn outcomes(inquiry: &Inquiry) -> Vec<StepOutcome> {
         .map(|(position, step)| {
             let state = inquiry.steps.get(&position);
             let (outcome, message, readings) = state.map_or((StepStatus::NotRun, None, 0), |state| {
-                outcome(state, rows_wait_for(&inquiry.plan, step))
+                outcome(state, reads_inbox(&inquiry.plan, step))
             });
             StepOutcome {
                 step: step.name.clone(),
@@ -30,12 +30,6 @@ pub fn outcomes(inquiry: &Inquiry) -> Vec<StepOutcome> {
             }
         })
         .collect()
-}
-
-/// Returns whether the rows of a step wait for its next round. A missed round then loses nothing, and the source itself
-/// reports the rows that it has lost.
-fn rows_wait_for(plan: &Plan, step: &PlannedStep) -> bool {
-    keeps_listening(plan, step) || plan.only_reads_pushed_rows(step)
 }
 
 fn outcome(state: &StepState, rows_wait: bool) -> (StepStatus, Option<String>, usize) {

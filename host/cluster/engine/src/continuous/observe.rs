@@ -17,7 +17,7 @@ use crate::archiver::Archiver;
 use crate::commit::load;
 use crate::error::EngineError;
 use crate::records::counts;
-use crate::run::{Done, Finished, Progress, ReadySteps, Run, RunningSteps, broken, skip_reason};
+use crate::run::{Done, Finished, Progress, ReadySteps, Run, RunningSteps, broken, reads_inbox, skip_reason};
 use crate::signals::{Stop, past};
 
 /// The number of readings at which the recorded rounds get their ledger entry early. With fewer readings, the
@@ -165,8 +165,9 @@ impl Observing<'_> {
             self.skip(position, round, skip_reason(&plan.steps, missing)).await?;
         } else {
             self.busy.insert(position);
-            // Rounds that only read pushed rows all start together, so that they share one block.
-            let exemption = plan.only_reads_pushed_rows(step).then(|| run.leases.exempt());
+            // Rounds that read an inbox all start together. They share one block, and a connection that an earlier host
+            // has left waits for all of them.
+            let exemption = reads_inbox(plan, step).then(|| run.leases.exempt());
             let running = run.step(position, round, so_far, self.progress.state(step), Some(until));
             self.running.push(Box::pin(running.inspect(|_| drop(exemption))));
         }
@@ -240,7 +241,7 @@ impl Observing<'_> {
         }
         let plan = &self.run.inquiry.plan;
         if finished.done == Done::Well
-            && !plan.only_reads_pushed_rows(step)
+            && !reads_inbox(plan, step)
             && plan.probe_interval(step).is_some_and(|interval| finished.took < interval)
         {
             self.in_time.insert(position);

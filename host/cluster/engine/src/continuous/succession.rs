@@ -203,6 +203,7 @@ fn unchanged(before: &Inquiry, after: &Inquiry) -> HashMap<usize, usize> {
         let mut instrument = PlannedInstrument {
             signer: None,
             script_line: None,
+            only_reads_rows: false,
             probe_interval: None,
             calibrations: Vec::new(),
             ..instrument

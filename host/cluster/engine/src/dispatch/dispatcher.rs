@@ -40,14 +40,11 @@ const MAX_PANICS: u32 = 5;
 pub struct DispatchConfig {
     /// The maximum number of one-time inquiries that are driven at the same time. At least 1.
     pub max_running: usize,
-    /// The maximum number of continuous inquiries that are driven at the same time. At least 1. Further
-    /// inquiries wait until one ends.
-    pub max_continuous: usize,
 }
 
 impl Default for DispatchConfig {
     fn default() -> Self {
-        Self { max_running: 64, max_continuous: 1000 }
+        Self { max_running: 64 }
     }
 }
 
@@ -270,7 +267,7 @@ impl Shared {
         }
     }
 
-    /// Starts a cancelled inquiry at once so that it can end, and queues any other inquiry. Returns true if
+    /// Starts a watch or a cancelled inquiry at once, and queues any other inquiry. Returns true if
     /// the inquiry was added to a queue.
     fn sort_in(
         self: &Arc<Self>,
@@ -293,14 +290,21 @@ impl Shared {
                 active.drive.end.cancel();
                 return false;
             }
-            let taken = state.once.take(&waiting.inquiry).or_else(|| state.continuous.take(&waiting.inquiry));
+            let taken = state.queue.take(&waiting.inquiry);
             waiting.failures = taken.map_or(failures, |taken| taken.failures);
             let drive = Drive::continuous();
             drive.end.cancel();
             self.start_one(state, waiting, continuous, drive);
             return false;
         }
-        !state.knows(&waiting.inquiry) && state.line_up(continuous, waiting)
+        if state.knows(&waiting.inquiry) {
+            return false;
+        }
+        if continuous {
+            self.start_one(state, waiting, true, Drive::continuous());
+            return false;
+        }
+        state.line_up(waiting)
     }
 
     /// Starts waiting inquiries while slots are free.
@@ -309,11 +313,8 @@ impl Shared {
         if state.stage != DispatcherState::Driving {
             return;
         }
-        while let Some(waiting) = state.next(false, self.config.max_running) {
+        while let Some(waiting) = state.next(self.config.max_running) {
             self.start_one(&mut state, waiting, false, Drive::continuous());
-        }
-        while let Some(waiting) = state.next(true, self.config.max_continuous) {
-            self.start_one(&mut state, waiting, true, Drive::continuous());
         }
     }
 

@@ -1,5 +1,4 @@
-//! Chooses which inquiries run when. Every unfinished inquiry is driven, a bounded number at a time, and
-//! tenants take turns.
+//! Chooses which inquiries run when. Every watch is driven at once, and the other inquiries a bounded number at a time.
 //!
 //! A dispatcher belongs to one member, and drives inquiries while that member is the leader. Call
 //! [`Dispatcher::start`] at the beginning, [`Dispatcher::pause`] when the member loses leadership, and
@@ -8,8 +7,8 @@
 //!
 //! Inquiries that run once share [`DispatchConfig::max_running`] slots, and tenants take turns. No tenant can
 //! take more than three quarters of the slots, but each tenant may always run one inquiry. Continuous
-//! inquiries mostly wait for their next round, so they have [`DispatchConfig::max_continuous`] slots of their
-//! own. The executor limits the total number of calls across all inquiries.
+//! inquiries need no slot. They mostly wait for their next round, and a host accepts only as many as fit into its memory. The
+//! executor limits the total number of calls across all inquiries.
 
 mod dispatcher;
 mod queue;

@@ -13,8 +13,7 @@ use tokio::task::AbortHandle;
 use super::queue::{Queue, Waiting};
 use crate::drive::Drive;
 
-/// The maximum number of inquiry ids that one queue keeps in memory. Each tenant has one queue for inquiries
-/// that run once and one for continuous inquiries. Further inquiries stay in the journal, and are read from
+/// The maximum number of inquiry ids that a tenant's queue keeps in memory. Further inquiries stay in the journal, and are read from
 /// there when half of this capacity is free.
 pub(super) const MAX_LINE: usize = 5_000;
 
@@ -26,11 +25,10 @@ pub(super) struct State {
     pub(super) arrived: VecDeque<(InquiryId, u32)>,
     /// Whether the journal may hold unfinished inquiries, of any tenant, that are not in memory.
     pub(super) reload: bool,
-    /// The queues that overflowed, so that some of their inquiries are only in the journal. Each entry names
-    /// a queue as `(is_continuous, tenant)`.
-    pub(super) longer: BTreeSet<(bool, TenantName)>,
-    pub(super) once: Queue,
-    pub(super) continuous: Queue,
+    /// The tenants whose queues overflowed, so that some of their inquiries are only in the journal.
+    pub(super) longer: BTreeSet<TenantName>,
+    /// The one-time inquiries that wait for a slot.
+    pub(super) queue: Queue,
     pub(super) active: HashMap<InquiryId, Active>,
     /// The task that runs the dispatch loop.
     pub(super) task: Option<AbortHandle>,
@@ -90,7 +88,7 @@ impl Observer for Activity {
 
 impl State {
     pub(super) fn queued(&self) -> usize {
-        self.arrived.len() + self.once.len() + self.continuous.len()
+        self.arrived.len() + self.queue.len()
     }
 
     pub(super) fn driven(&self, continuous: bool) -> usize {
@@ -99,35 +97,32 @@ impl State {
 
     /// Removes and returns the next inquiry whose tenant may take one of the `slots`. A tenant with no
     /// running inquiry always gets a slot, because other tenants may hold theirs indefinitely.
-    pub(super) fn next(&mut self, continuous: bool, slots: usize) -> Option<Waiting> {
+    pub(super) fn next(&mut self, slots: usize) -> Option<Waiting> {
+        if self.queue.len() == 0 {
+            return None;
+        }
         let slots = slots.max(1);
-        let driven = self.active.values().filter(|active| active.continuous == continuous && !active.resting);
+        let driven = self.active.values().filter(|active| !active.continuous && !active.resting);
         let mut tenants: HashMap<&TenantName, usize> = HashMap::new();
         driven.for_each(|active| *tenants.entry(&active.tenant).or_default() += active.slots);
         // A large inquiry may take more slots than its tenant's share, but only the share counts towards the
         // total.
         let is_full = tenants.values().map(|has| (*has).min(share(slots))).sum::<usize>() >= slots;
-        let queue = if continuous { &mut self.continuous } else { &mut self.once };
-        queue.pop(|tenant| tenants.get(tenant).is_none_or(|has| !is_full && *has < share(slots)))
+        self.queue.pop(|tenant| tenants.get(tenant).is_none_or(|has| !is_full && *has < share(slots)))
     }
 
     pub(super) fn knows(&self, inquiry: &InquiryId) -> bool {
-        self.active.contains_key(inquiry) || self.once.contains(inquiry) || self.continuous.contains(inquiry)
-    }
-
-    pub(super) fn queue(&mut self, continuous: bool) -> &mut Queue {
-        if continuous { &mut self.continuous } else { &mut self.once }
+        self.active.contains_key(inquiry) || self.queue.contains(inquiry)
     }
 
     /// Adds an inquiry to its tenant's queue. Returns false if the queue is full or has overflowed into the
     /// journal. In that case, a later reload finds this inquiry in the journal, after the earlier ones.
-    pub(super) fn line_up(&mut self, continuous: bool, waiting: Waiting) -> bool {
-        let line = (continuous, waiting.tenant.clone());
-        if self.longer.contains(&line) || self.queue(continuous).of(&waiting.tenant) >= MAX_LINE {
-            self.longer.insert(line);
+    pub(super) fn line_up(&mut self, waiting: Waiting) -> bool {
+        if self.longer.contains(&waiting.tenant) || self.queue.of(&waiting.tenant) >= MAX_LINE {
+            self.longer.insert(waiting.tenant);
             return false;
         }
-        self.queue(continuous).push(waiting);
+        self.queue.push(waiting);
         true
     }
 
@@ -136,10 +131,7 @@ impl State {
     pub(super) fn take_refill(&mut self) -> bool {
         // Reading the journal costs more the more unfinished inquiries there are. So wait until an overflowed
         // queue is half empty.
-        let has_room = |(continuous, tenant): &(bool, TenantName)| {
-            let queue = if *continuous { &self.continuous } else { &self.once };
-            queue.of(tenant) <= MAX_LINE / 2
-        };
+        let has_room = |tenant: &TenantName| self.queue.of(tenant) <= MAX_LINE / 2;
         let is_worth_it = self.reload || self.longer.iter().any(has_room);
         let is_due = is_worth_it && self.stage == DispatcherState::Driving;
         if is_due {
@@ -151,8 +143,7 @@ impl State {
 
     pub(super) fn forget_waiting(&mut self) {
         self.arrived.clear();
-        self.once.clear();
-        self.continuous.clear();
+        self.queue.clear();
         self.reload = false;
         self.longer.clear();
     }

@@ -37,7 +37,7 @@ fn has_ended(journal: &MemoryJournal, id: &InquiryId) -> bool {
 
 #[tokio::test(start_paused = true)]
 async fn what_has_not_ended_is_driven_at_the_start_and_what_comes_later_when_it_is_woken() {
-    let (_cache, journal, dispatcher) = dispatcher(DispatchConfig { max_running: 2, max_continuous: 1 });
+    let (_cache, journal, dispatcher) = dispatcher(DispatchConfig { max_running: 2 });
     for id in ["a", "b", "c"] {
         journal.submit(id, "default", plan("", ""));
     }
@@ -58,28 +58,28 @@ fn a_tenant_with_too_many_waiting_inquiries_keeps_out_nobody_else() {
         slots: 1,
     };
     let mut state = State { stage: DispatcherState::Driving, ..State::default() };
-    let taken = (0..MAX_LINE + 10).filter(|number| state.line_up(false, waiting("a", *number))).count();
+    let taken = (0..MAX_LINE + 10).filter(|number| state.line_up(waiting("a", *number))).count();
     assert_eq!(taken, MAX_LINE);
-    assert!(state.line_up(false, waiting("b", 0)) && state.line_up(true, waiting("a", MAX_LINE + 10)));
+    assert!(state.line_up(waiting("b", 0)));
     assert!(!state.take_refill(), "the journal would be read for each that ends");
     for _ in 0..MAX_LINE / 2 {
-        assert_eq!(state.once.pop(|tenant| tenant == "a").unwrap().tenant, "a");
+        assert_eq!(state.queue.pop(|tenant| tenant == "a").unwrap().tenant, "a");
     }
-    assert!(!state.line_up(false, waiting("a", MAX_LINE + 11)), "it would overtake those in the journal");
+    assert!(!state.line_up(waiting("a", MAX_LINE + 11)), "it would overtake those in the journal");
     assert!(state.take_refill() && !state.take_refill());
-    assert!(state.line_up(false, waiting("a", MAX_LINE)));
+    assert!(state.line_up(waiting("a", MAX_LINE)));
 }
 
 #[tokio::test(start_paused = true)]
-async fn continuous_inquiries_have_places_of_their_own() {
-    let (_cache, journal, dispatcher) = dispatcher(DispatchConfig { max_running: 1, max_continuous: 1 });
+async fn watches_need_no_slot() {
+    let (_cache, journal, dispatcher) = dispatcher(DispatchConfig { max_running: 1 });
     for id in ["x", "y"] {
         journal.submit(id, "default", plan(", probeInterval: 10s", ""));
     }
     journal.submit("z", "default", plan("", ""));
     dispatcher.start();
     until(|| has_ended(&journal, &InquiryId::new("z"))).await;
-    until(|| dispatcher.counts() == Counts { queued: 1, running: 0, continuous: 1 }).await;
+    until(|| dispatcher.counts() == Counts { queued: 0, running: 0, continuous: 2 }).await;
     journal.propose(Command::Cancel { inquiry: "x".into(), at: EPOCH }).await.unwrap();
     dispatcher.cancel(&InquiryId::new("x"));
     until(|| has_ended(&journal, &InquiryId::new("x"))).await;
@@ -88,7 +88,7 @@ async fn continuous_inquiries_have_places_of_their_own() {
 
 #[tokio::test(start_paused = true)]
 async fn one_that_waits_is_cancelled_ahead_of_its_turn() {
-    let (_cache, journal, dispatcher) = dispatcher(DispatchConfig { max_running: 1, max_continuous: 1 });
+    let (_cache, journal, dispatcher) = dispatcher(DispatchConfig { max_running: 1 });
     // Retries keep the first inquiry busy for minutes.
     let slow = "execution: { retry_policy: { max_attempts: 10, backoff_factor: 10.0 } }";
     journal.submit("a", "default", plan("", slow));
@@ -115,7 +115,7 @@ async fn a_journal_that_fails_is_tried_again() {
 #[tokio::test(start_paused = true)]
 async fn only_an_inquiry_that_holds_devices_keeps_its_slot_until_it_is_tried_again() {
     for (holds_devices, first) in [(true, "a"), (false, "b")] {
-        let (_cache, journal, dispatcher) = dispatcher(DispatchConfig { max_running: 1, max_continuous: 1 });
+        let (_cache, journal, dispatcher) = dispatcher(DispatchConfig { max_running: 1 });
         journal.submit("a", "default", plan("", &format!("execution: {{ hold_devices: {holds_devices} }}")));
         journal.submit("b", "default", plan("", ""));
         journal.unavailable.store(1, Ordering::SeqCst);

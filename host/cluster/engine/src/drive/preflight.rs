@@ -65,6 +65,7 @@ async fn instruments_open(
             is_counted: false,
             cancel: cancel.clone(),
             observer: Arc::new(Silent),
+            on_waiting: None,
         };
         let answer = executor.run(&attempt).await.map_err(|error| error.to_string())?;
         if let StepResult::Failed(failure) = answer.result {

@@ -9,7 +9,7 @@ use crate::run::Run;
 /// Saves each session that was neither deleted nor passed on to a successor.
 pub(super) async fn save_left_sessions(run: &Run<'_>) -> Result<(), EngineError> {
     let inquiry = run.inquiry;
-    for session in run.executor.sources().sessions(&inquiry.id) {
+    for session in run.executor.sources().end(&inquiry.id).await {
         let left = LeftSession { inquiry: inquiry.id.clone(), step: session.step, broker: session.broker };
         let save = Command::save(&inquiry.bounds.tenant, &session.client_id, &left);
         if let Applied::Refused(refusal) = run.journal.propose(save).await? {

@@ -25,6 +25,10 @@ use super::ports::{Attached, Unplaced, host_of};
 /// moment to hear from the members.
 const PORT_PATIENCE: Duration = Duration::from_secs(3);
 
+/// The most attempts at one executor that wait without a slot. Each is a request on the connection to that executor, which
+/// takes 4,096.
+const MAX_LENT: usize = 2048;
+
 /// The executors of other hosts that can run attempts. While the pool is empty, every attempt runs on this
 /// host, unless this host accepts no steps.
 ///
@@ -48,6 +52,8 @@ struct State {
     ports: BTreeMap<String, Vec<String>>,
     /// The number of attempts in progress at each executor, including executors that accept no new attempts.
     given: BTreeMap<String, usize>,
+    /// For each executor, the number of attempts that have [lent](Slot::lend) their slots. They are not in `given`.
+    lent: BTreeMap<String, usize>,
     /// The number of attempts that run on this host.
     here: usize,
     /// The number of running attempts of each tenant, on all hosts.
@@ -101,7 +107,8 @@ pub(crate) struct Slot {
     pub(crate) elsewhere: Option<(String, Arc<dyn Executor>)>,
     /// If set, the attempt does not run and ends with this failure.
     pub(crate) refusal: Option<Failure>,
-    counted: Counted,
+    /// Lock this before the state of the pool.
+    counted: Mutex<Counted>,
     /// The slot of the attempt's device.
     shared: Option<Arc<Slot>>,
 }
@@ -114,6 +121,8 @@ enum Counted {
     /// The slot counts only towards the number of attempts at the executor that schedules exclusive access
     /// (`turn_keeper`).
     Turns,
+    /// The attempt waits for its device or its server, and counts only against [`MAX_LENT`].
+    Lent,
     /// The slot counts against no limit. An attempt that may wait for its turn at a device must not block
     /// other attempts while it waits.
     Not,
@@ -188,7 +197,7 @@ impl Pool {
             tenant: tenant.clone(),
             elsewhere,
             refusal: None,
-            counted: Counted::Slots,
+            counted: Mutex::new(Counted::Slots),
             shared: None,
         }
     }
@@ -210,8 +219,8 @@ impl Pool {
         let (name, (executor, _)) = kept.or_else(|| open.next().filter(|_| *at_turn_keeper == 0))?;
         *turn_keeper = Some(name.clone());
         *at_turn_keeper += 1;
-        let mut slot = self.uncounted(Some((name.clone(), executor.clone())), None);
-        slot.counted = Counted::Turns;
+        let slot = self.uncounted(Some((name.clone(), executor.clone())), None);
+        *slot.counted.lock() = Counted::Turns;
         Some(slot)
     }
 
@@ -230,7 +239,7 @@ impl Pool {
             tenant: TenantName::default(),
             elsewhere,
             refusal,
-            counted: Counted::Not,
+            counted: Mutex::new(Counted::Not),
             shared: None,
         }
     }
@@ -400,24 +409,57 @@ impl Drop for Home {
     }
 }
 
+impl Slot {
+    /// Lets another attempt have the slot, because this one waits and takes no call slot of its executor meanwhile.
+    pub(crate) fn lend(&self) {
+        if let Some(shared) = &self.shared {
+            return shared.lend();
+        }
+        let mut counted = self.counted.lock();
+        let mut state = self.pool.state();
+        if *counted != Counted::Slots {
+            return;
+        }
+        if let Some((name, _)) = &self.elsewhere {
+            let lent = state.lent.entry(name.clone()).or_default();
+            if *lent >= MAX_LENT {
+                return;
+            }
+            *lent += 1;
+        }
+        *counted = Counted::Lent;
+        self.stop_counting(&mut state);
+        self.pool.changed.notify_waiters();
+    }
+
+    fn stop_counting(&self, state: &mut State) {
+        count_down(&mut state.tenants, &self.tenant);
+        match &self.elsewhere {
+            None => state.here = state.here.saturating_sub(1),
+            Some((name, _)) => count_down(&mut state.given, name),
+        }
+    }
+}
+
 impl Drop for Slot {
     fn drop(&mut self) {
         // With its last attempt, a device becomes free to move.
         if self.shared.take().and_then(Arc::into_inner).is_some() {
             self.pool.changed.notify_waiters();
         }
-        if self.counted == Counted::Not {
+        let counted = *self.counted.get_mut();
+        // A slot that counts against nothing may be dropped while the state is locked.
+        if counted == Counted::Not {
             return;
         }
         let mut state = self.pool.state();
-        if self.counted == Counted::Turns {
-            state.at_turn_keeper -= 1;
-        } else {
-            count_down(&mut state.tenants, &self.tenant);
-            match &self.elsewhere {
-                None => state.here = state.here.saturating_sub(1),
-                Some((name, _)) => count_down(&mut state.given, name),
+        match counted {
+            Counted::Not => {}
+            Counted::Lent => {
+                return self.elsewhere.iter().for_each(|(name, _)| count_down(&mut state.lent, name));
             }
+            Counted::Turns => state.at_turn_keeper -= 1,
+            Counted::Slots => self.stop_counting(&mut state),
         }
         drop(state);
         // Wake all waiters, because the first waiter's tenant may already have its full share.

@@ -189,6 +189,10 @@ impl Run<'_> {
             _ => None,
         };
         let crashes = self.suspects.get(position).crashes;
+        let slot = Arc::new(slot);
+        // An instrument may outlive its attempt, and must not hold the slot then.
+        let weak_slot = Arc::downgrade(&slot);
+        let on_waiting = move || weak_slot.upgrade().iter().for_each(|slot| slot.lend());
         let outcome = match (call.refusal.clone().or_else(|| slot.refusal.clone()), &slot.elsewhere) {
             (Some(failure), _) => {
                 let at = self.clock.now();
@@ -208,6 +212,7 @@ impl Run<'_> {
                     is_counted: false,
                     cancel,
                     observer,
+                    on_waiting: Some(Arc::new(on_waiting)),
                 };
                 Ok(Box::pin(self.executor.run(&attempt)).await?)
             }
@@ -228,7 +233,7 @@ impl Run<'_> {
                     readings: call.sent_readings.clone(),
                     trace: self.executor.traces().current(),
                 };
-                executor.run(&assignment, self.on_message(step)).await
+                executor.run(&assignment, self.on_message(step, on_waiting)).await
             }
         };
         if outcome.is_err() {
@@ -249,11 +254,14 @@ impl Run<'_> {
     }
 
     /// Returns a callback that forwards the messages of an instrument on another host to the observer.
-    fn on_message(&self, step: &PlannedStep) -> OnMessage {
+    fn on_message(&self, step: &PlannedStep, on_waiting: impl Fn() + Send + Sync + 'static) -> OnMessage {
         let observer = self.observer.clone();
         let inquiry = self.inquiry.id.clone();
         let name = step.name.clone();
-        Arc::new(move |said| observer.event(&inquiry, said.into_event(name.clone())))
+        Arc::new(move |said| match said.into_event(name.clone()) {
+            Some(event) => observer.event(&inquiry, event),
+            None => on_waiting(),
+        })
     }
 
     fn span(&self, step: &PlannedStep, round: u32, attempt: u32, executor: &str) -> tracing::Span {

@@ -179,6 +179,7 @@ pub(crate) async fn call_unrecorded(
         is_counted: false,
         cancel,
         observer,
+        on_waiting: None,
     };
     match executor.run(&attempt).await.map(|answer| answer.result) {
         Ok(StepResult::Failed(failure)) => Some(bounded(failure.to_string())),

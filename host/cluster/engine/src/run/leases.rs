@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use inquisitor_executor::Device;
 use inquisitor_manifest::plan::{Plan, PlannedStep};
+use inquisitor_sources::keeps_listening;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
@@ -34,6 +35,11 @@ pub(super) fn needs_own_lease(plan: &Plan, step: &PlannedStep) -> bool {
     plan.probe_interval(step).is_none()
         || step.at_most_once
         || !plan.capabilities_of_step(step).exclusive.is_empty()
+}
+
+/// Returns whether the rows of a step wait in an inbox. Its later rounds need no worker, and a missed one loses nothing.
+pub(crate) fn reads_inbox(plan: &Plan, step: &PlannedStep) -> bool {
+    keeps_listening(plan, step) || plan.only_reads_pushed_rows(step)
 }
 
 impl Leases {

@@ -28,6 +28,7 @@ pub(crate) use self::cleanup::call_unrecorded;
 pub(crate) use self::context::{Inherited, Run};
 pub(crate) use self::holds::Holds;
 pub use self::holds::{Holder, device_holder};
+pub(crate) use self::leases::reads_inbox;
 pub(crate) use self::listeners::Listeners;
 pub(crate) use self::log_lines::LogLines;
 pub(crate) use self::progress::{Done, Finished, Progress};

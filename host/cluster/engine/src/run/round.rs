@@ -1,17 +1,24 @@
 //! One round of a watch's instrument: call it, and append what it has answered to the log.
 
+use std::time::Duration;
+
 use inquisitor_journal::Answer;
 use inquisitor_journal::log::TracedCall;
 use inquisitor_log::Round;
+use inquisitor_manifest::spec::MAX_WORKERS;
 use inquisitor_sources::keeps_listening;
 use inquisitor_values::{Failure, Timestamp};
 
 use super::call::{Called, Calls};
 use super::context::Run;
+use super::leases::reads_inbox;
 use super::losses::RoundLosses;
 use super::progress::{Finished, StepProgress};
 use crate::error::EngineError;
 use crate::records::{counts, load_round};
+
+/// A round that takes longer is waiting for something, and leaves its worker to the next one.
+const SLOW: Duration = Duration::from_millis(50);
 
 impl Run<'_> {
     /// Calls the instrument, and again after a failure that may pass. Returns `None` if the inquiry was handed back first.
@@ -26,7 +33,9 @@ impl Run<'_> {
         let mut losses = RoundLosses::new(self.inquiry, step);
         loop {
             let in_progress = self.block.expect_call();
-            let Some(mut called) = self.call(&mut calls).await? else { return Ok(None) };
+            let Some(mut called) = self.without_worker_if_slow(self.call(&mut calls)).await? else {
+                return Ok(None);
+            };
             drop(in_progress);
             self.listeners.note(position, &mut called.answer);
             losses.carry(&mut called.answer, round == 0 && calls.number > failed + 1);
@@ -43,9 +52,24 @@ impl Run<'_> {
             };
             self.append(position, round, called, false, None).await?;
             failed += 1;
-            if !self.wait_for(&calls, retry).await {
+            if !self.without_worker_if_slow(self.wait_for(&calls, retry)).await {
                 return Ok(None);
             }
+        }
+    }
+
+    /// Keeps a device that hangs from holding up the other instruments of the watch. A manifest that lowers `max_workers` asks
+    /// for exactly that, because its steps must not overlap.
+    async fn without_worker_if_slow<T>(&self, work: impl Future<Output = T>) -> T {
+        let free_worker = async {
+            tokio::time::sleep(SLOW).await;
+            let _exemption = self.leases.exempt();
+            std::future::pending().await
+        };
+        tokio::select! {
+            biased;
+            done = work => done,
+            never = free_worker, if self.inquiry.plan.execution.max_workers == MAX_WORKERS => never,
         }
     }
 
@@ -96,8 +120,8 @@ impl Run<'_> {
         let call =
             TracedCall { step: position, round: number, token, executor, is_final, answer, in_block: None };
 
-        // The round needs no worker while it waits. One that only reads pushed rows has never taken one.
-        let _exemption = if plan.only_reads_pushed_rows(step) { None } else { Some(self.leases.exempt()) };
+        // The round needs no worker while it waits. One that only reads an inbox has never taken one.
+        let _exemption = if reads_inbox(plan, step) { None } else { Some(self.leases.exempt()) };
         // A call with a lease of its own does not wait, because a crash before its commit would cost more than one reading.
         let may_wait = self.leases.term(position).is_some();
         let is_due = async {

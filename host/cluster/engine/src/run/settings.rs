@@ -86,10 +86,11 @@ mod tests {
         for (name, counts) in steps {
             let parameters = serde_json::from_str(r#"{ "commands": ["ON"] }"#).unwrap();
             plan.instruments.insert((*name).into(), instrument.clone());
+            let after = Vec::from_iter(plan.steps.len().checked_sub(1));
             plan.steps.push(PlannedStep {
                 name: (*name).to_owned(),
                 action: Action::Observe { instrument: (*name).into(), parameters, counts: *counts },
-                after: Vec::from_iter(plan.steps.len().checked_sub(1)),
+                after,
                 ..PlannedStep::default()
             });
         }

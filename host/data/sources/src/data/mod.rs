@@ -22,6 +22,7 @@ use inquisitor_values::{Digest, TenantName, Timestamp};
 pub use self::description::file_read;
 pub(crate) use self::original::Original;
 use crate::context::Host;
+use crate::shared::spool::DiskSlot;
 
 /// The maximum number of columns and labels that are recorded for all files of a step together. The limit is
 /// needed because each step record is an entry of the Raft log.
@@ -39,11 +40,14 @@ pub struct Data {
     /// The files whose descriptions a step records.
     pub(crate) files: Vec<DataFile>,
     pub(crate) losses: Vec<Loss>,
-    pub(crate) shares: Vec<Share>,
+    /// Held while the files are open.
+    pub(crate) _descriptors: Vec<Share>,
+    pub(crate) disk_slot: DiskSlot,
     pub(crate) stops: Vec<StopOnDrop>,
 }
 
 /// One of the files that a source's rows are read from.
+#[derive(Clone)]
 pub(crate) struct DataFile {
     /// The path as written in the manifest.
     pub(crate) path: String,
@@ -113,7 +117,8 @@ impl Data {
             bytes: 0,
             files: Vec::new(),
             losses: Vec::new(),
-            shares: Vec::new(),
+            _descriptors: Vec::new(),
+            disk_slot: DiskSlot::default(),
             stops: Vec::new(),
         }
     }
@@ -177,7 +182,7 @@ impl Data {
             if let Some(original) =
                 file.original.as_ref().filter(|_| !inquiry.plan.reporting.artifacts.is_empty())
             {
-                read.sha256 = original.read(host, inquiry, std::io::sink()).await.map(|(digest, _)| digest);
+                read.sha256 = original.digest(host, inquiry).await;
             }
             reads.push(read);
         }

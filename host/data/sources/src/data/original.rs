@@ -1,5 +1,5 @@
 //! Reads a file of the host again: before a step to search it for secrets, and after the step to hash and
-//! copy it. Nothing is kept between these passes, so that no file occupies memory while the instrument runs.
+//! copy it. Only the digest and a small copy are kept, for the next instrument that reads the same file.
 //!
 //! The step's own pass cannot be used for this, because a reader may unpack the file or seek in it. Instead,
 //! the file's version is noted before the step reads it, and is compared after each pass. If the versions are
@@ -7,6 +7,7 @@
 
 use std::fs::File;
 use std::io::{self, Read as _, Write};
+use std::sync::{Arc, OnceLock};
 
 use inquisitor_attempts::Inquiry;
 use inquisitor_attempts::recording::COMPRESSION_LEVEL;
@@ -18,12 +19,16 @@ use crate::context::Host;
 /// The size in bytes of the largest file that gets a digest. A larger file is a database, of which a step
 /// reads only a small part. Hashing it would take longer than the step.
 const MAX_BYTES: u64 = 4 << 30;
+const MAX_KEPT_COPY_BYTES: usize = 4 << 20;
 
 /// The path and version of a file on the host, noted before a step reads the file.
+#[derive(Clone)]
 pub(crate) struct Original {
     /// The path, with its secrets resolved.
     path: String,
     version: Version,
+    digest: Arc<OnceLock<String>>,
+    copy: Arc<OnceLock<(String, Vec<u8>)>>,
 }
 
 impl Original {
@@ -34,11 +39,31 @@ impl Original {
             return None;
         }
         let version = file::version(file).ok()?;
-        (version.bytes <= MAX_BYTES).then(|| Self { path: path.to_owned(), version })
+        (version.bytes <= MAX_BYTES).then(|| Self {
+            path: path.to_owned(),
+            version,
+            digest: Arc::default(),
+            copy: Arc::default(),
+        })
     }
 
     pub(super) fn bytes(&self) -> u64 {
         self.version.bytes
+    }
+
+    /// Returns whether the file still has this version.
+    pub(crate) fn is_current(&self, host: &Host, inquiry: &Inquiry) -> bool {
+        let file = host.open_file(inquiry, &self.path, None).ok();
+        file.and_then(|file| file::version(&file).ok()) == Some(self.version)
+    }
+
+    /// Returns `None` if the file has changed since it was opened.
+    pub(super) async fn digest(&self, host: &Host, inquiry: &Inquiry) -> Option<String> {
+        if let Some(known) = self.digest.get() {
+            return self.is_current(host, inquiry).then(|| known.clone());
+        }
+        let (digest, _) = self.read(host, inquiry, io::sink()).await?;
+        Some(self.digest.get_or_init(|| digest).clone())
     }
 
     /// Writes the content to `output`, and returns the digest together with `output`. Returns `None` if the
@@ -64,9 +89,16 @@ impl Original {
         inquiry: &Inquiry,
         prefix: Vec<u8>,
     ) -> Option<(String, Vec<u8>)> {
+        if let Some(known) = self.copy.get() {
+            return self.is_current(host, inquiry).then(|| known.clone());
+        }
         let (digest, compressed) =
             self.read(host, inquiry, zstd::Encoder::new(prefix, COMPRESSION_LEVEL).ok()?).await?;
-        Some((digest, compressed.finish().ok()?))
+        let copy = (digest, compressed.finish().ok()?);
+        if copy.1.len() <= MAX_KEPT_COPY_BYTES {
+            self.copy.get_or_init(|| copy.clone());
+        }
+        Some(copy)
     }
 }
 

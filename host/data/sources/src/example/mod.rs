@@ -37,7 +37,7 @@ impl Connector for Lines {
 
     async fn read(&self, context: &mut Context<'_>) -> Result<Output, ReadError> {
         let mut server = context.connect(Encryption::None, None, None).await?;
-        let (mut rows, mut buffer) = (Spool::new()?, vec![0; 4096]);
+        let (mut rows, mut buffer) = (Spool::new(context.disk_slot.clone())?, vec![0; 4096]);
         while let length @ 1.. = server.read(&mut buffer).await.map_err(unavailable)? {
             context.answer_begins();
             rows.push(&buffer[..length]).await?;

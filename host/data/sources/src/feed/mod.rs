@@ -34,11 +34,7 @@ impl Protocol for Feed {
         Some(url)
     }
 
-    async fn subscribe(
-        endpoint: &Endpoint,
-        asked: &Topics,
-        _: Option<&str>,
-    ) -> Result<(Self, bool), Failure> {
+    async fn connect(endpoint: &Endpoint, asked: &Topics, _: Option<&str>) -> Result<(Self, bool), Failure> {
         let url = endpoint.websocket.as_deref().ok_or_else(|| invalid_at("url", "it names no WebSocket"))?;
         let mut feed = Self {
             socket: websocket::open(endpoint, asked, url, Purpose::Feed).await?,
@@ -77,6 +73,7 @@ impl Protocol for Feed {
             topic: self.path.clone(),
             payload: Some(payload),
             delivery: Delivery::default(),
+            subscriptions: Vec::new(),
         }))
     }
 

@@ -2,6 +2,7 @@
 //! as one table.
 
 mod last_line;
+mod shared;
 
 use std::collections::{BTreeSet, HashSet};
 use std::fs::File;
@@ -19,6 +20,7 @@ use inquisitor_values::{InquiryId, Timestamp};
 use parking_lot::Mutex;
 
 use self::last_line::origin_in_watch;
+use self::shared::SharedFiles;
 use crate::connector::{Connector, Kind, Output, Registration};
 use crate::context::{Context, Leaving};
 use crate::data::{Data, DataFile, Original};
@@ -30,6 +32,7 @@ use crate::shared::spool::spool_parts;
 struct Files {
     /// The inquiries whose next round is their last.
     ending: Mutex<HashSet<InquiryId>>,
+    shared: SharedFiles,
 }
 
 inventory::submit!(Registration::of::<Files>());
@@ -65,15 +68,21 @@ impl Connector for Files {
         let mut written = None;
         let mut bytes = 0_u64;
         let parameters = context.parameters()?;
-        let is_last_round = self.ending.lock().contains(&context.request.inquiry.id);
+        let host = context.host;
+        let inquiry = context.request.inquiry;
+        let is_last_round = self.ending.lock().contains(&inquiry.id);
         for file in named {
             let mut parameters = parameters.clone();
-            declare_nested_times(
-                &file.path,
-                &mut parameters,
-                context.request.inquiry.plan.nested_times_in(source),
-            );
-            let data = read_one(context, file, parameters, is_last_round).await?;
+            declare_nested_times(&file.path, &mut parameters, inquiry.plan.nested_times_in(source));
+            let shared = self.shared.find(&context.request, &file.path, &parameters);
+            let is_current = |file: &DataFile| {
+                file.blob.is_some() || file.original.as_ref().is_some_and(|one| one.is_current(host, inquiry))
+            };
+            let open = read_one(context, file, parameters, is_last_round);
+            let data = match shared {
+                Some(shared) => shared.read(is_current, open).await?,
+                None => open.await?,
+            };
             files.extend(data.files);
             stops.extend(data.stops);
             written = written.max(data.written);
@@ -86,7 +95,7 @@ impl Connector for Files {
         if !secret::names_in(source.parameters()).is_empty() {
             files.clear();
         }
-        Ok(Output::Parsed(Data { written, bytes, files, shares, stops, ..Data::new(rows) }))
+        Ok(Output::Parsed(Data { written, bytes, files, _descriptors: shares, stops, ..Data::new(rows) }))
     }
 
     fn needs_disk(&self, source: &Substrate) -> bool {
@@ -101,6 +110,7 @@ impl Connector for Files {
 
     fn forget(&self, inquiry: &InquiryId) {
         self.ending.lock().remove(inquiry);
+        self.shared.forget(inquiry);
     }
 }
 

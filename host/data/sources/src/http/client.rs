@@ -185,6 +185,9 @@ impl Client<'_, '_> {
                 return Err(failed(format!("{url} answers with more than {MAX_JSON} bytes; {hint}")));
             }
             check_size(url, written)?;
+            if written > CHUNK as u64 {
+                self.context.disk_slot.take().await;
+            }
             unchecked = unchecked.saturating_add(bytes.len());
             if unchecked >= CHUNK {
                 check_room(&*file)?;

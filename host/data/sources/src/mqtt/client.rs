@@ -2,6 +2,7 @@
 //! support 5.0.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::time::Duration;
 
 use futures::{SinkExt as _, StreamExt as _};
@@ -11,11 +12,11 @@ use tokio::time::timeout;
 use tokio_util::codec::Framed;
 use uuid::Uuid;
 
-use super::filter::{matches, overlap, unshared};
+use super::filter::{matches, overlap};
 use super::packet::{self, Codec, DISCONNECT, Error, PINGREQ, Packet, RECEIVE_MAXIMUM, Version};
 use crate::context::Context;
 use crate::failure::{failed, invalid, permanent, unavailable};
-use crate::shared::broker::{Endpoint, Incoming, MAX_EARLY, Message, Protocol, Topics};
+use crate::shared::broker::{Endpoint, Incoming, Protocol, Topics, hash_of_filter};
 use crate::shared::websocket::{self, Purpose};
 
 /// The maximum number of filters in one SUBSCRIBE. AWS IoT Core accepts no more than this.
@@ -27,21 +28,23 @@ const IN_FLIGHT_V3: u64 = 10;
 /// The MQTT 3.1.1 return code for a rejected client id. Mosquitto also returns it if the keep-alive exceeds
 /// its `max_keepalive`.
 const IDENTIFIER_REJECTED: u8 = 2;
+/// The subscription identifiers that the host gives out. A lower one on a kept message is a filter's position in a list, which
+/// says nothing here.
+const SUBSCRIPTION_IDS: Range<u64> = 1 << 16..1 << 28;
+const TOO_LONG: &str = "a topic has more than 65535 bytes";
 
 /// A connection on which a broker delivers messages.
-pub(super) struct Client {
+pub(crate) struct Client {
     broker: Framed<Box<dyn Stream>, Codec>,
     version: Version,
     keep_alive: u16,
-    topics: Vec<String>,
     qos: u8,
-    /// Whether each filter has a subscription identifier, which is the filter's index plus one. A broker may
-    /// send a message once for each matching filter, and the identifiers distinguish those copies.
+    /// Whether each filter has a subscription identifier. A broker may send a message once for each matching filter, and the
+    /// identifiers distinguish those copies.
     is_numbered: bool,
-    /// How many SUBSCRIBE packets the broker has not confirmed.
-    unconfirmed: usize,
-    /// Messages that arrived before the broker had confirmed all subscriptions.
-    early: VecDeque<Message>,
+    /// The id and the filters of each SUBSCRIBE that the broker has not answered, oldest first.
+    unconfirmed: VecDeque<(u16, Vec<String>)>,
+    last_packet_id: u16,
     /// The packet ids of the messages that are not yet acknowledged, in the order of their arrival.
     unacknowledged: VecDeque<u16>,
 }
@@ -78,7 +81,19 @@ impl Protocol for Client {
         super::instrument::of_step(context)
     }
 
-    async fn subscribe(
+    fn check_filter(filter: &str) -> Result<(), Failure> {
+        u16::try_from(filter.len()).map(drop).map_err(|_| invalid(TOO_LONG))
+    }
+
+    fn matches(filter: &str, topic: &str) -> bool {
+        matches(filter, topic)
+    }
+
+    fn subscription_id(filter: &str) -> u64 {
+        SUBSCRIPTION_IDS.start + hash_of_filter(filter) % (SUBSCRIPTION_IDS.end - SUBSCRIPTION_IDS.start)
+    }
+
+    async fn connect(
         endpoint: &Endpoint,
         asked: &Topics,
         session: Option<&str>,
@@ -86,17 +101,38 @@ impl Protocol for Client {
         let id = session.map_or_else(|| asked.client_id(&Uuid::new_v4().simple().to_string()), str::to_owned);
         let (mut client, is_resumed) = Self::log_in(endpoint, asked, &id, session.is_none()).await?;
         client.qos = session.is_some().into();
-        let subscribe = async {
-            client.ask_for_retained(&endpoint.url).await?;
-            // Do not wait for the confirmations in a resumed session, because the broker first delivers all
-            // stored messages.
-            if is_resumed { Ok(()) } else { client.confirmations(&endpoint.url, asked.max_message).await }
-        };
-        let subscribed = timeout(asked.timeout, subscribe).await;
-        match subscribed.unwrap_or_else(|_| Err(unavailable(endpoint.silence(asked.timeout)))) {
-            Err(failure) if session.is_some() && !is_resumed => Err(permanent(&failure)),
-            subscribed => subscribed.map(|()| (client, is_resumed)),
+        Ok((client, is_resumed))
+    }
+
+    /// If a subscription already exists, the broker sends its retained messages again, without interrupting the flow of other
+    /// messages (MQTT 5.0, 3.8.4).
+    async fn subscribe(&mut self, url: &str, filters: &[String]) -> Result<(), Failure> {
+        let mut packets = Vec::new();
+        for filters in filters.chunks(if self.is_numbered { 1 } else { FILTERS_AT_ONCE }) {
+            let id = self.next_packet_id();
+            let subscription = if self.is_numbered { Some(Self::subscription_id(&filters[0])) } else { None };
+            let packet = packet::subscribe(self.version, id, subscription, filters, self.qos);
+            packets.extend(packet.ok_or_else(|| invalid(TOO_LONG))?);
+            self.unconfirmed.push_back((id, filters.to_vec()));
         }
+        self.send(url, &packets).await
+    }
+
+    fn unconfirmed(&self) -> Option<&[String]> {
+        self.unconfirmed.front().map(|(_, filters)| filters.as_slice())
+    }
+
+    async fn unsubscribe(&mut self, url: &str, filters: &[String]) -> Result<(), Failure> {
+        let mut packets = Vec::new();
+        for filters in filters.chunks(FILTERS_AT_ONCE) {
+            let packet = packet::unsubscribe(self.version, self.next_packet_id(), filters);
+            packets.extend(packet.ok_or_else(|| invalid(TOO_LONG))?);
+        }
+        self.send(url, &packets).await
+    }
+
+    fn confuses(&self, filter: &str, other: &str) -> bool {
+        !self.is_numbered && overlap(filter, other)
     }
 
     async fn delete_session(endpoint: &Endpoint, asked: &Topics, session: &str) -> Result<(), Failure> {
@@ -114,15 +150,35 @@ impl Protocol for Client {
     }
 
     async fn next(&mut self, url: &str) -> Result<Incoming, Failure> {
-        match self.early.pop_front() {
-            Some(message) => Ok(Incoming::Message(message)),
-            None => self.incoming(url).await,
+        match self.packet(url).await? {
+            Packet::Publish { mut message, id } => {
+                self.unacknowledged.extend(id);
+                message.subscriptions.retain(|id| SUBSCRIPTION_IDS.contains(id));
+                Ok(Incoming::Message(message))
+            }
+            Packet::PingResp => Ok(Incoming::Pong),
+            Packet::SubAck { id, codes } => {
+                let position = self.unconfirmed.iter().position(|(asked, _)| *asked == id);
+                let (_, filters) =
+                    position.and_then(|position| self.unconfirmed.remove(position)).unwrap_or_default();
+                let refused =
+                    filters.into_iter().zip(codes).filter(|(_, code)| *code >= 0x80).map(|(filter, code)| {
+                        let failure = failed(format!(
+                            "{url} does not let this user hear `{filter}` (code {code:#04x})"
+                        ));
+                        (filter, failure)
+                    });
+                Ok(Incoming::Refused(refused.collect()))
+            }
+            Packet::Disconnect { code } => {
+                Err(unavailable(format!("{url} closed the connection: {}", reason(code))))
+            }
+            Packet::ConnAck { .. } | Packet::UnsubAck => Ok(Incoming::Other),
         }
     }
 
     fn awaits_acknowledgement(&self) -> bool {
-        // Acknowledgements keep their order, so none is sent before the caller has all early messages.
-        self.early.is_empty() && !self.unacknowledged.is_empty()
+        !self.unacknowledged.is_empty()
     }
 
     async fn acknowledge(&mut self, url: &str) -> Result<(), Failure> {
@@ -137,19 +193,6 @@ impl Protocol for Client {
 
     async fn ping(&mut self, url: &str) -> Result<(), Failure> {
         self.send(url, &PINGREQ).await
-    }
-
-    /// Sends the SUBSCRIBE packets, which also make the broker send its retained messages. If a subscription
-    /// already exists, the broker resends them without interrupting the flow of other messages (MQTT 5.0,
-    /// 3.8.4).
-    async fn ask_for_retained(&mut self, url: &str) -> Result<(), Failure> {
-        let mut packets = Vec::new();
-        for (id, filters) in (1..).zip(self.subscriptions()) {
-            let packet = packet::subscribe(self.version, id, self.is_numbered, filters, self.qos);
-            packets.push(packet.ok_or_else(|| invalid("a topic has more than 65535 bytes"))?);
-        }
-        self.unconfirmed = packets.len();
-        self.send(url, &packets.concat()).await
     }
 
     async fn disconnect(mut self) {
@@ -219,11 +262,10 @@ impl Client {
             broker: Framed::new(connection, Codec::new(version, asked.max_message)),
             version,
             keep_alive,
-            topics: asked.topics.clone(),
             qos: 0,
             is_numbered: false,
-            unconfirmed: 0,
-            early: VecDeque::new(),
+            unconfirmed: VecDeque::new(),
+            last_packet_id: 0,
             unacknowledged: VecDeque::new(),
         };
         let answer = async {
@@ -238,7 +280,7 @@ impl Client {
                 if let Some(properties) = properties {
                     // The broker's keep-alive replaces the client's (3.2.2.3.14).
                     client.keep_alive = properties.keep_alive.filter(|own| *own > 0).unwrap_or(keep_alive);
-                    client.is_numbered = !properties.lacks_subscription_ids && have_overlap(&asked.topics);
+                    client.is_numbered = !properties.lacks_subscription_ids;
                 }
                 Login::Accepted(Box::new(client), has_session && !is_clean)
             }
@@ -250,60 +292,10 @@ impl Client {
         })
     }
 
-    /// Splits the topic filters into groups, one for each SUBSCRIBE packet.
-    fn subscriptions(&self) -> std::slice::Chunks<'_, String> {
-        self.topics.chunks(if self.is_numbered { 1 } else { FILTERS_AT_ONCE })
-    }
-
-    /// Waits until the broker has confirmed all subscriptions, or until the messages that arrived in the
-    /// meantime total `max_bytes`.
-    async fn confirmations(&mut self, url: &str, max_bytes: usize) -> Result<(), Failure> {
-        let asked = self.unconfirmed;
-        let mut bytes = 0;
-        for _ in 0..MAX_EARLY {
-            if self.unconfirmed == 0 || bytes >= max_bytes {
-                return Ok(());
-            }
-            if let Incoming::Message(message) = self.incoming(url).await? {
-                bytes += message.topic.len() + message.payload.as_ref().map_or(max_bytes, bytes::Bytes::len);
-                self.early.push_back(message);
-            }
-        }
-        match self.unconfirmed < asked {
-            true => Ok(()),
-            false => Err(unavailable(format!("{url} sends messages in place of an answer"))),
-        }
-    }
-
-    async fn incoming(&mut self, url: &str) -> Result<Incoming, Failure> {
-        match self.packet(url).await? {
-            Packet::Publish { message, id, subscription } => {
-                self.unacknowledged.extend(id);
-                // If several filters match a message, keep only the copy that was sent for the first of them.
-                let mut earlier = self.topics.iter().take(subscription.unwrap_or(0).saturating_sub(1));
-                let is_copy = earlier.any(|filter| matches(filter, &message.topic));
-                return Ok(if is_copy {
-                    Incoming::Copy(message.delivery)
-                } else {
-                    Incoming::Message(message)
-                });
-            }
-            Packet::PingResp => return Ok(Incoming::Pong),
-            Packet::SubAck { id, codes } => {
-                let filters = self.subscriptions().nth(id.wrapping_sub(1).into()).unwrap_or_default();
-                if let Some((filter, code)) = filters.iter().zip(codes).find(|(_, code)| *code >= 0x80) {
-                    return Err(failed(format!(
-                        "{url} does not let this user hear `{filter}` (code {code:#04x})"
-                    )));
-                }
-                self.unconfirmed = self.unconfirmed.saturating_sub(1);
-            }
-            Packet::Disconnect { code } => {
-                return Err(unavailable(format!("{url} closed the connection: {}", reason(code))));
-            }
-            Packet::ConnAck { .. } => {}
-        }
-        Ok(Incoming::Other)
+    /// Returns an id for a packet. Zero is not allowed (2.2.1).
+    fn next_packet_id(&mut self) -> u16 {
+        self.last_packet_id = self.last_packet_id % u16::MAX + 1;
+        self.last_packet_id
     }
 
     async fn packet(&mut self, url: &str) -> Result<Packet, Failure> {
@@ -318,12 +310,6 @@ impl Client {
     async fn send(&mut self, url: &str, packets: &[u8]) -> Result<(), Failure> {
         self.broker.send(packets).await.map_err(|error| unavailable(format!("{url}: {error}")))
     }
-}
-
-/// Returns whether one message could match more than one of the topic filters.
-fn have_overlap(filters: &[String]) -> bool {
-    let filters = Vec::from_iter(filters.iter().filter_map(|filter| unshared(filter)));
-    (0..filters.len()).any(|last| filters[..last].iter().any(|earlier| overlap(earlier, filters[last])))
 }
 
 fn refused(url: &str, code: u8) -> Failure {

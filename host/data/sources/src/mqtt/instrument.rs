@@ -131,6 +131,8 @@ fn read(parameters: Parameters) -> Result<(Location, Topics), Failure> {
         window: own.window.map_or(WINDOW, seconds),
         enough: vec![own.stop_after.map_or(MAX_ROWS, u64::from); own.topics.len()],
         rereads_retained: own.topics.iter().any(|entry| entry.retained_is_current),
+        selection: None,
+        noting: None,
         decoder: Arc::new(Values(own.topics)),
         user: own.user.map(|user| (user, own.password.unwrap_or_default())),
         token: None,

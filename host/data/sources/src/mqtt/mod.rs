@@ -16,11 +16,12 @@ use inquisitor_substrate::batch::Source;
 use inquisitor_substrate::file::{Opened, Origin};
 use inquisitor_values::Failure;
 
-use self::client::Client;
+pub(crate) use self::client::Client;
 use crate::connector::Registration;
 use crate::context::Host;
 use crate::failure::unavailable;
 use crate::shared::broker::{Broker, NAME, Viewer, listen_once, preview};
+use crate::shared::spool::DiskSlot;
 
 inventory::submit!(Registration::of::<Broker<Client>>());
 
@@ -35,7 +36,8 @@ pub async fn listen_for_instrument(
     grants: Grants,
 ) -> Result<(Arc<dyn Source>, Vec<Loss>), Failure> {
     let (endpoint, asked) = instrument::of_call(url, parameters, grants)?;
-    let (file, losses) = listen_once::<Client>(&endpoint, &asked).await.map_err(|error| error.failure)?;
+    let (file, losses) =
+        listen_once::<Client>(&endpoint, &asked, DiskSlot::default()).await.map_err(|error| error.failure)?;
     let opened = Opened::new(file, NAME, Origin::Live);
     let rows = inquisitor_substrate::read(opened, &asked.decoder.file_parameters(), None);
     Ok((rows.map_err(unavailable)?, losses))

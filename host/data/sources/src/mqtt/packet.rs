@@ -37,12 +37,12 @@ pub(super) enum Packet {
     Publish {
         message: Message,
         id: Option<u16>,
-        subscription: Option<usize>,
     },
     SubAck {
         id: u16,
         codes: Vec<u8>,
     },
+    UnsubAck,
     PingResp,
     Disconnect {
         code: u8,
@@ -53,8 +53,7 @@ pub(super) enum Packet {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Properties {
     expiry: Option<u32>,
-    /// The lowest of the subscription identifiers.
-    subscription: Option<usize>,
+    subscriptions: Vec<u64>,
     pub(super) keep_alive: Option<u16>,
     pub(super) lacks_subscription_ids: bool,
 }
@@ -102,24 +101,36 @@ pub(super) fn connect(
     Some([vec![0x10], sized(&body)].concat())
 }
 
-/// Encodes a SUBSCRIBE packet (3.8). If `is_numbered`, the packet's id is also the subscription identifier.
-/// Returns `None` if a filter is too long.
+/// Encodes a SUBSCRIBE packet (3.8). Returns `None` if a filter is too long.
 pub(super) fn subscribe(
     version: Version,
     id: u16,
-    is_numbered: bool,
+    subscription: Option<u64>,
     filters: &[String],
     qos: u8,
 ) -> Option<Vec<u8>> {
     let mut body = id.to_be_bytes().to_vec();
     if version == Version::V5 {
-        body.extend(sized(&if is_numbered { [vec![0x0b], varint(id.into())].concat() } else { Vec::new() }));
+        let property = subscription.map(|number| [vec![0x0b], varint(number as usize)].concat());
+        body.extend(sized(&property.unwrap_or_default()));
     }
     for filter in filters {
         body.extend(text(filter)?);
         body.push(qos);
     }
     Some([vec![0x82], sized(&body)].concat())
+}
+
+/// Encodes an UNSUBSCRIBE packet (3.10). Returns `None` if a filter is too long.
+pub(super) fn unsubscribe(version: Version, id: u16, filters: &[String]) -> Option<Vec<u8>> {
+    let mut body = id.to_be_bytes().to_vec();
+    if version == Version::V5 {
+        body.push(0);
+    }
+    for filter in filters {
+        body.extend(text(filter)?);
+    }
+    Some([vec![0xa2], sized(&body)].concat())
 }
 
 /// Encodes a PUBACK packet (3.4).
@@ -187,9 +198,7 @@ impl<'a> Fields<'a> {
         while let Some(identifier) = list.byte() {
             match identifier {
                 0x02 => found.expiry = Some(u32::from_be_bytes(list.bytes(4)?.try_into().ok()?)),
-                0x0b => {
-                    found.subscription = Some(list.varint()?.min(found.subscription.unwrap_or(usize::MAX)));
-                }
+                0x0b => found.subscriptions.push(list.varint()? as u64),
                 0x13 => found.keep_alive = Some(list.u16()?),
                 0x29 => found.lacks_subscription_ids = list.byte()? == 0,
                 0x01 | 0x17 | 0x19 | 0x24 | 0x25 | 0x28 | 0x2a => _ = list.byte()?,
@@ -216,10 +225,10 @@ impl Codec {
             3 => {
                 let topic = String::from_utf8_lossy(fields.text()?).into_owned();
                 let id = if first & 0b110 == 0 { None } else { Some(fields.u16()?) };
-                let Properties { expiry, subscription, .. } = fields.properties(self.version)?;
+                let Properties { expiry, subscriptions, .. } = fields.properties(self.version)?;
                 let delivery = Delivery { is_durable: id.is_some(), is_retained: first & 1 == 1, expiry };
                 let payload = is_whole.then(|| body.slice_ref(fields.0));
-                Packet::Publish { message: Message { topic, payload, delivery }, id, subscription }
+                Packet::Publish { message: Message { topic, payload, delivery, subscriptions }, id }
             }
             _ if !is_whole => return None,
             2 => {
@@ -233,6 +242,7 @@ impl Codec {
                 fields.properties(self.version)?;
                 Packet::SubAck { id, codes: fields.0.to_vec() }
             }
+            11 => Packet::UnsubAck,
             13 => Packet::PingResp,
             14 => Packet::Disconnect { code: fields.byte().unwrap_or(0) },
             _ => return None,
@@ -301,8 +311,13 @@ mod tests {
         let bytes =
             b"\x32\x1b\0\x01a\0\x07\x14\x0b\x03\x0b\x02\x02\0\0\0\x3c\x26\0\x01k\0\x01v\x0b\x04\x01\x019";
         let delivery = Delivery { is_durable: true, is_retained: false, expiry: Some(60) };
-        let message = Message { topic: "a".to_owned(), payload: Some("9".into()), delivery };
-        let expected = Packet::Publish { message, id: Some(7), subscription: Some(2) };
+        let message = Message {
+            topic: "a".to_owned(),
+            payload: Some("9".into()),
+            delivery,
+            subscriptions: vec![3, 2, 4],
+        };
+        let expected = Packet::Publish { message, id: Some(7) };
         assert_eq!(packets(Version::V5, bytes).unwrap(), [expected]);
     }
 
@@ -310,8 +325,8 @@ mod tests {
     fn a_large_message_has_no_payload_and_hides_no_later_packet() {
         let bytes = [&b"\x32\xc8\x01\0\x01a\0\x07"[..], &[b'1'; 195], b"\xd0\0"].concat();
         let delivery = Delivery { is_durable: true, ..Delivery::default() };
-        let message = Message { topic: "a".to_owned(), payload: None, delivery };
-        let large = Packet::Publish { message, id: Some(7), subscription: None };
+        let message = Message { topic: "a".to_owned(), payload: None, delivery, subscriptions: Vec::new() };
+        let large = Packet::Publish { message, id: Some(7) };
         assert_eq!(packets(Version::V3, &bytes).unwrap(), [large, Packet::PingResp]);
     }
 

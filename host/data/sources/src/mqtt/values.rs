@@ -60,7 +60,8 @@ impl Decode for Values {
             return Ok(rows);
         };
         let too_large = MessageProblem::TooLarge { max_bytes: MAX_MESSAGE };
-        let payload = unpacked(message.payload.as_deref().ok_or(too_large)?);
+        let payload =
+            unpacked(message.payload.as_deref().filter(|bytes| bytes.len() <= MAX_MESSAGE).ok_or(too_large)?);
         let document = document(&payload?)?;
         let received = arrival.at.to_jiff().to_string();
         let kept =
@@ -195,8 +196,12 @@ mod tests {
     ) -> Result<Rows, MessageProblem> {
         (entry["topic"], entry["unit"]) = (json!("tank/+"), json!("m"));
         let delivery = Delivery { is_retained, ..Delivery::default() };
-        let message =
-            Message { topic: "tank/1".to_owned(), payload: Some(payload.as_ref().to_vec().into()), delivery };
+        let message = Message {
+            topic: "tank/1".to_owned(),
+            payload: Some(payload.as_ref().to_vec().into()),
+            delivery,
+            subscriptions: Vec::new(),
+        };
         let arrival = Arrival { at: Timestamp::EPOCH, kept_since: None };
         Values(vec![serde_json::from_value(entry).unwrap()]).decode(&message, arrival)
     }

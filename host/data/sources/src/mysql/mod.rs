@@ -55,6 +55,7 @@ impl Connector for MySql {
         // server would tie up memory that other steps need.
         let mut greeted = greeting(context).await?;
         let began = Instant::now();
+        context.disk_slot.take().await;
         let _memory = context.reserve_memory(CLIENT_MIB as usize).await;
         if began.elapsed() > GREETING_LASTS {
             greeted = greeting(context).await?;

@@ -2,6 +2,7 @@
 //!
 //! The official client library opens its connections itself, which would bypass the host's address rules.
 
+use std::collections::VecDeque;
 use std::io::{Error, ErrorKind};
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use tokio_util::codec::{Decoder, Encoder, Framed};
 
 use crate::failure::{failed, invalid, unavailable};
 use crate::shared::broker::{
-    Delivery, Endpoint, Incoming, MAX_EARLY, MAX_MESSAGE, Message, Protocol, Topics,
+    Delivery, Endpoint, Incoming, MAX_EARLY, MAX_MESSAGE, Message, Protocol, Topics, hash_of_filter,
 };
 
 /// The maximum length of a line in bytes. It is large because the `INFO` line lists all servers of a cluster.
@@ -23,8 +24,8 @@ const MAX_LINE: usize = 64 << 10;
 /// A connection on which a NATS server delivers messages.
 pub(super) struct Client {
     server: Framed<Box<dyn Stream>, Codec>,
-    /// The subscribed subjects. The index of a subject is the id of its subscription.
-    subjects: Vec<String>,
+    /// For each `PING` that has no answer yet, the subjects whose `SUB` it confirms. A ping of the host's own has none.
+    pings: VecDeque<Vec<String>>,
     keep_alive: Duration,
 }
 
@@ -36,7 +37,7 @@ enum Frame {
     /// The server's description of itself, which is its first frame.
     Info(Value),
     /// The subject, the id of the subscription, and the payload.
-    Message(String, usize, Bytes),
+    Message(String, u64, Bytes),
     Ping,
     Pong,
     Error(String),
@@ -51,15 +52,47 @@ impl Protocol for Client {
         if scheme == "tls" { Encryption::AfterGreeting } else { Encryption::None }
     }
 
-    async fn subscribe(
-        endpoint: &Endpoint,
-        asked: &Topics,
-        _: Option<&str>,
-    ) -> Result<(Self, bool), Failure> {
+    fn check_filter(filter: &str) -> Result<(), Failure> {
+        if !is_subject(filter) {
+            return Err(invalid(format!(
+                "`{filter}` is no subject of NATS: write `plant.*.level` or `plant.>`, without spaces"
+            )));
+        }
+        Ok(())
+    }
+
+    fn matches(filter: &str, topic: &str) -> bool {
+        matches(filter, topic)
+    }
+
+    fn subscription_id(filter: &str) -> u64 {
+        hash_of_filter(filter)
+    }
+
+    async fn connect(endpoint: &Endpoint, asked: &Topics, _: Option<&str>) -> Result<(Self, bool), Failure> {
         let connection = endpoint.connect(asked.timeout).await?;
         let server =
             tokio::time::timeout(asked.timeout, Self::log_in(connection, &endpoint.url, asked)).await;
         Ok((server.map_err(|_| unavailable(endpoint.silence(asked.timeout)))??, false))
+    }
+
+    /// The server ignores a `SUB` whose id it knows.
+    async fn subscribe(&mut self, url: &str, filters: &[String]) -> Result<(), Failure> {
+        if filters.is_empty() {
+            return Ok(());
+        }
+        let lines = filters.iter().map(|filter| format!("SUB {filter} {}\r\n", hash_of_filter(filter)));
+        self.pings.push_back(filters.to_vec());
+        self.send(url, String::from_iter(lines) + "PING\r\n").await
+    }
+
+    fn unconfirmed(&self) -> Option<&[String]> {
+        self.pings.iter().map(Vec::as_slice).find(|subjects| !subjects.is_empty())
+    }
+
+    async fn unsubscribe(&mut self, url: &str, filters: &[String]) -> Result<(), Failure> {
+        self.send(url, filters.iter().map(|filter| format!("UNSUB {}\r\n", hash_of_filter(filter))).collect())
+            .await
     }
 
     fn keep_alive(&self) -> Duration {
@@ -68,23 +101,31 @@ impl Protocol for Client {
 
     async fn next(&mut self, url: &str) -> Result<Incoming, Failure> {
         match self.frame(url).await? {
-            // The server sends a message once for each matching subscription. Keep only the copy for the
-            // first of those subscriptions.
-            Frame::Message(topic, id, payload)
-                if !self.subjects.iter().take(id).any(|own| matches(own, &topic)) =>
-            {
-                let message = Message { topic, payload: Some(payload), delivery: Delivery::default() };
+            Frame::Message(topic, id, payload) => {
+                let delivery = Delivery::default();
+                let message = Message { topic, payload: Some(payload), delivery, subscriptions: vec![id] };
                 return Ok(Incoming::Message(message));
             }
-            Frame::Pong => return Ok(Incoming::Pong),
+            Frame::Pong if self.pings.pop_front().is_none_or(|subjects| subjects.is_empty()) => {
+                return Ok(Incoming::Pong);
+            }
             Frame::Ping => self.send(url, "PONG\r\n".to_owned()).await?,
-            Frame::Error(message) => return Err(unavailable(format!("{url}: {message}"))),
-            Frame::Info(_) | Frame::Message(..) | Frame::Ok => {}
+            Frame::Error(message) => {
+                let Some(subject) = refused_subject(&message) else {
+                    return Err(unavailable(format!("{url}: {message}")));
+                };
+                return Ok(Incoming::Refused(vec![(
+                    subject.to_owned(),
+                    failed(format!("{url} refuses: {message}")),
+                )]));
+            }
+            Frame::Info(_) | Frame::Pong | Frame::Ok => {}
         }
         Ok(Incoming::Other)
     }
 
     async fn ping(&mut self, url: &str) -> Result<(), Failure> {
+        self.pings.push_back(Vec::new());
         self.send(url, "PING\r\n".to_owned()).await
     }
 }
@@ -93,14 +134,8 @@ impl Client {
     async fn log_in(connection: Box<dyn Stream>, url: &str, asked: &Topics) -> Result<Self, Failure> {
         // On an encrypted connection, the server has already sent its `INFO` before the TLS handshake.
         let is_encrypted = url.starts_with("tls:");
-        if let Some(topic) = asked.topics.iter().find(|topic| !is_subject(topic)) {
-            return Err(invalid(format!(
-                "`{topic}` is no subject of NATS: write `plant.*.level` or `plant.>`, without spaces"
-            )));
-        }
         let keep_alive = Duration::from_secs(asked.keep_alives()[0].into());
-        let mut server =
-            Self { server: Framed::new(connection, Codec), subjects: asked.topics.clone(), keep_alive };
+        let mut server = Self { server: Framed::new(connection, Codec), pings: VecDeque::new(), keep_alive };
         if !is_encrypted {
             match server.frame(url).await? {
                 Frame::Info(info) if info["tls_required"] == true => {
@@ -118,12 +153,7 @@ impl Client {
             "auth_token": asked.token,
             "lang": "rust", "version": env!("CARGO_PKG_VERSION"), "name": "inquisitor", "protocol": 0,
         });
-        let mut request = format!("CONNECT {connect}\r\n");
-        for (number, topic) in asked.topics.iter().enumerate() {
-            request.push_str(&format!("SUB {topic} {number}\r\n"));
-        }
-        request.push_str("PING\r\n");
-        server.send(url, request).await?;
+        server.send(url, format!("CONNECT {connect}\r\nPING\r\n")).await?;
         for _ in 0..MAX_EARLY {
             match server.frame(url).await? {
                 Frame::Pong => return Ok(server),
@@ -145,6 +175,12 @@ impl Client {
     async fn send(&mut self, url: &str, lines: String) -> Result<(), Failure> {
         self.server.send(lines).await.map_err(|error| unavailable(format!("{url}: {error}")))
     }
+}
+
+/// Returns the subject that an error refuses, as in `Permissions Violation for Subscription to "plant.>"`. The server keeps
+/// the connection after such an error.
+fn refused_subject(error: &str) -> Option<&str> {
+    error.split_once("Subscription to \"")?.1.split('"').next()
 }
 
 /// Whether `topic` is a valid subject: it has no whitespace or control characters, and no empty part between

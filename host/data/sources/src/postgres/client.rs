@@ -38,6 +38,7 @@ pub(super) async fn query(
     query: Query,
     timeout: Duration,
     first_row: oneshot::Sender<()>,
+    rows: Spool,
 ) -> Result<File, Failure> {
     let mut config = Config::new();
     config.application_name("inquisitor").dbname(database::name_in(&url)?);
@@ -50,7 +51,7 @@ pub(super) async fn query(
     let server = Bounded::new(server, reads_rows.clone());
     let (mut client, connection) = config.connect_raw(server, NoTls).await.map_err(failure_of)?;
     let connection = AbortOnDropHandle::new(tokio::spawn(connection));
-    let rows = ask(&mut client, &url, &query, timeout, &reads_rows, first_row).await;
+    let rows = ask(&mut client, &url, &query, timeout, &reads_rows, first_row, rows).await;
     // The client's error only reports that the connection has closed. The connection task has the actual
     // reason.
     if rows.is_err()
@@ -69,6 +70,7 @@ async fn ask(
     timeout: Duration,
     reads_rows: &AtomicBool,
     first_row: oneshot::Sender<()>,
+    mut rows: Spool,
 ) -> Result<File, Failure> {
     let failure_of = |error| failure_of(url, &error);
     let transaction = client.build_transaction().read_only(true).start().await.map_err(failure_of)?;
@@ -89,7 +91,6 @@ async fn ask(
     let answers =
         transaction.query_raw(&statement, query.values.iter().map(Bound)).await.map_err(failure_of)?;
     let mut answers = std::pin::pin!(answers);
-    let mut rows = Spool::new()?;
     let mut first_row = Some(first_row);
     while let Some(row) = answers.try_next().await.map_err(failure_of)? {
         if let Some(first_row) = first_row.take() {

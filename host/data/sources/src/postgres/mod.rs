@@ -14,6 +14,7 @@ use crate::connector::{Connector, Kind, Output, Registration};
 use crate::context::Context;
 use crate::failure::{ReadError, problems, unavailable};
 use crate::shared::database::{self, Query};
+use crate::shared::spool::Spool;
 
 /// The `SSLRequest` message of PostgreSQL's protocol version 3, with which a client asks for TLS, and the
 /// byte with which a server agrees.
@@ -44,7 +45,9 @@ impl Connector for Postgres {
         let server =
             context.connect(encryption, query.certificates.as_deref(), query.identity.as_deref()).await?;
         let (first_row, has_first_row) = oneshot::channel();
-        let rows = client::query(server, context.url().to_owned(), query, context.request.timeout, first_row);
+        let spool = Spool::new(context.disk_slot.clone())?;
+        let rows =
+            client::query(server, context.url().to_owned(), query, context.request.timeout, first_row, spool);
         let context = &*context;
         // Wait for the first-row signal while the client is running. Checking afterwards would miss the
         // signal on a timeout, which drops the client before it returns.

@@ -19,14 +19,13 @@ pub use self::router::Router;
 use crate::connector::{Connector, Kind, Output, Registration};
 use crate::context::{Context, Request, Wanted};
 use crate::failure::{ReadError, problems, unavailable};
-use crate::shared::parse::{FEW_BYTES, parse_few};
-use crate::shared::spool::spool_parts;
+use crate::shared::parse::of_batches;
 
 /// The name by which error messages refer to the rows.
 const NAME: &str = "the pushed rows";
 
 /// The number of inquiries whose forms are remembered.
-const MAX_FORMS: NonZeroUsize = NonZeroUsize::new(1024).unwrap();
+const MAX_FORMS: NonZeroUsize = NonZeroUsize::new(16_384).unwrap();
 
 struct Push {
     /// The form of the stored rows of each inquiry. Working it out takes longer than reading a round's rows.
@@ -95,11 +94,7 @@ impl Connector for Push {
         if form.has_times && batches.len() > 1 {
             batches = without_repeats(&batches);
         }
-        if batches.iter().map(Vec::len).sum::<usize>() <= FEW_BYTES {
-            return parse_few(context, &batches.concat(), NAME, parameters).map(Output::Parsed);
-        }
-        let file = spool_parts(&context.host.threads, batches, 0).await?;
-        Ok(Output::Spooled { file, name: NAME, parameters: parameters.clone(), losses: Vec::new() })
+        of_batches(context, batches, NAME, parameters, Vec::new()).await
     }
 }
 

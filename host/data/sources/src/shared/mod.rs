@@ -3,6 +3,7 @@
 pub(crate) mod broker;
 pub(crate) mod database;
 pub(crate) mod parse;
+pub(crate) mod selections;
 pub(crate) mod spool;
 pub(crate) mod subprocess;
 pub(crate) mod tables;

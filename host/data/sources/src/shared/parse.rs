@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_model::legacy::steps::UNREADABLE_ROW;
+use inquisitor_model::loss::Loss;
 use inquisitor_os::file::Positioned as _;
 use inquisitor_resources::threads::StopOnDrop;
 use inquisitor_substrate::OpenError;
@@ -15,13 +16,15 @@ use inquisitor_substrate::parameters::ExplainedProblem;
 use inquisitor_substrate::table::Table;
 use inquisitor_values::Failure;
 
+use super::spool::spool_parts;
 use super::tables;
+use crate::connector::Output;
 use crate::context::Context;
 use crate::data::Data;
 use crate::failure::{ReadError, failed, unavailable};
 
 /// Parsing this many bytes of rows takes about as long as one switch of threads, and a file needs five of those.
-pub(crate) const FEW_BYTES: usize = 4 << 10;
+const FEW_BYTES: usize = 4 << 10;
 
 /// An open file, and how to read it.
 pub(crate) struct Input {
@@ -39,7 +42,7 @@ pub(crate) async fn parse(context: &mut Context<'_>, input: Input) -> Result<Dat
     if let Some(table) = &table {
         // Reserve disk space for the conversion. The request has no disk slot yet if the file was not known
         // to need converting until a secret in its path was resolved or its content was read.
-        context.reserve_disk().await;
+        context.disk_slot.take().await;
         let _memory = context.reserve_memory(tables::memory_mib(&file, table.format)?).await;
         file = tables::convert(file, table, context.request.convert_timeout).await?;
     }
@@ -56,15 +59,22 @@ pub(crate) async fn parse(context: &mut Context<'_>, input: Input) -> Result<Dat
     Ok(Data { bytes, stops: vec![stop], ..Data::new(rows) })
 }
 
-/// Parses at most [`FEW_BYTES`] of text on the calling thread.
-pub(crate) fn parse_few(
+/// Returns the rows of an inbox as the output of a source. A few are parsed on the calling thread.
+pub(crate) async fn of_batches(
     context: &Context<'_>,
-    text: &[u8],
-    name: &str,
+    batches: Vec<Vec<u8>>,
+    name: &'static str,
     parameters: &Parameters,
-) -> Result<Data, ReadError> {
-    let rows = read_in_memory(text, name, parameters).map_err(|error| not_opened(context, &error))?;
-    Ok(Data { bytes: text.len() as u64, ..Data::new(rows) })
+    losses: Vec<Loss>,
+) -> Result<Output, ReadError> {
+    let bytes: usize = batches.iter().map(Vec::len).sum();
+    if bytes > FEW_BYTES {
+        let file = spool_parts(&context.host.threads, batches, 0).await?;
+        return Ok(Output::Spooled { file, name, parameters: parameters.clone(), losses });
+    }
+    let rows =
+        read_in_memory(&batches.concat(), name, parameters).map_err(|error| not_opened(context, &error))?;
+    Ok(Output::Parsed(Data { bytes: bytes as u64, losses, ..Data::new(rows) }))
 }
 
 fn not_opened(context: &Context<'_>, error: &OpenError) -> ReadError {

@@ -2,12 +2,15 @@
 
 use std::fs::File;
 use std::io::{Seek as _, Write as _};
+use std::sync::Arc;
 
 use inquisitor_os::disk::AsHandle;
 use inquisitor_os::file::create_in_memory;
+use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_resources::threads::Threads;
-use inquisitor_values::Failure;
+use inquisitor_values::{Failure, TenantName};
 use tokio::io::AsyncWriteExt as _;
+use tokio::sync::OnceCell;
 
 use crate::failure::{failed, unavailable};
 
@@ -16,17 +19,36 @@ const MAX_BYTES: usize = 1 << 30;
 /// The number of bytes that are buffered before each write to the disk.
 pub(crate) const CHUNK: usize = 256 << 10;
 
+/// The slot that a request needs before it writes more than a [`CHUNK`] to the disk. A request that waits for its server
+/// has none yet, so it keeps no other request waiting. The slot is free again when the last clone is dropped.
+#[derive(Clone, Default)]
+pub(crate) struct DiskSlot(Option<Arc<(Shares, TenantName, OnceCell<Share>)>>);
+
+impl DiskSlot {
+    pub(crate) fn of(slots: Shares, tenant: TenantName) -> Self {
+        Self(Some(Arc::new((slots, tenant, OnceCell::new()))))
+    }
+
+    /// Waits for the slot, unless the request has it already.
+    pub(crate) async fn take(&self) {
+        if let Some((slots, tenant, slot)) = self.0.as_deref() {
+            slot.get_or_init(|| slots.wait(Some(tenant), 1)).await;
+        }
+    }
+}
+
 /// A temporary file to which JSON lines are appended.
 pub(crate) struct Spool {
+    slot: DiskSlot,
     file: tokio::fs::File,
     chunk: Vec<u8>,
     written: usize,
 }
 
 impl Spool {
-    pub(crate) fn new() -> Result<Self, Failure> {
+    pub(crate) fn new(slot: DiskSlot) -> Result<Self, Failure> {
         let file = tempfile::tempfile().map_err(unavailable)?;
-        Ok(Self { file: file.into(), chunk: Vec::with_capacity(CHUNK), written: 0 })
+        Ok(Self { slot, file: file.into(), chunk: Vec::new(), written: 0 })
     }
 
     /// Appends one or more rows. Each row must end with a line break.
@@ -39,6 +61,7 @@ impl Spool {
         if self.written > MAX_BYTES {
             return Err(failed(format!("there are more than {MAX_BYTES} bytes of rows; ask for less")));
         }
+        self.slot.take().await;
         check_room(&self.file)?;
         self.file.write_all(&self.chunk).await.map_err(unavailable)?;
         self.chunk.clear();

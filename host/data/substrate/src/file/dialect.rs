@@ -10,6 +10,7 @@ use super::json::JsonRows;
 use super::members::Members;
 use super::points::PointRows;
 use super::record::Record;
+use super::split::SplitRows;
 use super::time::{Clock, History};
 use super::value::{Value, is_absent};
 use super::window::Window;
@@ -163,9 +164,22 @@ enum Parser {
     Delimited(Delimited),
     Json(JsonRows),
     Points(PointRows),
+    Split(SplitRows),
 }
 
 impl RawRows {
+    pub(super) fn of_split(rows: SplitRows) -> Self {
+        Self { parser: Parser::Split(rows), preamble: 0, count: 0 }
+    }
+
+    /// The number of rows before the latest one that were not returned, because they have other labels.
+    pub(super) fn left_out(&self) -> u64 {
+        match &self.parser {
+            Parser::Split(rows) => self.count - rows.returned,
+            _ => 0,
+        }
+    }
+
     /// Reads the next row, and appends a field that joins the fields listed in `join`. Returns `false` at the
     /// end.
     #[inline]
@@ -174,6 +188,11 @@ impl RawRows {
             Parser::Delimited(rows) => rows.read(record)?,
             Parser::Json(rows) => rows.read(record)?,
             Parser::Points(rows) => rows.read(record)?,
+            Parser::Split(rows) => {
+                let next = rows.next()?;
+                self.count = next.as_ref().map_or(rows.split.rows, |next| next.number);
+                return Ok(next.map(|next| *record = next).is_some());
+            }
         };
         self.count += u64::from(is_there);
         record.number = self.count;
@@ -203,14 +222,14 @@ impl RawRows {
                 Ok(())
             }
             Parser::Json(rows) => rows.skip_alike(),
-            Parser::Points(_) => Ok(()),
+            Parser::Points(_) | Parser::Split(_) => Ok(()),
         }
     }
 
     /// Returns the columns found so far, or `None` for delimited text.
     pub(super) fn members(&mut self) -> Option<&mut Arc<Members>> {
         match &mut self.parser {
-            Parser::Delimited(_) => None,
+            Parser::Delimited(_) | Parser::Split(_) => None,
             Parser::Json(rows) => Some(&mut rows.members),
             Parser::Points(rows) => Some(&mut rows.members),
         }
@@ -220,6 +239,7 @@ impl RawRows {
     pub(super) fn skipped(&self) -> (Skipped, Option<&Record>) {
         match &self.parser {
             Parser::Delimited(rows) => (rows.skipped, rows.trailer.as_deref()),
+            Parser::Split(rows) => (rows.split.skipped, rows.split.trailer.as_ref()),
             _ => (Skipped { preamble: self.preamble, ..Skipped::default() }, None),
         }
     }

@@ -38,6 +38,7 @@ mod possible;
 mod record;
 mod records;
 mod shape;
+mod split;
 mod supplied;
 mod time;
 mod value;
@@ -50,8 +51,8 @@ pub use self::origin::Origin;
 pub use self::time::zone::time_zone;
 
 use std::fs::File;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use inquisitor_manifest::ParameterProblem;
 use inquisitor_manifest::spec::Parameters;
@@ -63,14 +64,16 @@ use self::detect::refusal::Refusal;
 use self::dialect::Dialect;
 use self::options::LayoutChoice;
 use self::records::FileRecords;
+use self::split::Split;
 use self::time::zone::Arrival;
 use crate::ahead::ReadAhead;
-use crate::batch::{ColumnInfo, Rows, Selection, Source, SourceError};
+use crate::batch::{ColumnInfo, ColumnType, Rows, Selection, Source, SourceError};
+use crate::cell::Wanted;
 use crate::description::Description;
 use crate::error::OpenError;
 use crate::layout::Layouts;
 use crate::lost::{Lost, Marker, Timeline};
-use crate::parameters::{ExplainedProblem, for_manifest};
+use crate::parameters::{ExplainedProblem, for_manifest, position_of};
 use crate::reader::Reader;
 
 /// An open file and its origin.
@@ -229,6 +232,8 @@ fn read_content(
         lost: Arc::default(),
         position: Mutex::default(),
         reads_ahead: Arc::default(),
+        is_fork: false,
+        split: Arc::default(),
     }))
 }
 
@@ -247,6 +252,26 @@ struct FileSource {
     /// The position of the latest reader in the file.
     position: Mutex<Arc<AtomicU64>>,
     reads_ahead: Arc<AtomicBool>,
+    is_fork: bool,
+    /// The column by which the first fork has selected rows, and the rows by that column if they could be split.
+    split: Arc<OnceLock<(usize, Option<Arc<Split>>)>>,
+}
+
+impl FileSource {
+    /// Returns the rows by the labels in a column, and the position of the column.
+    fn split_by(&self, name: &str) -> Option<(Arc<Split>, usize)> {
+        let columns = &self.dialect.columns;
+        let column = position_of(name, columns.iter().map(|column| column.info.name.as_str()))?;
+        // A time may depend on the rows before it.
+        if columns[column].info.kind == ColumnType::Timestamp {
+            return None;
+        }
+        let (split_column, split) = self.split.get_or_init(|| {
+            let rows = self.dialect.syntax.rows(self.content.open()).ok();
+            (column, rows.and_then(|rows| Split::of(rows, &self.dialect.join, column)).map(Arc::new))
+        });
+        if *split_column == column { Some((split.clone()?, column)) } else { None }
+    }
 }
 
 impl Source for FileSource {
@@ -259,7 +284,7 @@ impl Source for FileSource {
         *self.position.lock() = position.clone();
         let rows = self.dialect.syntax.rows(self.content.watched(position))?;
         let timeline = Timeline::new(self.lost.clone());
-        let records = FileRecords::new(
+        let mut records = FileRecords::new(
             rows,
             self.dialect.clone(),
             selection,
@@ -268,12 +293,35 @@ impl Source for FileSource {
             timeline,
             self.arrival,
         );
+        if self.is_fork
+            && selection.from_row == 0
+            && let Some((name, label)) = selection.where_equal.first()
+            && let Some((split, column)) = self.split_by(name)
+        {
+            records.narrow(split, column, &Wanted::new(label));
+        }
         let rows: Box<dyn Rows> = Box::new(Reader::new(self.columns()?, selection, records)?);
         Ok(if selection.where_equal.is_empty() {
             Box::new(ReadAhead::new(rows, self.reads_ahead.clone()))
         } else {
             rows
         })
+    }
+
+    fn fork(&self, stop: Arc<AtomicBool>) -> Option<Arc<dyn Source>> {
+        let Content { store, range, encoding, .. } = &self.content;
+        Some(Arc::new(Self {
+            content: Content { store: store.clone(), range: range.clone(), encoding: *encoding, stop },
+            dialect: self.dialect.clone(),
+            arrival: self.arrival,
+            description: Arc::new(Mutex::new(self.description.lock().clone())),
+            detected_assumptions: self.detected_assumptions,
+            lost: Arc::default(),
+            position: Mutex::default(),
+            reads_ahead: Arc::default(),
+            is_fork: true,
+            split: self.split.clone(),
+        }))
     }
 
     fn may_block(&self) -> bool {

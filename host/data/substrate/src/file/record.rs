@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use inquisitor_columns::notes::Notes;
 use inquisitor_model::cause::{Cause, Excerpt, Place, RowFault};
 use inquisitor_model::loss::PossibleValues;
+use serde::{Deserialize, Serialize};
 
 use super::fields::{Fields, Span, split_first_line};
 
@@ -118,7 +119,9 @@ impl Fault {
 }
 
 /// One record of a file, with its fields as text. Reading a field beyond the last one gives an empty text.
-#[derive(Debug, Clone, Default)]
+///
+/// It is serialized without a fault, and without what only messages need.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct Record {
     bytes: Vec<u8>,
     /// Where each field begins and ends in `bytes`.
@@ -132,12 +135,15 @@ pub(super) struct Record {
     /// For each field, whether the row gave it a value. Used only in formats with named values, such as JSON
     /// and line protocol.
     named: Option<Vec<bool>>,
+    #[serde(skip)]
     pub(super) fault: Option<Box<Fault>>,
     /// The path and the text of each field of a message that may hold a unit, even if it is no column.
     pub(super) units: Vec<(String, String)>,
     /// Whether a message in JSON has a number that is no column.
+    #[serde(skip)]
     pub(super) has_other_numbers: bool,
     /// The ids and statuses of a message that are no columns.
+    #[serde(skip)]
     pub(super) notes: Notes,
 }
 

@@ -17,6 +17,7 @@ use super::lines::malformed;
 use super::plain::{Plain, PlainRow, has_plain_numbers};
 use super::possible::Search;
 use super::record::{Fault, Record};
+use super::split::{Split, SplitRows};
 use super::time::zone::Arrival;
 use crate::batch::{ColumnType, Selection, SourceError, is_status};
 use crate::cell::{Cell, Gathering, Wanted};
@@ -27,6 +28,9 @@ use crate::reader::Records;
 
 /// The maximum length in bytes of a label that is counted. Longer texts are remarks, not labels.
 const MAX_LABEL_BYTES: usize = 256;
+
+/// A reader whose filter may select more labels than this reads the whole file.
+const MAX_MERGED: usize = 16;
 
 /// Maps each label of a column to its number of rows, and to whether the label matches a filter.
 type Labels = HashMap<Vec<u8>, (u64, bool)>;
@@ -172,6 +176,24 @@ impl FileRecords {
         }
     }
 
+    /// Reads only the rows that the first filter may select. `split` has the rows by the filter's column.
+    pub(super) fn narrow(&mut self, split: Arc<Split>, column: usize, wanted: &Wanted) {
+        let mut selected = Vec::new();
+        let mut others = Labels::new();
+        for (position, own) in split.labels.iter().enumerate() {
+            let label = own.first.trimmed(column);
+            if label.is_empty() || self.is_match(&own.first, column, wanted).unwrap_or(true) {
+                selected.push(position);
+            } else if label.len() <= MAX_LABEL_BYTES && others.len() < MAX_LABELS {
+                others.insert(label.to_vec(), (own.rows, false));
+            }
+        }
+        if selected.len() <= MAX_MERGED {
+            self.labels = vec![(column, others)];
+            self.rows = RawRows::of_split(SplitRows::new(split, &selected));
+        }
+    }
+
     #[inline]
     fn hold(&mut self, column: usize, held: Held) {
         if !self.column_states.get_mut()[column].is_label && self.held[column].replace(held).is_none() {
@@ -235,18 +257,18 @@ impl FileRecords {
 
     /// Returns whether a cell matches a filter. The cell's text is compared as a label, whatever the type of
     /// its column. If that does not match, its typed value is compared.
-    fn is_match(&self, column: usize, wanted: &Wanted) -> Result<bool, Unreadable> {
+    fn is_match(&self, record: &Record, column: usize, wanted: &Wanted) -> Result<bool, Unreadable> {
         let of = &self.dialect.columns[column];
-        let text = self.record.trimmed(column);
+        let text = record.trimmed(column);
         if !text.is_empty()
             && !self.dialect.numbers.is_null(text)
-            && wanted.is_label(&self.record.text(column), of.ignores_case)
+            && wanted.is_label(&record.text(column), of.ignores_case)
         {
             return Ok(true);
         }
-        match self.read(column) {
+        match cells::read(&self.dialect, column, record, &mut self.column_states.borrow_mut()[column]) {
             Ok(cell) => Ok(wanted.equals(&cell)),
-            Err(why) if of.is_declared || self.record.why_unreadable(column).is_some() => Err(why),
+            Err(why) if of.is_declared || record.why_unreadable(column).is_some() => Err(why),
             Err(_) => Ok(false),
         }
     }
@@ -280,24 +302,12 @@ impl FileRecords {
         }
         for (column, labels) in self.labels.drain(..) {
             let column = &self.dialect.columns[column].info.name;
-            for (label, (rows, is_selected)) in labels {
-                let label = String::from_utf8_lossy(&label).into_owned();
-                let listed = description.labels.iter().filter(|known| known.column == *column).count();
-                match description
-                    .labels
-                    .iter_mut()
-                    .find(|known| known.column == *column && known.label == label)
-                {
-                    Some(known) => {
-                        (known.rows, known.is_selected) =
-                            (known.rows.max(rows), known.is_selected || is_selected);
-                    }
-                    None if listed >= MAX_LABELS && !is_selected => {}
-                    None => {
-                        description.labels.push(Label { column: column.clone(), label, rows, is_selected });
-                    }
-                }
-            }
+            let (mut listed, others) = std::mem::take(&mut description.labels)
+                .into_iter()
+                .partition(|known| known.column == *column);
+            add_labels(&mut listed, column, labels);
+            description.labels = others;
+            description.labels.append(&mut listed);
         }
         description
             .labels
@@ -316,6 +326,10 @@ impl Records for FileRecords {
         Ok(is_there)
     }
 
+    fn left_out(&self) -> u64 {
+        self.rows.left_out()
+    }
+
     fn cell(&self, column: usize) -> Result<Cell<'_>, SourceError> {
         self.read(column).map_err(|why| malformed(self.record.line, Cause::from(why.into_fault())))
     }
@@ -327,7 +341,7 @@ impl Records for FileRecords {
         let has_label = !self.record.trimmed(column).is_empty();
         match &self.record.fault {
             Some(_) if info.kind != ColumnType::Text => return Ok(true),
-            Some(_) if has_label => return Ok(self.is_match(column, wanted).unwrap_or(true)),
+            Some(_) if has_label => return Ok(self.is_match(&self.record, column, wanted).unwrap_or(true)),
             Some(fault) => {
                 return Ok(!fault.has_all_labels || fault.loses(&info.name) || wanted.equals(&Cell::Absent));
             }
@@ -345,7 +359,7 @@ impl Records for FileRecords {
             *rows += 1;
             return Ok(*is_match);
         }
-        let is_match = match self.is_match(column, wanted) {
+        let is_match = match self.is_match(&self.record, column, wanted) {
             Ok(is_match) => is_match,
             Err(why) => {
                 self.void = Some(UnreadableRow::new(why.into_fault()));
@@ -481,6 +495,23 @@ impl Records for FileRecords {
             read.values += rows as u64;
         }
         rows
+    }
+}
+
+/// Adds the labels that a pass has found in a column to those of earlier passes, which are sorted.
+fn add_labels(listed: &mut Vec<Label>, column: &str, found: Labels) {
+    let earlier = listed.len();
+    for (label, (rows, is_selected)) in found {
+        let label = String::from_utf8_lossy(&label).into_owned();
+        match listed[..earlier].binary_search_by(|known| known.label.cmp(&label)) {
+            Ok(position) => {
+                let known = &mut listed[position];
+                known.rows = known.rows.max(rows);
+                known.is_selected |= is_selected;
+            }
+            Err(_) if listed.len() >= MAX_LABELS && !is_selected => {}
+            Err(_) => listed.push(Label { column: column.to_owned(), label, rows, is_selected }),
+        }
     }
 }
 

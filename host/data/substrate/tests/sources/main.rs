@@ -13,6 +13,7 @@ mod concatenation;
 mod dialects;
 mod exports;
 mod files;
+mod forks;
 mod messages;
 mod properties;
 mod times;

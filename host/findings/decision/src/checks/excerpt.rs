@@ -45,10 +45,15 @@ pub(super) struct Judgement {
 impl Excerpts {
     pub(super) fn new(plan: &Plan) -> Self {
         let inputs = plan.inputs_of_formulas().cloned().collect();
-        let mut blank =
-            Plan { steps: Vec::new(), points: Vec::new(), requirements: Vec::new(), inputs, ..plan.clone() };
+        let mut blank = Plan {
+            steps: Default::default(),
+            points: Vec::new(),
+            requirements: Vec::new(),
+            inputs,
+            ..plan.clone()
+        };
         // The parameters would ask for readings that an excerpt leaves out. Equal ones would make instruments duplicates.
-        for (id, instrument) in &mut blank.instruments {
+        for (id, instrument) in blank.instruments.iter_mut() {
             instrument.parameters = Parameters::from_iter([("id".to_owned(), id.as_str().into())]);
         }
         let mut names: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
@@ -90,6 +95,7 @@ impl Excerpt {
     pub(super) fn add(&mut self, step: &PlannedStep, is_at_point: bool, observed: Option<Observed>) {
         let instrument = step.action.instrument().unwrap_or(OPERATOR);
         self.observed.extend(observed.map(|observed| Observed { instrument: instrument.into(), ..observed }));
+        let after = Vec::from_iter(self.plan.steps.len().checked_sub(1));
         self.plan.steps.push(PlannedStep {
             name: step.name.clone(),
             action: Action::Observe {
@@ -97,7 +103,7 @@ impl Excerpt {
                 parameters: Parameters::new(),
                 counts: true,
             },
-            after: Vec::from_iter(self.plan.steps.len().checked_sub(1)),
+            after,
             point: is_at_point.then_some(0),
             // As in the whole procedure, the time between two steps is not in question.
             wait: Some(TimeSpan::ZERO),

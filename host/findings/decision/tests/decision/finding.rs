@@ -80,7 +80,7 @@ fn instruments_that_read_the_same_data_are_one_witness() {
 #[test]
 fn a_cold_chain_as_a_whole() {
     let mut plan = plan(&["north", "south", "door"]);
-    plan.instruments.extend(crate::common::plan(&["broken"]).instruments);
+    plan.instruments.insert("broken".into(), crate::common::plan(&["broken"]).instruments["broken"].clone());
     plan.falsification.axioms = vec![
         bounds("temperature", "Cel", -273.15, 100.0),
         rate("temperature", 2.0, 60 * SECOND),

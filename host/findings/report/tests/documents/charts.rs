@@ -73,7 +73,8 @@ fn of_many_instruments_those_that_need_attention_are_named() {
             parameters: Parameters::new(),
             counts: true,
         };
-        case.plan.steps.push(PlannedStep { name: one.step.clone(), action, ..case.plan.steps[0].clone() });
+        let step = PlannedStep { name: one.step.clone(), action, ..case.plan.steps[0].clone() };
+        case.plan.steps.push(step);
         case.observed.push(one);
     }
     case.finding = word(conclude(&case.plan, &case.observed, &[]));

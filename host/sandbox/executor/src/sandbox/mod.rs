@@ -5,6 +5,7 @@ mod grace;
 mod idle;
 mod procedure;
 mod room;
+mod seat;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -15,10 +16,11 @@ use inquisitor_attempts::rounds::Rounds;
 use inquisitor_attempts::{Listening, Shortage};
 use inquisitor_net::HANDOVER;
 use inquisitor_resources::reservation::Reservation;
+use inquisitor_resources::shares::Share;
 use inquisitor_resources::threads::Threads;
 use inquisitor_runtime::request::{Limits, Report, files_at_most};
 use inquisitor_runtime::{Plugin, Runtime, Session, reserve};
-use inquisitor_values::{Failure, InquiryId, TenantName, TimeSpan, Timestamp};
+use inquisitor_values::{Failure, InquiryId, TimeSpan, Timestamp};
 
 use self::closer::Closer;
 use self::grace::EndingCalls;
@@ -26,7 +28,8 @@ pub use self::grace::LONGEST_ENDING;
 use self::idle::{Idle, IdleSessions, Importance, OpenedWith, Owner};
 use self::procedure::LastStep;
 pub use self::room::KeptSessions;
-use self::room::{Budgets, Needs, Room};
+use self::room::{Needs, Room, Rooms};
+use self::seat::{CallSeat, Hanging};
 use crate::attempt::Attempt;
 use crate::crash_guard::CrashGuard;
 use crate::limits::{attempt_timeout, timed_out};
@@ -48,7 +51,8 @@ const MAX_LATENESS: Duration = Duration::from_secs(10);
 pub(crate) struct Sandbox {
     pub(crate) runtime: Runtime,
     pub(crate) crash_guard: CrashGuard,
-    budgets: Budgets,
+    rooms: Arc<Rooms>,
+    hanging: Hanging,
     idle: Arc<IdleSessions>,
     closer: Closer,
     turns: Turns,
@@ -61,6 +65,8 @@ pub(crate) struct Running {
     /// The memory reservation of the call. It is held until the readings are stored, because they occupy
     /// memory too.
     reservation: Reservation,
+    /// The call slot, and the open files once the call has begun.
+    pub(crate) shares: Vec<Share>,
     /// The call's turn at its devices.
     pub(crate) turn: Option<Turn>,
     /// When the plugin was called. Time spent waiting before the call does not count as the plugin's time.
@@ -82,15 +88,23 @@ impl Sandbox {
         idle_sessions: usize,
     ) -> Self {
         let closer = Closer::new(runtime.memory().clone(), threads);
+        let idle = IdleSessions::new(closer.clone());
+        let rooms = Arc::new(Rooms::new(&runtime, idle_sessions, idle.clone()));
         Self {
-            budgets: Budgets::new(&runtime, idle_sessions),
+            hanging: Hanging::new(&rooms),
+            rooms,
             runtime,
             crash_guard,
-            idle: IdleSessions::new(closer.clone()),
+            idle,
             closer,
             turns: Turns::default(),
             ending: EndingCalls::default(),
         }
+    }
+
+    /// Waits for the call's turn among those whose devices hang, if its own does. The caller must hold the result during the call.
+    pub(crate) async fn turn_among_hanging(&self, attempt: &Attempt<'_>) -> Option<Share> {
+        self.hanging.turn(&owner(attempt), &attempt.inquiry.bounds.tenant, &attempt.on_waiting).await
     }
 
     /// Waits until the call has its devices, and ends other steps' idle sessions that use them. One of those
@@ -191,6 +205,7 @@ impl Sandbox {
 
     /// Begins to close the sessions that an inquiry keeps open between its rounds.
     pub(crate) fn forget(&self, inquiry: &InquiryId) {
+        self.hanging.forget(inquiry);
         for idle in self.idle.take_all(|owner, _| owner.inquiry() == inquiry) {
             self.idle.close(idle);
         }
@@ -205,7 +220,7 @@ impl Sandbox {
     }
 
     pub(crate) fn kept_sessions(&self) -> KeptSessions {
-        self.budgets.status()
+        self.rooms.status()
     }
 
     /// Returns the setup of the step's last round, if that has left its session open.
@@ -224,7 +239,8 @@ impl Sandbox {
         let tenant = &attempt.inquiry.bounds.tenant;
         let owner = owner(attempt);
         let limits = &prepared.request.limits;
-        let _files = self.runtime.files().wait(Some(tenant), files_at_most(&prepared.setup.grants)).await;
+        let grants = &prepared.setup.grants;
+        running.shares.push(self.runtime.files().wait(Some(tenant), files_at_most(grants)).await);
         // An instrument that reads rows mostly returns a reading for each of them.
         let instance = self.idle.linear_memory(&owner).unwrap_or(plugin.description().minimum_memory);
         let expected = instance.saturating_add(prepared.data.as_ref().map_or(0, |data| data.bytes));
@@ -259,6 +275,20 @@ impl Sandbox {
         request.tape = taped.tape.clone();
         request.reservation = running.reservation.clone();
         request.cancel = cancel.clone();
+        let shares = std::mem::take(&mut running.shares);
+        let on_waiting = attempt.on_waiting.clone();
+        let seat = CallSeat::new(
+            tenant.clone(),
+            running.reservation.clone(),
+            self.rooms.clone(),
+            shares,
+            room,
+            on_waiting,
+        );
+        // A room accounts neither for the open files in a folder nor for the rows of a source.
+        if !grants.is_empty() && grants.files.is_empty() && prepared.data.is_none() {
+            request.seat = Some(seat.clone());
+        }
         let call = async move {
             match &parameters {
                 Some(parameters) if stays_open => plugin.run_again(open, request, parameters).await,
@@ -287,6 +317,11 @@ impl Sandbox {
                 (Report::failed(timed_out(timeout)), None)
             }
         };
+        let room;
+        (running.shares, room) = seat.vacate();
+        if attempt.inquiry.plan.probe_interval(attempt.step).is_some() {
+            self.hanging.note(owner, seat.long_wait_kib().filter(|_| report.result.is_err()));
+        }
         if let Some(open) = open
             && let Some(ended) = self.keep_open((attempt, prepared), open, room, &taped, running)
         {
@@ -333,7 +368,7 @@ impl Sandbox {
         } else {
             return Some(session);
         };
-        match self.find_room(&attempt.inquiry.bounds.tenant, Needs::of(&mut session), room, importance) {
+        match self.rooms.find(&attempt.inquiry.bounds.tenant, Needs::of(&mut session), room, importance) {
             Ok(room) => {
                 let until = tokio::time::Instant::now() + patience;
                 let user = User::new(attempt);
@@ -344,29 +379,11 @@ impl Sandbox {
             // Its device notices nothing, so the operator need not be told.
             Err(_) if importance == Importance::Unconnected => Some(session),
             Err(shortage) => {
-                self.budgets.note_refusal(shortage, &attempt.inquiry.id, &attempt.step.name);
+                self.rooms.note_refusal(shortage, &attempt.inquiry.id, &attempt.step.name);
                 running.shortage = Some(shortage);
                 Some(session)
             }
         }
-    }
-
-    /// Finds the room for a session, if necessary by closing less important sessions of its tenant.
-    fn find_room(
-        &self,
-        tenant: &TenantName,
-        needs: Needs,
-        earlier: Option<Room>,
-        importance: Importance,
-    ) -> Result<Room, Shortage> {
-        let mut found = self.budgets.fit(tenant, needs, earlier);
-        while found.is_err()
-            && let Some(displaced) = self.idle.take_below(tenant, importance)
-        {
-            self.idle.close(displaced);
-            found = self.budgets.fit(tenant, needs, None);
-        }
-        found
     }
 }
 

@@ -1,20 +1,25 @@
-//! The resources that a session holds while it stays open: memory, an instance of the sandbox, and file descriptors.
+//! The resources that a session holds while it stays open, or while its call waits for a device: memory, an instance of the sandbox, and file descriptors.
 //!
 //! They have budgets of their own, so that a call never waits for an open session, and never displaces one.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use inquisitor_attempts::Shortage;
 use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_runtime::{Runtime, Session};
+use inquisitor_values::TenantName;
 use parking_lot::Mutex;
+
+use super::idle::{IdleSessions, Importance};
 
 /// The shortest time between two warnings about sessions that do not fit.
 const WARNING_INTERVAL: Duration = Duration::from_secs(600);
 
 /// The budgets of all sessions that stay open.
-pub(super) struct Budgets {
+pub(super) struct Rooms {
+    idle: Arc<IdleSessions>,
     /// In KiB.
     memory: Shares,
     instances: Shares,
@@ -26,8 +31,8 @@ pub(super) struct Budgets {
 /// What one session needs.
 #[derive(Clone, Copy)]
 pub(super) struct Needs {
-    memory_kib: usize,
-    files: usize,
+    pub(super) memory_kib: usize,
+    pub(super) files: usize,
 }
 
 /// The shares of one session. It holds them during its calls too, so that a new session cannot take its place.
@@ -56,10 +61,11 @@ impl Needs {
     }
 }
 
-impl Budgets {
+impl Rooms {
     /// Creates the budgets for at most `instances` sessions.
-    pub(super) fn new(runtime: &Runtime, instances: usize) -> Self {
+    pub(super) fn new(runtime: &Runtime, instances: usize, idle: Arc<IdleSessions>) -> Self {
         Self {
+            idle,
             memory: runtime.memory().kept().clone(),
             instances: Shares::new(instances),
             files: Shares::new(runtime.files().whole() / 4),
@@ -68,8 +74,31 @@ impl Budgets {
         }
     }
 
+    /// Returns the KiB of all rooms together, and how many rooms can have a connection.
+    pub(super) fn capacity(&self) -> (usize, usize) {
+        (self.memory.whole(), self.instances.whole().min(self.files.whole()))
+    }
+
+    /// Finds the room for a session, if necessary by closing less important sessions of its tenant.
+    pub(super) fn find(
+        &self,
+        tenant: &TenantName,
+        needs: Needs,
+        earlier: Option<Room>,
+        importance: Importance,
+    ) -> Result<Room, Shortage> {
+        let mut found = self.fit(tenant, needs, earlier);
+        while found.is_err()
+            && let Some(displaced) = self.idle.take_below(tenant, importance)
+        {
+            self.idle.close(displaced);
+            found = self.fit(tenant, needs, None);
+        }
+        found
+    }
+
     /// Takes the room for a session. If the session already has a room, that room is adapted to its needs.
-    pub(super) fn fit(&self, tenant: &str, needs: Needs, earlier: Option<Room>) -> Result<Room, Shortage> {
+    fn fit(&self, tenant: &str, needs: Needs, earlier: Option<Room>) -> Result<Room, Shortage> {
         if let Some(mut room) = earlier {
             if !room.memory.resize(needs.memory_kib) {
                 return Err(Shortage::Memory);

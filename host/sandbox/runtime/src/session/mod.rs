@@ -250,11 +250,8 @@ impl Session {
 
     /// Measures the bytes of the host's memory that the session keeps until its next call. That includes the room for what
     /// its devices may send meanwhile.
-    pub fn kept_bytes(&self) -> usize {
-        let guest = self.store.data();
-        let instance = guest.addresses.kept_bytes(guest.limiter.memory() as usize);
-        let state = guest.state.as_ref().map_or(0, Vec::len);
-        instance + guest.limiter.table_bytes() as usize + state + guest.wasi.inputs.capacity()
+    pub fn kept_bytes(&mut self) -> usize {
+        self.store.data_mut().footprint().bytes()
     }
 
     /// Returns whether the instrument is connected to a device that sends by itself.
@@ -312,6 +309,7 @@ impl Session {
         self.fuel = 0;
         let guest = self.store.data_mut();
         guest.limiter.reservation = Reservation::default();
+        guest.seat = None;
         // The rows may be large, and do not count as the session's memory.
         guest.substrate = None;
         end

@@ -78,7 +78,7 @@ async fn a_small_guest_cannot_return_a_large_result() {
 #[tokio::test]
 async fn a_memory_that_cannot_be_measured_counts_in_full() {
     let component = with_core_module(&guest("hostile"), "(module (memory 160))");
-    let session = runtime().load(&component).await.unwrap().open(request()).await.unwrap();
+    let mut session = runtime().load(&component).await.unwrap().open(request()).await.unwrap();
     assert!(session.kept_bytes() > 10 * MIB);
 }
 

@@ -15,8 +15,9 @@ use inquisitor_journal::sites::Site;
 use inquisitor_manifest::plan::{Plan, PlannedInstrument};
 use inquisitor_manifest::spec::{ReceiverKind, Route};
 use inquisitor_policy::{Bounds, Origin, SECRET_PREFIX, Tenant};
-use inquisitor_values::{TenantName, Timestamp};
+use inquisitor_values::{TenantName, Timestamp, WatchId};
 
+use crate::capacity::Demand;
 use crate::queries::plan::from_plan;
 use crate::queries::{receivers, watches};
 use crate::quota;
@@ -25,13 +26,14 @@ use crate::written_secrets::{self, Secrets};
 
 /// Decides whether an inquiry may be submitted for `tenant`. The checks run in this order:
 /// 1. the role;
-/// 2. the tenant's policy (kind, plugins, capabilities, files, secrets, limits, steps), its quota, and the
-///    operator's configuration;
+/// 2. the tenant's policy (kind, plugins, capabilities, files, secrets, limits, steps), its quota, the
+///    operator's configuration, and the host's memory;
 /// 3. the rate of submissions.
 ///
 /// The error lists all violations, and the commands that would resolve them.
 ///
 /// `written` has the secrets that the submission will save. `bytes` is the size of the submission, which counts towards the tenant's storage usage.
+/// `is_edit` says that the plan replaces the running watch of its id.
 pub(super) async fn admit(
     app: &App,
     principal: &Principal,
@@ -39,10 +41,12 @@ pub(super) async fn admit(
     plan: &Plan,
     written: &Secrets,
     bytes: usize,
+    is_edit: bool,
 ) -> Result<(Permit, Bounds)> {
     let action = Action::InquirySubmit;
     let permit = app.gate.permit(principal, action, &plan.manifest_id, Some(tenant)).await?;
-    let (bounds, obstacles) = examine(app, principal, tenant, plan, written, bytes).await?;
+    let demand = demand(app, tenant, plan, is_edit).await?;
+    let (bounds, obstacles) = examine(app, principal, tenant, plan, written, bytes, demand.as_ref()).await?;
     if !obstacles.violations.is_empty() {
         let reasons: Vec<String> = obstacles.violations.iter().map(ToString::to_string).collect();
         let detail = format!("not allowed by {}: {}", obstacles.who(tenant), reasons.join("; "));
@@ -51,7 +55,16 @@ pub(super) async fn admit(
     }
     app.gate.count_submission(tenant)?;
     app.quotas.add(tenant, 1, bytes as u64);
+    if let Some(demand) = demand {
+        app.capacity.add(demand).await;
+    }
     Ok((permit, bounds))
+}
+
+async fn demand(app: &App, tenant: &TenantName, plan: &Plan, is_edit: bool) -> Result<Option<Demand>> {
+    let replaced =
+        if is_edit { app.conductor.running_of(&WatchId::new(tenant, &plan.manifest_id))? } else { None };
+    Demand::of(&app.conductor, tenant, plan, replaced).await
 }
 
 /// Adds `bytes` to a tenant's storage usage, or returns an error if the tenant has reached its quota.
@@ -85,7 +98,8 @@ pub(super) async fn review(
     written: &Secrets,
     bytes: usize,
 ) -> Result<Obstacles> {
-    Ok(examine(app, principal, tenant, plan, written, bytes).await?.1)
+    let demand = demand(app, tenant, plan, true).await?;
+    Ok(examine(app, principal, tenant, plan, written, bytes, demand.as_ref()).await?.1)
 }
 
 /// Returns every obstacle that would make the host refuse the plan, together with the bounds of its inquiry.
@@ -99,6 +113,7 @@ async fn examine(
     plan: &Plan,
     written: &Secrets,
     bytes: usize,
+    demand: Option<&Demand>,
 ) -> Result<(Bounds, Obstacles)> {
     let mut found = find_tenant(&app.conductor.registry(), tenant)?.clone();
     let plan = &*plan.at_this_host();
@@ -128,6 +143,9 @@ async fn examine(
     }
     let mut all = obstacles(app, &found, plan, bytes as u64);
     all.append(&mut strays);
+    if let Some(demand) = demand {
+        all.extend(app.capacity.obstacle(&app.conductor, demand).await?);
+    }
     let known = receivers::seen(app, principal, tenant).await?;
     for name in plan.receivers().iter().filter_map(Route::name) {
         if !known.iter().any(|one| one.name == name && one.value.receiver.kind != ReceiverKind::Heartbeat) {

@@ -159,7 +159,7 @@ async fn edit(app: &App, watch: &Summary, files: &BTreeSet<String>) -> Result<()
     check_unattended(&plan)?;
     let principal = Principal::new(EDITOR, Role::Operator, &format!("files-{}", uuid::Uuid::now_v7()))
         .because("A pattern of the watch matches a new file.")?;
-    let (permit, bounds) = admit(app, &principal, &watch.tenant, &plan, &Secrets::new(), 0).await?;
+    let (permit, bounds) = admit(app, &principal, &watch.tenant, &plan, &Secrets::new(), 0, true).await?;
     let succession = Succession::Continuation(takeover(app, &before, &plan).await?);
     let mut submission = submission(app, &before, plan, succession).await?;
     submission.bounds = bounds;

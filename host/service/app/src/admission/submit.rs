@@ -77,7 +77,8 @@ pub fn submit<'a>(
                 .map(drop)?;
             return repeat(app, earlier, &files, &inputs).await;
         }
-        let (permit, bounds) = admit(app, principal, &tenant, &plan, &secrets, bytes).await?;
+        let is_edit = !matches!(replaces, Replaces::Nothing);
+        let (permit, bounds) = admit(app, principal, &tenant, &plan, &secrets, bytes, is_edit).await?;
         let succession = succession(app, &WatchId::new(&tenant, &plan.manifest_id), &plan, replaces).await?;
         // The history of a declared file is kept where the file comes from.
         if matches!(succession, Some(Succession::Takeover(_))) && !matches!(origin, Origin::Declared { .. }) {

@@ -132,16 +132,16 @@ pub(crate) async fn users(app: &App, principal: &Principal, plugin: &Plugin) -> 
     let mut running = watches::running(app, principal.sees().or(owner.as_ref())).await?;
     running.retain(|watch| principal.has_watch(&watch.manifest_id));
     for Summary { id, name, tenant, .. } in running {
-        let mut used = from_plan(app, &id, |plan| plan.instruments).await?.unwrap_or_default();
-        used.retain(|_, one| one.plugin == plugin.name);
-        if used.is_empty() {
+        let instruments = from_plan(app, &id, |plan| plan.instruments).await?.unwrap_or_default();
+        let mut used = instruments.values().filter(|one| one.plugin == plugin.name).peekable();
+        if used.peek().is_none() {
             continue;
         }
-        let other = used.into_values().find(|instrument| instrument.digest != plugin.digest.as_str());
+        let other = used.find(|instrument| instrument.digest != plugin.digest.as_str());
         let outdated = other.map(|one| Outdated {
             inquiry: id.to_string(),
             name,
-            version: one.version,
+            version: one.version.clone(),
             ..Outdated::default()
         });
         found.push(User { tenant, outdated });

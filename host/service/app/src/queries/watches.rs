@@ -75,6 +75,7 @@ pub async fn without_replaced(app: &App, listed: Vec<InquirySummary>) -> Result<
 pub async fn retired(app: &App, watch: &Summary) -> Result<BTreeMap<InstrumentId, PlannedInstrument>> {
     let all = Revisions::of(app.conductor.as_ref(), &watch.id, &(Timestamp::MIN..Timestamp::MAX)).await?;
     let earlier = all.earlier.iter().flat_map(|one| &one.plan.instruments);
-    let removed = earlier.filter(|(id, _)| !all.newest.plan.instruments.contains_key(*id));
-    Ok(removed.map(|(id, instrument)| (id.clone(), instrument.clone())).collect())
+    let removed =
+        BTreeMap::from_iter(earlier.filter(|(id, _)| !all.newest.plan.instruments.contains_key(*id)));
+    Ok(removed.into_iter().map(|(id, instrument)| (id.clone(), instrument.clone())).collect())
 }

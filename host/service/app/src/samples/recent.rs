@@ -7,7 +7,6 @@ use std::sync::Arc;
 use inquisitor_access::error::Result;
 use inquisitor_conductor::Summary;
 use inquisitor_manifest::plan::Plan;
-use inquisitor_manifest::spec::Substrate;
 use inquisitor_sources::RecentMessage;
 
 use super::probes::{ProbeIds, distinct, ids_among};
@@ -44,7 +43,7 @@ pub struct Unwatched {
 
 /// The instruments that get the same messages, by id.
 struct Connection {
-    is_push: bool,
+    subscription: Option<Arc<str>>,
     selectors: BTreeMap<String, Option<Selector>>,
 }
 
@@ -55,20 +54,19 @@ impl Connection {
             let Some(source) = plan.source_of(instrument).filter(|source| source.is_read_once()) else {
                 continue;
             };
-            let is_push = matches!(source, Substrate::Push { .. });
-            let key = (source.authority(), source.parameters().get("topics").map(ToString::to_string));
-            let connection = all.entry(key).or_insert_with(|| Self { is_push, selectors: BTreeMap::new() });
+            let subscription = RecentMessage::subscription_of(source);
+            let connection =
+                all.entry(subscription.clone()).or_insert(Self { subscription, selectors: BTreeMap::new() });
             connection.selectors.insert(id.to_string(), Selector::of(&instrument.parameters));
         }
         all.into_values().collect()
     }
 
-    /// Returns the rows of each message that has reached a sensor, the latest first.
-    fn rows(&self, sensor: &str, messages: &[RecentMessage]) -> Vec<Vec<Sample>> {
-        let subscriber = if self.is_push { None } else { Some(sensor) };
+    /// Returns the rows of each message of this connection, the latest first.
+    fn rows(&self, messages: &[RecentMessage]) -> Vec<Vec<Sample>> {
         let mut all = Vec::new();
         let mut count = 0;
-        for message in messages.iter().filter(|message| message.subscriber.as_deref() == subscriber) {
+        for message in messages.iter().filter(|message| message.subscription == self.subscription) {
             let rows = rows::received(&message.body, message.received);
             count += rows.len();
             all.push(rows);
@@ -80,12 +78,12 @@ impl Connection {
     }
 
     fn mixed(&self, sensor: &str, messages: &[RecentMessage]) -> Option<Vec<MixedProbe>> {
-        probes_read_by(self.selectors.get(sensor)?.as_ref()?, &self.rows(sensor, messages))
+        probes_read_by(self.selectors.get(sensor)?.as_ref()?, &self.rows(messages))
     }
 
     /// Returns the ids of the sensors that read several probes. This decodes the messages once for all sensors.
     fn all_mixed(&self, messages: &[RecentMessage]) -> Option<Vec<String>> {
-        let rows = self.rows(self.selectors.keys().next()?, messages);
+        let rows = self.rows(messages);
         let samples = distinct(rows.clone());
         let mut mixed = Vec::new();
         for (id, selector) in &self.selectors {
@@ -104,7 +102,7 @@ impl Connection {
         let neighbour = self.selectors.keys().next()?.clone();
         let mut watched = BTreeSet::from_iter(selectors.iter().map(|one| one.ids()));
         let fields: BTreeSet<String> = watched.iter().flat_map(ProbeIds::fields).map(str::to_owned).collect();
-        let mut rows = self.rows(&neighbour, messages);
+        let mut rows = self.rows(messages);
         for sample in rows.iter_mut().flatten() {
             sample.further_ids.extend(sample.cells.iter().filter_map(|(name, _)| fields.get(name)).cloned());
         }

@@ -121,7 +121,6 @@ impl Reader {
 pub async fn unread(app: &App, watch: &Summary, sensor: &str) -> Result<Option<Unread>> {
     let name = watch.watch();
     let mut messages = app.execution.executor.sources().recent_messages().of(&name);
-    messages.retain(|message| message.subscriber.as_deref().is_none_or(|subscriber| subscriber == sensor));
     if messages.is_empty() {
         return Ok(None);
     }
@@ -131,13 +130,15 @@ pub async fn unread(app: &App, watch: &Summary, sensor: &str) -> Result<Option<U
         let source = plan.source_of(instrument).filter(|source| source.is_read_once())?;
         let types = source.parameters().get("types")?.as_object()?;
         let times = types.iter().filter(|(_, kind)| *kind == "timestamp");
-        Some(Reader {
+        let reader = Reader {
             parameters: instrument.parameters.clone(),
             declared_times: times.map(|(name, _)| name.clone()).collect(),
             zone: zone_of(source.parameters().get("time_zone")),
-        })
+        };
+        Some((reader, RecentMessage::subscription_of(source)))
     });
-    let Some(reader) = reader.await?.flatten() else { return Ok(None) };
+    let Some((reader, subscription)) = reader.await?.flatten() else { return Ok(None) };
+    messages.retain(|message| message.subscription == subscription);
     off_thread(move || reader.unread_in(&messages)).await
 }
 
@@ -154,7 +155,7 @@ mod tests {
             zone: TimeZone::UTC,
         };
         let received = Timestamp::from_nanos(1_772_442_000_000_000_000);
-        reader.unread_in(&[RecentMessage { subscriber: None, body: message.as_bytes().into(), received }])
+        reader.unread_in(&[RecentMessage { subscription: None, body: message.as_bytes().into(), received }])
     }
 
     #[test]

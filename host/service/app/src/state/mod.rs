@@ -21,6 +21,7 @@ use inquisitor_executor::{LeaseWorker, LocalExecutor};
 use inquisitor_notices::{PagesAddress, Sender};
 use inquisitor_resources::blocking::spawn_blocking;
 
+use crate::capacity::Capacity;
 use crate::config::ServerConfig;
 use crate::hub::Hub;
 use crate::metrics::Metrics;
@@ -47,6 +48,7 @@ pub struct App {
     pub gate: Gate,
     /// How much each tenant has stored.
     pub(crate) quotas: Arc<Quotas>,
+    pub(crate) capacity: Capacity,
     /// The installed plugins, and uploads.
     pub plugins: Plugins,
     /// The parts that run inquiries.

@@ -51,7 +51,7 @@ pub fn plan(name: &str, steps: usize) -> Plan {
         site: None,
         kind: None,
         tags: Vec::new(),
-        instruments: BTreeMap::new(),
+        instruments: Default::default(),
         steps: (0..steps).map(step).collect(),
         substrate: None,
         execution: Execution::default(),

@@ -51,12 +51,12 @@ pub(super) fn plan(world: &World, blob: &Digest, edits: usize) -> Plan {
     }
     let mut plan = inquisitor_testing::plan(", probeInterval: 1min", &sections);
     plan.manifest_id = format!("world-{}", world.seed);
-    for (id, instrument) in &mut plan.instruments {
+    for (id, instrument) in plan.instruments.iter_mut() {
         instrument.digest.clone_from(blob);
         match world.delivery {
             Delivery::Polled => {}
             Delivery::Pushed => {
-                instrument.only_reads_pushed_rows = true;
+                instrument.only_reads_rows = true;
                 instrument.parameters.insert("where".to_owned(), serde_json::json!({ "sensor": id }));
                 instrument.source = Some(Substrate::Push { parameters: Default::default() });
             }

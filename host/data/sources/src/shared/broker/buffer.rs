@@ -15,9 +15,6 @@ use super::message::Delivery;
 
 /// The memory for buffered messages that each tenant is guaranteed, in KiB.
 pub(crate) const MIN_MESSAGE_KIB: usize = 4 << 10;
-/// The memory, in KiB, that a listener reserves for one batch of rows when it starts. Other listeners cannot take
-/// this memory later.
-pub(super) const RESERVED: usize = 128;
 /// A batch takes no further message once it has this many bytes. Each batch is one Raft entry.
 const FULL_BATCH: usize = 512 << 10;
 
@@ -32,9 +29,6 @@ pub(super) struct Buffer {
     /// The ongoing loss while the host is not listening, or while the messages that the broker kept are still
     /// arriving. It is recoverable if the broker is expected to keep the messages.
     outage: Option<Loss>,
-    /// The number of messages that the broker may still deliver from its queue before the host must assume
-    /// that the queue overflowed.
-    queue_left: u64,
     /// Whether every message so far was durable, which means that the broker would have kept it during an
     /// outage. `None` before the first message.
     is_durable: Option<bool>,
@@ -45,21 +39,19 @@ pub(super) struct Buffer {
 }
 
 /// Rows as JSON Lines, with the host memory that is reserved for them.
-#[derive(Default)]
 pub(super) struct Batch {
     pub(super) rows: String,
+    /// When the first and the last of the rows arrived.
+    arrived: (Timestamp, Timestamp),
     memory: Vec<Share>,
 }
 
 impl Batch {
-    /// `is_first` tells whether the batch may use the memory that its listener has [reserved](RESERVED).
-    fn add(&mut self, lines: &str, is_first: bool, memory: &Shares, tenant: &TenantName) -> bool {
+    fn add(&mut self, lines: &str, memory: &Shares, tenant: &TenantName) -> bool {
         if self.rows.len() + lines.len() > self.rows.capacity() {
             let more = lines.len().max(self.rows.len() / 2).div_ceil(1024);
-            if !is_first || self.rows.len() / 1024 + more > RESERVED {
-                let Ok(share) = memory.take(Some(tenant), more, "KiB") else { return false };
-                self.memory.push(share);
-            }
+            let Ok(share) = memory.take(Some(tenant), more, "KiB") else { return false };
+            self.memory.push(share);
             self.rows.reserve_exact(more * 1024);
         }
         self.rows.push_str(lines);
@@ -105,9 +97,20 @@ impl Buffer {
         if let Some(delivery) = heard.delivery.filter(|delivery| !delivery.is_retained) {
             self.learn(delivery);
         }
-        heard.losses.into_iter().for_each(|loss| loss.append_to(&mut self.losses));
-        if !self.add(&heard.rows.lines, memory, tenant) {
-            Loss::new(Part::Message, now, now, Cause::NoRoom).append_to(&mut self.losses);
+        heard.losses.into_iter().for_each(|loss| self.add_loss(loss));
+        if !self.add(&heard.rows.lines, now, memory, tenant) {
+            self.add_loss(Loss::new(Part::Message, now, now, Cause::NoRoom));
+        }
+    }
+
+    pub(super) fn add_loss(&mut self, loss: Loss) {
+        loss.append_to(&mut self.losses);
+    }
+
+    /// Reports the rows that are not committed yet as lost, and drops them.
+    pub(super) fn lose_rows(&mut self) {
+        for Batch { arrived: (from, until), .. } in self.take_rows() {
+            self.add_loss(Loss::new(Part::Message, from, until, Cause::NoRoom));
         }
     }
 
@@ -119,22 +122,26 @@ impl Buffer {
             let expiry = delivery.expiry.map(|seconds| TimeSpan::from_secs(seconds.into()));
             self.expiry = self.expiry.into_iter().chain(expiry).min();
         }
-        self.queue_left = self.queue_left.saturating_sub(1);
-        if let Some(outage) =
-            self.outage.as_mut().filter(|outage| outage.is_recoverable && self.queue_left == 0)
-        {
+    }
+
+    /// Notes that the broker has delivered as many kept messages as its queue holds, so it may have dropped others.
+    pub(super) fn overflowed(&mut self) {
+        if let Some(outage) = self.outage.as_mut().filter(|outage| outage.is_recoverable) {
             outage.is_recoverable = false;
             outage.cause = Cause::QueueFull;
         }
     }
 
     /// Returns false if the host has no memory for the lines.
-    fn add(&mut self, lines: &str, memory: &Shares, tenant: &TenantName) -> bool {
+    fn add(&mut self, lines: &str, now: Timestamp, memory: &Shares, tenant: &TenantName) -> bool {
         if lines.is_empty() {
             return true;
         }
-        let mut batch = self.batches.pop_back_if(|last| last.rows.len() < FULL_BATCH).unwrap_or_default();
-        let is_added = batch.add(lines, self.batches.is_empty(), memory, tenant);
+        let open = self.batches.pop_back_if(|last| last.rows.len() < FULL_BATCH);
+        let mut batch =
+            open.unwrap_or(Batch { rows: String::new(), arrived: (now, now), memory: Vec::new() });
+        let is_added = batch.add(lines, memory, tenant);
+        batch.arrived.1 = now;
         if !batch.rows.is_empty() {
             self.batches.push_back(batch);
         }
@@ -178,14 +185,9 @@ impl Buffer {
         self.outage.as_ref().map(|outage| outage.from)
     }
 
-    /// Records that a new subscription began at `now`. A recoverable outage does not end until the resumed
-    /// session has delivered its queued messages.
-    pub(super) fn connected(&mut self, now: Timestamp, is_resumed: bool, max_queued: u64) {
-        self.queue_left = max_queued;
-        if !(is_resumed && self.outage.as_ref().is_some_and(|outage| outage.is_recoverable)) {
-            self.give_up_recovery();
-            self.end_outage(now);
-        }
+    /// Returns whether there is an outage whose messages the broker is expected to deliver.
+    pub(super) fn is_recovering(&self) -> bool {
+        self.outage.as_ref().is_some_and(|outage| outage.is_recoverable)
     }
 
     /// Marks the outage as unrecoverable: the broker is not expected to deliver the messages that were
@@ -288,13 +290,8 @@ mod tests {
         let mut buffer = Buffer::default();
         let memory = memory();
         buffer.push(heard("a", false), Timestamp::from_nanos(1), &memory, &"acme".into());
-        let others = memory.take(Some("acme"), MIN_MESSAGE_KIB, "KiB").unwrap();
-        buffer.push(
-            heard(&"x".repeat(RESERVED << 11), false),
-            Timestamp::from_nanos(3),
-            &memory,
-            &"acme".into(),
-        );
+        let others = memory.take(Some("acme"), MIN_MESSAGE_KIB - 1, "KiB").unwrap();
+        buffer.push(heard(&"x".repeat(2048), false), Timestamp::from_nanos(3), &memory, &"acme".into());
         drop(others);
         let uncommitted = buffer.take_rows();
         buffer.push(heard("b", false), Timestamp::from_nanos(4), &memory, &"acme".into());
@@ -317,7 +314,6 @@ mod tests {
             buffer.disconnected(Timestamp::from_nanos(2), cut(), true);
             assert_eq!(take(&mut buffer, Timestamp::from_nanos(5)).1, [(2, 5, is_recoverable)]);
             buffer.acknowledge();
-            buffer.connected(Timestamp::from_nanos(7), true, 9);
             buffer.end_outage(Timestamp::from_nanos(7));
             assert_eq!(
                 take(&mut buffer, Timestamp::from_nanos(8)).1,
@@ -362,7 +358,6 @@ mod tests {
             first.disconnected(Timestamp::EPOCH, cut(), true);
             let away = Timestamp::from_nanos(away);
             for mut buffer in [first, next] {
-                buffer.connected(away, true, 9);
                 buffer.push(expiring(1), away, &memory(), &"acme".into());
                 buffer.end_outage(away);
                 assert_eq!(take(&mut buffer, away).1, losses);
@@ -371,17 +366,12 @@ mod tests {
     }
 
     #[test]
-    fn as_many_kept_messages_as_the_queue_holds_may_not_be_all() {
-        for (kept, losses) in [(2, 0), (3, 1)] {
-            let mut buffer = Buffer::default();
-            buffer.push(heard("a", true), Timestamp::from_nanos(1), &memory(), &"acme".into());
-            buffer.disconnected(Timestamp::from_nanos(2), cut(), true);
-            buffer.connected(Timestamp::from_nanos(7), true, 3);
-            (0..kept).for_each(|_| {
-                buffer.push(heard("a", true), Timestamp::from_nanos(7), &memory(), &"acme".into());
-            });
-            buffer.end_outage(Timestamp::from_nanos(8));
-            assert_eq!(take(&mut buffer, Timestamp::from_nanos(9)).1.len(), losses);
-        }
+    fn an_outage_is_a_loss_if_the_queue_may_have_overflowed() {
+        let mut buffer = Buffer::default();
+        buffer.push(heard("a", true), Timestamp::from_nanos(1), &memory(), &"acme".into());
+        buffer.disconnected(Timestamp::from_nanos(2), cut(), true);
+        buffer.overflowed();
+        buffer.end_outage(Timestamp::from_nanos(8));
+        assert_eq!(take(&mut buffer, Timestamp::from_nanos(9)).1, [(2, 8, false)]);
     }
 }

@@ -8,10 +8,11 @@ use inquisitor_manifest::spec::Substrate;
 use inquisitor_values::{Failure, InquiryId};
 
 use super::listen::{listen, settings};
-use super::listener::{Listeners, delete_session};
+use super::listener::Listeners;
 use super::parameters::Topics;
 use super::protocol::Protocol;
-use crate::connector::{Connector, Kind, Output, Session};
+use super::session::delete_session;
+use crate::connector::{Connector, Kind, LeftSession, Output};
 use crate::context::{Context, Leaving};
 use crate::failure::ReadError;
 
@@ -33,7 +34,7 @@ impl<P: Protocol> Connector for Broker<P> {
     }
 
     fn check(source: &Substrate) -> Result<(), Vec<ParameterProblem>> {
-        Topics::of_source(source.parameters(), P::PARAMETERS, Vec::new()).map(drop)
+        Topics::of_source(source.parameters(), P::PARAMETERS, None).map(drop)
     }
 
     async fn read(&self, context: &mut Context<'_>) -> Result<Output, ReadError> {
@@ -56,8 +57,8 @@ impl<P: Protocol> Connector for Broker<P> {
         self.listeners.pass_on(from, to);
     }
 
-    fn sessions(&self, inquiry: &InquiryId) -> Vec<Session> {
-        self.listeners.sessions(inquiry)
+    async fn end(&self, inquiry: &InquiryId) -> Vec<LeftSession> {
+        self.listeners.end::<P>(inquiry).await
     }
 
     async fn delete_session(&self, context: &mut Context<'_>, client_id: &str) -> Result<(), Failure> {

@@ -89,24 +89,20 @@ impl Decode for Decoder {
     }
 }
 
-/// A decoder that also keeps each new message among the recent ones of its watch.
-pub(super) struct Noting {
-    pub(super) decoder: Arc<dyn Decode>,
+/// Keeps each new message among the recent ones of a watch.
+#[derive(Clone)]
+pub(crate) struct Noting {
     pub(super) recent: Arc<RecentMessages>,
     pub(super) watch: WatchId,
-    pub(super) instrument: Arc<str>,
+    /// See [`RecentMessage::subscription`](crate::RecentMessage::subscription).
+    pub(super) subscription: Option<Arc<str>>,
 }
 
-impl Decode for Noting {
-    fn decode(&self, message: &Message, arrival: Arrival) -> Result<Rows, MessageProblem> {
+impl Noting {
+    pub(super) fn note(&self, message: &Message, at: Timestamp) {
         if let Some(body) = message.payload.as_ref().filter(|_| !message.delivery.is_retained) {
-            self.recent.note(&self.watch, Some(self.instrument.clone()), body, arrival.at);
+            self.recent.note(&self.watch, self.subscription.clone(), body, at);
         }
-        self.decoder.decode(message, arrival)
-    }
-
-    fn file_parameters(&self) -> Parameters {
-        self.decoder.file_parameters()
     }
 }
 

@@ -3,9 +3,11 @@
 
 use std::time::Duration;
 
-use inquisitor_net::{Encryption, Grants, Stream};
+use inquisitor_net::{Encryption, Grants, Stream, Trust};
 use inquisitor_resources::threads::Threads;
 use inquisitor_values::Failure;
+
+use super::parameters::Topics;
 
 #[derive(Clone)]
 pub(crate) struct Endpoint {
@@ -25,6 +27,19 @@ pub(crate) struct Endpoint {
 impl Endpoint {
     pub(crate) async fn connect(&self, timeout: Duration) -> Result<Box<dyn Stream>, Failure> {
         inquisitor_net::connect(self.grants.clone(), &self.authority, self.encryption, timeout).await
+    }
+
+    /// Returns a digest of all that two subscribers must have in common to share a connection. It stays in memory, because
+    /// it covers the password.
+    pub(super) fn login(&self, asked: &Topics) -> String {
+        let is_encrypted = !matches!(self.encryption, Encryption::None);
+        let trust = self.grants.trust.iter().find(|trust| trust.to().eq_ignore_ascii_case(&self.authority));
+        let server = (self.authority.to_lowercase(), is_encrypted, &self.websocket, trust.map(Trust::digest));
+        // A second connection with the same client id would disconnect the first.
+        let settings =
+            if asked.fixed_id.is_some() { None } else { Some((asked.keep_alive, asked.max_queued)) };
+        let all = serde_json::json!([server, asked.user, asked.token, asked.fixed_id, settings]);
+        inquisitor_manifest::digest(all.to_string().as_bytes())
     }
 
     /// Returns the error message for a broker that accepts the connection and then sends nothing.

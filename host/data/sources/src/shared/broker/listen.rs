@@ -3,27 +3,27 @@
 
 use std::collections::HashMap;
 use std::fs::File;
-use std::sync::Arc;
 
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::legacy::losses::sentence;
 use inquisitor_model::loss::Loss;
-use inquisitor_substrate::message::ExpectedUnit;
 use inquisitor_values::Failure;
 use serde_json::Value;
 
 use super::decode::{Noting, RowsSoFar};
 use super::endpoint::Endpoint;
 use super::listener::Listeners;
-use super::parameters::{NAME, Topics};
+use super::parameters::{NAME, Topics, is_shared};
 use super::protocol::Protocol;
 use super::subscription::Subscription;
 use super::window;
 use crate::connector::{Output, scheme};
-use crate::context::{Context, Leaving, Request, Wanted};
+use crate::context::{Context, Request, Wanted};
 use crate::failure::{ReadError, failed, invalid, invalid_at, problems, unavailable};
-use crate::shared::spool::Spool;
+use crate::recent::RecentMessage;
+use crate::shared::parse::of_batches;
+use crate::shared::spool::DiskSlot;
 
 /// Returns whether the host keeps listening to the broker between the rounds of a step. The host does not
 /// keep listening if the manifest sets `rows`, because that parameter asks only for a sample of the messages.
@@ -39,27 +39,21 @@ pub(crate) async fn listen<P: Protocol>(
 ) -> Result<Output, ReadError> {
     let is_of_instrument = context.request.source.is_of_instrument();
     let (endpoint, asked) = settings::<P>(context)?;
-    if asked.fixed_id.is_some() {
-        refuse_shared_id(&context.request.inquiry.plan)?;
-    }
     if asked.topics.iter().any(|topic| is_shared(topic)) {
         refuse_shared_group(&context.request.inquiry.plan, context.request.source)?;
     }
-    let (file, losses) = match context.request.wanted {
-        Wanted::Rows(round) => messages::<P>(context, listeners, &endpoint, &asked, round).await?,
-        Wanted::Access => {
-            // The self-test of an instrument checks only its parameters. With a fixed client id, a test would
-            // disconnect the inquiry that this one takes over from.
-            if !is_of_instrument && asked.fixed_id.is_none() {
-                Subscription::<P>::open(&endpoint, &asked, None).await?;
-            }
-            (Spool::new()?.finish().await?, Vec::new())
+    let Wanted::Rows(round) = context.request.wanted else {
+        // The self-test of an instrument checks only its parameters. With a fixed client id, a test would
+        // disconnect the inquiry that this one takes over from.
+        if !is_of_instrument && asked.fixed_id.is_none() {
+            Subscription::<P>::open(&endpoint, &asked).await?;
         }
+        return of_batches(context, Vec::new(), NAME, &asked.decoder.file_parameters(), Vec::new()).await;
     };
-    Ok(Output::Spooled { file, name: NAME, parameters: asked.decoder.file_parameters(), losses })
+    messages::<P>(context, listeners, &endpoint, &asked, round).await
 }
 
-/// A broker disconnects a client when another one logs in with its id, and each instrument has its own connection.
+/// A broker disconnects a client when another one logs in with its id, and each window has its own connection.
 fn refuse_shared_id(plan: &Plan) -> Result<(), Failure> {
     let mut users = HashMap::new();
     for (name, instrument) in &plan.instruments {
@@ -76,10 +70,6 @@ fn refuse_shared_id(plan: &Plan) -> Result<(), Failure> {
         }
     }
     Ok(())
-}
-
-fn is_shared(topic: &str) -> bool {
-    topic.starts_with("$share/") || topic.starts_with("$queue/")
 }
 
 /// A broker gives each message of a shared subscription to only one client, and each instrument of a watch is a client.
@@ -110,25 +100,24 @@ fn refuse_shared_group(plan: &Plan, own: &Substrate) -> Result<(), Failure> {
 
 /// Returns the broker and the topics of the source that is being read.
 pub(super) fn settings<P: Protocol>(context: &mut Context<'_>) -> Result<(Endpoint, Topics), Failure> {
-    if context.request.source.is_of_instrument() {
-        P::of_instrument(context)
-    } else {
-        of_source::<P>(context)
-    }
+    let is_of_instrument = context.request.source.is_of_instrument();
+    let (endpoint, asked) =
+        if is_of_instrument { P::of_instrument(context) } else { of_source::<P>(context) }?;
+    asked.topics.iter().try_for_each(|filter| P::check_filter(filter))?;
+    Ok((endpoint, asked))
 }
 
 fn of_source<P: Protocol>(context: &mut Context<'_>) -> Result<(Endpoint, Topics), Failure> {
-    let Request { inquiry, step, .. } = context.request;
+    let Request { inquiry, step, source, .. } = context.request;
     let planned = inquiry.plan.steps.iter().find(|planned| planned.name == step);
     let id = planned.and_then(|planned| planned.action.instrument()).unwrap_or_default();
-    let units = inquiry.plan.instruments.get(id).map(ExpectedUnit::of).unwrap_or_default();
+    let instrument = inquiry.plan.instruments.get(id);
     let (mut asked, tls) =
-        Topics::of_source(&context.parameters()?, P::PARAMETERS, units).map_err(problems)?;
-    asked.decoder = Arc::new(Noting {
-        decoder: asked.decoder,
+        Topics::of_source(&context.parameters()?, P::PARAMETERS, instrument).map_err(problems)?;
+    asked.noting = Some(Noting {
         recent: context.pools.recent_messages.clone(),
         watch: inquiry.watch(),
-        instrument: id.into(),
+        subscription: RecentMessage::subscription_of(source),
     });
     let websocket = P::websocket(context.url()).map(|url| context.secrets.text(url));
     let endpoint = Endpoint {
@@ -147,8 +136,9 @@ fn of_source<P: Protocol>(context: &mut Context<'_>) -> Result<(Endpoint, Topics
 pub(crate) async fn listen_once<P: Protocol>(
     endpoint: &Endpoint,
     asked: &Topics,
+    disk: DiskSlot,
 ) -> Result<(File, Vec<Loss>), ReadError> {
-    match window::listen::<P>(endpoint, asked).await? {
+    match window::listen::<P>(endpoint, asked, disk).await? {
         (file, RowsSoFar::Rows, losses) => Ok((file, losses)),
         // After a loss, fail without a retry, because a later window could not recover the lost messages.
         (_, so_far, losses) => Err(ReadError {
@@ -166,7 +156,7 @@ async fn messages<P: Protocol>(
     endpoint: &Endpoint,
     asked: &Topics,
     round: u32,
-) -> Result<(File, Vec<Loss>), ReadError> {
+) -> Result<Output, ReadError> {
     let Request { inquiry, step, timeout, .. } = context.request;
     if asked.window >= timeout {
         return Err(invalid(format!(
@@ -176,34 +166,40 @@ async fn messages<P: Protocol>(
         .into());
     }
     let plan = &inquiry.plan;
+    let parameters = asked.decoder.file_parameters();
     let Some(position) =
         plan.steps.iter().position(|planned| planned.name == step && keeps_listening(plan, planned))
     else {
-        return listen_once::<P>(endpoint, asked).await;
+        if asked.fixed_id.is_some() {
+            refuse_shared_id(plan)?;
+        }
+        let (file, losses) = listen_once::<P>(endpoint, asked, context.disk_slot.clone()).await?;
+        return Ok(Output::Spooled { file, name: NAME, parameters, losses });
     };
     let (listener, leaving) = listeners.of(context, position, asked);
-    let connected = listener.connect::<P>(context, endpoint, asked, leaving == Some(Leaving::ForGood)).await;
+    let connected = listener.connect::<P>(context, (endpoint, asked)).await;
     let is_first = round == 0 && listener.begun_by == inquiry.id;
     if is_first && connected.is_ok() {
-        let _ = tokio::time::timeout(asked.window, listener.has_enough.cancelled()).await;
+        let _ = tokio::time::timeout(asked.window, listener.subscriber.has_enough.cancelled()).await;
     }
     let handover = match leaving {
-        Some(leaving) => listener.close::<P>(endpoint, asked, leaving).await,
+        Some(leaving) => listener.close::<P>((endpoint, asked), leaving).await,
         None => None,
     };
     let (rows, so_far, mut losses) = listener.take(context, (inquiry.id.clone(), position)).await?;
     losses.extend(handover);
-    match (rows, connected) {
-        // Rows that arrived before the connection broke still count.
-        (Some(rows), _) => Ok((rows, losses)),
-        (None, Err(failure)) => Err(ReadError { failure, losses }),
-        // An empty round is not a failure, because messages may be rarer than rounds. The finding reports how
-        // long an instrument has been silent.
-        (None, Ok(())) if !is_first && !matches!(so_far, RowsSoFar::Unused(_)) => {
-            Ok((Spool::new()?.finish().await?, losses))
+    // Rows that arrived before the connection broke still count.
+    if rows.is_empty() {
+        if let Err(failure) = connected {
+            return Err(ReadError { failure, losses });
         }
-        (None, Ok(())) => Err(ReadError { failure: no_rows(endpoint, asked, so_far), losses }),
+        // A later round may be empty, because messages may be rarer than rounds. The finding reports how long an instrument
+        // has been silent.
+        if is_first || matches!(so_far, RowsSoFar::Unused(_)) {
+            return Err(ReadError { failure: no_rows(endpoint, asked, so_far), losses });
+        }
     }
+    of_batches(context, rows, NAME, &parameters, losses).await
 }
 
 fn no_rows(endpoint: &Endpoint, asked: &Topics, so_far: RowsSoFar) -> Failure {
@@ -233,7 +229,7 @@ mod tests {
             [("$share/lab/tank", true), ("$share/other/tank", false), ("tank", false)]
         {
             let mut plan = inquisitor_testing::plan(", probeInterval: 1s", "");
-            let template = std::mem::take(&mut plan.instruments).into_values().next().unwrap();
+            let template = std::mem::take(&mut plan.instruments).values().next().unwrap().clone();
             for (id, topic) in [("a", "$share/lab/tank"), ("b", other_topic)] {
                 let parameters = [("topics".to_owned(), json!([topic]))].into_iter().collect();
                 let mut instrument = template.clone();

@@ -8,6 +8,9 @@ pub(crate) struct Message {
     /// `None` if the message is larger than the subscription accepts.
     pub(crate) payload: Option<Bytes>,
     pub(crate) delivery: Delivery,
+    /// The [ids](super::Protocol::subscription_id) of the subscriptions for which the broker has sent this copy. Empty if
+    /// the broker does not tell.
+    pub(crate) subscriptions: Vec<u64>,
 }
 
 /// How a broker treats a message.

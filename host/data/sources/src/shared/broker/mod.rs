@@ -1,8 +1,13 @@
 //! Code that all sources for message brokers share. Normally, a step listens for a limited time, called its
 //! window. In a continuous inquiry, the host listens all the time.
+//!
+//! A step of a watch has a `listener`, which joins a `connection`. The connection's task (`serve`) reads a `subscription`, and
+//! its `routes` give each message to the `inbox` of each `subscriber` that wants it.
 
+mod audience;
 mod backlog;
 mod buffer;
+mod connection;
 mod connector;
 mod decode;
 mod endpoint;
@@ -14,6 +19,11 @@ mod message;
 mod parameters;
 mod preview;
 mod protocol;
+mod roll;
+mod routes;
+mod serve;
+mod session;
+mod subscriber;
 mod subscription;
 mod window;
 
@@ -28,4 +38,4 @@ pub(crate) use self::parameters::{
     MAX_MESSAGE, MAX_QUEUED, MAX_ROWS, NAME, Topics, WRONG_WILDCARD, is_filter,
 };
 pub(crate) use self::preview::{Viewer, preview};
-pub(crate) use self::protocol::{Incoming, MAX_EARLY, Protocol};
+pub(crate) use self::protocol::{Incoming, MAX_EARLY, Protocol, hash_of_filter};

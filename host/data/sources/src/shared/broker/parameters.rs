@@ -6,12 +6,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use inquisitor_manifest::ParameterProblem;
+use inquisitor_manifest::plan::PlannedInstrument;
 use inquisitor_manifest::spec::Parameters;
-use inquisitor_substrate::message::ExpectedUnit;
+use inquisitor_substrate::message::conditions::Conditions;
+use inquisitor_substrate::message::{Decoder, ExpectedUnit};
 use inquisitor_substrate::parameters::{Reader, only};
 use serde_json::Value;
 
-use super::decode::{self, Decode};
+use super::decode::{self, Decode, Noting};
 use crate::context::CONNECT_TIMEOUT;
 
 /// The parameters that only some protocols have, each with advice for the others.
@@ -70,6 +72,10 @@ pub(crate) struct Topics {
     /// decoder decides which rows count towards which target.
     pub(crate) enough: Vec<u64>,
     pub(crate) decoder: Arc<dyn Decode>,
+    /// `None` if the step may want every row.
+    pub(crate) selection: Option<Selection>,
+    /// Where the messages are kept among the recent ones, if anywhere.
+    pub(crate) noting: Option<Noting>,
     /// Whether each round needs the retained messages again.
     pub(crate) rereads_retained: bool,
     /// The user name and the password. The password may be empty.
@@ -93,6 +99,15 @@ pub(crate) struct Topics {
     pub(crate) max_message: usize,
 }
 
+/// The rows that a step's instrument picks with `where`.
+#[derive(Clone)]
+pub(crate) struct Selection {
+    /// The parameters that describe the rows, as JSON. Steps with the same form get the same labels from a message.
+    pub(super) form: String,
+    pub(super) decoder: Arc<Decoder>,
+    pub(super) conditions: Conditions,
+}
+
 /// The TLS parameters of a source, in PEM format.
 pub(super) struct Tls {
     /// Trusted certificates for verifying the broker.
@@ -103,14 +118,14 @@ pub(super) struct Tls {
 
 impl Topics {
     /// Parses the parameters of a `stream` source. `of_protocol` are the [parameters of its
-    /// protocol](super::Protocol::PARAMETERS), and `units` are those of the instrument that reads it.
+    /// protocol](super::Protocol::PARAMETERS), and `instrument` is the one that reads it.
     ///
     /// # Errors
     /// Returns every problem in the parameters.
     pub(super) fn of_source(
         parameters: &Parameters,
         of_protocol: &[&str],
-        units: Vec<ExpectedUnit>,
+        instrument: Option<&PlannedInstrument>,
     ) -> Result<(Self, Tls), Vec<ParameterProblem>> {
         let own = only(parameters, &OWN);
         let mut reader = Reader::new(&own, "/parameters", &OWN);
@@ -150,11 +165,20 @@ impl Topics {
         };
         let mut of_rows = parameters.clone();
         of_rows.retain(|name, _| !OWN.contains(&name.as_str()));
+        let units = instrument.map(ExpectedUnit::of).unwrap_or_default();
+        let form = serde_json::json!(of_rows).to_string();
         let decoder = match decode::of_source(of_rows) {
             Ok(decoder) if reader.problems.is_empty() => Arc::new(decoder.expecting(units.into())),
             decoder => return Err([reader.into_problems(), decoder.err().unwrap_or_default()].concat()),
         };
+        let selection = instrument
+            .filter(|instrument| instrument.only_reads_rows)
+            .map(|instrument| Conditions::of(&instrument.parameters))
+            .filter(|conditions| !conditions.0.is_empty())
+            .map(|conditions| Selection { form, decoder: decoder.clone(), conditions });
         let asked = Self {
+            selection,
+            noting: None,
             topics,
             subscribe: own.get("subscribe").map(messages).unwrap_or_default(),
             fixed_id,
@@ -198,6 +222,11 @@ fn messages(subscribe: &Value) -> Vec<String> {
     }
 }
 
+/// Returns whether a filter is a shared subscription, whose messages the broker divides among its clients.
+pub(super) fn is_shared(filter: &str) -> bool {
+    filter.starts_with("$share/") || filter.starts_with("$queue/")
+}
+
 /// Whether a topic filter is valid (MQTT 3.1.1, 4.7.1).
 pub(crate) fn is_filter(topic: &str) -> bool {
     let last = topic.split('/').count() - 1;
@@ -217,7 +246,7 @@ mod tests {
     #[test]
     fn wrong_parameters_are_told() {
         let window = |parameters: Value| {
-            Topics::of_source(parameters.as_object().unwrap(), &["topics"], Vec::new())
+            Topics::of_source(parameters.as_object().unwrap(), &["topics"], None)
                 .map(|(asked, _)| asked.window)
         };
         let right = json!({ "topics": ["plant/+/level"], "window": "2s", "types": { "level": "number" } });

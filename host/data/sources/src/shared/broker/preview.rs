@@ -1,18 +1,14 @@
 //! Shows a broker's raw messages, before a manifest defines how to decode them.
 
-use std::sync::Arc;
-
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use inquisitor_manifest::spec::{Parameters, Substrate};
-use inquisitor_model::cause::MessageProblem;
+use inquisitor_manifest::spec::Substrate;
 use inquisitor_net::{Grants, Trust};
 use inquisitor_values::Failure;
 use tokio::sync::mpsc;
 
-use super::decode::{Arrival, Decode, Rows};
 use super::endpoint::Endpoint;
-use super::message::Message;
+use super::heard::takes_copy;
 use super::parameters::Topics;
 use super::protocol::Protocol;
 use super::subscription::Subscription;
@@ -27,19 +23,6 @@ const MAX_SHOWN: usize = 32 << 10;
 /// is full.
 pub(crate) type Viewer = mpsc::Sender<(String, Bytes)>;
 
-impl Decode for Viewer {
-    fn decode(&self, message: &Message, _: Arrival) -> Result<Rows, MessageProblem> {
-        if let Some(payload) = &message.payload {
-            let _ = self.try_send((message.topic.clone(), payload.clone()));
-        }
-        Ok(Rows::default())
-    }
-
-    fn file_parameters(&self) -> Parameters {
-        Parameters::new()
-    }
-}
-
 /// Subscribes to the source's topics. The returned future sends each message to `viewer` until the connection
 /// breaks.
 pub(crate) async fn preview<P: Protocol>(
@@ -51,7 +34,7 @@ pub(crate) async fn preview<P: Protocol>(
     let mut parameters = source.parameters().clone();
     let authority = source.authority().unwrap_or_default();
     parameters.insert("types".to_owned(), serde_json::json!({ "value": "number" }));
-    let (asked, tls) = Topics::of_source(&parameters, P::PARAMETERS, Vec::new()).map_err(problems)?;
+    let (asked, tls) = Topics::of_source(&parameters, P::PARAMETERS, None).map_err(problems)?;
     grants.trust.extend(
         tls.certificates.map(|own| Trust::new(authority.clone(), &own, None)).transpose().map_err(invalid)?,
     );
@@ -63,11 +46,15 @@ pub(crate) async fn preview<P: Protocol>(
         grants,
         threads: host.threads.clone(),
     };
-    let mut subscription = Subscription::<P>::open(
-        &endpoint,
-        &Topics { decoder: Arc::new(viewer), max_message: MAX_SHOWN, ..asked },
-        None,
-    )
-    .await?;
-    Ok(Box::pin(async move { while subscription.next().await.is_ok() {} }))
+    let asked = Topics { max_message: MAX_SHOWN, ..asked };
+    let mut subscription = Subscription::<P>::open(&endpoint, &asked).await?;
+    Ok(Box::pin(async move {
+        while let Ok(received) = subscription.next().await {
+            if let Some(message) = received.message.filter(|message| takes_copy::<P>(&asked.topics, message))
+                && let Some(payload) = message.payload
+            {
+                let _ = viewer.try_send((message.topic, payload));
+            }
+        }
+    }))
 }

@@ -1,21 +1,23 @@
-//! Turns a subscribed client into a sequence of rows, and checks with pings that the broker is still there. A message is
+//! Turns a client into a sequence of messages, and checks with pings that the broker is still there. A message is
 //! acknowledged only after its rows are committed.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use inquisitor_model::cause::Cause;
-use inquisitor_model::loss::{Loss, Part};
+use inquisitor_model::loss::Loss;
 use inquisitor_values::{Failure, Timestamp};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::backlog::Backlog;
-use super::decode::{Arrival, Decode};
+use super::decode::Arrival;
 use super::endpoint::Endpoint;
-use super::heard::Heard;
-use super::inbox::Inbox;
+use super::heard::{Heard, takes_copy};
+use super::message::Message;
 use super::parameters::Topics;
-use super::protocol::{Incoming, Protocol};
+use super::protocol::{Incoming, MAX_EARLY, Protocol};
+use super::routes;
+use super::session::Session;
 use crate::failure::unavailable;
 
 /// How long the subscription reads messages before it yields to other tasks.
@@ -28,14 +30,38 @@ const LINGER: Duration = Duration::from_millis(100);
 /// A broker that has sent nothing for this long may be waiting for acknowledgements, so the rows are committed early.
 const QUIET: Duration = Duration::from_millis(1);
 
-/// An active subscription at a broker.
+/// What one packet has brought.
+pub(super) struct Received {
+    pub(super) message: Option<Message>,
+    pub(super) at: Timestamp,
+    /// The time in which the broker's queue may have overflowed.
+    pub(super) burst: Option<Loss>,
+    /// The filters that the broker has refused.
+    pub(super) refusals: Vec<(String, Failure)>,
+}
+
+impl Received {
+    /// Decodes the packet for a step that has the connection to itself.
+    pub(super) fn heard<P: Protocol>(self, asked: &Topics) -> Heard {
+        let mut heard = Heard::default();
+        if let Some(message) = self.message.filter(|message| takes_copy::<P>(&asked.topics, message)) {
+            asked.noting.iter().for_each(|noting| noting.note(&message, self.at));
+            heard = Heard::of(asked, &message, Arrival { at: self.at, kept_since: None });
+        }
+        heard.losses.splice(0..0, self.burst);
+        heard
+    }
+}
+
+/// A connection on which a broker delivers messages.
 pub(super) struct Subscription<P> {
-    broker: P,
+    pub(super) broker: P,
     url: String,
-    decoder: Arc<dyn Decode>,
     backlog: Option<Backlog>,
-    /// The caller adds each [`Heard`] to this inbox before it asks for the next. `None` for a single window.
-    pub(super) inbox: Option<Arc<Inbox>>,
+    /// The caller gives each message to the subscribers of this session before it asks for the next. `None` for a single window.
+    pub(super) session: Option<Arc<Session>>,
+    /// The packets that arrived before the broker had confirmed the filters of a window.
+    early: VecDeque<Received>,
     /// When the rows since the last commit are committed at the latest.
     commit_at: Option<Instant>,
     /// Whether the last commit has failed. The broker then holds its messages back, so its queue only seems empty.
@@ -43,14 +69,14 @@ pub(super) struct Subscription<P> {
     /// Whether the broker still had the persistent session, including the messages that it had queued for the
     /// session.
     pub(super) is_resumed: bool,
-    /// The start of the outage, for as long as the broker may be delivering the messages that it kept during it.
-    pub(super) kept_since: Option<Timestamp>,
     /// When the last packet came.
     pub(super) alive_at: Timestamp,
     yielded: Instant,
     /// The interval between pings. `ping_timeout` is how long the broker may take to reply.
     ping_every: Duration,
     ping_timeout: Duration,
+    /// How long the broker may take to answer anything else.
+    timeout: Duration,
     next_ping: Instant,
     /// Whether the last ping has no answer yet.
     is_pinging: bool,
@@ -59,81 +85,115 @@ pub(super) struct Subscription<P> {
 }
 
 impl<P: Protocol> Subscription<P> {
-    /// Connects and subscribes, with a persistent session if `session` names one.
-    pub(super) async fn open(
-        endpoint: &Endpoint,
-        asked: &Topics,
-        session: Option<String>,
-    ) -> Result<Self, Failure> {
+    /// Connects without a persistent session, subscribes, and waits for the broker's confirmation.
+    pub(super) async fn open(endpoint: &Endpoint, asked: &Topics) -> Result<Self, Failure> {
         let own = endpoint.clone();
         let asked = asked.clone();
-        let subscribe = async move {
-            let (broker, is_resumed) = P::subscribe(&own, &asked, session.as_deref()).await?;
-            let ping_every = broker.keep_alive() / 3;
-            Ok(Self {
-                backlog: broker.max_in_flight().map(|most| Backlog::new(asked.max_queued, most)),
-                broker,
-                url: own.url,
-                decoder: asked.decoder,
-                inbox: None,
-                commit_at: None,
-                is_stalled: false,
-                is_resumed,
-                kept_since: None,
-                alive_at: Timestamp::now(),
-                yielded: Instant::now(),
-                ping_every,
-                ping_timeout: asked.ping_timeout,
-                next_ping: Instant::now() + ping_every,
-                is_pinging: false,
-                silent_since: None,
-            })
+        let open = async move {
+            let mut subscription = Self::connect(&own, &asked, None).await?;
+            subscription.subscribe(&asked.topics).await?;
+            match timeout(asked.timeout, subscription.confirmations(asked.max_message)).await {
+                Ok(confirmed) => confirmed.map(|()| subscription),
+                Err(_) => Err(subscription.no_confirmation()),
+            }
         };
-        endpoint.threads.run(subscribe).await.map_err(unavailable)?
+        endpoint.threads.run(open).await.map_err(unavailable)?
     }
 
-    /// Reads the next packet.
-    pub(super) async fn next(&mut self) -> Result<Heard, Failure> {
-        let packet = self.packet().await?;
-        let mut heard = Heard::default();
-        if matches!(packet, Incoming::Message(_) | Incoming::Copy(_)) {
-            self.commit_at.get_or_insert_with(|| Instant::now() + LINGER);
+    /// Connects, with a persistent session if `session` names one.
+    pub(super) async fn connect(
+        endpoint: &Endpoint,
+        asked: &Topics,
+        session: Option<&str>,
+    ) -> Result<Self, Failure> {
+        let (broker, is_resumed) = P::connect(endpoint, asked, session).await?;
+        let ping_every = broker.keep_alive() / 3;
+        Ok(Self {
+            backlog: broker.max_in_flight().map(|most| Backlog::new(asked.max_queued, most)),
+            broker,
+            url: endpoint.url.clone(),
+            session: None,
+            early: VecDeque::new(),
+            commit_at: None,
+            is_stalled: false,
+            is_resumed,
+            alive_at: Timestamp::now(),
+            yielded: Instant::now(),
+            ping_every,
+            ping_timeout: asked.ping_timeout,
+            timeout: asked.timeout,
+            next_ping: Instant::now() + ping_every,
+            is_pinging: false,
+            silent_since: None,
+        })
+    }
+
+    pub(super) async fn subscribe(&mut self, filters: &[String]) -> Result<(), Failure> {
+        let sent = timeout(self.timeout, self.broker.subscribe(&self.url, filters)).await;
+        sent.unwrap_or_else(|_| Err(self.no_confirmation()))
+    }
+
+    pub(super) async fn unsubscribe(&mut self, filters: &[String]) -> Result<(), Failure> {
+        let sent = timeout(self.timeout, self.broker.unsubscribe(&self.url, filters)).await;
+        sent.unwrap_or_else(|_| Err(self.no_confirmation()))
+    }
+
+    /// Waits until the broker has confirmed all filters, or until the messages that arrived in the meantime total `max_bytes`.
+    async fn confirmations(&mut self, max_bytes: usize) -> Result<(), Failure> {
+        let first = self.broker.unconfirmed().map(<[String]>::to_vec);
+        let mut bytes = 0;
+        for _ in 0..MAX_EARLY {
+            if self.broker.unconfirmed().is_none() || bytes >= max_bytes {
+                return Ok(());
+            }
+            let mut received = self.read().await?;
+            if let Some((_, failure)) = received.refusals.drain(..).next() {
+                return Err(failure);
+            }
+            if let Some(message) = &received.message {
+                bytes += message.topic.len() + message.payload.as_ref().map_or(max_bytes, bytes::Bytes::len);
+                self.early.push_back(received);
+            }
         }
+        if self.broker.unconfirmed() == first.as_deref() {
+            return Err(unavailable(format!("{} sends messages in place of an answer", self.url)));
+        }
+        Ok(())
+    }
+
+    /// Returns the next packet.
+    pub(super) async fn next(&mut self) -> Result<Received, Failure> {
+        match self.early.pop_front() {
+            Some(received) => Ok(received),
+            None => self.read().await,
+        }
+    }
+
+    async fn read(&mut self) -> Result<Received, Failure> {
+        let packet = self.packet().await?;
+        let at = self.alive_at;
+        let mut received = Received { message: None, at, burst: None, refusals: Vec::new() };
         let backlog = self.backlog.as_mut();
-        let now = self.alive_at;
         match packet {
             Incoming::Message(message) => {
-                heard.delivery = Some(message.delivery);
-                heard.losses.extend(backlog.and_then(|backlog| backlog.message(message.delivery, now)));
-                match self.decoder.decode(&message, Arrival { at: now, kept_since: self.kept_since }) {
-                    Ok(rows) => heard.rows = rows,
-                    // An unreadable retained message is not a loss: either it was published before the host
-                    // listened, or it was already counted as lost when it was new.
-                    Err(_) if message.delivery.is_retained => {}
-                    Err(problem) => {
-                        let cause = Cause::UnreadableMessage { topic: message.topic, problem };
-                        heard.losses.push(Loss::new(Part::Message, now, now, cause));
-                    }
-                }
+                self.commit_at.get_or_insert_with(|| Instant::now() + LINGER);
+                received.burst = backlog.and_then(|backlog| backlog.message(message.delivery, at));
+                received.message = Some(message);
             }
-            Incoming::Copy(delivery) => {
-                heard.delivery = Some(delivery);
-                heard.losses.extend(backlog.and_then(|backlog| backlog.message(delivery, now)));
-            }
+            Incoming::Refused(refusals) => received.refusals = refusals,
             Incoming::Pong if std::mem::take(&mut self.is_pinging) => {
-                heard
-                    .losses
-                    .extend(backlog.filter(|_| !self.is_stalled).and_then(|backlog| backlog.answered(now)));
+                received.burst =
+                    backlog.filter(|_| !self.is_stalled).and_then(|backlog| backlog.answered(at));
             }
             Incoming::Pong | Incoming::Other => {}
         }
-        Ok(heard)
+        Ok(received)
     }
 
     /// Reads the messages that the broker currently has for this client, which also proves that the
     /// connection still works. Returns false if durable messages (those that the broker keeps during an
     /// outage) were still arriving when the time ran out.
-    pub(super) async fn catch_up(&mut self, mut take: impl FnMut(Heard)) -> Result<bool, Failure> {
+    pub(super) async fn catch_up(&mut self, mut take: impl FnMut(Received)) -> Result<bool, Failure> {
         let began = Instant::now();
         // If a ping is already pending, another one is needed, because the pending ping's answer does not
         // prove that the messages published after that ping have arrived.
@@ -149,29 +209,22 @@ impl<P: Protocol> Subscription<P> {
             if Instant::now() >= end {
                 break;
             }
-            let Ok(heard) = timeout_at(end, self.next()).await else { break };
-            let heard = heard?;
+            let Ok(received) = timeout_at(end, self.next()).await else { break };
+            let received = received?;
             // Ping again after a durable message, because the broker sends further durable messages only
             // after the earlier ones are acknowledged.
-            let is_durable = heard.delivery.is_some_and(|delivery| delivery.is_durable);
+            let is_durable = received.message.as_ref().is_some_and(|message| message.delivery.is_durable);
             needs_ping |= is_durable;
             is_alive |= is_durable || !self.is_pinging;
-            take(heard);
+            take(received);
             if !self.is_pinging {
                 if !std::mem::take(&mut needs_ping) {
-                    self.kept_since = None;
                     return Ok(true);
                 }
                 self.ping().await?;
             }
         }
         if is_alive { Ok(false) } else { Err(self.no_answer(self.ping_timeout)) }
-    }
-
-    /// Reads the broker's retained messages again.
-    pub(super) async fn read_retained(&mut self, take: impl FnMut(Heard)) -> Result<(), Failure> {
-        self.broker.ask_for_retained(&self.url).await?;
-        self.catch_up(take).await.map(drop)
     }
 
     pub(super) async fn disconnect(mut self) {
@@ -185,8 +238,8 @@ impl<P: Protocol> Subscription<P> {
 
     /// Commits the rows so far, and then acknowledges their messages. If the commit fails, it is tried again later.
     async fn commit(&mut self) -> Result<(), Failure> {
-        self.is_stalled = match &self.inbox {
-            Some(inbox) => !inbox.commit(None).await,
+        self.is_stalled = match &self.session {
+            Some(session) => !routes::commit(&session.routes).await,
             None => false,
         };
         if self.is_stalled {
@@ -246,6 +299,10 @@ impl<P: Protocol> Subscription<P> {
             self.backlog.iter_mut().for_each(Backlog::pinged);
         }
         self.broker.ping(&self.url).await
+    }
+
+    pub(super) fn no_confirmation(&self) -> Failure {
+        unavailable(format!("{} did not answer within {} s", self.url, self.timeout.as_secs_f64()))
     }
 
     fn no_answer(&self, within: Duration) -> Failure {

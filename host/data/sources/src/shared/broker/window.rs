@@ -14,17 +14,18 @@ use super::endpoint::Endpoint;
 use super::heard::Heard;
 use super::parameters::Topics;
 use super::protocol::Protocol;
-use super::subscription::Subscription;
+use super::subscription::{Received, Subscription};
 use crate::failure::{failed, unavailable};
-use crate::shared::spool::Spool;
+use crate::shared::spool::{DiskSlot, Spool};
 
 /// The pause before each attempt to reconnect.
-const RECONNECT_AFTER: Duration = Duration::from_millis(250);
+pub(super) const RECONNECT_AFTER: Duration = Duration::from_millis(250);
 
 /// The maximum number of message bytes that are read after a window has ended.
 const MAX_LAST_BYTES: usize = 1 << 20;
 
 struct Window {
+    asked: Topics,
     end: Instant,
     rows: Spool,
     /// The number of rows still needed for each entry of [`Topics::enough`].
@@ -38,12 +39,14 @@ struct Window {
 pub(super) async fn listen<P: Protocol>(
     endpoint: &Endpoint,
     asked: &Topics,
+    disk: DiskSlot,
 ) -> Result<(File, RowsSoFar, Vec<Loss>), Failure> {
-    let mut subscription = Some(Subscription::<P>::open(endpoint, asked, None).await?);
+    let mut subscription = Some(Subscription::<P>::open(endpoint, asked).await?);
     let end = Instant::now() + asked.window;
     let mut window = Window {
+        asked: asked.clone(),
         end,
-        rows: Spool::new()?,
+        rows: Spool::new(disk)?,
         wanted: asked.enough.clone(),
         has_enough: false,
         so_far: RowsSoFar::Silence,
@@ -56,7 +59,7 @@ pub(super) async fn listen<P: Protocol>(
         let reconnect = async {
             loop {
                 sleep(RECONNECT_AFTER).await;
-                if let Ok(subscription) = Subscription::<P>::open(endpoint, asked, None).await {
+                if let Ok(subscription) = Subscription::<P>::open(endpoint, asked).await {
                     return subscription;
                 }
             }
@@ -77,13 +80,14 @@ impl Window {
 
     /// Reads the messages that were still in transit when the window ended. The inner error is a failure of
     /// the connection.
-    async fn finish(
+    async fn finish<P: Protocol>(
         &mut self,
-        subscription: &mut Subscription<impl Protocol>,
+        subscription: &mut Subscription<P>,
     ) -> Result<Result<(), Failure>, Failure> {
         let mut last = Vec::new();
         let mut bytes = 0;
-        let keep = |mut heard: Heard| {
+        let keep = |received: Received| {
+            let mut heard = received.heard::<P>(&self.asked);
             bytes +=
                 size_of::<Heard>() + heard.rows.lines.len() + heard.rows.hint.as_ref().map_or(0, String::len);
             for loss in &mut heard.losses {
@@ -108,9 +112,9 @@ impl Window {
 
     /// Collects messages until the window ends. If the connection breaks first, also returns a loss that
     /// starts at the break.
-    async fn fill(
+    async fn fill<P: Protocol>(
         mut self,
-        mut subscription: Subscription<impl Protocol>,
+        mut subscription: Subscription<P>,
     ) -> Result<(Self, Option<Loss>), Failure> {
         let ended = loop {
             if self.has_enough {
@@ -118,14 +122,17 @@ impl Window {
             }
             // Check the time explicitly, because the timeout never fires while the broker always has another
             // message ready.
-            let heard = if Instant::now() < self.end {
+            let received = if Instant::now() < self.end {
                 timeout_at(self.end, subscription.next()).await.ok()
             } else {
                 None
             };
-            match heard.transpose() {
+            match received.transpose() {
                 Ok(None) => break self.finish(&mut subscription).await?,
-                Ok(Some(heard)) => self.take(heard).await?,
+                Ok(Some(mut received)) => match received.refusals.pop() {
+                    Some((_, failure)) => break Err(failure),
+                    None => self.take(received.heard::<P>(&self.asked)).await?,
+                },
                 Err(failure) => break Err(failure),
             }
         };

@@ -9,7 +9,7 @@ use inquisitor_model::contact::ContactWords;
 use inquisitor_model::loss::PossibleValues;
 use serde_json::{Map, Value as Json};
 
-use super::schema::{Declared, RECEIVED, Schema, TOPIC};
+use super::schema::{Declared, RECEIVED, Schema, topic_label};
 use super::stated_units::{ExpectedUnit, conversion};
 use super::{Decoded, MAX_BYTES, Message, Refused};
 use crate::batch::ColumnType;
@@ -211,14 +211,7 @@ impl<'a> Collector<'a> {
 
     /// Returns the value of a column that comes from the broker's topic instead of the message body.
     fn of_topic(&self, column: &Declared) -> Option<&'a str> {
-        let topic = self.message.topic?;
-        let rest = column.info.name.strip_prefix(TOPIC)?;
-        if rest.is_empty() {
-            return Some(topic);
-        }
-        // NATS separates the levels of a subject with dots.
-        let separator = if topic.contains('/') { '/' } else { '.' };
-        Some(topic.split(separator).nth(rest.strip_prefix('.')?.parse().ok()?).unwrap_or_default())
+        topic_label(self.message.topic?, &column.info.name)
     }
 
     fn row(&self, record: &Record, reading: &mut Reading<'_>) -> Row<'a> {

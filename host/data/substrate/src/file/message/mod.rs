@@ -23,7 +23,7 @@ use inquisitor_model::cause::{Cause, Excerpt, MessageProblem, RowFault};
 
 use self::collector::{Collector, Reading};
 use self::schema::{Declared, Schema};
-pub use self::schema::{RECEIVED, TOPIC};
+pub use self::schema::{RECEIVED, TOPIC, topic_label};
 pub use self::stated_units::ExpectedUnit;
 use super::arrival;
 use super::binary::to_base64;

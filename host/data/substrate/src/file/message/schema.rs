@@ -21,6 +21,17 @@ pub const TOPIC: &str = "topic";
 /// The name of the column that holds a message's arrival time.
 pub const RECEIVED: &str = "received";
 
+/// Returns a message's value in a column that comes from its topic, such as `topic.1`. Returns `None` for other columns.
+pub fn topic_label<'a>(topic: &'a str, column: &str) -> Option<&'a str> {
+    let rest = column.strip_prefix(TOPIC)?;
+    if rest.is_empty() {
+        return Some(topic);
+    }
+    // NATS separates the levels of a subject with dots.
+    let separator = if topic.contains('/') { '/' } else { '.' };
+    Some(topic.split(separator).nth(rest.strip_prefix('.')?.parse().ok()?).unwrap_or_default())
+}
+
 /// The file name that is used for the messages when their parameters are checked. It has no file extension,
 /// so it implies no format.
 const NAME: &str = "the messages";

@@ -62,12 +62,13 @@ impl Procedure {
         if has_commands {
             parameters.insert("commands".to_owned(), serde_json::json!(["OUTP ON"]));
         }
+        let after = Vec::from_iter(self.plan.steps.len().checked_sub(1));
         self.plan.steps.push(PlannedStep {
             name: name.clone(),
             phase,
             repeats,
             action: Action::Observe { instrument: id.into(), parameters, counts },
-            after: Vec::from_iter(self.plan.steps.len().checked_sub(1)),
+            after,
             point: self.point,
             ..PlannedStep::default()
         });

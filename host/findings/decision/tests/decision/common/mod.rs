@@ -29,7 +29,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
         version: "1.0.0".to_owned(),
         digest: Digest::from_hex("0".repeat(64)),
         parameters: Parameters::new(),
-        only_reads_pushed_rows: false,
+        only_reads_rows: false,
         named_device: None,
         signer: None,
         script_line: None,
@@ -91,7 +91,7 @@ pub fn plan(instruments: &[&str]) -> Plan {
 pub fn over_a_file(ids: &[&str]) -> Plan {
     let mut plan = plan(ids);
     plan.substrate = Some(Substrate::File { path: "rows.csv".to_owned(), parameters: Parameters::new() });
-    for (id, instrument) in &mut plan.instruments {
+    for (id, instrument) in plan.instruments.iter_mut() {
         instrument.parameters.insert("value".to_owned(), id.as_str().into());
     }
     plan

@@ -116,7 +116,7 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
         version: "1.2.0".into(),
         digest: Digest::from_hex("4aa586517a9be8b4737b0dba20955de9097dc8148cb4cf84e9a2fd497775d2d5"),
         parameters: Parameters::new(),
-        only_reads_pushed_rows: false,
+        only_reads_rows: false,
         named_device: None,
         signer: None,
         script_line: None,
@@ -397,7 +397,7 @@ pub(crate) fn loggers(
     plan.requirements = shipment_plan().requirements;
     plan.requirements[0].max_gap = None;
     plan.substrate = Some(Substrate::File { path: "loggers.csv".to_owned(), parameters: Parameters::new() });
-    for (id, instrument) in &mut plan.instruments {
+    for (id, instrument) in plan.instruments.iter_mut() {
         instrument.parameters.insert("value".to_owned(), id.as_str().into());
     }
     let mut all = Vec::new();
@@ -576,7 +576,7 @@ pub(crate) fn hostile(case: &Case) -> Case {
         calibration.serial = Some(HOSTILE.into());
         calibration.certificate = Some(HOSTILE.into());
     }
-    plan.instruments = BTreeMap::from([(HOSTILE.into(), planned)]);
+    plan.instruments = [(HOSTILE.into(), planned)].into();
     for asked in &mut plan.requirements {
         asked.id = HOSTILE.into();
         asked.unit = Some(HOSTILE.into());

@@ -82,7 +82,7 @@ fn may_pass(error: &AppError) -> bool {
         | AppError::Loading { .. }
         | AppError::Unavailable { .. }
         | AppError::Internal => true,
-        // A full quota is temporary, because removing inquiries frees space.
+        // A full quota or host is temporary, because ending and removing inquiries makes room.
         AppError::Forbidden { obstacles, .. } => quota::is_only_obstacle(obstacles),
         AppError::Invalid { .. }
         | AppError::Unauthenticated(_)

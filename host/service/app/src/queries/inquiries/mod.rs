@@ -40,7 +40,7 @@ const LOOK_BACK: usize = 32;
 /// The assumed upper bound on the difference between the clocks of two members.
 const CLOCKS_DIFFER: TimeSpan = TimeSpan::MINUTE;
 /// The limit on how many running inquiries `running_of` reads. It stops once it has this many.
-const MAX_RUNNING: usize = 5000;
+const MAX_RUNNING: usize = 50_000;
 /// The maximum number of attempts whose logs a response contains.
 const MAX_LOGGED_ATTEMPTS: usize = 20;
 

@@ -57,7 +57,7 @@ async fn write(app: &App, principal: &Principal, tenant: &TenantName) -> Result<
     recent.retain(|inquiry| principal.has_watch(&inquiry.manifest_id));
     for shown in choose(recent) {
         let finding = latest_finding(app, &shown.inquiry.id).await?;
-        let of_plan = |plan: Plan| (plan.has_alarms(), series::intervals(plan));
+        let of_plan = |plan: Plan| (plan.has_alarms(), series::intervals(&plan));
         let (has_alarms, intervals) = match shown.is_observed() {
             true => from_plan(app, &shown.inquiry.id, of_plan).await?.unwrap_or_default(),
             false => Default::default(),

@@ -124,8 +124,8 @@ pub(super) enum ExpositionError {
 }
 
 /// The probe interval of each instrument that has one.
-pub(super) fn intervals(plan: Plan) -> Vec<(InstrumentId, TimeSpan)> {
-    plan.instruments.into_iter().filter_map(|(id, planned)| Some((id, planned.probe_interval?))).collect()
+pub(super) fn intervals(plan: &Plan) -> Vec<(InstrumentId, TimeSpan)> {
+    plan.instruments.iter().filter_map(|(id, planned)| Some((id.clone(), planned.probe_interval?))).collect()
 }
 
 impl Exposition {

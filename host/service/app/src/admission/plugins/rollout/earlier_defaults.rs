@@ -125,7 +125,7 @@ impl EarlierDefault {
     /// An alias can give the value to further instruments, and a manifest without an `id` gets another one from its new text.
     fn is_only_change(&self, before: &Plan, after: &Plan) -> bool {
         let mut expected = before.instruments.clone();
-        for (id, instrument) in &mut expected {
+        for (id, instrument) in expected.iter_mut() {
             if self.instruments.contains(id) {
                 instrument.parameters.insert(self.name.clone(), self.value.clone());
             }

@@ -133,7 +133,7 @@ async fn take_over(target: &Target, before: &Inquiry, is_trial: bool) -> Result<
     let principal = principal.because("Another version of a plugin was rolled out.")?;
     app.gate.require_watch(&principal, Action::InquirySubmit, &plan.manifest_id).await?;
     // The manifest, its files and its secrets are stored already.
-    let (permit, bounds) = admit(app, &principal, tenant, &plan, &Secrets::new(), 0).await?;
+    let (permit, bounds) = admit(app, &principal, tenant, &plan, &Secrets::new(), 0, true).await?;
     let succession = Succession::Continuation(takeover(app, before, &plan).await?);
     // The trial is saved first, so that no watch ever runs the version without it.
     if is_trial {
