@@ -47,6 +47,10 @@ enum Part {
     Workers,
     /// The cost of a polled reading beside Prometheus, each driver's poll, pushed readings, and the time to an alarm. Needs `prometheus` and `snmpd`.
     Watch,
+    /// Every feature at a usual size and at ten times that, through the API, the pages and the command.
+    Breadth,
+    /// Thousands of sensors with planted excursions, devices that hang, and a slow webhook. Needs `mosquitto`.
+    Crowd,
     /// A site's backlog beside vmagent, a centre with 200 sites, and a site with 256 MiB. Needs `vmagent` and `faketime`.
     Sites,
     /// Rows of files, of PostgreSQL and in line protocol through the binary into a finding, against the bare reader of each.
@@ -62,7 +66,7 @@ enum Part {
 }
 
 impl Part {
-    const ALL: [Self; 16] = [
+    const ALL: [Self; 18] = [
         Self::Runtime,
         Self::Manifest,
         Self::Findings,
@@ -73,6 +77,8 @@ impl Part {
         Self::Server,
         Self::Workers,
         Self::Watch,
+        Self::Breadth,
+        Self::Crowd,
         Self::Sites,
         Self::Sources,
         Self::Files,
@@ -94,6 +100,8 @@ impl Part {
             Self::Server => &["server"],
             Self::Workers => &["workers"],
             Self::Watch => &["watch"],
+            Self::Breadth => &["breadth"],
+            Self::Crowd => &["crowd"],
             Self::Sites => &["sites"],
             Self::Sources => &["sources"],
             Self::Files => &["files"],
@@ -110,6 +118,8 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
         Part::Server,
         Part::Workers,
         Part::Watch,
+        Part::Breadth,
+        Part::Crowd,
         Part::Sites,
         Part::Sources,
         Part::Files,
@@ -133,6 +143,9 @@ pub(crate) fn run_benches(repository: &Path, arguments: &Arguments) -> anyhow::R
         peers::require(Need::Snmpd)?;
         peers::require(Need::Mosquitto)?;
         peers::python(repository)?;
+    }
+    if parts.contains(&Part::Crowd) {
+        peers::require(Need::Mosquitto)?;
     }
     if parts.contains(&Part::Sites) {
         peers::debian(&peers::VMAGENT)?;
