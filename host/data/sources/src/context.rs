@@ -18,9 +18,9 @@ use inquisitor_resources::threads::Threads;
 use inquisitor_substrate::table::{Format, unfinished};
 use inquisitor_values::{Failure, TenantName};
 
+use crate::disk_slot::DiskSlot;
 use crate::failure::{ReadError, file_failure, invalid, redact_losses, unavailable};
 use crate::recent::RecentMessages;
-use crate::shared::spool::DiskSlot;
 
 /// The timeout for connecting to a server, and for its first answer.
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);

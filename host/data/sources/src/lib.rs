@@ -21,6 +21,7 @@ mod child;
 mod connector;
 mod context;
 mod data;
+mod disk_slot;
 mod failure;
 mod local;
 mod recent;

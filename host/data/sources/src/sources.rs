@@ -16,11 +16,11 @@ use inquisitor_values::{Failure, InquiryId};
 use crate::connector::{Connector, Kind, LeftSession, Output, Registration, unknown_scheme};
 use crate::context::{CONNECT_TIMEOUT, Context, Host, Leaving, Pools, Request, Wanted};
 use crate::data::Data;
+use crate::disk_slot::DiskSlot;
 use crate::failure::{ReadError, invalid, invalid_at, unavailable};
 use crate::recent::RecentMessages;
 use crate::shared::broker::MIN_MESSAGE_KIB;
 use crate::shared::parse::{Input, parse, table_problems};
-use crate::shared::spool::DiskSlot;
 
 /// The maximum number of requests that write rows to the disk at once, and the number that each tenant is
 /// guaranteed. Each request may write [`DISK_PER_SLOT`] bytes, so a host with a small disk has fewer slots.

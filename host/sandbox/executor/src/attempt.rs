@@ -41,9 +41,9 @@ impl Attempt<'_> {
         let plan = &self.inquiry.plan;
         self.round == 0
             && may_share_session(self.step)
+            && plan.capabilities_of_step(self.step).may_connect()
             && plan.is_procedure()
             && plan.holds_devices()
-            && plan.capabilities_of_step(self.step).may_connect()
     }
 }
 

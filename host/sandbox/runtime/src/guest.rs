@@ -15,9 +15,10 @@ use wasmtime_wasi_http::p2::bindings::http::types::{
     FutureIncomingResponse, FutureTrailers, IncomingBody, IncomingResponse,
 };
 
+use crate::call_memory::needed_mib;
 use crate::ended::Ended;
 use crate::entropy::Entropy;
-use crate::footprint::{Addresses, Footprint, needed_mib};
+use crate::footprint::{Addresses, Footprint};
 use crate::handles::MAX_RESOURCES;
 use crate::limiter::Limiter;
 use crate::logs::Logs;

@@ -33,6 +33,7 @@
 mod aot;
 mod budget;
 mod call;
+mod call_memory;
 mod check;
 mod child;
 mod compatibility;
@@ -76,13 +77,14 @@ mod wasi_state;
 mod world_v1;
 
 pub use call::CANCEL_GRACE;
+pub use call_memory::reserve;
 pub use check::{CheckReport, Finding, Severity};
 pub use child::{compile_child_if_requested, compile_child_main};
 pub use config::{CompileLimits, CompilerCommand, RuntimeConfig};
 pub use description::{Calibration, Capability, Description, Lifecycle, Quantity};
 pub use entropy::Entropy;
 pub use error::{LoadError, RuntimeError, UnknownImport};
-pub use footprint::{Footprint, reserve};
+pub use footprint::Footprint;
 pub use kept::without_checkpoint;
 pub use plugin::Plugin;
 pub use purpose::Purpose;

@@ -6,7 +6,7 @@ use inquisitor_resources::reservation::Reservation;
 use inquisitor_values::Failure;
 use wasmtime::ResourceLimiterAsync;
 
-use crate::footprint::needed_mib;
+use crate::call_memory::needed_mib;
 use crate::request::Limits;
 
 /// The maximum numbers of linear memories and of tables in a session. These limit their count and not their

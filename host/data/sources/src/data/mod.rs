@@ -22,7 +22,7 @@ use inquisitor_values::{Digest, TenantName, Timestamp};
 pub use self::description::file_read;
 pub(crate) use self::original::Original;
 use crate::context::Host;
-use crate::shared::spool::DiskSlot;
+use crate::disk_slot::DiskSlot;
 
 /// The maximum number of columns and labels that are recorded for all files of a step together. The limit is
 /// needed because each step record is an entry of the Raft log.

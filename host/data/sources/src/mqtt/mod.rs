@@ -19,9 +19,9 @@ use inquisitor_values::Failure;
 pub(crate) use self::client::Client;
 use crate::connector::Registration;
 use crate::context::Host;
+use crate::disk_slot::DiskSlot;
 use crate::failure::unavailable;
 use crate::shared::broker::{Broker, NAME, Viewer, listen_once, preview};
-use crate::shared::spool::DiskSlot;
 
 inventory::submit!(Registration::of::<Broker<Client>>());
 

@@ -2,40 +2,20 @@
 
 use std::fs::File;
 use std::io::{Seek as _, Write as _};
-use std::sync::Arc;
 
 use inquisitor_os::disk::AsHandle;
 use inquisitor_os::file::create_in_memory;
-use inquisitor_resources::shares::{Share, Shares};
 use inquisitor_resources::threads::Threads;
-use inquisitor_values::{Failure, TenantName};
+use inquisitor_values::Failure;
 use tokio::io::AsyncWriteExt as _;
-use tokio::sync::OnceCell;
 
+use crate::disk_slot::DiskSlot;
 use crate::failure::{failed, unavailable};
 
 /// The maximum total size of the rows, in bytes.
 const MAX_BYTES: usize = 1 << 30;
 /// The number of bytes that are buffered before each write to the disk.
 pub(crate) const CHUNK: usize = 256 << 10;
-
-/// The slot that a request needs before it writes more than a [`CHUNK`] to the disk. A request that waits for its server
-/// has none yet, so it keeps no other request waiting. The slot is free again when the last clone is dropped.
-#[derive(Clone, Default)]
-pub(crate) struct DiskSlot(Option<Arc<(Shares, TenantName, OnceCell<Share>)>>);
-
-impl DiskSlot {
-    pub(crate) fn of(slots: Shares, tenant: TenantName) -> Self {
-        Self(Some(Arc::new((slots, tenant, OnceCell::new()))))
-    }
-
-    /// Waits for the slot, unless the request has it already.
-    pub(crate) async fn take(&self) {
-        if let Some((slots, tenant, slot)) = self.0.as_deref() {
-            slot.get_or_init(|| slots.wait(Some(tenant), 1)).await;
-        }
-    }
-}
 
 /// A temporary file to which JSON lines are appended.
 pub(crate) struct Spool {

@@ -10,7 +10,7 @@ use super::json::JsonRows;
 use super::members::Members;
 use super::points::PointRows;
 use super::record::Record;
-use super::split::SplitRows;
+use super::split::{Split, SplitRows, Splitter};
 use super::time::{Clock, History};
 use super::value::{Value, is_absent};
 use super::window::Window;
@@ -170,6 +170,17 @@ enum Parser {
 impl RawRows {
     pub(super) fn of_split(rows: SplitRows) -> Self {
         Self { parser: Parser::Split(rows), preamble: 0, count: 0 }
+    }
+
+    /// Reads all rows, and splits them by the label in `column`. Returns `None` for a file that is malformed or cannot be split.
+    pub(super) fn split(mut self, join: &[usize], column: usize) -> Option<Split> {
+        let mut splitter = Splitter::new(column)?;
+        let mut record = Record::default();
+        while self.read(&mut record, join).ok()? {
+            splitter.push(&record)?;
+        }
+        let (skipped, trailer) = self.skipped();
+        splitter.finish(self.count, skipped, trailer.cloned())
     }
 
     /// The number of rows before the latest one that were not returned, because they have other labels.

@@ -268,7 +268,7 @@ impl FileSource {
         }
         let (split_column, split) = self.split.get_or_init(|| {
             let rows = self.dialect.syntax.rows(self.content.open()).ok();
-            (column, rows.and_then(|rows| Split::of(rows, &self.dialect.join, column)).map(Arc::new))
+            (column, rows.and_then(|rows| rows.split(&self.dialect.join, column)).map(Arc::new))
         });
         if *split_column == column { Some((split.clone()?, column)) } else { None }
     }

@@ -11,7 +11,6 @@ use std::sync::Arc;
 
 use inquisitor_os::file::Positioned as _;
 
-use super::dialect::RawRows;
 use super::record::Record;
 use crate::batch::SourceError;
 use crate::description::Skipped;
@@ -42,54 +41,79 @@ pub(super) struct LabelRows {
     blocks: Vec<Range<u64>>,
 }
 
-impl Split {
-    /// Reads all rows. Returns `None` for a file that is too large or malformed, or if the disk has no room.
-    pub(super) fn of(mut rows: RawRows, join: &[usize], column: usize) -> Option<Self> {
+/// Writes a [`Split`]. Its functions return `None` for a file that is too large, or if the disk has no room.
+pub(super) struct Splitter {
+    column: usize,
+    blocks: Blocks,
+    max_disk_bytes: u64,
+    positions: HashMap<Vec<u8>, usize>,
+    /// With the rows that are not in a block yet.
+    labels: Vec<(LabelRows, Vec<u8>)>,
+    damaged: Vec<Record>,
+    kept_bytes: usize,
+}
+
+impl Splitter {
+    pub(super) fn new(column: usize) -> Option<Self> {
         let file = tempfile::tempfile().ok()?;
-        let most = inquisitor_folder::room_for_large_data(&file).unwrap_or(u64::MAX).min(MAX_DISK_BYTES);
-        let mut blocks = Blocks { file: BufWriter::with_capacity(64 * BLOCK_BYTES, file), written: 0 };
-        let mut positions: HashMap<Vec<u8>, usize> = HashMap::new();
-        let mut labels: Vec<(LabelRows, Vec<u8>)> = Vec::new();
-        let mut damaged = Vec::new();
-        let mut kept_bytes = 0;
-        let mut record = Record::default();
-        while rows.read(&mut record, join).ok()? {
-            if kept_bytes > MAX_KEPT_BYTES || labels.len() > MAX_LABELS || blocks.written > most {
-                return None;
-            }
-            if let Some(fault) = &record.fault {
-                let fields: usize = fault.fields.iter().map(|field| size_of_val(field) + field.len()).sum();
-                kept_bytes += size_of::<Record>() + size_of_val(&**fault) + record.size() + fields;
-                damaged.push(record.clone());
-                continue;
-            }
-            let position = positions.get(record.trimmed(column)).copied().unwrap_or(labels.len());
-            if position == labels.len() {
-                kept_bytes += 2 * record.size();
-                positions.insert(record.trimmed(column).to_vec(), position);
-                labels.push((LabelRows { first: record.clone(), rows: 0, blocks: Vec::new() }, Vec::new()));
-            }
-            let (label, unwritten) = &mut labels[position];
-            label.rows += 1;
-            postcard::to_io(&record, &mut *unwritten).ok()?;
-            if unwritten.len() >= BLOCK_BYTES {
-                label.blocks.push(blocks.write(&std::mem::take(unwritten)).ok()?);
-            }
-        }
-        for (label, unwritten) in labels.iter_mut().filter(|(_, unwritten)| !unwritten.is_empty()) {
-            label.blocks.push(blocks.write(unwritten).ok()?);
-        }
-        let (skipped, trailer) = rows.skipped();
+        let room = inquisitor_folder::room_for_large_data(&file).unwrap_or(u64::MAX);
         Some(Self {
-            file: blocks.file.into_inner().ok()?,
-            labels: labels.into_iter().map(|(label, _)| label).collect(),
-            damaged,
-            rows: rows.count,
-            skipped,
-            trailer: trailer.cloned(),
+            column,
+            blocks: Blocks { file: BufWriter::with_capacity(64 * BLOCK_BYTES, file), written: 0 },
+            max_disk_bytes: room.min(MAX_DISK_BYTES),
+            positions: HashMap::new(),
+            labels: Vec::new(),
+            damaged: Vec::new(),
+            kept_bytes: 0,
         })
     }
 
+    pub(super) fn push(&mut self, record: &Record) -> Option<()> {
+        if self.kept_bytes > MAX_KEPT_BYTES
+            || self.labels.len() > MAX_LABELS
+            || self.blocks.written > self.max_disk_bytes
+        {
+            return None;
+        }
+        if let Some(fault) = &record.fault {
+            let fields: usize = fault.fields.iter().map(|field| size_of_val(field) + field.len()).sum();
+            self.kept_bytes += size_of::<Record>() + size_of_val(&**fault) + record.size() + fields;
+            self.damaged.push(record.clone());
+            return Some(());
+        }
+        let text = record.trimmed(self.column);
+        let position = self.positions.get(text).copied().unwrap_or(self.labels.len());
+        if position == self.labels.len() {
+            self.kept_bytes += 2 * record.size();
+            self.positions.insert(text.to_vec(), position);
+            self.labels.push((LabelRows { first: record.clone(), rows: 0, blocks: Vec::new() }, Vec::new()));
+        }
+        let (label, unwritten) = &mut self.labels[position];
+        label.rows += 1;
+        postcard::to_io(record, &mut *unwritten).ok()?;
+        if unwritten.len() >= BLOCK_BYTES {
+            label.blocks.push(self.blocks.write(&std::mem::take(unwritten)).ok()?);
+        }
+        Some(())
+    }
+
+    /// The arguments describe the whole file, after its last row.
+    pub(super) fn finish(mut self, rows: u64, skipped: Skipped, trailer: Option<Record>) -> Option<Split> {
+        for (label, unwritten) in self.labels.iter_mut().filter(|(_, unwritten)| !unwritten.is_empty()) {
+            label.blocks.push(self.blocks.write(unwritten).ok()?);
+        }
+        Some(Split {
+            file: self.blocks.file.into_inner().ok()?,
+            labels: self.labels.into_iter().map(|(label, _)| label).collect(),
+            damaged: self.damaged,
+            rows,
+            skipped,
+            trailer,
+        })
+    }
+}
+
+impl Split {
     /// Returns the rows of a block, the last one first.
     fn read(&self, block: &Range<u64>) -> io::Result<Vec<Record>> {
         let mut bytes = vec![0; (block.end - block.start) as usize];

@@ -16,7 +16,8 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::idle::{Importance, Owner};
-use super::room::{Needs, Room, Rooms};
+use super::room::{Needs, Room};
+use super::rooms::Rooms;
 use crate::attempt::OnWaiting;
 
 /// A call that has waited this long may close an idle connection to get its room. If it then fails, its device hangs.

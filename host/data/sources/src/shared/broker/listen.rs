@@ -20,10 +20,10 @@ use super::subscription::Subscription;
 use super::window;
 use crate::connector::{Output, scheme};
 use crate::context::{Context, Request, Wanted};
+use crate::disk_slot::DiskSlot;
 use crate::failure::{ReadError, failed, invalid, invalid_at, problems, unavailable};
 use crate::recent::RecentMessage;
 use crate::shared::parse::of_batches;
-use crate::shared::spool::DiskSlot;
 
 /// Returns whether the host keeps listening to the broker between the rounds of a step. The host does not
 /// keep listening if the manifest sets `rows`, because that parameter asks only for a sample of the messages.

@@ -15,8 +15,9 @@ use super::heard::Heard;
 use super::parameters::Topics;
 use super::protocol::Protocol;
 use super::subscription::{Received, Subscription};
+use crate::disk_slot::DiskSlot;
 use crate::failure::{failed, unavailable};
-use crate::shared::spool::{DiskSlot, Spool};
+use crate::shared::spool::Spool;
 
 /// The pause before each attempt to reconnect.
 pub(super) const RECONNECT_AFTER: Duration = Duration::from_millis(250);
