@@ -94,7 +94,7 @@ pub fn conclude_period(
 /// Returns `unread` with the edits that the judge of a period must know.
 pub(crate) fn carryover_of_period(question: &Combined, unread: &Carryover) -> Carryover {
     let mut carryover = unread.clone();
-    carryover.stints.clone_from(&question.edits.stints);
+    carryover.stints = question.edits.stints.clone().into();
     carryover.channel_edits = question.channel_edits();
     carryover
 }

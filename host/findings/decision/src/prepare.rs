@@ -51,6 +51,7 @@ pub(crate) fn with_evidence<T>(
     let channels = carryover.channels.clone().with(plan, &table);
     let evidence = Evidence {
         plan,
+        lead_in: crate::requirements::lead_in(plan),
         table: &table,
         channels: &channels,
         judged: &judged,

@@ -379,9 +379,14 @@ impl Combined {
     pub(crate) fn parts(&self, is_wanted: impl Fn(&Requirement) -> bool) -> impl Iterator<Item = Plan> {
         let all = self.plan.requirements.rchunks(if self.edits.stints.is_empty() { usize::MAX } else { 1 });
         all.filter(move |asked| asked.iter().any(&is_wanted)).map(|asked| {
-            let Plan { falsification, arbitration, derived, .. } =
-                self.rules.get(&asked[0].id).unwrap_or(&self.plan).clone();
-            Plan { requirements: asked.to_vec(), falsification, arbitration, derived, ..self.plan.clone() }
+            let rules = self.rules.get(&asked[0].id).unwrap_or(&self.plan);
+            Plan {
+                requirements: asked.to_vec(),
+                falsification: rules.falsification.clone(),
+                arbitration: rules.arbitration.clone(),
+                derived: rules.derived.clone(),
+                ..self.plan.clone()
+            }
         })
     }
 }

@@ -2,6 +2,7 @@
 //! older readings that it has dropped from its history.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Requirement;
@@ -103,9 +104,9 @@ pub struct Carryover {
     pub clock_steps: Vec<ClockSet>,
 
     /// The time ranges in which each requirement applied to each instrument. Needed only if the manifest was
-    /// edited during the time that is judged.
+    /// edited during the time that is judged. It is shared, because each part of a requirement copies the carryover.
     #[serde(skip)]
-    pub(crate) stints: Stints,
+    pub(crate) stints: Arc<Stints>,
     /// For each instrument, the times of the edits that may have changed its channels.
     #[serde(skip)]
     pub(crate) channel_edits: BTreeMap<String, Vec<Timestamp>>,
@@ -226,6 +227,7 @@ impl Carryover {
             .filter(|part| plan.earlier.requirement(&part.id) == id && part.quantity == judged.quantity)
             .skip_while(|part| part.id != judged.id);
         let (Some(old), Some(new)) = (parts.next(), parts.next()) else { return };
+        self.courses.remove(&old.id);
         if let [Ok(before), Ok(after)] =
             [old, new].map(|part| Limits::new(part, &judged.unit, judged.expression.is_some()))
         {

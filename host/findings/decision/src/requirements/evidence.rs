@@ -20,6 +20,8 @@ use crate::table::Table;
 #[derive(Clone, Copy)]
 pub(crate) struct Evidence<'t, 'a> {
     pub(crate) plan: &'t Plan,
+    /// The plan's [lead-in](super::lead_in), which every subject needs.
+    pub(crate) lead_in: TimeSpan,
     pub(crate) table: &'t Table<'a>,
     pub(crate) channels: &'t Channels,
     pub(crate) judged: &'t Judged,

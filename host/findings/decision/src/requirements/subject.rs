@@ -16,7 +16,7 @@ use super::combined::{self, Group};
 use super::courses::Values;
 use super::decision::{self, Cause, decide};
 use super::evidence::Evidence;
-use super::limits::{Limits, lead_in};
+use super::limits::Limits;
 use super::lost::{self, Member};
 use super::quiet::Quiet;
 use super::record::{Excluded, Kind, Record};
@@ -338,7 +338,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             .or(self.asked.max_gap)
             .or_else(|| self.evidence.clock.and(self.probe_interval(id)).map(|one| one * INTERVALS_SEEN))
             .unwrap_or(TimeSpan::ZERO);
-        let Evidence { plan, clock, earliest_unseen, .. } = *self.evidence;
+        let Evidence { plan, lead_in, clock, earliest_unseen, .. } = *self.evidence;
         if let Some(unseen) = earliest_unseen {
             // The state follows a late reading too, as long as the summary has no later one.
             period.known_until =
@@ -352,7 +352,7 @@ impl<'r, 't, 'a> Judge<'r, 't, 'a> {
             limits: self.limits,
             period,
             max_gap,
-            lead_from: (period.from - if has_lead_in { lead_in(plan) } else { TimeSpan::ZERO })
+            lead_from: (period.from - if has_lead_in { lead_in } else { TimeSpan::ZERO })
                 .max(stint.map_or(Timestamp::MIN, |stint| stint.start.min(period.from))),
             lead: None,
             holds: false,

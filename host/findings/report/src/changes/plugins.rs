@@ -20,12 +20,16 @@ const CHANGING: [(&str, f64); 5] =
 
 /// Returns the first release that included the component with this SHA-256 digest.
 pub fn release_of(digest: &str) -> Option<&'static str> {
-    RELEASED.lines().skip(1).find(|line| line.split(' ').next() == Some(digest))?.rsplit(' ').next()
+    RELEASED.lines().skip(1).find(|line| is_about(line, digest))?.rsplit(' ').next()
 }
 
 /// Returns the position of a component among the builds of all releases up to this one. A later build has a higher position.
 pub fn release_order(digest: &str) -> Option<usize> {
-    RELEASED.lines().skip(1).position(|line| line.split(' ').next() == Some(digest))
+    RELEASED.lines().skip(1).position(|line| is_about(line, digest))
+}
+
+fn is_about(line: &str, digest: &str) -> bool {
+    line.strip_prefix(digest).is_some_and(|rest| rest.starts_with(' '))
 }
 
 /// Describes a plugin by its name, its origin and its digest.

@@ -78,16 +78,18 @@ impl Report<'_, '_> {
         let mut statuses = self.calibration_statuses();
         let mut rows = Vec::new();
         let mut details = Vec::new();
+        let with_rows = sensors.map(|table| self.with_rows(table)).unwrap_or_default();
+        let mut judged_alone: BTreeMap<&str, Option<Decision>> = BTreeMap::new();
+        for record in finding.requirements.iter().flat_map(|asked| &asked.records) {
+            let worst = judged_alone.entry(self.input.plan.instrument_of(&record.subject)).or_default();
+            *worst = record.alone.max(*worst);
+        }
         for (id, planned) in &self.input.plan.instruments {
-            let summary = finding.instruments.iter().find(|summary| summary.instrument == *id);
-            let records = finding.requirements.iter().flat_map(|asked| &asked.records);
-            let alone = records
-                .filter(|record| self.input.plan.is_part_of(&record.subject, id))
-                .filter_map(|record| record.alone)
-                .max();
-            if alone.is_none() && sensors.is_some_and(|table| self.has_row(table, id)) {
+            let alone = judged_alone.get(id.as_str()).copied().flatten();
+            if alone.is_none() && with_rows.contains(id.as_str()) {
                 continue;
             }
+            let summary = finding.instruments.iter().find(|summary| summary.instrument == *id);
             rows.push(vec![
                 id.to_string().into(),
                 self.input.plan.names.get(id.as_str()).cloned().unwrap_or_default().into(),

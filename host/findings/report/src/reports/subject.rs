@@ -52,7 +52,8 @@ impl Report<'_, '_> {
 
     /// Adds what is known about the loggers that have no row among the `sensors`.
     pub(super) fn other_loggers(&mut self, sensors: &SensorTable) {
-        let others = self.input.plan.instruments.iter().filter(|(id, _)| !self.has_row(sensors, id));
+        let with_rows = self.with_rows(sensors);
+        let others = self.input.plan.instruments.iter().filter(|(id, _)| !with_rows.contains(id.as_str()));
         let mut rows = Vec::from_iter(others.map(|(id, planned)| self.logger_row(id, planned)));
         rows.retain(|row| row[1..].iter().any(|cell| !cell.is_empty()));
         self.table(&HEADER, rows);

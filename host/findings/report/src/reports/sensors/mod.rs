@@ -4,6 +4,8 @@ mod charts;
 mod first_page;
 mod table;
 
+use std::collections::BTreeSet;
+
 use inquisitor_model::finding::{RequirementFinding, SubjectFinding};
 use inquisitor_model::subject::Instruments as _;
 
@@ -33,8 +35,9 @@ impl<'a> Report<'a, '_> {
         if is_to_sign {
             self.signatures();
         }
+        let with_rows = self.with_rows(table);
         let (in_rows, others): (Vec<Change>, Vec<Change>) =
-            later.into_iter().partition(|change| self.has_row(table, &change.name));
+            later.into_iter().partition(|change| with_rows.contains(change.name.as_str()));
         self.table_of_sensors(table, &in_rows);
         self.list_changes(changes::in_lines(&others));
         self.other_loggers(table);
@@ -44,9 +47,12 @@ impl<'a> Report<'a, '_> {
         }
     }
 
-    /// Returns whether an instrument, or one of its channels, has a row.
-    pub(super) fn has_row(&self, table: &SensorTable, id: &str) -> bool {
-        table.rows().any(|row| self.input.plan.is_part_of(&row.subject, id))
+    /// Returns the subjects that have a row, and their instruments.
+    pub(super) fn with_rows<'t>(&self, table: &'t SensorTable) -> BTreeSet<&'t str> {
+        table
+            .rows()
+            .flat_map(|row| [row.subject.as_str(), self.input.plan.instrument_of(&row.subject)])
+            .collect()
     }
 
     fn requirement_of(&self, row: &SensorRow) -> Option<&'a RequirementFinding> {
