@@ -11,6 +11,9 @@ use crate::host::{Host, Outcome};
 
 /// Long enough for each watch to have had a round.
 const IDLE: Duration = Duration::from_secs(10);
+/// The host reuses findings for a second or more. Without a pause, only the large size would compute them again.
+const SHORTEST_CACHING: Duration = Duration::from_millis(1100);
+const WORTH_CACHING: Duration = Duration::from_millis(30);
 
 const PAGES: &[&str] = &[
     "/",
@@ -118,6 +121,9 @@ fn is_wanted(feature: &str) -> bool {
 
 fn measure(host: &mut Host, feature: &str, work: impl FnOnce(&Host) -> Outcome) {
     if is_wanted(feature) {
+        if host.costs.last().is_some_and(|(_, cost)| cost.processor >= WORTH_CACHING) {
+            std::thread::sleep(SHORTEST_CACHING);
+        }
         host.measure(feature, work);
     }
 }

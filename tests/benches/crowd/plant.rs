@@ -8,9 +8,9 @@ use std::sync::atomic::{AtomicU16, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use inquisitor_tests::Need;
 use inquisitor_tests::peers::{Peer, free_port, start, wait_for};
 use inquisitor_tests::server::Server;
+use inquisitor_tests::{Need, needs};
 use serde_json::{Value, json};
 
 /// How often each sensor reports, or is polled.
@@ -86,6 +86,7 @@ impl Plant {
             }
         });
 
+        needs(&[Need::Mosquitto]);
         let folder = tempfile::tempdir().unwrap();
         let port = free_port();
         let configuration = format!(

@@ -17,6 +17,7 @@ use crate::fridge::{document, push, submit, succeeded};
 use crate::hook::host_that_reaches;
 use crate::mqtt::{old_front, send};
 use crate::relay::Relay;
+use crate::series::text;
 
 fn manifest(id: &str, instruments: impl IntoIterator<Item = Value>) -> Value {
     let limits = json!({ "quantity": "temperature", "unit": "Cel", "max": 8, "of": "each_instrument", "max_gap": "1h" });
@@ -227,4 +228,33 @@ fn a_watch_that_does_not_fit_is_refused_with_the_setting_that_helps() {
     let edited = submit(&host, &watch(0).replace("\"max\":8", "\"max\":8.5"), &["--replace"]);
     succeeded(host.run(["inquiry", "cancel", &edited]));
     assert!(try_submit(accepted).is_good());
+}
+
+#[test]
+fn a_series_of_edits_leaves_no_queue_of_revisions_before_an_alarm() {
+    let host = Server::start();
+    let mut watch = manifest("room", [sensor("s0", &pushed(), "1s")]);
+    submit(&host, &watch.to_string(), &[]);
+    for limit in 9..20 {
+        watch["requirements"][0]["max"] = json!(limit);
+        let edited = request(&host, "POST", "/v1/inquiries?replace=true", watch.to_string().as_bytes());
+        assert!(edited.is_good(), "{}", edited.json());
+        let running = document(&host, "/v1/inquiries?state=running");
+        assert!(running["items"].as_array().unwrap().len() <= 2, "{running}");
+    }
+}
+
+#[test]
+fn the_lists_of_many_watches_show_present_values_although_no_state_has_changed() {
+    let host = Server::start();
+    for number in 0..60 {
+        let every = if number == 0 { "1s" } else { "1h" };
+        let watch = manifest(&format!("room-{number}"), [sensor("s0", &pushed(), every)]);
+        assert!(request(&host, "POST", "/v1/inquiries", watch.to_string().as_bytes()).is_good());
+    }
+    for (value, page) in [(3.1, "/sensors"), (4.2, "/sensors"), (5.3, "/?sort=name")] {
+        let row = json!({ "sensor": "s0", "temperature": value }).to_string();
+        assert!(request(&host, "POST", "/v1/manifests/room-0/rows", row.as_bytes()).is_good());
+        host.until(page, || text(&host, page).contains(&format!(">{value}")).then_some(()));
+    }
 }

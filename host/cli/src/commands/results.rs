@@ -79,7 +79,9 @@ fn write_junit(mut file: NewFile, inquiry: &Inquiry) -> anyhow::Result<()> {
     let (result, ended) = match &inquiry.status {
         Status::Concluded { finding, at, .. } => (Ok(finding.as_ref()), Some(*at)),
         Status::Aborted { reason, at } => (Err(reason.to_string()), Some(*at)),
-        Status::Running => (Err("the run was interrupted before the inquiry ended".to_owned()), None),
+        Status::Running | Status::Ended { .. } => {
+            (Err("the run was interrupted before the inquiry ended".to_owned()), None)
+        }
     };
     let junit = Junit {
         inquiry: &inquiry.id,

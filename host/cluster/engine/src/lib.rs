@@ -56,6 +56,7 @@ mod verdict;
 mod vitals;
 
 pub use self::conclude::outcomes;
+pub use self::continuous::LONGEST_UNSTORED;
 pub use self::drive::Drive;
 pub use self::engine::Engine;
 pub use self::error::EngineError;

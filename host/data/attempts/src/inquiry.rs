@@ -123,6 +123,12 @@ pub enum Status {
         /// When the inquiry ended.
         at: Timestamp,
     },
+    /// Ended with a finding that was not read. Only a [definition](crate::AttemptStore::definition) has this status, because
+    /// the findings of a watch's earlier inquiries are far larger than their plans.
+    Ended {
+        /// When the inquiry ended.
+        at: Timestamp,
+    },
     /// Ended without a finding.
     Aborted {
         /// Why the inquiry was aborted.
@@ -137,7 +143,7 @@ impl Status {
     pub fn ended(&self) -> Option<Timestamp> {
         match self {
             Self::Running => None,
-            Self::Concluded { at, .. } | Self::Aborted { at, .. } => Some(*at),
+            Self::Concluded { at, .. } | Self::Ended { at } | Self::Aborted { at, .. } => Some(*at),
         }
     }
 
@@ -145,7 +151,7 @@ impl Status {
     pub fn verdict(&self) -> Option<Verdict> {
         match self {
             Self::Concluded { finding, .. } => Some(finding.verdict),
-            Self::Running | Self::Aborted { .. } => None,
+            Self::Running | Self::Ended { .. } | Self::Aborted { .. } => None,
         }
     }
 }

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use inquisitor_values::{DataFormat, Digest, InquiryId, TenantName};
 
 use crate::inbox::{InboxRows, Reception, SessionMember};
-use crate::inquiry::{Inquiry, Outline};
+use crate::inquiry::{Inquiry, Outline, Status};
 
 /// Why a request to the journal failed.
 #[derive(Debug, thiserror::Error)]
@@ -53,9 +53,13 @@ pub trait AttemptStore: Send + Sync {
     /// Returns the current state of the inquiry.
     async fn inquiry(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError>;
 
-    /// Returns the inquiry without the states of its steps and without its interim finding.
+    /// Returns the inquiry without the states of its steps and without its finding.
     async fn definition(&self, id: &InquiryId) -> Result<Option<Inquiry>, JournalError> {
-        Ok(self.inquiry(id).await?.map(|whole| Inquiry { steps: BTreeMap::new(), interim: None, ..whole }))
+        let Some(mut whole) = self.inquiry(id).await? else { return Ok(None) };
+        if let Status::Concluded { at, .. } = whole.status {
+            whole.status = Status::Ended { at };
+        }
+        Ok(Some(Inquiry { steps: BTreeMap::new(), interim: None, ..whole }))
     }
 
     /// Returns the outline of an inquiry. A journal that stores outlines separately can override this method

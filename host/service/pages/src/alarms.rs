@@ -10,7 +10,6 @@ use inquisitor_app::admission::alarms as admission;
 use inquisitor_app::queries::alarms::{self, Listing};
 use inquisitor_app::queries::{outages, watches};
 use inquisitor_conductor::Summary;
-use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_model::format::{elapsed, whole_second};
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_server::api::auth::Caller;
@@ -79,16 +78,17 @@ pub(super) async fn of(
     inquiry: Option<&str>,
     sensor: Option<Sensor<'_>>,
 ) -> Result<Vec<Alarm>> {
-    let is_wanted = |alarm: &Alarm| sensor.is_none_or(|sensor| sensor.is_concerned_by(&alarm.subject));
-    let mut listed = Vec::from_iter(
-        alarms::unsettled(app, principal, inquiry).await?.into_iter().filter(is_wanted).take(MAX_UNSETTLED),
-    );
+    let is_wanted = |subject: &str| sensor.is_none_or(|sensor| sensor.is_concerned_by(subject));
+    let mut unsettled = alarms::unsettled(app, principal, inquiry).await?;
+    unsettled.retain(|stored| is_wanted(&stored.alarm.incident.topic.subject));
+    unsettled.truncate(MAX_UNSETTLED);
+    let mut listed = alarms::with_notices(app, principal, unsettled).await?;
     let limit = Some(sensor.map_or(LATEST, |_| MAX_LIMIT));
     let query =
         ListQuery { inquiry: inquiry.map(str::to_owned), all: Some(true), limit, ..ListQuery::default() };
-    let mut latest = Vec::from_iter(
-        alarms::list(app, principal, query).await?.items.into_iter().filter(is_wanted).take(LATEST),
-    );
+    let mut latest = alarms::list(app, principal, query).await?.items;
+    latest.retain(|alarm| is_wanted(&alarm.subject));
+    latest.truncate(LATEST);
     latest.retain(|alarm| listed.iter().all(|other| other.id != alarm.id));
     listed.append(&mut latest);
     Ok(listed)
@@ -102,9 +102,7 @@ pub(super) async fn list(Caller(app, principal): Caller, frame: Frame, form: For
     if is_first_page {
         stored = alarms::in_scope(&app, &principal, &scope, Listing::Unsettled, before, usize::MAX).await?;
     }
-    stored.sort_by_key(|StoredAlarm { alarm, .. }| {
-        (alarm.closing.is_some(), alarm.acknowledgement.is_some(), !alarm.incident.topic.cause.is_breach())
-    });
+    alarms::sort_by_urgency(&mut stored);
     let left_out = stored.len().saturating_sub(MAX_UNSETTLED);
     stored.truncate(MAX_UNSETTLED);
 
@@ -150,9 +148,9 @@ pub(super) async fn one(
     let (stored, _permit) = alarms::look_up(&app, &principal, Action::InquiryRead, &id).await?;
     let watch = watches::newest_of_lineage(&app, &principal, &stored.lineage).await?;
     let was_acknowledged = stored.alarm.acknowledgements().next().is_some();
-    let mut shown = alarms::with_notices(&app, &principal, vec![stored]).await?;
-    let is_of_outage = !outages::among(&app, &principal, &shown).await?.is_empty();
-    render(&One { frame, alarm: shown.remove(0), watch, is_of_outage, was_acknowledged })
+    let is_of_outage = !outages::among(&app, &principal, std::slice::from_ref(&stored)).await?.is_empty();
+    let alarm = alarms::with_notices(&app, &principal, vec![stored]).await?.remove(0);
+    render(&One { frame, alarm, watch, is_of_outage, was_acknowledged })
 }
 
 /// Reads the acknowledgement of the alarm `id` from a form.

@@ -1,6 +1,6 @@
 //! The page of an outage, and the form that acknowledges all its alarms.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -32,9 +32,12 @@ impl Page {
         self.view.alarms.iter().map(|one| one.list.as_str()).collect()
     }
 
-    fn alarm_of(&self, sensor: &OutageSensor) -> Option<&Alarm> {
-        let mut alarms = self.view.alarms.iter().map(|one| &one.alarm);
-        alarms.find(|alarm| alarm.manifest_id == sensor.manifest_id && alarm.subject == sensor.subject)
+    /// Returns each sensor with its first alarm, if it has one.
+    fn sensors(&self) -> Vec<(&OutageSensor, Option<&Alarm>)> {
+        let alarms = self.view.alarms.iter().rev().map(|one| &one.alarm);
+        let alarms = BTreeMap::from_iter(alarms.map(|one| ((&one.manifest_id, one.subject.as_str()), one)));
+        let alarm_of = |own: &OutageSensor| alarms.get(&(&own.manifest_id, own.subject.as_str())).copied();
+        self.view.sensors.iter().map(|sensor| (sensor, alarm_of(sensor))).collect()
     }
 }
 
@@ -75,7 +78,7 @@ pub(super) async fn page(
     Path(id): Path<String>,
 ) -> Result<Response> {
     let alarm = alarms::show(&app, &principal, &id).await?;
-    match outages::of_alarm(&app, &principal, &alarm).await? {
+    match outages::of_alarm(&app, &principal, &id).await? {
         Some(view) => render(&Page { frame, view }),
         None => Ok(Redirect::to(&format!("/alarms/{}", alarm.id)).into_response()),
     }
@@ -89,7 +92,7 @@ pub(super) async fn acknowledge(
 ) -> Result<Redirect> {
     app.gate.require(&principal, Action::AlarmAcknowledge).await?;
     let first = alarms::show(&app, &principal, &id).await?;
-    let Some(view) = outages::of_alarm(&app, &principal, &first).await? else {
+    let Some(view) = outages::of_alarm(&app, &principal, &id).await? else {
         return Err(HttpError::bad_request(
             "the outage has changed since you looked at it; look at it again",
         ));

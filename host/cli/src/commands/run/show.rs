@@ -105,7 +105,7 @@ pub(super) async fn show(
             }
             Ok(ExitCode::from(exit::ERROR))
         }
-        Status::Running => bail!("the inquiry {} is still running", inquiry.id),
+        Status::Running | Status::Ended { .. } => bail!("the inquiry {} is still running", inquiry.id),
     }
 }
 

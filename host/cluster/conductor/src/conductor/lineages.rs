@@ -40,10 +40,24 @@ impl Conductor {
         self.read_few(|store| lineages::receipts(&View::new(store)?, alarm))
     }
 
-    /// Returns a page of at most `limit` alarms with ids below `before`, newest first. One call scans at most
-    /// [`crate::MAX_PAGE_SCAN`] alarms.
-    pub async fn alarms(&self, filter: AlarmFilter, before: u64, limit: usize) -> Result<Page<StoredAlarm>> {
-        self.read(move |store| lineages::list(&View::new(store)?, &filter, before, limit)).await
+    /// Returns a page of at most `limit` alarms with ids below `before`, newest first. As in [`Self::inquiries`], only the
+    /// last page may be empty.
+    pub async fn alarms(
+        &self,
+        filter: AlarmFilter,
+        mut before: u64,
+        limit: usize,
+    ) -> Result<Page<StoredAlarm>> {
+        loop {
+            let filter = filter.clone();
+            let page = self
+                .read(move |store| lineages::list(&View::new(store)?, &filter, before, limit.max(1)))
+                .await?;
+            match page.next {
+                Some(next) if page.items.is_empty() => before = next,
+                _ => return Ok(page),
+            }
+        }
     }
 
     /// Returns the pauses that end after `since`, sorted by their end. This includes the pauses of the

@@ -190,19 +190,25 @@ impl Conductor {
     /// inquiries, and at most [`crate::MAX_PAGE`]. With `before`, it has only inquiries that were submitted
     /// before the one with that sequence number.
     ///
-    /// Scanning stops after the batch of rows in which [`crate::MAX_PAGE_SCAN`] inquiries have been examined.
-    /// So a page may hold fewer than `limit` inquiries even though there is a next page.
+    /// One read examines about [`crate::MAX_PAGE_SCAN`] inquiries, and the first read that finds any ends the page. So a
+    /// page may hold fewer than `limit` inquiries, but only the last page may be empty.
     pub async fn inquiries(
         &self,
         filter: &InquiryFilter,
-        before: Option<u64>,
+        mut before: Option<u64>,
         limit: usize,
     ) -> Result<Page<Summary>> {
         if limit <= FEW_ROWS && !filter.is_narrow() {
             return self.read_few(|store| list::list(store, filter, before, limit));
         }
-        let filter = filter.clone();
-        self.read(move |store| list::list(store, &filter, before, limit)).await
+        loop {
+            let filter = filter.clone();
+            let page = self.read(move |store| list::list(store, &filter, before, limit)).await?;
+            if !page.items.is_empty() || page.next.is_none() {
+                return Ok(page);
+            }
+            before = page.next;
+        }
     }
 
     /// Returns the summary that lists show for an inquiry, or `None` if the inquiry does not exist. Reads

@@ -16,8 +16,8 @@ use crate::state::store::StateStore;
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
 
-/// The maximum number of inquiries that are scanned for one page, even if few of them match. This bounds the
-/// cost of a call with a very selective filter.
+/// The maximum number of inquiries that are scanned in one read, even if few of them match. This bounds the
+/// time for which a very selective filter holds a thread.
 pub const MAX_PAGE_SCAN: usize = 5_000;
 
 /// The number of rows that are read in one batch.

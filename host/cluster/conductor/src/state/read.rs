@@ -98,12 +98,15 @@ pub(crate) fn small_inquiry(store: &StateStore, id: &InquiryId) -> Result<Small>
     Ok(Small::Read(Some(Box::new(whole(&view, id, row)?))))
 }
 
-/// The inquiry without its steps and its interim finding.
+/// The inquiry without its steps and its finding.
 pub(crate) fn definition(store: &StateStore, id: &InquiryId) -> Result<Option<Inquiry>> {
     let view = View::new(store)?;
     let Some(row) = view.row::<InquiryRow>(Table::Inquiries, id.as_bytes())? else { return Ok(None) };
-    let status =
-        if row.stage == InquiryStage::Running { Status::Running } else { standing(&view, id, &row.stage)?.1 };
+    let status = match row.stage {
+        InquiryStage::Running => Status::Running,
+        InquiryStage::Concluded { at, .. } => Status::Ended { at },
+        InquiryStage::Aborted { .. } => standing(&view, id, &row.stage)?.1,
+    };
     defined(&view, id, row, status).map(Some)
 }
 

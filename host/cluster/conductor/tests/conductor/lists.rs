@@ -61,7 +61,7 @@ async fn a_filter_passes_those_that_match_all_of_it() {
 }
 
 #[tokio::test]
-async fn a_page_looks_at_no_more_than_it_says_and_names_where_to_go_on() {
+async fn a_filter_finds_an_inquiry_behind_thousands_of_others() {
     let dir = tempfile::tempdir().unwrap();
     let conductor = open(&dir.path().join("data")).await;
     let manifest = manifest(&conductor).await;
@@ -75,8 +75,6 @@ async fn a_page_looks_at_no_more_than_it_says_and_names_where_to_go_on() {
     }
     let audits = InquiryFilter { kind: Some("audit".into()), ..InquiryFilter::default() };
     let page = conductor.inquiries(&audits, None, 10).await.unwrap();
-    assert_eq!((page.items.len(), page.next), (0, Some(1)));
-    let page = conductor.inquiries(&audits, page.next, 10).await.unwrap();
     assert_eq!((page.items.len(), page.next), (1, None));
     // A full page that ends with the last inquiry has no next page.
     let page = conductor.inquiries(&InquiryFilter::default(), Some(2), 2).await.unwrap();

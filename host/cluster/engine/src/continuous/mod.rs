@@ -18,6 +18,7 @@ use self::alarms::Alarms;
 pub(crate) use self::before_log::convert;
 pub(crate) use self::present::Inboxes;
 pub(crate) use self::succession::Successions;
+pub use self::updates::LONGEST_UNSTORED;
 use self::updates::Updates;
 use crate::archiver::Archiver;
 use crate::conclude::{Concluder, Notices};

@@ -29,7 +29,9 @@ const MAX_PAUSE: Duration = Duration::from_secs(60);
 
 /// How long an unchanged finding is not stored again. The wait is the plan's longest interval multiplied by the first
 /// field, clamped between the second field and the third.
-const STORE_AGAIN: (u64, TimeSpan, TimeSpan) = (60, TimeSpan::MINUTE, TimeSpan::from_mins(10));
+const STORE_AGAIN: (u64, TimeSpan, TimeSpan) = (60, TimeSpan::MINUTE, LONGEST_UNSTORED);
+/// A running watch stores its finding at least this often.
+pub const LONGEST_UNSTORED: TimeSpan = TimeSpan::from_mins(10);
 
 pub(super) struct Updates<'a> {
     alarms: &'a Alarms<'a>,

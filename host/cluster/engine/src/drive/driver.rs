@@ -399,7 +399,7 @@ impl Drop for ForgetsAtEnd<'_> {
 
 fn ended_event(inquiry: &Inquiry) -> Option<Event> {
     let (ending, at) = match &inquiry.status {
-        Status::Running => return None,
+        Status::Running | Status::Ended { .. } => return None,
         Status::Concluded { finding, at, .. } => (Ending::Concluded { verdict: finding.verdict }, *at),
         Status::Aborted { reason, at } => (Ending::Aborted { reason: reason.clone() }, *at),
     };

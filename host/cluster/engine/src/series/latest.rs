@@ -16,6 +16,9 @@ use crate::commit::last_attempt;
 use crate::error::EngineError;
 use crate::records::{counts, outcome};
 
+/// The readings from before this many edits are left out, because each edit has a plan to load.
+const MAX_EDITS: usize = 10;
+
 /// Limits on how much of a watch is read.
 #[derive(Clone, Copy)]
 pub struct Depth {
@@ -112,6 +115,7 @@ impl InSeries {
         let mut from = Timestamp::MAX;
         if let Link { takeover: Some(_), successor: None, .. } = journal.lineage(id).await?.0 {
             from = Timestamp::now() - plan.longest_interval() * plan.execution.history.into();
+            from = from.max(before_last_edits(journal, id).await?);
         }
         let revisions = Revisions::of(journal, id, &(from..Timestamp::MAX)).await?;
 
@@ -134,4 +138,14 @@ impl InSeries {
         observed.retain(|one| instruments.contains(one.instrument.as_str()));
         Ok(observed)
     }
+}
+
+/// Returns when the inquiry began that lies [`MAX_EDITS`] edits before `id`, or the earliest time if there is none.
+async fn before_last_edits(journal: &dyn Journal, id: &InquiryId) -> Result<Timestamp, JournalError> {
+    let mut oldest = id.clone();
+    for _ in 0..MAX_EDITS {
+        let Some(replaced) = journal.replaced(&oldest).await? else { return Ok(Timestamp::MIN) };
+        oldest = replaced;
+    }
+    Ok(journal.definition(&oldest).await?.map_or(Timestamp::MIN, |inquiry| inquiry.submitted))
 }

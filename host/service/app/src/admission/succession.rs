@@ -1,6 +1,6 @@
 //! Finds the inquiry that a submission follows. A watch is its tenant and its id, however often it is edited or stopped.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_conductor::SummaryStage;
@@ -21,6 +21,8 @@ use crate::state::App;
 
 /// How long a submission waits for the end of its watch's cancelled inquiry.
 const ENDING_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long an edit waits for the revisions that earlier edits have replaced.
+const HANDOVER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The number of running inquiries with one id that are looked at.
 const MAX_RUNNING: usize = 16;
 
@@ -45,6 +47,9 @@ pub(super) async fn succession(
     plan: &Plan,
     replaces: Replaces,
 ) -> Result<Option<Succession>> {
+    if !matches!(replaces, Replaces::Nothing) {
+        until_handed_over(app, watch).await?;
+    }
     let predecessor = match replaces {
         Replaces::Nothing => {
             refuse_twin(app, watch, plan).await?;
@@ -70,6 +75,18 @@ pub(super) async fn succession(
         app.gate.propose(Command::save(&watch.tenant, &before.id, &trial)).await?;
     }
     Ok(Some(Succession::Takeover(takeover)))
+}
+
+/// Waits until the last edit of a watch is complete. Each revision judges its readings after its predecessor has ended, so in
+/// a quick series of edits either the editor waits or the alarms do.
+async fn until_handed_over(app: &App, watch: &WatchId) -> Result<()> {
+    let deadline = Instant::now() + HANDOVER_TIMEOUT;
+    for id in app.conductor.all_running_of(watch, MAX_RUNNING)? {
+        if app.conductor.lineage(&id).await?.0.successor.is_some() {
+            until_ended(app, &id, deadline.saturating_duration_since(Instant::now())).await;
+        }
+    }
+    Ok(())
 }
 
 /// Lists what changes if `plan` takes over from the inquiry `before`.

@@ -14,9 +14,6 @@ use super::scope::Scope;
 use super::{inquiries, names, page, sites};
 use crate::state::App;
 
-/// The maximum number of pages that [`unsettled`] reads.
-const UNSETTLED_PAGES: usize = 20;
-
 /// Converts stored alarms to the form that clients see, and adds their names, their notes and the delivery status
 /// of their notices.
 pub async fn with_notices(app: &App, principal: &Principal, alarms: Vec<StoredAlarm>) -> Result<Vec<Alarm>> {
@@ -57,24 +54,34 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     app.gate.require(principal, Action::InquiryRead).await?;
     let limit = page::limit(query.limit)?;
     let before = query.cursor.map_or(Ok(u64::MAX), |text| text.parse().map_err(|_| page::bad_cursor()))?;
-    let mut inquiry = None;
-    if let Some(name) = query.inquiry {
-        let id = inquiries::resolve(app, principal, name).await?;
-        inquiries::readable(app, principal, &id).await?;
-        inquiry = Some(id);
-    }
+    let mut filter = filter_of(app, principal, query.inquiry.as_deref()).await?;
     let asked = query.tenant.map(TenantName::from);
     if asked.as_ref().is_some_and(|asked| !principal.sees_tenant(asked)) {
         return Ok(Page { items: Vec::new(), next: None });
     }
-    let tenant = asked.or_else(|| principal.tenant.clone());
-    let filter =
-        AlarmFilter { tenant, manifests: principal.watches.clone(), inquiry, all: query.all == Some(true) };
+    filter.tenant = asked.or(filter.tenant);
+    filter.all = query.all == Some(true);
     let page = app.conductor.alarms(filter, before, limit).await?;
     Ok(Page {
         items: with_notices(app, principal, page.items).await?,
         next: page.next.map(|id| id.to_string()),
     })
+}
+
+/// Returns the filter for the unsettled alarms that the principal sees, of one inquiry or of all.
+async fn filter_of(app: &App, principal: &Principal, inquiry: Option<&str>) -> Result<AlarmFilter> {
+    let mut filter = AlarmFilter {
+        tenant: principal.tenant.clone(),
+        manifests: principal.watches.clone(),
+        inquiry: None,
+        all: false,
+    };
+    if let Some(name) = inquiry {
+        let id = inquiries::resolve(app, principal, name.to_owned()).await?;
+        inquiries::readable(app, principal, &id).await?;
+        filter.inquiry = Some(id);
+    }
+    Ok(filter)
 }
 
 /// The alarms that [`in_scope`] considers.
@@ -98,12 +105,7 @@ pub async fn in_scope(
     limit: usize,
 ) -> Result<Vec<StoredAlarm>> {
     app.gate.require(principal, Action::InquiryRead).await?;
-    let filter = AlarmFilter {
-        tenant: principal.tenant.clone(),
-        manifests: principal.watches.clone(),
-        inquiry: None,
-        all: listing != Listing::Unsettled,
-    };
+    let filter = AlarmFilter { all: listing != Listing::Unsettled, ..filter_of(app, principal, None).await? };
     let mut found = Vec::new();
     let mut next = Some(before);
     while let Some(before) = next {
@@ -141,30 +143,27 @@ async fn is_in_scope(app: &App, scope: &Scope, stored: &StoredAlarm) -> Result<b
     Ok(scope.has_sensor(subject, &name))
 }
 
-/// Returns the open or unacknowledged alarms of one inquiry, or of all inquiries. Open alarms come first, and
-/// within that group the unacknowledged alarms, with excursions before silences. The function reads many pages, so that an old open
-/// alarm is not hidden behind newer closed alarms.
-pub async fn unsettled(app: &App, principal: &Principal, inquiry: Option<&str>) -> Result<Vec<Alarm>> {
+/// Returns the open or unacknowledged alarms of one inquiry, or of all inquiries, [the most urgent first](sort_by_urgency).
+/// There may be thousands, so pass only those that are shown to [`with_notices`].
+pub async fn unsettled(app: &App, principal: &Principal, inquiry: Option<&str>) -> Result<Vec<StoredAlarm>> {
+    app.gate.require(principal, Action::InquiryRead).await?;
+    let filter = filter_of(app, principal, inquiry).await?;
     let mut all = Vec::new();
-    let mut cursor = None;
-    for _ in 0..UNSETTLED_PAGES {
-        let query = ListQuery {
-            inquiry: inquiry.map(str::to_owned),
-            limit: Some(MAX_LIMIT),
-            cursor,
-            ..ListQuery::default()
-        };
-        let Page { items, next } = list(app, principal, query).await?;
-        all.extend(items);
-        cursor = next;
-        if cursor.is_none() {
-            break;
-        }
+    let mut next = Some(u64::MAX);
+    while let Some(before) = next {
+        let page = app.conductor.alarms(filter.clone(), before, MAX_LIMIT).await?;
+        all.extend(page.items);
+        next = page.next;
     }
-    all.sort_by_key(|alarm| {
-        (alarm.until.is_some(), alarm.acknowledgement.is_some(), !alarm.cause.is_breach())
-    });
+    sort_by_urgency(&mut all);
     Ok(all)
+}
+
+/// Puts open alarms first. Within that group the unacknowledged alarms come first, and excursions come before silences.
+pub fn sort_by_urgency(alarms: &mut [StoredAlarm]) {
+    alarms.sort_by_key(|StoredAlarm { alarm, .. }| {
+        (alarm.closing.is_some(), alarm.acknowledgement.is_some(), !alarm.incident.topic.cause.is_breach())
+    });
 }
 
 /// Finds an alarm that the principal can see, and checks that the principal may perform `action` on the

@@ -7,6 +7,7 @@ use futures::future::BoxFuture;
 use inquisitor_access::error::Result;
 use inquisitor_access::gate::Principal;
 use inquisitor_api_types::failures::{FailedRound, FailedRounds};
+use inquisitor_conductor::SummaryStage;
 use inquisitor_journal::{AttemptStore as _, Attempted, Inquiry, LineageStore as _};
 use inquisitor_manifest::plan::{PlannedInstrument, PlannedStep};
 use inquisitor_values::InquiryId;
@@ -17,6 +18,8 @@ use crate::state::App;
 
 /// The number of a watch's latest inquiries that are searched.
 pub(super) const MAX_REVISIONS: usize = 20;
+/// Inquiries that have ended are searched until this many of their steps have been. Each edit repeats all steps of a watch.
+const MAX_ENDED_STEPS: usize = 500;
 /// The most rounds in a list.
 const MAX_LISTED: usize = 50;
 
@@ -138,14 +141,28 @@ pub(super) async fn of_inquiries(
     is_wanted: IsWanted<'_>,
 ) -> Result<Vec<Found>> {
     let mut found = Vec::new();
+    let mut ended_steps = 0;
     for id in ids {
-        let Some(inquiry) = app.conductor.definition(id).await? else { continue };
+        let Some(summary) = app.conductor.summary(id).await? else { continue };
+        let has_ended = summary.stage != SummaryStage::Running;
+        if has_ended && ended_steps >= MAX_ENDED_STEPS {
+            continue;
+        }
+        let Some(mut inquiry) = app.conductor.inquiry(id).await? else { continue };
+        let states = std::mem::take(&mut inquiry.steps);
         let mut steps = StepOf::all(&Arc::new(inquiry));
         steps.retain(is_wanted);
+        if has_ended {
+            ended_steps += steps.len();
+        }
         for step in steps {
+            let Some(state) = states.get(&step.position) else { continue };
+            let mut attempts = app.conductor.kept_attempts(id, step.position).await?;
             // A step that runs once keeps nothing beside its last attempt.
-            let mut attempts = step.latest(app, 1).await?;
-            attempts.extend(app.conductor.kept_attempts(id, step.position).await?);
+            let last = state.record.as_ref().or(state.history.last().map(|(_, record)| record));
+            if last.is_some_and(|record| record.failure().is_some()) {
+                attempts.extend(step.latest(app, 1).await?);
+            }
             attempts.retain(|attempt| attempt.record.failure().is_some());
             attempts.sort_by_key(|attempt| attempt.attempt);
             attempts.dedup_by_key(|attempt| attempt.attempt);

@@ -5,7 +5,7 @@ use inquisitor_journal::LineageStore as _;
 use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{InquiryId, WatchId};
 
-use super::board::Planned;
+use super::plan;
 use crate::state::App;
 
 /// Returns the name of the newest inquiry in a lineage, unless that inquiry was removed.
@@ -36,7 +36,7 @@ pub(super) async fn of_subject(
     let mut revisions = vec![newest, revision.clone()];
     revisions.extend(link.takeover.map(|takeover| takeover.predecessor));
     for inquiry in &revisions {
-        let planned = Planned::of(app, inquiry).await?;
+        let planned = plan::facts(app, inquiry).await?;
         if planned.names.contains_key(planned.names.instrument_of(subject)) {
             return Ok(planned.name_of(subject));
         }
@@ -46,5 +46,5 @@ pub(super) async fn of_subject(
 
 /// Returns the names of an inquiry's instruments.
 pub async fn of_instruments(app: &App, inquiry: &InquiryId) -> Result<Vec<String>> {
-    Ok(Planned::of(app, inquiry).await?.names.values().cloned().collect())
+    Ok(plan::facts(app, inquiry).await?.names.values().cloned().collect())
 }

@@ -1,6 +1,7 @@
 //! Reads the plan of an inquiry within the memory budget, because plans may be large.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use inquisitor_access::error::Result;
 use inquisitor_journal::AttemptStore as _;
@@ -9,7 +10,7 @@ use inquisitor_manifest::spec::Calibration;
 use inquisitor_resources::shares::Share;
 use inquisitor_values::InquiryId;
 
-use crate::state::App;
+use crate::state::{App, PlanFacts};
 
 /// Reserves the memory that is needed to read an inquiry's plan, plus `more` MiB, and waits if necessary.
 /// Reserves nothing and returns `None` if the total is less than one MiB, or if the inquiry does not exist.
@@ -35,6 +36,18 @@ pub async fn from_plan<T: Send + 'static>(
         take(plan)
     };
     Ok(app.conductor.plan_into(id, take).await?)
+}
+
+/// Returns the facts of an inquiry's plan. They are empty if there is no such inquiry.
+pub(super) async fn facts(app: &App, id: &InquiryId) -> Result<Arc<PlanFacts>> {
+    if let Some(known) = app.caches.plan_facts.get(id) {
+        return Ok(known);
+    }
+    let Some(facts) = from_plan(app, id, |plan| Arc::new(PlanFacts::of(&plan))).await? else {
+        return Ok(Arc::default());
+    };
+    app.caches.plan_facts.keep(id, facts.clone(), facts.bytes());
+    Ok(facts)
 }
 
 /// Returns the calibrations that an inquiry read from certificates, by path.

@@ -2,6 +2,7 @@
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::HashMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use inquisitor_access::error::Result;
@@ -9,7 +10,8 @@ use inquisitor_access::gate::{Action, Principal};
 use inquisitor_conductor::Summary;
 use inquisitor_values::Timestamp;
 
-use super::board::{self, Gauge, Planned};
+use super::board::{self, Gauge};
+use super::plan;
 use super::search::{Search, natural_order};
 use super::watches;
 use crate::state::App;
@@ -47,15 +49,22 @@ pub enum Column {
     Due,
 }
 
-/// Returns the sensors that a search finds, in the order of a column. The list is never cached, so it shows an edit at
-/// once.
-pub async fn list(app: &App, principal: &Principal, search: &Search, column: Column) -> Result<Vec<Sensor>> {
+/// Returns the number of sensors that a search finds, and those at the `shown` positions in the order of a column. The list
+/// is never cached, so it shows an edit at once.
+pub async fn list(
+    app: &App,
+    principal: &Principal,
+    search: &Search,
+    column: Column,
+    shown: Range<usize>,
+) -> Result<(usize, Vec<Sensor>)> {
     app.gate.require(principal, Action::InquiryRead).await?;
+    let mut seen = watches::seen(app, principal).await?;
+    seen.retain(|watch| search.has_watch(&watch.manifest_id));
+    let seen = Vec::from_iter(seen.into_iter().map(Arc::new));
     let mut all = Vec::new();
-    for watch in watches::seen(app, principal).await? {
-        if search.has_watch(&watch.manifest_id) {
-            all.extend(of_watch(app, Arc::new(watch)).await?);
-        }
+    for (latest, watch) in board::of_all(app, &seen).await?.into_iter().zip(&seen) {
+        all.extend(of_watch(app, watch, latest.unwrap_or_default().gauges).await?);
     }
     all.retain(|one| {
         search
@@ -79,13 +88,15 @@ pub async fn list(app: &App, principal: &Principal, search: &Search, column: Col
         Column::Read => all.sort_by_key(|one| one.gauge.as_ref().and_then(|gauge| gauge.read)),
         Column::Due => all.sort_by_key(|one| one.due.unwrap_or(Timestamp::MAX)),
     }
-    Ok(all)
+    let found = all.len();
+    let mut page = Vec::from_iter(all.into_iter().skip(shown.start).take(shown.len()));
+    board::refresh(app, seen.len(), page.iter_mut().filter_map(|one| one.gauge.as_mut()).collect()).await?;
+    Ok((found, page))
 }
 
 /// Returns the sensors of one watch, in the order of their names.
-async fn of_watch(app: &App, watch: Arc<Summary>) -> Result<Vec<Sensor>> {
-    let planned = Planned::of(app, &watch.id).await?;
-    let mut gauges = board::present(app, watch.clone()).await?.unwrap_or_default().0;
+async fn of_watch(app: &App, watch: &Arc<Summary>, mut gauges: Vec<Gauge>) -> Result<Vec<Sensor>> {
+    let planned = plan::facts(app, &watch.id).await?;
     // The last gauge of an instrument is the one that stays in the map.
     gauges.sort_by_key(|gauge| gauge.state);
     let mut by_instrument: HashMap<&str, &Gauge> = HashMap::new();

@@ -12,7 +12,9 @@ use inquisitor_values::{InquiryId, TenantName, Timestamp};
 use lru::LruCache;
 use parking_lot::Mutex;
 
-/// The maximum total size of the cached responses, in bytes.
+use super::plan_facts::PlanFacts;
+
+/// The maximum total size of the values in a [`Lasting`] cache, in bytes.
 const MAX_KEPT: usize = 8 << 20;
 /// The size in bytes of the largest answer that is cached. Sending a larger answer takes long anyway.
 const MAX_ANSWER: usize = 64 << 10;
@@ -28,6 +30,7 @@ const MAX_FRESH: Duration = Duration::from_secs(30);
 pub struct Caches {
     /// The details of ended inquiries.
     pub ended: EndedInquiries,
+    pub(crate) plan_facts: Lasting<Arc<PlanFacts>>,
     /// Responses that are slow to compute and may be slightly out of date.
     pub(crate) recent: Recent,
     /// The names of steps, for use in event streams.
@@ -40,40 +43,55 @@ pub struct Caches {
     pub metrics: tokio::sync::Mutex<Option<(Instant, Bytes)>>,
 }
 
-/// The details of ended inquiries as JSON, by id. These details do not change after the inquiry has ended.
-#[derive(Default)]
-pub struct EndedInquiries(Mutex<Kept>);
+/// Caches values that never change, by the id of their inquiry. The least recently used make room for others.
+pub(crate) struct Lasting<T>(Mutex<Kept<T>>);
 
-struct Kept {
-    answers: LruCache<String, Bytes>,
+struct Kept<T> {
+    /// Each value has its size in bytes.
+    values: LruCache<String, (T, usize)>,
     bytes: usize,
 }
 
-impl Default for Kept {
+impl<T> Default for Lasting<T> {
     fn default() -> Self {
-        Self { answers: LruCache::unbounded(), bytes: 0 }
+        Self(Mutex::new(Kept { values: LruCache::unbounded(), bytes: 0 }))
     }
 }
+
+impl<T: Clone> Lasting<T> {
+    pub(crate) fn get(&self, id: &str) -> Option<T> {
+        self.0.lock().values.get(id).map(|(value, _)| value.clone())
+    }
+
+    pub(crate) fn keep(&self, id: &str, value: T, bytes: usize) {
+        let mut kept = self.0.lock();
+        let bytes = id.len() + bytes;
+        kept.bytes += bytes;
+        if let Some((_, replaced)) = kept.values.put(id.to_owned(), (value, bytes)) {
+            kept.bytes -= replaced;
+        }
+        while kept.bytes > MAX_KEPT
+            && let Some((_, (_, dropped))) = kept.values.pop_lru()
+        {
+            kept.bytes -= dropped;
+        }
+    }
+}
+
+/// The details of ended inquiries as JSON, by id. These details do not change after the inquiry has ended.
+#[derive(Default)]
+pub struct EndedInquiries(Lasting<Bytes>);
 
 impl EndedInquiries {
     /// The JSON of this inquiry, if it is cached.
     pub fn get(&self, id: &str) -> Option<Bytes> {
-        self.0.lock().answers.get(id).cloned()
+        self.0.get(id)
     }
 
     /// Caches the JSON of an inquiry, unless it is large.
     pub fn keep(&self, id: &str, answer: &Bytes) {
-        if answer.len() > MAX_ANSWER {
-            return;
-        }
-        let mut kept = self.0.lock();
-        if kept.answers.put(id.to_owned(), answer.clone()).is_none() {
-            kept.bytes += id.len() + answer.len();
-        }
-        while kept.bytes > MAX_KEPT
-            && let Some((id, answer)) = kept.answers.pop_lru()
-        {
-            kept.bytes -= id.len() + answer.len();
+        if answer.len() <= MAX_ANSWER {
+            self.0.keep(id, answer.clone(), answer.len());
         }
     }
 }
@@ -204,8 +222,8 @@ mod tests {
             assert!(answers.get(&number.to_string()).is_some());
         }
         assert_eq!(answers.get("0"), None);
-        let kept = answers.0.lock();
-        assert!(kept.bytes <= MAX_KEPT && kept.answers.len() * MAX_ANSWER <= MAX_KEPT);
+        let kept = answers.0.0.lock();
+        assert!(kept.bytes <= MAX_KEPT && kept.values.len() * MAX_ANSWER <= MAX_KEPT);
     }
 
     #[test]

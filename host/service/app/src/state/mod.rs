@@ -7,6 +7,7 @@ mod backups;
 mod budgets;
 pub mod caches;
 pub(crate) mod declared;
+mod plan_facts;
 mod previews;
 mod uplink;
 
@@ -34,6 +35,7 @@ pub use budgets::BODY_WEIGHT;
 pub(crate) use budgets::Budgets;
 use caches::Caches;
 use declared::Declared;
+pub(crate) use plan_facts::PlanFacts;
 pub(crate) use previews::Previews;
 pub use uplink::LinkState;
 pub(crate) use uplink::Uplink;

@@ -39,7 +39,7 @@ impl PresentValues {
     pub(super) async fn of(app: &App, inquiry: &Summary) -> Result<Self> {
         let mut values = HashMap::new();
         if is_watching(inquiry) {
-            for gauge in board::present(app, Arc::new(inquiry.clone())).await?.unwrap_or_default().0 {
+            for gauge in board::present(app, Arc::new(inquiry.clone())).await?.unwrap_or_default().gauges {
                 if let Some(requirement) = gauge.requirement.clone() {
                     values.insert((requirement, gauge.subject.to_string()), gauge);
                 }

@@ -17,6 +17,7 @@ use inquisitor_app::queries::outages::{self, OutageView};
 use inquisitor_app::queries::search::Search;
 use inquisitor_app::queries::{alarms, manifests, procedures, receivers, storage, watches};
 use inquisitor_app::{App, samples};
+use inquisitor_journal::lineage::StoredAlarm;
 use inquisitor_journal::saved::{FailedCleanup, Saved};
 use inquisitor_model::alarm::AlarmCause;
 use inquisitor_model::finding::State;
@@ -103,9 +104,10 @@ async fn matters(
     search: &Search,
 ) -> Result<Vec<Matter>> {
     let mut unsettled = alarms::unsettled(app, principal, None).await?;
-    unsettled.retain(|alarm| search.has_watch(&alarm.manifest_id));
+    unsettled.retain(|stored| search.has_watch(&stored.manifest_id));
     let outages = outages::among(app, principal, &unsettled).await?;
-    let (open, closed) = unsettled.split_at(unsettled.partition_point(|alarm| alarm.until.is_none()));
+    let (open, closed) =
+        unsettled.split_at(unsettled.partition_point(|stored| stored.alarm.closing.is_none()));
     let mut matters = Vec::from_iter(full_disk(app, frame));
     matters.extend(sites::matters(app, principal, frame, board)?);
     matters.extend(receivers::failing(app, principal)?.into_iter().map(|one| Matter {
@@ -117,11 +119,12 @@ async fn matters(
         since: Some(one.since.0),
         action: None,
     }));
-    add_alarms(frame, open, &outages, &mut matters);
+    matters.extend(of_alarms(app, principal, frame, open, &outages).await?);
     for (inquiry, silence) in board.silent.iter().take(MAX_MATTERS + 1) {
-        let is_told = |alarm: &Alarm| {
-            (alarm.cause, alarm.tenant.as_str(), &alarm.manifest_id, &alarm.subject)
-                == (AlarmCause::NoData, inquiry.tenant.as_str(), &inquiry.manifest_id, &silence.instrument)
+        let is_told = |StoredAlarm { tenant, manifest_id, alarm, .. }: &StoredAlarm| {
+            let topic = &alarm.incident.topic;
+            (topic.cause, tenant, manifest_id, topic.subject.as_str())
+                == (AlarmCause::NoData, &inquiry.tenant, &inquiry.manifest_id, silence.instrument.as_str())
         };
         let instrument = silence.instrument.as_str();
         let of_tenant = outages.iter().filter(|view| view.outage.tenant == inquiry.tenant);
@@ -156,7 +159,7 @@ async fn matters(
     }));
     add_mixed_sensors(app, board, &mut matters).await?;
     matters.extend(damage(app, principal, frame).await?);
-    add_alarms(frame, closed, &outages, &mut matters);
+    matters.extend(of_alarms(app, principal, frame, closed, &outages).await?);
     add_missing_files(app, principal, search, &mut matters);
     for (inquiry, instrument, due) in board.calibrations.iter().take(MAX_MATTERS + 1) {
         matters.push(Matter {
@@ -244,18 +247,26 @@ async fn damage(app: &App, principal: &Principal, frame: &Frame) -> Result<Optio
     }))
 }
 
-/// Adds a matter for each alarm. All alarms of one outage are merged into a single matter.
-fn add_alarms(frame: &Frame, alarms: &[Alarm], outages: &[OutageView], matters: &mut Vec<Matter>) {
-    for alarm in alarms {
-        if matters.len() > MAX_MATTERS {
-            break;
-        }
-        match outages.iter().find(|view| view.has(alarm.id)) {
-            None => matters.push(of_alarm(frame, alarm)),
-            Some(view) if view.alarms[0].alarm.id == alarm.id => matters.push(of_outage(frame, view)),
-            Some(_) => {}
-        }
+/// Returns a matter for each of the first alarms. All alarms of one outage are merged into a single matter.
+async fn of_alarms(
+    app: &App,
+    principal: &Principal,
+    frame: &Frame,
+    alarms: &[StoredAlarm],
+    outages: &[OutageView],
+) -> Result<Vec<Matter>> {
+    let outage_of = |id: u64| outages.iter().find(|view| view.has(id));
+    let has_matter = |id: u64| outage_of(id).is_none_or(|view| view.alarms[0].alarm.id == id);
+    let listed = alarms.iter().filter(|stored| has_matter(stored.alarm.id)).take(MAX_MATTERS + 1);
+    let listed = Vec::from_iter(listed.cloned());
+    let mut matters = Vec::new();
+    for alarm in alarms::with_notices(app, principal, listed).await? {
+        matters.push(match outage_of(alarm.id) {
+            Some(view) => of_outage(frame, view),
+            None => of_alarm(frame, &alarm),
+        });
     }
+    Ok(matters)
 }
 
 fn of_outage(frame: &Frame, view: &OutageView) -> Matter {

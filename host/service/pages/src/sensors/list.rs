@@ -93,10 +93,10 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, form: For
     if narrowing.sort.is_empty() {
         "watch".clone_into(&mut narrowing.sort);
     }
-    let all = sensors::list(&app, &principal, &narrowing.search, narrowing.order(&ORDERS)).await?;
-    let found = all.len();
     let first: usize = form.get("first").parse().unwrap_or(0);
-    let sensors = Vec::from_iter(all.into_iter().skip(first).take(SENSORS_ON_A_PAGE));
+    let shown = first..first.saturating_add(SENSORS_ON_A_PAGE);
+    let (found, sensors) =
+        sensors::list(&app, &principal, &narrowing.search, narrowing.order(&ORDERS), shown).await?;
     let mut rows = Vec::new();
     for inquiry in
         running.iter().filter(|watch| sensors.iter().any(|one| one.watch.id == watch.id)).take(MAX_WATCHES)

@@ -139,7 +139,7 @@ pub(crate) async fn page(
     let gauges = if is_retired {
         Vec::new()
     } else {
-        board::present(&app, Arc::new(watch.inquiry.clone())).await?.unwrap_or_default().0
+        board::present(&app, Arc::new(watch.inquiry.clone())).await?.unwrap_or_default().gauges
     };
     let gauge = shown_gauge(gauges, subject, form.filled("quantity"));
     let subject = gauge.as_ref().map_or(subject, |gauge| &gauge.subject).to_owned();

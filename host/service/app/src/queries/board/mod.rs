@@ -3,30 +3,30 @@
 
 mod gauges;
 mod groups;
-mod planned;
+mod latest;
 mod waiting;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::error::Result;
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_conductor::Summary;
 use inquisitor_engine::Depth;
 use inquisitor_journal::LineageStore as _;
-use inquisitor_model::finding::{Finding, Silence};
-use inquisitor_model::subject::Instruments as _;
+use inquisitor_model::finding::Silence;
 use inquisitor_notices::CALIBRATION_NOTICE;
-use inquisitor_values::json::Json as _;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 pub use self::gauges::Gauge;
 pub use self::groups::{GAUGES_ON_A_PAGE, Group, Order, StateCounts};
-pub(super) use self::planned::Planned;
+pub use self::latest::{Latest, overdue, present};
+pub(super) use self::latest::{of_all, refresh, shortest_gaps};
 pub(crate) use self::waiting::Waiting;
+use super::plan;
 use super::search::Search;
 use super::{inquiries, recent};
-use crate::state::{App, off_thread};
+use crate::state::App;
 
 /// How long an inquiry may make no progress before it counts as stuck.
 pub const STUCK_AFTER: TimeSpan = TimeSpan::MINUTE;
@@ -82,20 +82,22 @@ async fn read(app: &App, principal: &Principal, search: &Search, order: Order, p
     let mut board = Board { running: running.len(), is_cut, ..Board::default() };
     let (queued, begun): (Vec<Summary>, Vec<Summary>) = running.into_iter().partition(|one| one.queued);
     let mut found = Vec::new();
-    for inquiry in begun.into_iter().rev().map(Arc::new) {
-        let planned = if inquiry.continuous { Planned::of(app, &inquiry.id).await? } else { Arc::default() };
+    let begun = Vec::from_iter(begun.into_iter().rev().map(Arc::new));
+    let listed = begun.len();
+    for (latest, inquiry) in of_all(app, &begun).await?.into_iter().zip(begun) {
+        let planned = if inquiry.continuous { plan::facts(app, &inquiry.id).await? } else { Arc::default() };
         for (instrument, due) in &planned.calibrations_due {
             if *due < Timestamp::now() + CALIBRATION_NOTICE {
                 board.calibrations.push((inquiry.clone(), instrument.to_string(), *due));
             }
         }
-        let Some((gauges, silent, drawn)) = present(app, inquiry.clone()).await? else {
+        let Some(Latest { gauges, silent, known_until }) = latest else {
             board.others.push(inquiry);
             continue;
         };
         board.silent.extend(silent.into_iter().map(|silence| (inquiry.clone(), silence)));
         if gauges.iter().any(|gauge| gauge.is_outdated) {
-            board.waiting.push(Waiting::for_update(inquiry.clone(), drawn));
+            board.waiting.push(Waiting::for_update(inquiry.clone(), known_until));
         }
         if gauges.is_empty() {
             board.others.push(inquiry.clone());
@@ -113,58 +115,11 @@ async fn read(app: &App, principal: &Principal, search: &Search, order: Order, p
 
     board.found = found.iter().map(|group| group.found).sum();
     board.groups = groups::page(found, order, page);
+    refresh(app, listed, board.groups.iter_mut().flat_map(|group| &mut group.gauges).collect()).await?;
     for group in &mut board.groups {
         add_courses(app, principal, group).await;
     }
     Ok(board)
-}
-
-/// The gauges and the silent instruments in an inquiry's latest finding, and the time of that finding.
-pub async fn present(
-    app: &App,
-    inquiry: Arc<Summary>,
-) -> Result<Option<(Vec<Gauge>, Vec<Silence>, Timestamp)>> {
-    let Some(stored) = inquiries::latest_finding(app, &inquiry.id).await? else { return Ok(None) };
-    let standings = app.conductor.watch(&inquiry.id, Timestamp::MAX).await?.standings;
-    let open: BTreeSet<_> = standings
-        .into_iter()
-        .filter(|(_, standing)| standing.is_open)
-        .map(|(topic, _)| (topic.requirement, topic.subject))
-        .collect();
-    let planned = if inquiry.continuous { Planned::of(app, &inquiry.id).await? } else { Arc::default() };
-    let read = off_thread(move || {
-        let mut finding = Finding::from_json(&stored.json)?;
-        finding.silent = overdue(&finding, inquiry.submitted, Timestamp::now());
-        let mut gauges = gauges::of(&inquiry, &finding, &open, stored.at, Timestamp::now());
-        for gauge in &mut gauges {
-            gauge.name = planned.name_of(&gauge.subject);
-        }
-        Ok(Some((gauges, finding.silent, stored.at)))
-    });
-    read.await?.map_err(|error: serde_json::Error| AppError::internal(&error))
-}
-
-/// Returns the instruments that have been silent for longer than their requirements tolerate. Shorter
-/// silences are normal, because a logger may push less often than it is observed.
-pub fn overdue(finding: &Finding, submitted: Timestamp, now: Timestamp) -> Vec<Silence> {
-    let shortest_gaps = shortest_gaps(finding);
-    let is_overdue = |silence: &&Silence| {
-        let tolerated = shortest_gaps.get(silence.instrument.as_str()).copied().unwrap_or(TimeSpan::ZERO);
-        now.abs_diff(silence.since.unwrap_or(submitted)) > tolerated
-    };
-    finding.silent.iter().filter(is_overdue).cloned().collect()
-}
-
-/// Returns the shortest `max_gap` that any requirement gives each instrument.
-pub(super) fn shortest_gaps(finding: &Finding) -> BTreeMap<&str, TimeSpan> {
-    let mut shortest_gaps: BTreeMap<&str, TimeSpan> = BTreeMap::new();
-    for record in finding.requirements.iter().flat_map(|asked| &asked.records) {
-        if let Some(max_gap) = record.max_gap {
-            let shortest = shortest_gaps.entry(finding.instrument_of(&record.subject)).or_insert(max_gap);
-            *shortest = max_gap.min(*shortest);
-        }
-    }
-    shortest_gaps
 }
 
 /// Loads the latest readings for each instrument's gauge whose `course` is empty. The finding cannot supply
@@ -200,6 +155,6 @@ pub async fn name_of(app: &App, inquiry: &InquiryId, subject: &str) -> Result<St
 /// Like [`name_of`], for many subjects of one inquiry.
 pub async fn names(app: &App, inquiry: &InquiryId) -> Result<impl Fn(&str) -> String + Send + Sync + use<>> {
     let newest = app.conductor.lineage(inquiry).await?.1.newest;
-    let planned = Planned::of(app, &newest).await?;
+    let planned = plan::facts(app, &newest).await?;
     Ok(move |subject: &str| planned.name_of(subject))
 }

@@ -161,7 +161,7 @@ pub(super) fn details(
             details.queued_before = queue.before;
             details.waits_for = queue.waits_for;
         }
-        Status::Running => {}
+        Status::Running | Status::Ended { .. } => {}
         Status::Concluded { finding, artifacts, at } => {
             summary.status = InquiryStatus::Concluded;
             summary.verdict = Some(finding.verdict);
