@@ -90,13 +90,15 @@ fn troubles(watch: &Watch, health: &Health, with_ends: bool) -> Vec<Bulletin> {
             advice,
         )]
     };
+    // A host that stops has handed its watches back, and may still be waiting for a slow step.
+    let undriven_for = watch.undriven.note(*health == Health::Undriven);
     let instruments = match health {
         Health::Stalled { problem: Some(problem) } => {
             return stalled(&cut(&printable(problem), MAX_PROBLEM));
         }
         Health::Stalled { problem: None } => return stalled("its readings wait to be judged"),
-        Health::Undriven if watch.first_seen.elapsed() >= STALLED_AFTER => {
-            return stalled("it waits for its turn to run");
+        Health::Undriven if undriven_for >= STALLED_AFTER => {
+            return stalled("the host has not started it");
         }
         Health::Undriven | Health::Uncertain => return Vec::new(),
         Health::Working { instruments } => instruments,
