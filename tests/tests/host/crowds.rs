@@ -166,6 +166,38 @@ fn devices_that_hang_take_no_slot_from_one_that_answers() {
 }
 
 #[test]
+fn apis_that_hang_take_no_memory_from_one_that_answers() {
+    const HANGING: usize = 24;
+    let waiting = Arc::new(AtomicUsize::new(0));
+    let api = |id: String, answers: bool| {
+        let waiting = waiting.clone();
+        let address = device(move |stream| {
+            let mut lines = BufReader::new(stream.try_clone()?).lines().map_while(Result::ok);
+            if !answers {
+                waiting.fetch_add(1, Ordering::Relaxed);
+                lines.for_each(drop);
+                waiting.fetch_sub(1, Ordering::Relaxed);
+                return Ok(());
+            }
+            lines.find(String::is_empty);
+            let temperature = if waiting.load(Ordering::Relaxed) < HANGING { 5.0 } else { 12.0 };
+            let body = json!([{ "sensor": "healthy", "temperature": temperature }]).to_string();
+            write!(
+                stream,
+                "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
+                body.len()
+            )
+        });
+        sensor(&id, &json!({ "type": "api", "url": format!("http://{address}/") }), "500ms")
+    };
+    let host = Server::with(&["--max-memory=256MiB"]);
+    succeeded(host.run(["tenant", "set", "default", "--allow-http", "127.0.0.1:*"]));
+    let hanging = (0..HANGING).map(|number| api(format!("hanging-{number}"), false));
+    submit(&host, &manifest("room", hanging.chain([api("healthy".to_owned(), true)])).to_string(), &[]);
+    until_alarms_of(&host, &["healthy".to_owned()]);
+}
+
+#[test]
 fn a_slow_webhook_gets_several_notices_at_once_and_those_of_one_alarm_in_order() {
     const SENSORS: usize = 8;
     let received = Arc::new(Mutex::new(Vec::new()));

@@ -284,6 +284,20 @@ fn a_retained_message_that_is_current_is_a_reading_of_every_round() {
 }
 
 #[test]
+fn a_retained_message_is_no_reading_when_another_watch_asks_for_it() {
+    needs(&[Need::Mosquitto]);
+    let plant = Plant::new();
+    publish(&plant.address, true, "tank", "1");
+    let topics = json!([{ "topic": "tank", "retained_is_current": true }]);
+    let slow = plant.watch(&instrument(&plant.address, "1h", topics.clone()));
+    plant.until_readings(&slow, 1);
+    let fast = plant.watch(&instrument(&plant.address, "200ms", topics));
+    plant.until_readings(&fast, 8);
+    let (_, readings, _) = plant.end(&slow);
+    assert!(readings <= 3, "{readings} readings in its first and its last round");
+}
+
+#[test]
 fn a_burst_of_twenty_publishers_is_read_whole_or_reported_as_a_loss() {
     needs(&[Need::Mosquitto]);
     let plant = Plant::new();

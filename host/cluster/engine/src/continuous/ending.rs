@@ -151,6 +151,12 @@ async fn read_last_rows(
     };
     let mut readers: Vec<usize> = (0..plan.steps.len()).filter(|step| has_rows(&plan.steps[*step])).collect();
     readers.retain(|position| !(passed.contains(position) && keeps_listening(plan, &plan.steps[*position])));
+    // The successor asks a failing server anyway, and its alarms must not wait for one that hangs.
+    readers.retain(|position| {
+        let source = plan.source_of_step(&plan.steps[*position]);
+        let asks_server = source.is_some_and(|source| source.is_read_again() && source.url().is_some());
+        !(asks_server && passed.contains(position) && !progress.went_well(*position))
+    });
     if readers.is_empty() {
         return Ok(None);
     }

@@ -70,9 +70,9 @@ pub(super) fn round_of(
         origin: origin(source),
         started: answer.trace.started,
         ended: answer.trace.ended,
-        // The rows of a first round may be from any time.
+        // The rows of a first round may be from any time, unless a broker passes them on as they come.
         previous_due: interval
-            .filter(|_| number > 0)
+            .filter(|_| number > 0 || matches!(source, Some(Substrate::Stream { .. })))
             .map_or(Timestamp::EPOCH, |interval| answer.trace.started - interval),
         delivery: readings.as_ref().map(Delivery::of),
         is_backlog: false,
@@ -106,4 +106,23 @@ fn has_rejected_rows(plan: &Plan, step: &PlannedStep, answer: &Answer) -> bool {
     let instrument = step.action.instrument().and_then(|id| plan.instruments.get(id));
     let is_reader = answer.trace.usage.rows > 0 || instrument.is_some_and(|own| own.capabilities.is_empty());
     answer.has_unreadable_row() || (!failure.is_transient() && rows_came && is_reader)
+}
+
+#[cfg(test)]
+mod tests {
+    use inquisitor_values::{Failure, TimeSpan};
+
+    use super::*;
+
+    #[test]
+    fn a_broker_that_refuses_the_first_round_has_no_rows_from_long_before_it() {
+        let mut plan = inquisitor_testing::plan(", probeInterval: 10s", "");
+        plan.substrate =
+            Some(Substrate::Stream { url: "mqtt://broker".to_owned(), parameters: Default::default() });
+        let step = plan.steps.iter().find(|step| plan.probe_interval(step).is_some()).unwrap();
+        let started = Timestamp::from_secs(1_800_000_000);
+        let refusal = Failure::Failed { message: "the password is wrong".to_owned() };
+        let answer = Answer::without_call(StepResult::Failed(refusal), started, started);
+        assert_eq!(round_of(&plan, step, 0, &answer, None).previous_due, started - TimeSpan::from_secs(10));
+    }
 }

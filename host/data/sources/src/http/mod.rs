@@ -36,7 +36,7 @@ use inquisitor_values::{InquiryId, Timestamp};
 use url::Url;
 
 use self::cache::{Cache, Key};
-use self::client::{Client, MAX_JSON};
+use self::client::Client;
 use self::pages::{Fetch, Fetched};
 use self::paging::Pager;
 use self::parameters::{Api, NAME, file_parameters};
@@ -46,6 +46,9 @@ use crate::context::{Context, Request};
 use crate::failure::{ReadError, failed, invalid, invalid_at, problems, redact_losses, unavailable};
 use crate::s3::{path_style, signed_get};
 use crate::shared::parse::{Input, parse, table_problems};
+
+/// A download has its connection, a file for the page, and one for all pages.
+const DESCRIPTORS: usize = 3;
 
 #[derive(Default)]
 struct Http {
@@ -92,7 +95,7 @@ impl Connector for Http {
             url = signed_get(url, keys);
         }
 
-        let memory = context.reserve_memory(MAX_JSON >> 20).await;
+        let descriptors = context.host.descriptors.wait(Some(context.tenant()), DESCRIPTORS).await;
         let mut kept = self.cache.get(&key);
         let fetch = Fetch {
             client: Client { context, grants, has_envelope: api.has_envelope() },
@@ -102,7 +105,7 @@ impl Connector for Http {
         };
         let fetched = fetch.all(Pager::new(url, context.url())).await?.or(kept);
         let fetched = fetched.ok_or_else(|| unavailable(format!("{} sent no rows", context.url())))?;
-        drop(memory);
+        drop(descriptors);
         self.cache.keep(context.tenant(), &key, &fetched);
         let Fetched { mut file, is_json, mut missing, total, .. } = fetched;
         if missing.is_empty() {

@@ -13,7 +13,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::time::{Instant, timeout_at};
 
 use super::answer::{JoinedPages, Page};
-use super::client::{Client, Get, check_size};
+use super::client::{Client, Get, MAX_JSON, check_size};
 use super::paging::{Pager, Step};
 use super::parameters::{Api, Paging};
 use super::signs::Total;
@@ -144,7 +144,10 @@ impl Fetch<'_, '_> {
         is_cut: bool,
     ) -> Result<(JoinedPages, io::Result<Page>), Failure> {
         let api = self.api.clone();
+        // The memory is taken only now, so that a server that hangs holds none.
+        let memory = self.client.context.reserve_memory(MAX_JSON >> 20).await;
         let added = self.client.context.host.threads.spawn_blocking(move || {
+            let _held = memory;
             let page = answer.add(&api, body, is_cut);
             (answer, page)
         });

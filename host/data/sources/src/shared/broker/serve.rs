@@ -228,6 +228,7 @@ impl<'a, P: Protocol> Serving<'a, P> {
                 self.reader.refuse(subscriber, failure);
                 continue;
             }
+            subscriber.retained_topics.lock().clear();
             for filter in subscriber.asked.topics.iter().filter(|filter| listed.insert(*filter)) {
                 self.filters.insert(filter.clone());
                 filters.push(filter.clone());

@@ -1,5 +1,6 @@
 //! One step's part of a connection: its filters, its inbox, and whether the broker serves it.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use inquisitor_resources::shares::Shares;
@@ -23,6 +24,9 @@ pub(super) struct Subscriber {
     pub(super) kept_since: Mutex<Option<Timestamp>>,
     /// Cancelled once enough rows have arrived to end the first round's window early.
     pub(super) has_enough: CancellationToken,
+    /// The topics whose retained messages have given rows since the subscriber asked for them. They arrive again whenever
+    /// another subscriber asks.
+    pub(super) retained_topics: Mutex<HashSet<String>>,
     /// The rows that are still missing for each entry of [`Topics::enough`].
     wanted: Mutex<Vec<u64>>,
     tenant: TenantName,
@@ -60,6 +64,7 @@ impl Subscriber {
             inbox,
             standing: Mutex::new(Standing::New),
             kept_since: Mutex::default(),
+            retained_topics: Mutex::default(),
             has_enough: CancellationToken::new(),
             tenant,
             memory,
@@ -80,6 +85,12 @@ impl Subscriber {
         let arrival = Arrival { at, kept_since: *self.kept_since.lock() };
         let heard = Heard::of(&self.asked, message, arrival);
         let has_rows = !heard.rows.lines.is_empty();
+        if has_rows
+            && message.delivery.is_retained
+            && !self.retained_topics.lock().insert(message.topic.clone())
+        {
+            return false;
+        }
         let is_complete = heard.rows.complete(&mut self.wanted.lock());
         self.inbox.buffer.lock().push(heard, at, &self.memory, &self.tenant);
         if is_complete {

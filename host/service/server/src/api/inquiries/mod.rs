@@ -43,8 +43,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
 
 /// List inquiries, newest first.
 ///
-/// The host examines a limited number of inquiries per page. With filters, a page may therefore be short or
-/// empty even if another page follows.
+/// With filters, a page may be short even if another page follows.
 #[utoipa::path(
     get,
     path = "/v1/inquiries",
