@@ -11,7 +11,7 @@ use inquisitor_sources::RecentMessage;
 
 use super::probes::{ProbeIds, distinct, ids_among};
 use super::rows::{self, MAX_ROWS};
-use super::selector::Selector;
+use super::selector::{Selector, SelectorIndex};
 use crate::queries::plan::from_plan;
 use crate::saved::Sample;
 use crate::state::{App, off_thread};
@@ -62,6 +62,10 @@ impl Connection {
         all.into_values().collect()
     }
 
+    fn index(&self) -> SelectorIndex<'_> {
+        SelectorIndex::new(self.selectors.iter().filter_map(|(id, one)| Some((id.as_str(), one.as_ref()?))))
+    }
+
     /// Returns the rows of each message of this connection, the latest first.
     fn rows(&self, messages: &[RecentMessage]) -> Vec<Vec<Sample>> {
         let mut all = Vec::new();
@@ -84,14 +88,20 @@ impl Connection {
     /// Returns the ids of the sensors that read several probes. This decodes the messages once for all sensors.
     fn all_mixed(&self, messages: &[RecentMessage]) -> Option<Vec<String>> {
         let rows = self.rows(messages);
-        let samples = distinct(rows.clone());
+        let index = self.index();
+        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+        for sample in distinct(rows.clone()) {
+            for (id, _) in index.readers(&sample) {
+                *counts.entry(id).or_default() += 1;
+            }
+        }
         let mut mixed = Vec::new();
-        for (id, selector) in &self.selectors {
-            if let Some(selector) = selector
-                && samples.iter().filter(|sample| selector.cell(sample).is_some()).count() > 1
+        for (id, count) in counts {
+            if count > 1
+                && let Some(selector) = &self.selectors[id]
                 && probes_read_by(selector, &rows).is_some()
             {
-                mixed.push(id.clone());
+                mixed.push(id.to_owned());
             }
         }
         Some(mixed)
@@ -107,10 +117,9 @@ impl Connection {
             sample.further_ids.extend(sample.cells.iter().filter_map(|(name, _)| fields.get(name)).cloned());
         }
         let samples = distinct(rows);
+        let index = self.index();
         let read = Vec::from_iter(samples.iter().map(|sample| {
-            BTreeSet::from_iter(
-                selectors.iter().filter_map(|one| one.cell(sample)).map(|cell| sample.ids(cell)),
-            )
+            BTreeSet::from_iter(index.readers(sample).into_iter().map(|(_, cell)| sample.ids(cell)))
         }));
         watched.extend(read.iter().flatten().cloned());
         let by_value = BTreeMap::from_iter(selectors.iter().map(|one| (one.value(), one)));
@@ -120,7 +129,7 @@ impl Connection {
         for (sample, read) in samples.into_iter().zip(read) {
             // A watched device also sends other values, such as its battery's.
             let mut probes = sample.all_ids();
-            probes.retain(|ids| !watched.iter().any(|known| ids.is_part_of(known)));
+            probes.retain(|ids| !watched.contains(ids) && !watched.iter().any(|known| ids.is_part_of(known)));
             if read.is_empty() {
                 let usual =
                     by_value.values().filter_map(|one| one.value_in(&sample)).map(|cell| sample.ids(cell));

@@ -1,8 +1,10 @@
 //! Tells which samples an instrument reads.
 
+use std::collections::BTreeMap;
+
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::message::TOPIC;
-use inquisitor_substrate::message::conditions::Conditions;
+use inquisitor_substrate::message::conditions::{Comparison, Conditions};
 
 use super::names::starred;
 use super::probes::ProbeIds;
@@ -28,11 +30,7 @@ impl Selector {
 
     /// Returns the cell of a sample that the instrument reads, if it reads one.
     pub fn cell<'a>(&self, sample: &'a Sample) -> Option<&'a str> {
-        let label = |field: &str| {
-            let text = sample.text(field).or_else(|| sample.text(&sample.own_name(field)));
-            Some(text.unwrap_or_default())
-        };
-        if self.conditions.may_hold(label) { self.value_in(sample) } else { None }
+        if self.conditions.may_hold(|field| Some(sample.field(field))) { self.value_in(sample) } else { None }
     }
 
     /// Like [`Self::cell`], whichever probe the sample is from.
@@ -58,9 +56,89 @@ impl Selector {
     }
 }
 
+/// The instruments that want each combination of labels, with their ids.
+type ByLabels<'a> = BTreeMap<Vec<String>, Vec<(&'a str, &'a Selector)>>;
+
+/// Finds the instruments that read a sample, without asking each of thousands. They are grouped by the fields that they compare.
+pub(super) struct SelectorIndex<'a>(BTreeMap<Vec<(&'a str, Comparison)>, ByLabels<'a>>);
+
+impl<'a> SelectorIndex<'a> {
+    pub(super) fn new(selectors: impl IntoIterator<Item = (&'a str, &'a Selector)>) -> Self {
+        let mut index = Self(BTreeMap::new());
+        for (id, selector) in selectors {
+            let mut fields = Vec::new();
+            let mut labels = Vec::new();
+            for (field, wanted) in &selector.conditions.0 {
+                fields.push((field.as_str(), wanted.comparison));
+                labels.push(wanted.comparison.key(&wanted.text).into_owned());
+            }
+            index.0.entry(fields).or_default().entry(labels).or_default().push((id, selector));
+        }
+        index
+    }
+
+    /// Returns the id of each instrument that reads the sample, with its [cell](Selector::cell).
+    pub(super) fn readers<'s>(&self, sample: &'s Sample) -> Vec<(&'a str, &'s str)> {
+        let mut readers = Vec::new();
+        for (fields, by_labels) in &self.0 {
+            let labels =
+                fields.iter().map(|(field, comparison)| comparison.key(sample.field(field)).into_owned());
+            for (id, selector) in by_labels.get(&Vec::from_iter(labels)).into_iter().flatten() {
+                readers.extend(selector.value_in(sample).map(|cell| (*id, cell)));
+            }
+        }
+        readers
+    }
+}
+
 impl Sample {
+    /// Returns the text of a field, which is empty if the sample lacks the field.
+    fn field(&self, field: &str) -> &str {
+        self.text(field).or_else(|| self.text(&self.own_name(field))).unwrap_or_default()
+    }
+
     /// Returns the name under which the sample has a field of its message, such as `probes.*.t` for `probes.1.t`.
     pub fn own_name(&self, field: &str) -> String {
         starred(field, &self.position)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_index_finds_the_same_readers_as_asking_each_selector() {
+        let wheres = [
+            json!({}),
+            json!({ "id": 7 }),
+            json!({ "id": "07" }),
+            json!({ "id": 7, "room": "a" }),
+            json!({ "room": "" }),
+        ];
+        let mut selectors = BTreeMap::new();
+        for value in ["t", "h"] {
+            for conditions in &wheres {
+                let parameters =
+                    serde_json::from_value(json!({ "value": value, "where": conditions })).unwrap();
+                selectors.insert(format!("{value} {conditions}"), Selector::of(&parameters).unwrap());
+            }
+        }
+        let index = SelectorIndex::new(selectors.iter().map(|(id, selector)| (id.as_str(), selector)));
+        for id in ["7", "07", "8"] {
+            for room in ["a", "b", ""] {
+                let cells =
+                    [("id", id), ("room", room), ("t", "4.5")].into_iter().filter(|cell| !cell.1.is_empty());
+                let cells = cells.map(|(name, text)| (name.to_owned(), text.to_owned())).collect();
+                let sample = Sample { cells, ..Sample::default() };
+                let asked = selectors.iter().filter_map(|(id, one)| Some((id.as_str(), one.cell(&sample)?)));
+                let mut found = index.readers(&sample);
+                found.sort_unstable();
+                assert!(!found.is_empty());
+                assert_eq!(found, Vec::from_iter(asked));
+            }
+        }
     }
 }
