@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressStyle};
+use indicatif::{MultiProgress, ProgressBar, ProgressDrawTarget, ProgressFinish, ProgressStyle};
 use inquisitor_journal::events::{Event, Observer};
 use inquisitor_model::call::{LogLevel, LogLine};
 use inquisitor_model::format::counted;
@@ -244,6 +244,21 @@ impl Bars {
             self.note(&line);
         }
     }
+}
+
+/// Waits for the host's answer. A terminal shows the time that has passed, unless the answer comes within a second.
+pub(crate) async fn waiting<T>(answer: impl Future<Output = T>) -> T {
+    const UNNOTICED: Duration = Duration::from_secs(1);
+    let mut answer = Box::pin(answer);
+    if let Ok(answer) = tokio::time::timeout(UNNOTICED, &mut answer).await {
+        return answer;
+    }
+    let spinner = ProgressBar::new_spinner()
+        .with_style(style("{spinner} the host is working on it  {elapsed}"))
+        .with_elapsed(UNNOTICED)
+        .with_finish(ProgressFinish::AndClear);
+    spinner.enable_steady_tick(Duration::from_millis(100));
+    answer.await
 }
 
 /// A progress bar for the bytes of a file. Hidden if standard error is not a terminal.

@@ -8,7 +8,7 @@ use inquisitor_report::printable;
 use reqwest::Method;
 
 use crate::new_file::NewFile;
-use crate::print;
+use crate::{print, progress};
 
 /// The maximum size of a downloaded artifact, in bytes.
 const MAX_ARTIFACT: u64 = 1 << 30;
@@ -44,7 +44,7 @@ pub(super) async fn into(
     mut file: NewFile,
 ) -> anyhow::Result<()> {
     let request = client.request(Method::GET, route, query)?;
-    let mut response = client.open(&request).await?;
+    let mut response = progress::waiting(client.open(&request)).await?;
     let mut size = 0;
     while let Some(chunk) = client.chunk(&mut response).await? {
         size += chunk.len() as u64;

@@ -27,7 +27,7 @@ use crate::commands::{alarm, download, logs, units, watch};
 use crate::connection::connect;
 use crate::settings::Settings;
 use crate::table::{Table, fields, time};
-use crate::{exit, input, print};
+use crate::{exit, input, print, progress};
 
 /// The default number of readings to print.
 const READINGS: u64 = 50;
@@ -361,7 +361,7 @@ async fn chosen(client: &Client, args: &InquiryRemoval) -> anyhow::Result<Vec<St
 }
 
 async fn findings(global: &Global, client: &Client, id: &str) -> anyhow::Result<ExitCode> {
-    let answer = client.get(&["v1", "inquiries", id, "findings"], &[]).await?;
+    let answer = progress::waiting(client.get(&["v1", "inquiries", id, "findings"], &[])).await?;
     let document: FindingDocument = answer.typed()?;
     let details: InquiryDetails = client.get(&["v1", "inquiries", &document.inquiry], &[]).await?.typed()?;
     if global.output == Output::Text {
@@ -467,7 +467,7 @@ async fn readings_csv(client: &Client, args: &Readings) -> anyhow::Result<()> {
     let request = client
         .request(Method::GET, &["v1", "inquiries", &args.id, "readings"], &filters(args))?
         .header(ACCEPT, "text/csv")?;
-    let mut response = client.open(&request).await?;
+    let mut response = progress::waiting(client.open(&request)).await?;
     while let Some(chunk) = client.chunk(&mut response).await? {
         print::strangers(&chunk)?;
     }

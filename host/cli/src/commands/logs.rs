@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 
 use crate::args::inquiry::InquiryLogs;
 use crate::args::{Global, Output};
-use crate::print;
 use crate::table::time;
+use crate::{print, progress};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -40,7 +40,7 @@ pub(super) async fn run(global: &Global, client: &Client, args: &InquiryLogs) ->
     if args.follow {
         return follow(global, client, args).await;
     }
-    let logs = read(client, args).await?;
+    let logs = progress::waiting(read(client, args)).await?;
     print::result(global.output, &logs.document, || {
         if logs.entries.is_empty() {
             return Ok(if args.failed { "no failed round is kept" } else { "no attempt was recorded yet" }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use inquisitor_api_types::periods::{Period, PeriodDetails, range_name};
-use inquisitor_client::Client;
+use inquisitor_client::{Client, ClientError, JsonResponse};
 use inquisitor_model::format::counted;
 use inquisitor_report::{Audience, Summary};
 use inquisitor_values::InquiryId;
@@ -19,7 +19,7 @@ use crate::args::{Global, Output};
 use crate::connection::connect;
 use crate::settings::Settings;
 use crate::table::{Table, time};
-use crate::{exit, print};
+use crate::{exit, print, progress};
 
 /// The time that a host may take to judge a long range.
 pub(super) const JUDGING: Duration = Duration::from_secs(600);
@@ -42,7 +42,7 @@ pub(crate) async fn run(
         PeriodCommand::Readings(WhichPeriod { id, period }) => {
             let request =
                 client.request(Method::GET, &["v1", "inquiries", id, "periods", period, "readings"], &[])?;
-            let mut response = client.open(&request).await?;
+            let mut response = progress::waiting(client.open(&request)).await?;
             while let Some(chunk) = client.chunk(&mut response).await? {
                 print::strangers(&chunk)?;
             }
@@ -68,12 +68,16 @@ fn table(periods: &[Period]) -> Table {
     table
 }
 
+async fn details(client: &Client, id: &str, period: &str) -> Result<JsonResponse, ClientError> {
+    progress::waiting(client.get(&["v1", "inquiries", id, "periods", period], &[])).await
+}
+
 pub(super) async fn show(
     global: &Global,
     client: &Client,
     WhichPeriod { id, period }: &WhichPeriod,
 ) -> anyhow::Result<ExitCode> {
-    let answer = client.get(&["v1", "inquiries", id, "periods", period], &[]).await?;
+    let answer = details(client, id, period).await?;
     let PeriodDetails { period, finding, late_readings } = answer.typed()?;
     if global.output == Output::Text {
         let name = format!("Period {}", period.name);
@@ -105,7 +109,7 @@ async fn reports(
     WhichPeriod { id, period }: &WhichPeriod,
     dir: &Path,
 ) -> anyhow::Result<()> {
-    let found: Period = client.get(&["v1", "inquiries", id, "periods", period], &[]).await?.typed()?;
+    let found: Period = details(client, id, period).await?.typed()?;
     // A report of the running period gets its own folder, so that it can neither overwrite the final report
     // nor be mistaken for it.
     let dir = download::within(
