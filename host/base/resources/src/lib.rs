@@ -8,5 +8,6 @@ pub mod memory;
 pub mod recent;
 pub mod reservation;
 pub mod shares;
+pub mod sized_cache;
 pub mod threads;
 mod turns;

@@ -129,8 +129,11 @@ pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartErr
         previous_api_key: config.previous_api_key.clone(),
         provider: config.provider.clone().map(|provider| Provider::new(provider, executor.clone())),
     };
+    let mib_of_watches = runtime.memory().whole() * 2 / 3;
+    // The plan is at most a quarter of a small watch. Its driver shares it with the cache.
+    conductor.cache_plans((mib_of_watches << 20) / 4);
     Ok(Arc::new(App {
-        capacity: Capacity::new(runtime.memory().whole() * 2 / 3),
+        capacity: Capacity::new(mib_of_watches),
         gate: Gate::new(gate_config, conductor.clone(), metrics.denials.clone()),
         plugins: Plugins::new(catalogue, runtime, uploads, readiness.clone()),
         execution: Execution { engine, executor, dispatcher, leased, workers },

@@ -15,6 +15,7 @@ mod batch;
 mod bulletins;
 mod endings;
 mod heartbeat;
+mod lasting;
 mod message;
 mod outages;
 mod outbox;

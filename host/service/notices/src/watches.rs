@@ -2,15 +2,14 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use inquisitor_conductor::Conductor;
 use inquisitor_journal::{AttemptStore as _, Inquiry, Journal as _, JournalError, LineageStore as _};
 use inquisitor_values::{InquiryId, InstrumentId, Timestamp, WatchId};
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
-use tokio::time::Instant;
 
+use crate::lasting::Lasting;
 use crate::recipient::Recipient;
 use crate::saved::OutdatedWatch;
 
@@ -25,22 +24,9 @@ pub(super) struct Watch {
     pub(super) instruments: Vec<InstrumentId>,
     pub(super) calibrations_due: Vec<(String, Timestamp)>,
     pub(super) outdated: Option<OutdatedWatch>,
-    pub(super) undriven: Lasting,
+    pub(super) undriven: Mutex<Lasting>,
     /// The whole plan is large, so it is kept only once a bulletin has needed its receivers.
     definition: OnceCell<Option<Arc<Inquiry>>>,
-}
-
-/// Measures for how long a condition has held at each look.
-#[derive(Default)]
-pub(super) struct Lasting(Mutex<Option<Instant>>);
-
-impl Lasting {
-    /// Notes whether the condition holds now, and returns for how long it has.
-    pub(super) fn note(&self, holds: bool) -> Duration {
-        let mut since = self.0.lock();
-        *since = holds.then(|| since.unwrap_or_else(Instant::now));
-        since.map_or(Duration::ZERO, |since| since.elapsed())
-    }
 }
 
 impl Watch {
@@ -116,24 +102,7 @@ pub(super) async fn describe(conductor: &Conductor, id: &InquiryId) -> Result<Op
         identity: WatchId { tenant: inquiry.bounds.tenant, id: inquiry.plan.manifest_id },
         name: inquiry.plan.name,
         outdated: None,
-        undriven: Lasting::default(),
+        undriven: Mutex::new(Lasting::new()),
         definition: OnceCell::new(),
     }))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test(start_paused = true)]
-    async fn the_time_without_a_driver_begins_when_the_driver_has_gone() {
-        const MINUTE: Duration = Duration::from_mins(1);
-        let undriven = Lasting::default();
-        let mut lasted = Vec::new();
-        for holds in [true, false, false, true, true] {
-            lasted.push(undriven.note(holds));
-            tokio::time::advance(MINUTE).await;
-        }
-        assert_eq!(lasted, [Duration::ZERO, Duration::ZERO, Duration::ZERO, Duration::ZERO, MINUTE]);
-    }
 }

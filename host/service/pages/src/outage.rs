@@ -77,10 +77,9 @@ pub(super) async fn page(
     frame: Frame,
     Path(id): Path<String>,
 ) -> Result<Response> {
-    let alarm = alarms::show(&app, &principal, &id).await?;
     match outages::of_alarm(&app, &principal, &id).await? {
         Some(view) => render(&Page { frame, view }),
-        None => Ok(Redirect::to(&format!("/alarms/{}", alarm.id)).into_response()),
+        None => Ok(Redirect::to(&format!("/alarms/{id}")).into_response()),
     }
 }
 
@@ -91,7 +90,6 @@ pub(super) async fn acknowledge(
     form: Form,
 ) -> Result<Redirect> {
     app.gate.require(&principal, Action::AlarmAcknowledge).await?;
-    let first = alarms::show(&app, &principal, &id).await?;
     let Some(view) = outages::of_alarm(&app, &principal, &id).await? else {
         return Err(HttpError::bad_request(
             "the outage has changed since you looked at it; look at it again",
@@ -108,5 +106,5 @@ pub(super) async fn acknowledge(
             admission::acknowledge(&app, &principal, &id, &new).await?;
         }
     }
-    Ok(Redirect::to(&format!("/alarms/{}/outage", first.id)))
+    Ok(Redirect::to(&format!("/alarms/{id}/outage")))
 }

@@ -330,6 +330,12 @@ impl Conductor {
         self.read_few(|store| read::last_entries(store, id, before, limit.min(FEW_ROWS)))
     }
 
+    /// Lets the cache of decoded plans grow to `max_bytes`. Lists read the plan of each running watch, so all of these
+    /// should fit.
+    pub fn cache_plans(&self, max_bytes: usize) {
+        self.node.state.plans.grow_to(max_bytes);
+    }
+
     /// Reads the plan of an inquiry and converts it with `make`, both on one blocking thread.
     pub async fn plan_into<T: Send + 'static>(
         &self,

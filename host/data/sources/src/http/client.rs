@@ -14,8 +14,9 @@ use url::Url;
 use super::range::{Part, Range, remainder};
 use super::refusal::refusal;
 use crate::context::Context;
+use crate::disk_slot::CHUNK;
 use crate::failure::{failed, unavailable};
-use crate::shared::spool::{CHUNK, check_room};
+use crate::shared::spool::check_room;
 
 /// The maximum size in bytes of a JSON page whose rows are nested in other JSON (an envelope). The limit is
 /// needed because such a page is searched in memory.
@@ -185,9 +186,7 @@ impl Client<'_, '_> {
                 return Err(failed(format!("{url} answers with more than {MAX_JSON} bytes; {hint}")));
             }
             check_size(url, written)?;
-            if written > CHUNK as u64 {
-                self.context.disk_slot.take().await;
-            }
+            self.context.disk_slot.take_for(written).await;
             unchecked = unchecked.saturating_add(bytes.len());
             if unchecked >= CHUNK {
                 check_room(&*file)?;

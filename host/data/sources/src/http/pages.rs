@@ -18,7 +18,7 @@ use super::paging::{Pager, Step};
 use super::parameters::{Api, Paging};
 use super::signs::Total;
 use crate::failure::{failed, unavailable};
-use crate::shared::spool::{CHUNK, check_room};
+use crate::shared::spool::check_room;
 
 /// The last attempt stops downloading early, and reserves 1/`TIME_RESERVE` of the step's timeout for keeping
 /// the rows that have arrived.
@@ -95,9 +95,7 @@ impl Fetch<'_, '_> {
                 Ok(page) => page,
                 Err(error) => break Some(failed(format!("{shown}: {error}"))),
             };
-            if length(&answer.file)? > CHUNK as u64 {
-                self.client.context.disk_slot.take().await;
-            }
+            self.client.context.disk_slot.take_for(length(&answer.file)?).await;
             check_room(&answer.file)?;
             if let Err(failure) = check_size(&shown, length(&answer.file)?) {
                 break Some(failure);

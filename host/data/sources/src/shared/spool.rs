@@ -9,13 +9,11 @@ use inquisitor_resources::threads::Threads;
 use inquisitor_values::Failure;
 use tokio::io::AsyncWriteExt as _;
 
-use crate::disk_slot::DiskSlot;
+use crate::disk_slot::{CHUNK, DiskSlot};
 use crate::failure::{failed, unavailable};
 
 /// The maximum total size of the rows, in bytes.
 const MAX_BYTES: usize = 1 << 30;
-/// The number of bytes that are buffered before each write to the disk.
-pub(crate) const CHUNK: usize = 256 << 10;
 
 /// A temporary file to which JSON lines are appended.
 pub(crate) struct Spool {
@@ -41,7 +39,7 @@ impl Spool {
         if self.written > MAX_BYTES {
             return Err(failed(format!("there are more than {MAX_BYTES} bytes of rows; ask for less")));
         }
-        self.slot.take().await;
+        self.slot.take_for(self.written as u64).await;
         check_room(&self.file)?;
         self.file.write_all(&self.chunk).await.map_err(unavailable)?;
         self.chunk.clear();

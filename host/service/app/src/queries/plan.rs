@@ -46,7 +46,7 @@ pub(super) async fn facts(app: &App, id: &InquiryId) -> Result<Arc<PlanFacts>> {
     let Some(facts) = from_plan(app, id, |plan| Arc::new(PlanFacts::of(&plan))).await? else {
         return Ok(Arc::default());
     };
-    app.caches.plan_facts.keep(id, facts.clone(), facts.bytes());
+    app.caches.plan_facts.keep(id, &facts);
     Ok(facts)
 }
 

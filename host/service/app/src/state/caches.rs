@@ -8,13 +8,14 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use inquisitor_access::error::Result;
+use inquisitor_resources::sized_cache::SizedCache;
 use inquisitor_values::{InquiryId, TenantName, Timestamp};
 use lru::LruCache;
 use parking_lot::Mutex;
 
 use super::plan_facts::PlanFacts;
 
-/// The maximum total size of the values in a [`Lasting`] cache, in bytes.
+/// The bound of each cache of values that never change, in bytes.
 const MAX_KEPT: usize = 8 << 20;
 /// The size in bytes of the largest answer that is cached. Sending a larger answer takes long anyway.
 const MAX_ANSWER: usize = 64 << 10;
@@ -30,7 +31,7 @@ const MAX_FRESH: Duration = Duration::from_secs(30);
 pub struct Caches {
     /// The details of ended inquiries.
     pub ended: EndedInquiries,
-    pub(crate) plan_facts: Lasting<Arc<PlanFacts>>,
+    pub(crate) plan_facts: FactsOfPlans,
     /// Responses that are slow to compute and may be slightly out of date.
     pub(crate) recent: Recent,
     /// The names of steps, for use in event streams.
@@ -43,44 +44,33 @@ pub struct Caches {
     pub metrics: tokio::sync::Mutex<Option<(Instant, Bytes)>>,
 }
 
-/// Caches values that never change, by the id of their inquiry. The least recently used make room for others.
-pub(crate) struct Lasting<T>(Mutex<Kept<T>>);
+/// What lists need from plans, by the id of their inquiry.
+pub(crate) struct FactsOfPlans(SizedCache<InquiryId, Arc<PlanFacts>>);
 
-struct Kept<T> {
-    /// Each value has its size in bytes.
-    values: LruCache<String, (T, usize)>,
-    bytes: usize,
-}
-
-impl<T> Default for Lasting<T> {
+impl Default for FactsOfPlans {
     fn default() -> Self {
-        Self(Mutex::new(Kept { values: LruCache::unbounded(), bytes: 0 }))
+        Self(SizedCache::new(MAX_KEPT))
     }
 }
 
-impl<T: Clone> Lasting<T> {
-    pub(crate) fn get(&self, id: &str) -> Option<T> {
-        self.0.lock().values.get(id).map(|(value, _)| value.clone())
+impl FactsOfPlans {
+    pub(crate) fn get(&self, id: &InquiryId) -> Option<Arc<PlanFacts>> {
+        self.0.get(id)
     }
 
-    pub(crate) fn keep(&self, id: &str, value: T, bytes: usize) {
-        let mut kept = self.0.lock();
-        let bytes = id.len() + bytes;
-        kept.bytes += bytes;
-        if let Some((_, replaced)) = kept.values.put(id.to_owned(), (value, bytes)) {
-            kept.bytes -= replaced;
-        }
-        while kept.bytes > MAX_KEPT
-            && let Some((_, (_, dropped))) = kept.values.pop_lru()
-        {
-            kept.bytes -= dropped;
-        }
+    pub(crate) fn keep(&self, id: &InquiryId, facts: &Arc<PlanFacts>) {
+        self.0.put(id.clone(), facts.clone(), id.len() + facts.bytes());
     }
 }
 
 /// The details of ended inquiries as JSON, by id. These details do not change after the inquiry has ended.
-#[derive(Default)]
-pub struct EndedInquiries(Lasting<Bytes>);
+pub struct EndedInquiries(SizedCache<String, Bytes>);
+
+impl Default for EndedInquiries {
+    fn default() -> Self {
+        Self(SizedCache::new(MAX_KEPT))
+    }
+}
 
 impl EndedInquiries {
     /// The JSON of this inquiry, if it is cached.
@@ -91,7 +81,7 @@ impl EndedInquiries {
     /// Caches the JSON of an inquiry, unless it is large.
     pub fn keep(&self, id: &str, answer: &Bytes) {
         if answer.len() <= MAX_ANSWER {
-            self.0.keep(id, answer.clone(), answer.len());
+            self.0.put(id.to_owned(), answer.clone(), id.len() + answer.len());
         }
     }
 }
@@ -222,8 +212,6 @@ mod tests {
             assert!(answers.get(&number.to_string()).is_some());
         }
         assert_eq!(answers.get("0"), None);
-        let kept = answers.0.0.lock();
-        assert!(kept.bytes <= MAX_KEPT && kept.values.len() * MAX_ANSWER <= MAX_KEPT);
     }
 
     #[test]

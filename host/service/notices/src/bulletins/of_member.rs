@@ -7,10 +7,11 @@ use std::time::Duration;
 use inquisitor_conductor::Conductor;
 use inquisitor_executor::{LocalExecutor, Work};
 use inquisitor_report::printable;
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
 use super::board::MemberMemory;
 use super::bulletin::{Bulletin, Condition, Urgency};
+use crate::lasting::Lasting;
 
 /// How long a member waits for the leader's answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -32,26 +33,6 @@ pub struct Member {
     pub file: PathBuf,
     /// The same notes, for the time in which that file cannot be written.
     pub memory: MemberMemory,
-}
-
-/// Whether a condition holds, and since when.
-struct Lasting {
-    holds: bool,
-    since: Instant,
-}
-
-impl Lasting {
-    fn new() -> Self {
-        Self { holds: false, since: Instant::now() }
-    }
-
-    /// Notes the present state, and returns how long it has lasted.
-    fn note(&mut self, holds: bool) -> Duration {
-        if self.holds != holds {
-            *self = Self { holds, since: Instant::now() };
-        }
-        self.since.elapsed()
-    }
 }
 
 pub(crate) struct MemberConditions {
@@ -196,7 +177,7 @@ impl MemberConditions {
     fn writing(&mut self, is_full: bool, leads: bool, has_leader: bool) -> Option<Condition<'static>> {
         let name = &self.name;
         let lasted = self.cannot_write.note(is_full && (leads || !has_leader));
-        if self.cannot_write.holds {
+        if self.cannot_write.holds() {
             // Only a leader says so.
             return if leads { after(CANNOT_WRITE_AFTER, lasted, self.cannot_store(is_full)) } else { None };
         }

@@ -91,7 +91,7 @@ fn troubles(watch: &Watch, health: &Health, with_ends: bool) -> Vec<Bulletin> {
         )]
     };
     // A host that stops has handed its watches back, and may still be waiting for a slow step.
-    let undriven_for = watch.undriven.note(*health == Health::Undriven);
+    let undriven_for = watch.undriven.lock().note(*health == Health::Undriven);
     let instruments = match health {
         Health::Stalled { problem: Some(problem) } => {
             return stalled(&cut(&printable(problem), MAX_PROBLEM));
