@@ -121,7 +121,8 @@ fn is_wanted(feature: &str) -> bool {
 
 fn measure(host: &mut Host, feature: &str, work: impl FnOnce(&Host) -> Outcome) {
     if is_wanted(feature) {
-        if host.costs.last().is_some_and(|(_, cost)| cost.processor >= WORTH_CACHING) {
+        let may_be_cached = host.costs.last().is_some_and(|(_, cost)| cost.processor >= WORTH_CACHING);
+        if may_be_cached || host.costly.contains(feature) {
             std::thread::sleep(SHORTEST_CACHING);
         }
         host.measure(feature, work);

@@ -1,5 +1,6 @@
 //! A host, the ways to call it, and what each call costs.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use inquisitor_tests::http::{Answer, Request, ask};
@@ -27,12 +28,14 @@ pub(crate) struct Host {
     cookie: String,
     /// The cost of each feature so far, by its name.
     pub(crate) costs: Vec<(String, Cost)>,
+    /// The features that were costly at a larger size.
+    pub(crate) costly: BTreeSet<String>,
 }
 
 impl Host {
-    pub(crate) fn start() -> Self {
+    pub(crate) fn start(costly: BTreeSet<String>) -> Self {
         let server = Server::release(&inquisitor_tests::target(), &OPTIONS);
-        let mut host = Self { server, cookie: String::new(), costs: Vec::new() };
+        let mut host = Self { server, cookie: String::new(), costs: Vec::new(), costly };
         host.command("tenant set default --allow-http 127.0.0.1:*").unwrap();
         let signed_in = host.ask("POST", "/sign-in", &[], format!("key={API_KEY}").as_bytes()).unwrap();
         signed_in.header("set-cookie").unwrap().split(';').next().unwrap().clone_into(&mut host.cookie);

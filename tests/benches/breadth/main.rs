@@ -12,6 +12,7 @@ mod fill;
 mod host;
 mod size;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::host::{Cost, Host};
@@ -19,6 +20,8 @@ use crate::size::{AXES, Size};
 
 /// The kernel counts processor time in ticks of 10 ms, so a smaller cost counts as this one in a ratio.
 const RESOLUTION: Duration = Duration::from_millis(20);
+/// A feature that costs less at the large size cannot reach a ratio of ten.
+const COSTLY: Duration = Duration::from_millis(200);
 
 struct Row {
     axis: &'static str,
@@ -45,8 +48,9 @@ fn main() {
     for axis in AXES.iter().filter(|axis| wants(axis.name)) {
         let usual = if has("--test") { axis.usual.div_ceil(10) } else { axis.usual };
         println!("{}: {usual} and {}", axis.name, 10 * usual);
-        let usual_costs = costs((axis.size)(usual), seed);
-        let large_costs = costs((axis.size)(10 * usual), seed);
+        let large_costs = costs((axis.size)(10 * usual), seed, BTreeSet::new());
+        let costly = large_costs.iter().filter(|(_, cost)| cost.processor >= COSTLY);
+        let usual_costs = costs((axis.size)(usual), seed, costly.map(|(name, _)| name.clone()).collect());
         for ((feature, usual), (_, large)) in usual_costs.into_iter().zip(large_costs) {
             rows.push(Row { axis: axis.name, feature, usual, large });
         }
@@ -55,8 +59,8 @@ fn main() {
     print(&rows);
 }
 
-fn costs(size: Size, seed: u64) -> Vec<(String, Cost)> {
-    let mut host = Host::start();
+fn costs(size: Size, seed: u64, costly: BTreeSet<String>) -> Vec<(String, Cost)> {
+    let mut host = Host::start(costly);
     let site = fill::fill(&mut host, size, seed);
     features::use_all(host, site).costs
 }
