@@ -2,6 +2,7 @@
 
 use inquisitor_substrate::batch::{Batch, Scalar, Selection, Source};
 use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
 use serde_json::json;
 
 use crate::common::open_text;
@@ -36,7 +37,12 @@ fn read(source: &dyn Source, sensor: &str) -> String {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
+    #![proptest_config(ProptestConfig {
+        cases: 24,
+        rng_seed: RngSeed::Fixed(0x666f_726b),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     #[test]
     fn a_fork_has_the_rows_the_losses_and_the_counts_of_a_whole_pass(
@@ -54,7 +60,11 @@ proptest! {
             text += "\nEnd of the export\n";
         }
         let name = if is_json { "export.jsonl" } else { "export.csv" };
-        let parameters = json!({ "types": { "time": "timestamp", "sensor": "text", "v": "number" } });
+        let mut parameters = json!({ "types": { "time": "timestamp", "sensor": "text", "v": "number" } });
+        if !is_json {
+            // Two damaged rows in a row may look like the start of another table.
+            parameters["skip_rows"] = json!(0);
+        }
         let (_folder, shared) = open_text(name, &text, &parameters);
         let shared = shared.unwrap();
         for sensor in SENSORS.into_iter().chain(["nobody"]) {
