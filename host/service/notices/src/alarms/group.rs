@@ -59,6 +59,10 @@ impl<'a> Group<'a> {
                 None => groups.push(Self { outage, items: vec![item], parts: vec![(item, member)] }),
             }
         }
+        for group in &mut groups {
+            // Watches run side by side, so the order of their alarms is a matter of chance.
+            group.parts.sort_by(|(one, _), (other, _)| one.inquiry.plan.name.cmp(&other.inquiry.plan.name));
+        }
         groups.retain(|group| !group.names().is_empty());
         groups
     }
