@@ -1,9 +1,9 @@
-//! Downloads reports from a host into files.
+//! Downloads reports and readings from a host, into files or to standard output.
 
 use std::path::{Path, PathBuf};
 
 use anyhow::bail;
-use inquisitor_client::Client;
+use inquisitor_client::{Client, Request};
 use inquisitor_report::printable;
 use reqwest::Method;
 
@@ -54,6 +54,15 @@ pub(super) async fn into(
         file.write(&chunk)?;
     }
     file.finish()
+}
+
+/// Prints the response as it arrives.
+pub(super) async fn to_stdout(client: &Client, request: &Request) -> anyhow::Result<()> {
+    let mut response = progress::waiting(client.open(request)).await?;
+    while let Some(chunk) = client.chunk(&mut response).await? {
+        print::strangers(&chunk)?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]

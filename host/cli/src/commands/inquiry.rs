@@ -467,11 +467,7 @@ async fn readings_csv(client: &Client, args: &Readings) -> anyhow::Result<()> {
     let request = client
         .request(Method::GET, &["v1", "inquiries", &args.id, "readings"], &filters(args))?
         .header(ACCEPT, "text/csv")?;
-    let mut response = progress::waiting(client.open(&request)).await?;
-    while let Some(chunk) = client.chunk(&mut response).await? {
-        print::strangers(&chunk)?;
-    }
-    Ok(())
+    download::to_stdout(client, &request).await
 }
 
 async fn artifacts(global: &Global, client: &Client, id: &str, dir: Option<&Path>) -> anyhow::Result<()> {

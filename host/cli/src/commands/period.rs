@@ -42,10 +42,7 @@ pub(crate) async fn run(
         PeriodCommand::Readings(WhichPeriod { id, period }) => {
             let request =
                 client.request(Method::GET, &["v1", "inquiries", id, "periods", period, "readings"], &[])?;
-            let mut response = progress::waiting(client.open(&request)).await?;
-            while let Some(chunk) = client.chunk(&mut response).await? {
-                print::strangers(&chunk)?;
-            }
+            download::to_stdout(&client, &request).await?;
         }
     }
     Ok(ExitCode::SUCCESS)
