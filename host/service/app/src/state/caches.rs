@@ -212,6 +212,8 @@ mod tests {
             assert!(answers.get(&number.to_string()).is_some());
         }
         assert_eq!(answers.get("0"), None);
+        let kept = (0..1000).map(|number| number.to_string()).filter(|id| answers.get(id).is_some());
+        assert!(kept.map(|id| id.len() + MAX_ANSWER).sum::<usize>() <= MAX_KEPT);
     }
 
     #[test]
