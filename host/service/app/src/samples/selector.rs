@@ -1,10 +1,9 @@
 //! Tells which samples an instrument reads.
 
-use std::collections::BTreeMap;
-
 use inquisitor_manifest::spec::Parameters;
 use inquisitor_substrate::message::TOPIC;
-use inquisitor_substrate::message::conditions::{Comparison, Conditions};
+use inquisitor_substrate::message::conditions::Conditions;
+use inquisitor_substrate::message::label_index::LabelIndex;
 
 use super::names::starred;
 use super::probes::ProbeIds;
@@ -56,38 +55,23 @@ impl Selector {
     }
 }
 
-/// The instruments that want each combination of labels, with their ids.
-type ByLabels<'a> = BTreeMap<Vec<String>, Vec<(&'a str, &'a Selector)>>;
-
-/// Finds the instruments that read a sample, without asking each of thousands. They are grouped by the fields that they compare.
-pub(super) struct SelectorIndex<'a>(BTreeMap<Vec<(&'a str, Comparison)>, ByLabels<'a>>);
+/// Finds the instruments that read a sample. Each selector has the id of its instrument.
+pub(super) struct SelectorIndex<'a>(LabelIndex<(&'a str, &'a Selector)>);
 
 impl<'a> SelectorIndex<'a> {
     pub(super) fn new(selectors: impl IntoIterator<Item = (&'a str, &'a Selector)>) -> Self {
-        let mut index = Self(BTreeMap::new());
+        let mut index = LabelIndex::default();
         for (id, selector) in selectors {
-            let mut fields = Vec::new();
-            let mut labels = Vec::new();
-            for (field, wanted) in &selector.conditions.0 {
-                fields.push((field.as_str(), wanted.comparison));
-                labels.push(wanted.comparison.key(&wanted.text).into_owned());
-            }
-            index.0.entry(fields).or_default().entry(labels).or_default().push((id, selector));
+            index.add(&selector.conditions, (id, selector));
         }
-        index
+        Self(index)
     }
 
     /// Returns the id of each instrument that reads the sample, with its [cell](Selector::cell).
     pub(super) fn readers<'s>(&self, sample: &'s Sample) -> Vec<(&'a str, &'s str)> {
-        let mut readers = Vec::new();
-        for (fields, by_labels) in &self.0 {
-            let labels =
-                fields.iter().map(|(field, comparison)| comparison.key(sample.field(field)).into_owned());
-            for (id, selector) in by_labels.get(&Vec::from_iter(labels)).into_iter().flatten() {
-                readers.extend(selector.value_in(sample).map(|cell| (*id, cell)));
-            }
-        }
-        readers
+        let mut candidates: Vec<(&'a str, &'a Selector)> = Vec::new();
+        self.0.find(|field| Some(sample.field(field).into()), |group| candidates.extend_from_slice(group));
+        candidates.into_iter().filter_map(|(id, selector)| Some((id, selector.value_in(sample)?))).collect()
     }
 }
 
@@ -105,6 +89,8 @@ impl Sample {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use serde_json::json;
 
     use super::*;

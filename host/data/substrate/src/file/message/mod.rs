@@ -7,6 +7,7 @@
 
 mod collector;
 pub mod conditions;
+pub mod label_index;
 mod schema;
 mod stated_units;
 
