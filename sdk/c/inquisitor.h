@@ -127,6 +127,8 @@ void inq_set_time(inq_reading *reading, int64_t time);
 void inq_set_confidence(inq_reading *reading, double confidence);
 // Names the sensor, which is one of `count` with this quantity. The host judges each of them on its own.
 void inq_set_channel(inq_reading *reading, const char *name, int count);
+// Marks a quantity that only counts up, apart from a reset. Prometheus gets it as a counter.
+void inq_set_counter(inq_reading *reading);
 // Declares that the value is gain × raw value + offset. Reports show this.
 void inq_set_changed(inq_reading *reading, double gain, double offset);
 void inq_set_text_attribute(inq_reading *reading, const char *name, const char *value);

@@ -56,6 +56,24 @@ pub(crate) fn text(path: &Path) -> anyhow::Result<Text> {
     Ok(Text { name, text, folder })
 }
 
+/// Like [`text`], for a manifest. The rows of its files of targets become a part of its text. Like a data file, such a file
+/// must be in or below the manifest's folder.
+///
+/// # Errors
+/// As for [`text`], and if a file of targets cannot be read.
+pub(crate) fn manifest(path: &Path) -> anyhow::Result<Text> {
+    let written = text(path)?;
+    let read_targets = |path: &str| {
+        let file = Folder::open(&written.folder).and_then(|folder| folder.file(Path::new(path)));
+        read(file.map_err(|error| format!("it {error}"))?).map_err(|error| error.to_string())
+    };
+    match inquisitor_manifest::inline_targets(&written.text, read_targets) {
+        Ok(None) => Ok(written),
+        Ok(Some(text)) => Ok(Text { text, ..written }),
+        Err(message) => bail!("{}, {message}", written.name),
+    }
+}
+
 /// Like [`text`], for a file that Inquisitor has printed. Drops the byte order mark and the carriage returns that a shell
 /// on Windows adds.
 ///

@@ -178,6 +178,10 @@ void inq_set_channel(inq_reading *reading, const char *name, int channels) {
     set_attribute(reading, "inquisitor:channels", integer(channels));
 }
 
+void inq_set_counter(inq_reading *reading) {
+    set_attribute(reading, "inquisitor:counter", boolean(true));
+}
+
 void inq_set_changed(inq_reading *reading, double gain, double offset) {
     note_change(reading);
     if (gain != 1) {

@@ -14,7 +14,7 @@ from . import http, script
 from ._accuracy import uncertainty
 from ._errors import InvalidParameter, Unavailable
 from ._listener import Listener, Message
-from ._reading import Reading, Value, changed, channel, loss
+from ._reading import Reading, Value, changed, channel, counter, loss
 from ._step import Step
 
 __all__ = [
@@ -27,6 +27,7 @@ __all__ = [
     "Value",
     "changed",
     "channel",
+    "counter",
     "http",
     "loss",
     "script",

@@ -59,6 +59,11 @@ def channel(name: str | int, count: int) -> dict[str, Value]:
     return {"inquisitor:channel": str(name), "inquisitor:channels": count}
 
 
+def counter() -> dict[str, Value]:
+    """The attributes of a reading that only counts up, apart from a reset. Prometheus gets it as a counter."""
+    return {"inquisitor:counter": True}
+
+
 def loss(quantity: str, since: datetime, until: datetime, why: str) -> Reading:
     """What `observe` yields to report that values of a quantity existed and were not read, as when a buffer overflowed.
 

@@ -11,6 +11,7 @@ pub(crate) const MAX_NAME: usize = 64;
 pub const ANY_QUANTITY: &str = "*";
 
 pub(crate) const CHANNEL: &str = "inquisitor:channel";
+const COUNTER: &str = "inquisitor:counter";
 const RANGE: &str = "inquisitor:range";
 const CHANNEL_COUNT: &str = "inquisitor:channels";
 
@@ -166,6 +167,13 @@ impl Reading {
         self.attribute(CHANNEL, name.into()).attribute(CHANNEL_COUNT, count as i64)
     }
 
+    /// Marks the quantity as one that only counts up, apart from a reset, such as a meter's energy. Prometheus gets it as a
+    /// counter.
+    #[must_use]
+    pub fn counter(self) -> Self {
+        self.attribute(COUNTER, true)
+    }
+
     /// For an overload: the largest magnitude that the device could have measured, in the reading's unit.
     #[must_use]
     pub fn beyond_range(self, range: f64) -> Self {
@@ -300,6 +308,12 @@ impl Series {
     #[must_use]
     pub fn channel(self, name: impl Into<String>, count: usize) -> Self {
         self.attribute(CHANNEL, name.into()).attribute(CHANNEL_COUNT, count as i64)
+    }
+
+    /// Marks the quantity as a counter, as [`Reading::counter`] does.
+    #[must_use]
+    pub fn counter(self) -> Self {
+        self.attribute(COUNTER, true)
     }
 
     /// States the range for the overloads among the values, as [`Reading::beyond_range`] does.

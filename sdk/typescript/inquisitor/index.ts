@@ -6,5 +6,5 @@ export type { Row } from "./host.ts";
 export { instrument, loss, type Reading, type Step } from "./instrument.ts";
 export type { Listener, Message } from "./listener.ts";
 export type { UdpSocket } from "./udp.ts";
-export { changed, channel, decimal, uncertainty } from "./values.ts";
+export { changed, channel, counter, decimal, uncertainty } from "./values.ts";
 export { vendorFunction } from "./vendor.ts";

@@ -42,6 +42,11 @@ export function channel(name: string | number, count: number): Record<string, st
   return { "inquisitor:channel": String(name), "inquisitor:channels": count };
 }
 
+/** The attributes of a reading that only counts up, apart from a reset. Prometheus gets it as a counter. */
+export function counter(): Record<string, boolean> {
+  return { "inquisitor:counter": true };
+}
+
 /** The attributes of a reading whose value is `gain * raw + offset`, made up, or changed as `how` says. Reports show this. */
 export function changed({ how = "", gain = 1, offset = 0, simulated = false }): Record<string, string | number | boolean> {
   return {

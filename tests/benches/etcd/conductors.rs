@@ -137,6 +137,10 @@ fn inquiry(client: usize, number: u64) -> InquiryId {
 fn submit(inquiry: InquiryId, manifest: Digest) -> Command {
     let plan = Plan {
         names: Default::default(),
+        labels: Default::default(),
+        instrument_labels: Default::default(),
+        counters: Default::default(),
+        lacking_parameters: Default::default(),
         earlier: Default::default(),
         edition: Default::default(),
         requirements: Vec::new(),

@@ -37,7 +37,7 @@ pub enum Shown {
     Hidden,
 }
 
-/// Returns all differences. They show the values of limits, times, accuracies, calibrations, names, named receivers,
+/// Returns all differences. They show the values of limits, times, accuracies, calibrations, names, labels, named receivers,
 /// the period and plugin versions.
 pub fn differences(before: &Plan, after: &Plan) -> Vec<Difference> {
     let mut found = Vec::new();
@@ -104,6 +104,9 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
         outline["instruments"][id.as_str()]["only_reads_pushed_rows"] = Value::Null;
         outline["instruments"][id.as_str()]["named_device"] = Value::Null;
         outline["instruments"][id.as_str()]["name"] = plan.name_of(id).into();
+        outline["instruments"][id.as_str()]["labels"] =
+            json!(plan.instrument_labels.get(id.as_str()).cloned().unwrap_or_default());
+        outline["instruments"][id.as_str()]["counters"] = json!(plan.counters.get(id.as_str()));
         // All instruments share the columns of a push, so another sensor's column is no change of this one.
         if let Some(Substrate::Push { parameters }) = other.source_of_id(id)
             && let Some(others) = parameters.get("types")
@@ -113,7 +116,10 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
             own.retain(|column, _| others.get(column).is_some());
         }
     }
-    outline["names"] = Value::Null;
+    outline["labels"] = json!(plan.labels);
+    for moved in ["names", "instrument_labels", "counters"] {
+        outline[moved] = Value::Null;
+    }
     outline
 }
 
@@ -199,6 +205,8 @@ fn quoted(path: &[&str], value: &Value) -> Option<String> {
         ["alarms", "notify"] => listed(value, route),
         ["instruments", _, "plugin" | "version" | "name"]
         | ["instruments", _, "parameters", "where", _]
+        | ["instruments", _, "labels", _]
+        | ["labels", _]
         | ["period" | "time_zone"] => value.as_str().map(str::to_owned),
         _ => None,
     }

@@ -1,5 +1,6 @@
 //! Diagnostics, which give the problem in a manifest, its location, and a suggested fix.
 
+use std::collections::HashSet;
 use std::fmt;
 use std::ops::Range;
 
@@ -408,6 +409,16 @@ impl Diagnostics {
     /// Sorts the diagnostics by their position in the text.
     pub(crate) fn sort(&mut self) {
         self.kept.sort_by_key(|kept| (kept.span, kept.severity, kept.code));
+        // An entry with targets makes each of its mistakes once for every target.
+        let mut seen = HashSet::new();
+        self.kept.retain(|kept| {
+            let is_new = seen.insert((kept.span.start, kept.code, kept.message.clone()));
+            match kept.severity {
+                Severity::Error => self.errors -= usize::from(!is_new),
+                Severity::Warning => self.warnings -= usize::from(!is_new),
+            }
+            is_new
+        });
     }
 
     /// Merges `others` into these diagnostics, and sorts the result by position in the text.

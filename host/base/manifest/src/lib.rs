@@ -4,7 +4,7 @@
 //! [`Catalogue`], asks the catalogue to check units and expressions, and runs nothing.
 //!
 //! Where to start reading: [`parse`] below, which runs the stages in order. `yaml` builds the document tree,
-//! whose types are in `tree`. The types of [`spec`] declare each field of the manifest once, with the traits
+//! whose types are in `tree`, and `targets` repeats its entries that stand for many. The types of [`spec`] declare each field of the manifest once, with the traits
 //! of `declare`. These declarations yield a `shape`, which describes the valid documents. `check` validates
 //! the tree against that shape, `document` reads the tree into those types, and `rules` checks everything
 //! that a shape cannot express. [`compile`] resolves instruments and orders steps. [`schema`] writes the
@@ -45,6 +45,7 @@ mod shape;
 mod simulation;
 mod source;
 pub mod spec;
+mod targets;
 mod text_rule;
 mod tree;
 mod units;
@@ -71,12 +72,13 @@ pub use parsed::{Location, Parsed, SecretReference, digest, parse, parse_bytes, 
 pub use problem::ParameterProblem;
 pub use render::{Style, render};
 pub use rules::MAX_REPORTS;
-pub use schema::schema;
+pub use schema::{embedded_schemas, schema};
 pub use script::{Script, line_and_rest};
 pub use source::{Position, Span};
 pub use spec::{
     CertificateOrigin, MAX_INSTRUMENTS, MAX_STEPS, MIN_PROBE_INTERVAL, ReferenceStandard, header_fault,
 };
+pub use targets::inline_targets;
 pub use units::{duration, show_duration, show_size, size};
 pub use visa::visa_advice;
 pub use yaml::{MAX_DEPTH, MAX_MANIFEST_BYTES, MAX_NODES};

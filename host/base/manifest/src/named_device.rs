@@ -56,6 +56,13 @@ impl NamedDevice {
     }
 }
 
+/// Returns the text with which an instrument's parameters name its device.
+pub(crate) fn named_address<'a>(schema: &Value, parameters: &'a Parameters) -> Option<&'a str> {
+    let marked = properties(schema).find(|(_, property)| property[KEYWORD] == DEVICE);
+    let mut names = marked.map(|(name, _)| name.as_str()).into_iter().chain(["address", "url"]);
+    names.find_map(|name| parameters.get(name)?.as_str())
+}
+
 /// Returns the parameters in which two instruments must agree for one to take over the connection of the other.
 /// Returns `None` if the plugin with this schema hands over no connections.
 pub fn connection_parameters(schema: &Parameters, parameters: &Parameters) -> Option<Parameters> {

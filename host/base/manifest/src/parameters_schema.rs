@@ -90,6 +90,22 @@ impl ParametersSchema {
         self.0.schema[ONLY_READS_ROWS] == true
     }
 
+    /// Returns whether the schema lists the plugin's parameters, and has none of this name at any depth.
+    pub(crate) fn lacks(&self, name: &str) -> bool {
+        fn lists(schema: &Value, name: &str) -> bool {
+            match schema {
+                Value::Object(keywords) => {
+                    schema["properties"].get(name).is_some()
+                        || keywords.values().any(|inner| lists(inner, name))
+                }
+                Value::Array(schemas) => schemas.iter().any(|inner| lists(inner, name)),
+                _ => false,
+            }
+        }
+        let schema = &self.0.schema;
+        (schema["properties"].is_object() || schema["additionalProperties"] == false) && !lists(schema, name)
+    }
+
     fn validator_within(&self, limit: usize) -> Result<Arc<Guarded>, String> {
         if let Some(kept) = self.0.validator.get() {
             return Ok(kept.0.clone());

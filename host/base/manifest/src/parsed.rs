@@ -15,7 +15,7 @@ use crate::shape::{Form, Object, Shape};
 use crate::source::{Source, Span};
 use crate::spec::{Calibration, Instrument, LAYOUT, Manifest, Phase, Protocol, SerialPort, Step, Substrate};
 use crate::tree::{At, Document, Tree};
-use crate::{pattern, secret, yaml};
+use crate::{pattern, secret, targets, yaml};
 
 /// A manifest's text with its parsed content and its diagnostics.
 #[derive(Debug, Clone)]
@@ -113,7 +113,8 @@ fn parse_text(name: &str, text: &str, edition: Edition) -> Parsed {
     let source = Source::new(name, text);
     let digest = digest(text.as_bytes());
     let mut diagnostics = Diagnostics::of_edition(edition);
-    let Some(tree) = yaml::read(&source, &mut diagnostics) else {
+    let written = yaml::read(&source, &mut diagnostics);
+    let Some(tree) = written.and_then(|tree| targets::expand(&source, tree, &mut diagnostics)) else {
         return Parsed::failed(source, digest, diagnostics);
     };
     let Some(root) = (Document { source: &source, tree: &tree }).root() else {
@@ -317,16 +318,20 @@ impl Parsed {
 
     /// The whole document as JSON, without its comments.
     pub fn json(&self) -> serde_json::Value {
-        self.root().map(At::json).unwrap_or_default()
+        self.written_root().map(At::json).unwrap_or_default()
     }
 
-    /// Returns the manifest's body as JSON, without the wrapper of its form.
+    /// Returns the manifest's body as JSON, without the wrapper of its form, and with one entry for each target.
     pub fn body_json(&self) -> serde_json::Value {
         self.body().map(At::json).unwrap_or_default()
     }
 
     pub(crate) fn root(&self) -> Option<At<'_>> {
         Document { source: &self.source, tree: &self.tree }.root()
+    }
+
+    pub(crate) fn written_root(&self) -> Option<At<'_>> {
+        Document { source: &self.source, tree: &self.tree }.written_root()
     }
 
     /// Returns the node of the manifest's body.

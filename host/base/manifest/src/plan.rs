@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::LazyLock;
 
 use inquisitor_values::{
-    Digest, InstrumentId, SharedMap, SharedVec, TenantName, TimeSpan, Timestamp, impl_json,
+    Digest, InstrumentId, Labels, Parameter, SharedMap, SharedVec, TenantName, TimeSpan, Timestamp, impl_json,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -55,6 +55,15 @@ pub struct Plan {
     /// The names that people see instead of the ids of some instruments. They never affect a finding.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub names: BTreeMap<String, String>,
+    /// The manifest's labels. Like the next two fields, they never affect a finding.
+    #[serde(default, skip_serializing_if = "Labels::is_empty")]
+    pub labels: Labels,
+    /// The instruments' own labels, by id.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub instrument_labels: BTreeMap<String, Labels>,
+    /// The quantities that the manifest marks as counters, by the id of their instrument.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub counters: BTreeMap<String, Vec<String>>,
     /// Steps in a topological order: a step depends only on steps before it.
     pub steps: SharedVec<PlannedStep>,
     /// The default data source, for instruments that have no source of their own. Use [`Plan::source_of`] to
@@ -71,6 +80,9 @@ pub struct Plan {
     /// The requirements that the quantities must meet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub requirements: Vec<Requirement>,
+    /// The parameters that advice on a requirement could name, and that a plugin does not have, by the plugin's name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub lacking_parameters: BTreeMap<String, Vec<Parameter>>,
     /// Empty, unless this plan merges several revisions of a manifest. Such a plan is never stored.
     #[serde(skip)]
     pub earlier: EarlierVersions,
@@ -114,9 +126,21 @@ pub fn memory_of(json: &[u8]) -> usize {
 impl_json!(Plan);
 
 impl Plan {
+    /// Returns whether the plugin of an instrument is known not to have a parameter.
+    pub fn lacks_parameter(&self, id: &str, parameter: Parameter) -> bool {
+        let lacking =
+            self.instruments.get(id).and_then(|instrument| self.lacking_parameters.get(&instrument.plugin));
+        lacking.is_some_and(|lacking| lacking.contains(&parameter))
+    }
+
     /// Returns the name by which people know an instrument. Any other subject is its own name.
     pub fn name_of<'a>(&'a self, id: &'a str) -> &'a str {
         self.names.get(id).map_or(id, String::as_str)
+    }
+
+    /// Returns whether the manifest marks a quantity of an instrument as a counter.
+    pub fn is_counter(&self, id: &str, quantity: &str) -> bool {
+        self.counters.get(id).is_some_and(|counters| counters.iter().any(|counter| counter == quantity))
     }
 
     /// Returns the names of all secrets that the plan refers to.

@@ -12,9 +12,12 @@ use crate::document::Layout;
 use crate::shape::{Field, Forms, MAX_NAME, Object, Shape, Tagged, TextRule};
 use crate::units::{DURATION_PATTERN, SIZE_PATTERN};
 
+const DESCRIPTION: &str =
+    "Which instruments to ask, over which data, in which order, and how their readings become a finding.";
+
 /// Returns the JSON Schema of a manifest, for both the plain form and the Kubernetes resource form.
 pub fn schema() -> Value {
-    let mut writer = Writer { definitions: BTreeMap::new() };
+    let mut writer = Writer { definitions: BTreeMap::new(), prefix: "#/$defs/" };
     let wrapped = writer.shape(Layout::Wrapped.shape());
     let bare = writer.shape(Layout::Bare.shape());
     let resource = writer.shape(Layout::Kubernetes.shape());
@@ -22,7 +25,7 @@ pub fn schema() -> Value {
     json!({
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "title": "Inquiry manifest",
-        "description": "Which instruments to ask, over which data, in which order, and how their readings become a finding.",
+        "description": DESCRIPTION,
         "type": "object",
         // `apiVersion` selects the form, so that an editor reports only the mistakes that apply to that form.
         "if": { "required": ["apiVersion"] },
@@ -32,8 +35,20 @@ pub fn schema() -> Value {
     })
 }
 
+/// Returns the definitions of [`schema`] for a document that embeds them. References are `prefix` followed by a definition's
+/// name. The definition with the empty name is that of a whole manifest.
+pub fn embedded_schemas(prefix: &'static str) -> BTreeMap<String, Value> {
+    let mut writer = Writer { definitions: BTreeMap::new(), prefix };
+    // Generators of clients do not understand `if`.
+    let forms =
+        [Layout::Bare, Layout::Wrapped, Layout::Kubernetes].map(|layout| writer.shape(layout.shape()));
+    writer.definitions.insert(String::new(), json!({ "description": DESCRIPTION, "anyOf": forms }));
+    writer.definitions
+}
+
 struct Writer {
     definitions: BTreeMap<String, Value>,
+    prefix: &'static str,
 }
 
 impl Writer {
@@ -46,7 +61,7 @@ impl Writer {
             earlier.is_none_or(|earlier| earlier == self.definitions[&name]),
             "two different objects are declared with the name `{name}`"
         );
-        json!({ "$ref": format!("#/$defs/{name}") })
+        json!({ "$ref": format!("{}{name}", self.prefix) })
     }
 
     fn object(&mut self, object: &Object) -> Value {

@@ -4,6 +4,9 @@
 //! from the text. A manifest of a few megabytes therefore takes only a few times its size in memory. A YAML
 //! alias is a second reference to a node.
 
+use std::collections::{HashMap, HashSet};
+use std::ops::Range;
+
 use inquisitor_values::TimeSpan;
 use serde_json::{Map, Number, Value};
 
@@ -28,6 +31,8 @@ enum NodeKind {
     Borrowed { start: u32, end: u32, plain: bool },
     /// A scalar whose value differs from its source text. `text` is the index of the value in `Tree::texts`.
     Owned { text: u32, plain: bool },
+    /// A cell of a target that looks like a number or a boolean. A field that takes a text gets it as it is written.
+    Cell { text: u32 },
     /// A list. Its items are a range of `Tree::children`.
     List { first: u32, len: u32 },
     /// A map with `len` entries. Its keys and values alternate in a range of `Tree::children` that has
@@ -41,6 +46,23 @@ pub(crate) struct Tree {
     children: Vec<NodeId>,
     texts: Vec<Box<str>>,
     root: Option<NodeId>,
+    /// The root as the text has it. `root` differs if an entry has [targets](crate::targets).
+    written_root: Option<NodeId>,
+    /// The scalars with the tag `!!str`.
+    tagged_texts: HashSet<NodeId>,
+    /// The pieces of each text in which placeholders were replaced.
+    pieces: HashMap<NodeId, Vec<Piece>>,
+}
+
+/// A part of a text in which placeholders were replaced.
+#[derive(Debug, Clone)]
+pub(crate) struct Piece {
+    /// The bytes of the new text.
+    pub(crate) range: Range<usize>,
+    /// The scalar that the part was copied from.
+    pub(crate) from: NodeId,
+    /// Where the part begins in that scalar's value.
+    pub(crate) offset: usize,
 }
 
 /// A scalar as YAML 1.2's core schema reads it.
@@ -87,6 +109,28 @@ impl Tree {
         self.add(span, kind)
     }
 
+    pub(crate) fn mark_as_tagged_text(&mut self, node: NodeId) {
+        self.tagged_texts.insert(node);
+    }
+
+    pub(crate) fn add_cell(&mut self, span: Span, text: &str) -> NodeId {
+        self.texts.push(text.into());
+        self.add(span, NodeKind::Cell { text: self.texts.len() as u32 - 1 })
+    }
+
+    /// Adds a text in which placeholders were replaced.
+    pub(crate) fn add_filled(
+        &mut self,
+        source: &Source,
+        span: Span,
+        text: &str,
+        pieces: Vec<Piece>,
+    ) -> NodeId {
+        let node = self.add_scalar(source, span, text, Style::Text);
+        self.pieces.insert(node, pieces);
+        node
+    }
+
     pub(crate) fn add_list(&mut self, span: Span, items: &[NodeId]) -> NodeId {
         let first = self.children.len() as u32;
         self.children.extend_from_slice(items);
@@ -107,6 +151,7 @@ impl Tree {
 
     pub(crate) fn set_root(&mut self, root: NodeId) {
         self.root = Some(root);
+        self.written_root.get_or_insert(root);
         self.nodes.shrink_to_fit();
         self.children.shrink_to_fit();
     }
@@ -116,7 +161,7 @@ impl Tree {
             NodeKind::Borrowed { start, end, .. } => {
                 Some(source.slice(Span { start: start as usize, end: end as usize }))
             }
-            NodeKind::Owned { text, .. } => Some(&self.texts[text as usize]),
+            NodeKind::Owned { text, .. } | NodeKind::Cell { text } => Some(&self.texts[text as usize]),
             NodeKind::List { .. } | NodeKind::Map { .. } => None,
         }
     }
@@ -139,6 +184,10 @@ impl<'a> Document<'a> {
         self.tree.root.map(|node| At { document: self, key: None, node })
     }
 
+    pub(crate) fn written_root(self) -> Option<At<'a>> {
+        self.tree.written_root.map(|node| At { document: self, key: None, node })
+    }
+
     fn text(self, node: NodeId) -> Option<&'a str> {
         self.tree.scalar_text(self.source, node)
     }
@@ -156,6 +205,33 @@ pub(crate) struct At<'a> {
 impl<'a> At<'a> {
     pub(crate) fn source(self) -> &'a Source {
         self.document.source
+    }
+
+    pub(crate) fn node(self) -> NodeId {
+        self.node
+    }
+
+    pub(crate) fn key_node(self) -> Option<NodeId> {
+        self.key
+    }
+
+    pub(crate) fn is_tagged_text(self) -> bool {
+        self.document.tree.tagged_texts.contains(&self.node)
+    }
+
+    /// Returns where the manifest's text has these bytes of a scalar's value: each scalar, and the range in its value.
+    pub(crate) fn origins(self, range: Range<usize>) -> Vec<(At<'a>, Range<usize>)> {
+        let Some(pieces) = self.document.tree.pieces.get(&self.node) else { return vec![(self, range)] };
+        let mut origins = Vec::new();
+        for Piece { range: own, from, offset } in pieces {
+            let start = range.start.max(own.start);
+            let end = range.end.min(own.end);
+            if start < end {
+                origins
+                    .push((At { node: *from, ..self }, start - own.start + offset..end - own.start + offset));
+            }
+        }
+        origins
     }
 
     fn kind(self) -> &'a NodeKind {
@@ -187,7 +263,7 @@ impl<'a> At<'a> {
     pub(crate) fn span(self) -> Span {
         match self.kind() {
             NodeKind::List { .. } | NodeKind::Map { .. } => self.key_span(),
-            NodeKind::Borrowed { .. } | NodeKind::Owned { .. } => {
+            NodeKind::Borrowed { .. } | NodeKind::Owned { .. } | NodeKind::Cell { .. } => {
                 let span = self.document.source.first_line(self.document.tree.span(self.node));
                 if span.start == span.end { self.key_span() } else { span }
             }
@@ -253,6 +329,7 @@ impl<'a> At<'a> {
         let text = self.document.text(self.node)?;
         let plain = match *self.kind() {
             NodeKind::Borrowed { plain, .. } | NodeKind::Owned { plain, .. } => plain,
+            NodeKind::Cell { .. } => true,
             NodeKind::List { .. } | NodeKind::Map { .. } => return None,
         };
         Some(if plain { resolve(text) } else { Scalar::Text(text) })
@@ -262,6 +339,7 @@ impl<'a> At<'a> {
     pub(crate) fn text(self) -> Option<&'a str> {
         match self.scalar() {
             Some(Scalar::Text(text)) => Some(text),
+            _ if matches!(self.kind(), NodeKind::Cell { .. }) => self.written(),
             _ => None,
         }
     }
@@ -305,9 +383,9 @@ impl<'a> At<'a> {
 
     /// Reads a duration. A number without a unit is in seconds.
     pub(crate) fn duration(self) -> Option<TimeSpan> {
-        match self.text() {
-            Some(text) => units::duration(text),
-            None => self.number().and_then(units::seconds),
+        match self.number() {
+            Some(seconds) => units::seconds(seconds),
+            None => units::duration(self.text()?),
         }
     }
 

@@ -24,11 +24,11 @@ pub const MAX_NODES: usize = 500_000;
 
 /// The number of extra nodes that each object counts for towards [`MAX_NODES`]. An object costs more memory
 /// than other nodes, because its JSON map reserves room for ten members from the start.
-const OBJECT: usize = 8;
+pub(crate) const OBJECT: usize = 8;
 
 /// The number of bytes of a string that count as one extra node towards [`MAX_NODES`]. Strings count by their
 /// length because each alias copies the string.
-const BYTES_OF_NODE: usize = 8;
+pub(crate) const BYTES_OF_NODE: usize = 8;
 
 /// A list or object whose end has not been parsed yet.
 struct Frame {
@@ -206,6 +206,9 @@ impl Builder<'_> {
         let count = 1 + text.len() / BYTES_OF_NODE;
         self.charge(count, span)?;
         let node = self.tree.add_scalar(self.source, span, text, style);
+        if tag.is_some() && style == Style::Text {
+            self.tree.mark_as_tagged_text(node);
+        }
         self.attach(node, anchor, count, 0, span.end);
         Ok(())
     }

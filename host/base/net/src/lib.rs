@@ -6,6 +6,7 @@
 //!
 //! The sandbox uses [`Gate`] and [`http`]. The host's own requests start at [`Egress`]. This crate does not depend on wasmtime.
 
+pub mod address_pattern;
 pub mod authorities;
 mod connect;
 pub mod conversation;

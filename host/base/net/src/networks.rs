@@ -6,6 +6,7 @@
 //! clouds hand out credentials.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::ops::RangeInclusive;
 
 use parking_lot::RwLock;
 
@@ -70,10 +71,9 @@ impl Networks {
             is_member.then_some("an address of this host's cluster")
         });
         let why = why.or_else(|| is_own(ip).then_some("an address of this host"))?;
-        let is_named = named
-            .iter()
-            .filter_map(|authority| authority.rsplit_once(':'))
-            .any(|(host, port)| (port == "*" || port.parse() == Ok(address.port())) && names(host, ip));
+        let is_named = named.iter().filter_map(|authority| authority.rsplit_once(':')).any(|(host, port)| {
+            ports(port).is_some_and(|ports| ports.contains(&address.port())) && names(host, ip)
+        });
         (!is_named).then_some(why)
     }
 }
@@ -96,7 +96,17 @@ fn names(host: &str, ip: IpAddr) -> bool {
     literal(host) == Some(ip) || (is_localhost(host) && ip.is_loopback())
 }
 
-fn literal(host: &str) -> Option<IpAddr> {
+/// Reads a port, a range such as `502-510`, or `*`.
+pub(crate) fn ports(text: &str) -> Option<RangeInclusive<u16>> {
+    if text == "*" {
+        return Some(1..=u16::MAX);
+    }
+    let (first, last) = text.split_once('-').unwrap_or((text, text));
+    let range = first.parse().ok()?..=last.parse().ok()?;
+    if range.is_empty() || range.contains(&0) { None } else { Some(range) }
+}
+
+pub(crate) fn literal(host: &str) -> Option<IpAddr> {
     host.trim_start_matches('[').trim_end_matches(']').parse().ok().map(real)
 }
 

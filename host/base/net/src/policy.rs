@@ -4,7 +4,8 @@ use inquisitor_manifest::spec::NetworkProtocol;
 use inquisitor_policy::{Bounds, Policy};
 use inquisitor_values::TenantName;
 
-use crate::networks::{is_reserved, named};
+use crate::address_pattern::AddressPattern;
+use crate::networks::named;
 
 /// Converts a tenant's policy into [`Bounds`], the limits on the secrets and addresses that an inquiry may
 /// use. The bounds are stored with each inquiry that the policy allows.
@@ -34,16 +35,14 @@ pub fn secret_entry(entry: &str) -> (&str, Option<&str>) {
     entry.split_once('@').map_or((entry, None), |(name, pattern)| (name, Some(pattern)))
 }
 
-/// Whether a `host:port` pattern matches `authority`. Either part of the pattern may be `*`. A `*` in the
-/// host part does not match `localhost` or reserved addresses.
+/// Whether an [`AddressPattern`] matches `authority`.
 pub fn authority_matches(pattern: &str, authority: &str) -> bool {
-    let (Some((host, port)), Some((asked_host, asked_port))) =
-        (pattern.rsplit_once(':'), authority.rsplit_once(':'))
-    else {
-        return false;
-    };
-    ((host == "*" && !is_reserved(asked_host)) || host.eq_ignore_ascii_case(asked_host))
-        && (port == "*" || port == asked_port)
+    AddressPattern::parse(pattern).is_ok_and(|pattern| pattern.matches(authority))
+}
+
+/// Whether an [`AddressPattern`] stands for many hosts. One of them could be the submitter's own.
+pub fn is_for_many_hosts(pattern: &str) -> bool {
+    AddressPattern::parse(pattern).is_ok_and(|pattern| pattern.single_host().is_none())
 }
 
 /// Whether a policy allows a protocol to reach `host:port`.
@@ -51,8 +50,8 @@ pub fn allows_address(policy: &Policy, authority: &str, protocol: NetworkProtoco
     policy.capabilities.addresses(protocol).iter().any(|pattern| authority_matches(pattern, authority))
 }
 
-/// Whether a policy allows HTTP to `host:port` by the host's name, and not only by `*`.
+/// Whether a policy allows HTTP to `host:port` by the host's name, and not only as one of many hosts.
 pub fn names_address(policy: &Policy, authority: &str) -> bool {
     let mut patterns = policy.capabilities.http.iter();
-    patterns.any(|pattern| !pattern.starts_with("*:") && authority_matches(pattern, authority))
+    patterns.any(|pattern| !is_for_many_hosts(pattern) && authority_matches(pattern, authority))
 }

@@ -5,13 +5,17 @@ use std::ops::{Add, AddAssign, Div, Mul, Sub};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 /// A length of time. It is serialized as a number of nanoseconds.
 ///
 /// Arithmetic saturates at zero and at [`TimeSpan::MAX`], because lengths come from manifests and devices, and no input may
 /// cause a panic. Timers take a [`Duration`], and `From` converts in both directions.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, ToSchema,
+)]
 #[serde(transparent)]
+#[schema(description = "A length of time in nanoseconds.")]
 pub struct TimeSpan(u64);
 
 impl TimeSpan {

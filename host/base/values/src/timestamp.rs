@@ -3,6 +3,7 @@
 use std::ops::{Add, AddAssign, Sub, SubAssign};
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use crate::time_span::TimeSpan;
 
@@ -10,8 +11,11 @@ use crate::time_span::TimeSpan;
 ///
 /// Arithmetic saturates at [`Timestamp::MIN`] and [`Timestamp::MAX`], because times come from files and devices, and no input
 /// may cause a panic. For calendars and RFC 3339, convert with [`Timestamp::to_jiff`].
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, ToSchema,
+)]
 #[serde(transparent)]
+#[schema(description = "Nanoseconds since the Unix epoch.")]
 pub struct Timestamp(i64);
 
 impl Timestamp {

@@ -161,6 +161,9 @@ pub(crate) struct InquiryList {
     /// Only inquiries in this state.
     #[arg(long, value_enum)]
     pub(crate) state: Option<InquiryState>,
+    /// Only inquiries with an instrument whose labels meet a selector, such as `region=north,floor in (1,2)`.
+    #[arg(long, short = 'l', visible_alias = "selector", value_name = "SELECTOR")]
+    pub(crate) labels: Option<String>,
     /// Only inquiries with this tag.
     #[arg(long)]
     pub(crate) tag: Option<String>,

@@ -51,7 +51,7 @@ use remote::Remote;
 pub(crate) use results::ResultFiles;
 use serve::Serve;
 use storage::StorageCommand;
-use submit::Submit;
+use submit::{Apply, Submit};
 use tenant::TenantArgs;
 
 /// Ask instruments that you don't trust; get an answer that anyone can check.
@@ -219,6 +219,7 @@ pub(crate) enum Command {
     Schema,
     Serve(Box<Serve>),
     Submit(Submit),
+    Apply(Apply),
     Inquiry(InquiryArgs),
     /// List and acknowledge the alarms of continuous inquiries.
     #[command(subcommand)]

@@ -38,6 +38,9 @@ pub(crate) struct AlarmList {
     /// Only alarms of this inquiry, its predecessors and its successors.
     #[arg(long, value_name = "ID")]
     pub(crate) inquiry: Option<String>,
+    /// Only alarms of sensors whose labels meet a selector, such as `region=north,floor in (1,2)`.
+    #[arg(long, short = 'l', visible_alias = "selector", value_name = "SELECTOR")]
+    pub(crate) labels: Option<String>,
     /// Only alarms of this tenant.
     #[arg(long, value_name = "NAME")]
     pub(crate) tenant: Option<String>,

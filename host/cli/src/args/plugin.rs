@@ -208,13 +208,14 @@ pub(crate) struct PluginInspect {
     pub(crate) cache_dir: Option<PathBuf>,
 }
 
-/// Run one observation under the real sandbox.
+/// Run one observation, or several rounds, under the real sandbox.
 #[derive(Debug, Args)]
 #[command(after_help = r#"Examples:
   inquisitor plugin call echo.wasm --step '{"message": "hello"}'
   inquisitor plugin call table.wasm --params '{"value": "temperature"}' --substrate shipment.csv
   inquisitor plugin call probe.wasm --substrate '{"type": "synthetic", "generator": "gaussian", "parameters": {"samples": 10}}'
   inquisitor plugin call modbus.wasm --params @modbus.json --allow-tcp 10.0.0.5:502
+  inquisitor plugin call . --allow-tcp 10.0.0.5:502 --rounds 3 --every 5s
   inquisitor plugin call bacnet --list --params '{"address": "10.0.0.5:47808"}' --allow-udp 10.0.0.5:47808"#)]
 pub(crate) struct PluginCall {
     /// The plugin to call: a component's file or registry reference, a project's folder, the name of a
@@ -231,6 +232,12 @@ pub(crate) struct PluginCall {
     /// A file that says what the device's values mean, for the list of `snmp` or `modbus`.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, requires = "list")]
     pub(crate) profile: Option<PathBuf>,
+    /// Call the plugin this many times, as a watch does. It keeps its state and its connection.
+    #[arg(long, value_name = "COUNT", conflicts_with_all = ["record", "list"], value_parser = clap::value_parser!(u32).range(1..))]
+    pub(crate) rounds: Option<u32>,
+    /// The time from the start of one round to the next. [default: 1s]
+    #[arg(long, value_name = "DURATION", requires = "rounds")]
+    pub(crate) every: Option<crate::quantity::Period>,
 
     #[command(flatten)]
     pub(crate) options: CallOptions,

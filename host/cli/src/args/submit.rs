@@ -18,7 +18,6 @@ Examples:
   inquisitor submit inquiry.yaml --watch                     # until it has ended, with its finding
   inquisitor submit supply.yaml --set serial=SN13 --watch --junit result.xml
   inquisitor submit nightly.yaml --idempotency-key nightly-2026-11-24
-  inquisitor submit fridge.yaml --replace                    # a changed limit, or another sensor
   inquisitor submit inquiry.yaml --dry-run                   # would the host take it?
 
 Exit codes: 0 accepted, or verified with --watch; 1 error or failed cleanup, 2 usage, 3 inconclusive, 4 falsified.")]
@@ -47,9 +46,8 @@ pub(crate) struct Submit {
     #[arg(long, value_name = "KEY", conflicts_with = "dry_run")]
     pub(crate) idempotency_key: Option<String>,
 
-    /// Take over from the running continuous inquiry with the same manifest id. Its alarms and periods
-    /// continue in the new inquiry.
-    #[arg(long, conflicts_with = "dry_run")]
+    /// Take over from the running watch with the same manifest id, as `inquisitor apply` does.
+    #[arg(long)]
     pub(crate) replace: bool,
 
     /// Check the manifest as the host would, and submit nothing.
@@ -64,4 +62,51 @@ pub(crate) struct Submit {
     /// files in or below the manifest's folder are sent too]
     #[arg(long)]
     pub(crate) no_file: bool,
+}
+
+/// Make a host run a watch as its manifest says: create it, replace it, or do nothing.
+///
+/// A pipeline can repeat this command. A replaced watch keeps its readings, alarms and periods. The command prints the id of
+/// the running inquiry.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  inquisitor apply meters.yaml
+  inquisitor apply meters.yaml --dry-run                     # what would change?")]
+pub(crate) struct Apply {
+    /// The manifest; `-` reads standard input.
+    #[arg(value_hint = ValueHint::FilePath)]
+    manifest: PathBuf,
+
+    #[command(flatten)]
+    inputs: Inputs,
+
+    /// Show what would change, and change nothing.
+    #[arg(long)]
+    dry_run: bool,
+
+    /// Why the change is made, for the audit trail.
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+
+    /// Send no data files, as for `inquisitor submit`.
+    #[arg(long)]
+    no_file: bool,
+}
+
+impl From<&Apply> for Submit {
+    fn from(apply: &Apply) -> Self {
+        Self {
+            manifest: apply.manifest.clone(),
+            inputs: apply.inputs.clone(),
+            watch: false,
+            junit: None,
+            quiet: false,
+            idempotency_key: None,
+            replace: true,
+            dry_run: apply.dry_run,
+            reason: apply.reason.clone(),
+            no_file: apply.no_file,
+        }
+    }
 }

@@ -55,6 +55,7 @@ pub(crate) async fn run(
 async fn list(global: &Global, client: &Client, args: &AlarmList) -> anyhow::Result<()> {
     let given = [
         ("inquiry", args.inquiry.clone()),
+        ("labels", args.labels.clone()),
         ("tenant", args.tenant.clone()),
         ("all", args.all.then(|| "true".to_owned())),
     ];

@@ -72,6 +72,7 @@ async fn list(global: &Global, client: &Client, args: &InquiryList) -> anyhow::R
     let state = args.state.map(|state| state.as_str().to_owned());
     let given = [
         ("state", &state),
+        ("labels", &args.labels),
         ("tag", &args.tag),
         ("tenant", &args.tenant),
         ("manifest", &args.manifest),
@@ -176,6 +177,7 @@ fn described(details: &InquiryDetails, alarms: &[Alarm]) -> String {
         ("why", details.message.clone().unwrap_or_default()),
         ("tenant", inquiry.tenant.clone()),
         ("kind", inquiry.kind.clone().unwrap_or_default()),
+        ("labels", inquisitor_values::Labels(details.labels.clone()).to_string()),
         ("tags", inquiry.tags.join(", ")),
         ("asked by", origin),
         ("submitted", time(&inquiry.submitted)),

@@ -66,6 +66,7 @@ pub(crate) fn run(cli: &Cli, settings: &Settings) -> anyhow::Result<ExitCode> {
         Command::Export(args) => block_on(export::run(settings, remote, args))?,
         Command::Verify(args) => block_on(verify::run(global, settings, args))?,
         Command::Serve(serve) => service::run(|| block_on(serve::run(global, settings, serve))?),
+        Command::Apply(apply) => block_on(submit::run(global, settings, remote, &apply.into()))?,
         Command::Submit(submit) => block_on(submit::run(global, settings, remote, submit))?,
         Command::Inquiry(args) => block_on(inquiry::run(global, settings, remote, args))?,
         Command::Alarm(command) => block_on(alarm::run(global, settings, remote, command))?,

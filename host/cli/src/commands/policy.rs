@@ -21,7 +21,7 @@ pub(crate) async fn run(
     command: &PolicyCommand,
 ) -> anyhow::Result<ExitCode> {
     let PolicyCommand::Explain { manifest } = command;
-    let manifest = input::text(manifest)?;
+    let manifest = input::manifest(manifest)?;
     let client = connect(remote, settings)?;
     let request =
         submit::request(&client, &manifest, &["v1", "inquiries"], &[("dry_run", "true".to_owned())])?;

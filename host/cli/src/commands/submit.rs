@@ -7,7 +7,9 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
-use inquisitor_api_types::inquiries::{INPUT_PREFIX, InquiryDetails, SubmittedInquiry, ValidationReport};
+use inquisitor_api_types::inquiries::{
+    INPUT_PREFIX, InquiryDetails, Outcome, SubmittedInquiry, ValidationReport,
+};
 use inquisitor_client::{Client, ClientError, JsonResponse, Request, explained};
 use inquisitor_folder::Folder;
 use inquisitor_manifest::pattern::folder_of;
@@ -35,7 +37,7 @@ pub(crate) async fn run(
     remote: &Remote,
     args: &Submit,
 ) -> anyhow::Result<ExitCode> {
-    let manifest = input::text(&args.manifest);
+    let manifest = input::manifest(&args.manifest);
     EarlierResults { junit: args.junit.as_deref(), ..EarlierResults::default() }
         .move_aside(manifest.as_ref().ok())?;
     let manifest = manifest?;
@@ -46,15 +48,21 @@ pub(crate) async fn run(
     let inputs: Vec<(String, String)> = inputs.collect();
     let mut query: Vec<(&str, String)> =
         inputs.iter().map(|(name, value)| (name.as_str(), value.clone())).collect();
+    if args.replace {
+        query.push(("replace", "true".to_owned()));
+    }
     if args.dry_run {
-        let request = request(&client, &manifest, &["v1", "inquiries", "validate"], &query)?;
+        // Checking a manifest alone needs no permission to submit.
+        let mut path = &["v1", "inquiries", "validate"][..];
+        if args.replace {
+            path = &["v1", "inquiries"];
+            query.push(("dry_run", "true".to_owned()));
+        }
+        let request = request(&client, &manifest, path, &query)?;
         return match client.answer(&with_files(request, &manifest, &files)?).await {
             Ok(answer) => validated(global, &manifest, &answer),
             Err(error) => refused(global, &manifest, error),
         };
-    }
-    if args.replace {
-        query.push(("replace", "true".to_owned()));
     }
     let junit_file = args.junit.as_deref().map(results::junit_file).transpose()?;
     let sent =
@@ -127,7 +135,7 @@ pub(super) async fn send(
         Err(error) => return refused(global, manifest, error).map(Err),
     };
     let submitted: SubmittedInquiry = answer.typed()?;
-    let id = submitted.inquiry.id;
+    let id = submitted.inquiry.id.clone();
     // The response of an older host has only `file`, and not `files`.
     let arrived = if submitted.files.is_empty() { Vec::from_iter(submitted.file) } else { submitted.files };
     for ((path, content), arrived) in files.iter().zip(&arrived) {
@@ -141,10 +149,9 @@ pub(super) async fn send(
     if !submitted.warnings.is_empty() {
         print::note(&rendered(manifest, submitted.warnings, print::color_stderr(global)));
     }
-    if let Some(other) = submitted.also_running {
-        print::note(&printable(&format!(
-            "warning: inquiry {other} has the same manifest id, and both run now; cancel one, and use --replace to take over next time"
-        )));
+    let is_applied = query.iter().any(|(name, _)| *name == "replace");
+    if is_applied && !quiet && submitted.predecessor.is_none() {
+        print::note(&printable(&format!("{}: {}", submitted.inquiry.manifest_id, submitted.outcome)));
     }
     if let Some(predecessor) = submitted.predecessor.filter(|_| !quiet) {
         let verb = if predecessor.resumed { "resumed the watch of" } else { "took over from" };
@@ -273,14 +280,36 @@ fn validated(global: &Global, manifest: &input::Text, answer: &JsonResponse) -> 
     let report: ValidationReport = answer.typed()?;
     let valid = report.valid;
     print::result(global.output, &answer.value, || {
+        let effect = effect(manifest, &report);
         let mistakes = match report.diagnostics.is_empty() {
-            true if valid => return Ok(format!("{}: valid", manifest.name)),
+            true if valid => return Ok(effect),
+            false if valid && report.outcome.is_some() => {
+                rendered(manifest, report.diagnostics, print::color_stdout(global)) + "\n" + &effect
+            }
             true => format!("{}: not allowed", manifest.name),
             false => rendered(manifest, report.diagnostics, print::color_stdout(global)),
         };
         Ok(mistakes + &explained(&report.violations, &report.remedies))
     })?;
     Ok(if valid { ExitCode::SUCCESS } else { ExitCode::from(exit::ERROR) })
+}
+
+/// Says what a valid manifest would do.
+fn effect(manifest: &input::Text, report: &ValidationReport) -> String {
+    let summary = match report.outcome {
+        None => "valid",
+        Some(Outcome::Created) => "would create its watch",
+        Some(Outcome::Replaced) => "would replace its watch",
+        Some(Outcome::Unchanged) => "would change nothing",
+    };
+    let mut lines = vec![format!("{}: {summary}", manifest.name)];
+    if let Some(predecessor) = &report.predecessor {
+        lines.extend(predecessor.changes.iter().map(|change| printable(&format!("  {change}")).to_string()));
+        if predecessor.changes.is_empty() {
+            lines.push("  only its text differs".to_owned());
+        }
+    }
+    lines.join("\n")
 }
 
 /// Renders a host's diagnostics as text, with the relevant lines of the manifest that was sent.

@@ -47,7 +47,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Validate) -
     let mut code = 0;
     let mut documents = Vec::new();
     for path in &args.manifests {
-        let manifest = match input::text(path) {
+        let manifest = match input::manifest(path) {
             Ok(manifest) => manifest,
             Err(error) => {
                 print::note(&format!("error: {error:#}"));

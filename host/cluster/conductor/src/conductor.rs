@@ -19,6 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use inquisitor_journal::present_values::{ValuesRequest, WatchValues};
 use inquisitor_journal::{
     Applied, AttemptStore, Checkpoint, Command, Inquiry, Journal, JournalError, Outline, Present,
     PresentSource,
@@ -280,6 +281,11 @@ impl Conductor {
     /// leader does not answer in time, or does not drive the inquiry.
     pub fn present_finding<'a>(&'a self, id: &'a InquiryId) -> BoxFuture<'a, Option<Present>> {
         Box::pin(crate::cluster::present::ask(&self.node, id))
+    }
+
+    /// Returns the present values of watches from the leader's table. Returns `None` if no leader answers.
+    pub fn present_values(&self, request: ValuesRequest) -> BoxFuture<'_, Option<Vec<WatchValues>>> {
+        Box::pin(crate::cluster::present::ask_values(&self.node, request))
     }
 
     /// Keeps `pool` up to date with the other voters that accept attempts. The leader runs this. The future

@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use futures::future::BoxFuture;
 use inquisitor_executor::LocalExecutor;
 use inquisitor_journal::events::Observer;
+use inquisitor_journal::present_values::{ValuesRequest, WatchValues};
 use inquisitor_journal::{Inquiry, Journal, Present, PresentSource};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::{Bounds, Origin};
@@ -156,5 +157,19 @@ impl Engine {
 impl PresentSource for Engine {
     async fn present(&self, id: &InquiryId) -> Option<Present> {
         self.driver.inboxes.ask(id).await
+    }
+
+    fn values(&self, request: &ValuesRequest) -> Vec<WatchValues> {
+        let Concluder { present_values, clock, .. } = &self.driver.concluder;
+        if request.follows_figures && present_values.follow(&request.tenant) {
+            let table = present_values.clone();
+            let inboxes = self.driver.inboxes.clone();
+            let tenant = request.tenant.clone();
+            tokio::spawn(async move {
+                let inboxes = &inboxes;
+                table.renew_figures(&tenant, |id| async move { inboxes.ask(&id).await }).await;
+            });
+        }
+        present_values.read(request, clock.now())
     }
 }

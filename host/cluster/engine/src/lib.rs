@@ -43,6 +43,7 @@ mod overload;
 mod periods;
 pub mod placement;
 pub mod plugin_state;
+mod present_values;
 mod recorded_rounds;
 mod records;
 pub mod redraw;

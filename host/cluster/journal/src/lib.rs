@@ -9,9 +9,11 @@
 
 pub mod clock_steps;
 mod command;
+pub mod figures;
 pub mod lineage;
 pub mod log;
 mod present;
+pub mod present_values;
 mod procedure;
 mod reports;
 pub mod saved;

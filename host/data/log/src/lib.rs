@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `block` | what the log holds: [`Block`]s of [`Round`]s, each at a [`Position`] |
 //! | `encoding` | the stored form of a block |
+//! | `latest` | the reader that keeps the latest reading of each series |
 //! | `repeats` | removes the rows that a source delivers again, before they reach the log |
 //! | `unread` | the reader that follows losses and failed rounds |
 //!
@@ -11,6 +12,7 @@
 
 mod block;
 mod encoding;
+mod latest;
 mod repeats;
 #[cfg(test)]
 mod testing;
@@ -18,5 +20,6 @@ mod unread;
 
 pub use self::block::{Block, Delivery, Origin, Position, Round};
 pub use self::encoding::BlockError;
+pub use self::latest::{Latest, LatestOfInstrument, LatestOfSeries};
 pub use self::repeats::Repeats;
 pub use self::unread::Unread;

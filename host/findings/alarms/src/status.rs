@@ -43,6 +43,12 @@ impl Status {
         self.requirements.iter().flatten().map(|one| (one.decision, one.present.state))
     }
 
+    /// Returns the name, the state and the latest value of each subject of the requirement at this position in the plan.
+    pub fn subjects_of(&self, position: usize) -> impl Iterator<Item = (&SubjectName, Present, Option<f64>)> {
+        let subjects = self.requirements.get(position).into_iter().flatten();
+        subjects.map(|subject| (&subject.name, subject.present, subject.latest.map(|latest| latest.value)))
+    }
+
     /// Writes the states into the finding of a running inquiry.
     pub fn show_in(&self, draft: &mut Draft) {
         for (asked, judged) in draft.finding_mut().requirements.iter_mut().zip(&self.requirements) {

@@ -24,6 +24,7 @@
 //! | [`revisions`] | a record with edits of its manifest |
 //! | `division`, `part`, `outline`, `in_parts` | a long range, a few sensors at a time |
 //! | `instruments`, `inventory` | the latest readings, the silence and the counts of each instrument |
+//! | `shown_value` | the number that Prometheus gets for a reading |
 //! | `believing` | which estimates the model of belief gets |
 //! | `formula`, `derived` | formulas, and the quantities that they calculate from others |
 //! | `pairing`, `combination` | which readings belong together, and their joint value |
@@ -72,6 +73,7 @@ mod reasons;
 mod remarks;
 pub mod requirements;
 pub mod revisions;
+mod shown_value;
 mod table;
 mod trace;
 mod witnesses;
@@ -88,5 +90,6 @@ pub use formula::{check_formula, two_meanings};
 pub use in_parts::conclude_in_parts;
 pub use pairing::{PairedSeries, Pairs, pairs};
 pub use requirements::{Carryover, Clock, ClockSet, lead_in};
+pub use shown_value::shown_value;
 pub use table::{MAX_MAGNITUDE, MAX_READINGS};
 pub use trace::INTERVALS_SEEN;

@@ -1,8 +1,17 @@
-//! Deserializes the machine-readable details that accompany the sentences of a finding.
+//! Describes and deserializes the machine-readable details that accompany the sentences of a finding.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
+use utoipa::ToSchema;
+
+/// A sentence in machine-readable form. Its other fields depend on its code, and later releases may add codes.
+#[derive(ToSchema)]
+#[schema(as = FindingDetail)]
+pub struct Detail {
+    /// What the sentence says, such as `simple_acceptance`.
+    pub code: String,
+}
 
 /// Deserializes a detail or a list of details. Returns the empty default if a detail has a code that this
 /// program does not know.

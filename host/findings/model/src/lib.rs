@@ -37,3 +37,4 @@ pub mod rows;
 pub mod series_key;
 pub mod subject;
 pub mod units;
+pub mod watch_labels;

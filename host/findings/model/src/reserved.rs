@@ -104,6 +104,11 @@ impl<'a> Reserved<'a> {
         self.is_true(HOLDS)
     }
 
+    /// Returns whether the quantity only counts up, apart from a reset.
+    pub fn is_counter(self) -> bool {
+        self.is_true("inquisitor:counter")
+    }
+
     /// Returns whether an earlier system has taken the reading.
     pub fn is_imported(self) -> bool {
         self.is_true(IMPORTED)

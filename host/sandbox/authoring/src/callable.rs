@@ -26,7 +26,7 @@ use inquisitor_net::{HostHeaders, Login};
 use inquisitor_os::path::with_slashes;
 use inquisitor_report::{Audience, cause_in_words};
 use inquisitor_runtime::request::{Facts, Limits, Report, SessionRequest};
-use inquisitor_runtime::{Entropy, Plugin};
+use inquisitor_runtime::{Entropy, Plugin, Session};
 use inquisitor_values::Timestamp;
 use inquisitor_values::text::escape;
 use serde::Deserialize;
@@ -120,6 +120,22 @@ pub struct Callable {
     /// The prepared folder from which a Python project runs, or `None` for other plugins. The `python` plugin
     /// also stores compiled modules in that folder.
     staged: Option<FolderGrant>,
+}
+
+/// What one round leaves for the next.
+#[derive(Default)]
+pub struct PreviousRound {
+    session: Option<Session>,
+    state: Option<Vec<u8>>,
+}
+
+impl PreviousRound {
+    /// Closes the instrument, if it has stayed open.
+    pub async fn close(self) {
+        if let Some(session) = self.session {
+            session.finish().await;
+        }
+    }
 }
 
 struct PreparedCall {
@@ -224,6 +240,29 @@ impl Callable {
         given: CallParameters,
     ) -> LocalBoxFuture<'a, anyhow::Result<Report>> {
         Box::pin(self.call_tapped(options, given, None))
+    }
+
+    /// Calls the plugin as a watch does in each round. `previous` keeps the plugin's state and its connection for the next call.
+    pub fn call_again<'a>(
+        &'a self,
+        options: &'a CallOptions,
+        given: CallParameters,
+        previous: &'a mut PreviousRound,
+    ) -> LocalBoxFuture<'a, anyhow::Result<Report>> {
+        Box::pin(async move {
+            let PreparedCall { mut request, step, broker } = self.prepare(options, given)?;
+            request.entropy = Entropy::Fresh;
+            request.state.clone_from(&previous.state);
+            let report;
+            (report, previous.session) = match broker {
+                Some(broker) => (run_on_messages(&self.plugin, &broker, request, &step).await, None),
+                None => self.plugin.run_again(previous.session.take(), request, &step).await,
+            };
+            if report.state.is_some() {
+                previous.state.clone_from(&report.state);
+            }
+            Ok(report)
+        })
     }
 
     /// Like [`Callable::call`]. `tap` records the plugin's traffic.

@@ -239,6 +239,9 @@ impl From<StoredAlarm> for Alarm {
 pub struct ListQuery {
     /// Lists only the alarms of this inquiry, its predecessors and its successors.
     pub inquiry: Option<String>,
+    /// Lists only the alarms of sensors whose labels meet this selector, in the syntax of Kubernetes.
+    #[param(example = "region=north,floor in (1,2)")]
+    pub labels: Option<String>,
     /// Lists only the alarms of this tenant.
     #[param(max_length = 63)]
     pub tenant: Option<String>,

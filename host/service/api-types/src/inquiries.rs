@@ -83,16 +83,20 @@ pub struct InquirySummary {
 #[schema(example = json!({"serial": "SN13"}))]
 pub struct InputValues(pub BTreeMap<String, String>);
 
+/// The values of labels, by name.
+#[derive(ToSchema)]
+#[schema(example = json!({"region": "north"}))]
+pub struct LabelValues(pub BTreeMap<String, String>);
+
 /// An inquiry that the host has just accepted.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct SubmittedInquiry {
     /// The inquiry.
     #[serde(flatten)]
     pub inquiry: InquirySummary,
-    /// Id of an earlier inquiry with the same manifest id that is still running. With `replace=true`, the new
-    /// inquiry would have taken over from that inquiry.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub also_running: Option<String>,
+    /// What the request has done.
+    #[serde(default)]
+    pub outcome: Outcome,
     /// The inquiry that the new inquiry took over from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub predecessor: Option<Predecessor>,
@@ -104,6 +108,21 @@ pub struct SubmittedInquiry {
     /// The first of `files`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<BroughtFile>,
+}
+
+/// What a submission does.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema, strum::Display)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+#[schema(as = SubmissionOutcome)]
+pub enum Outcome {
+    /// It starts an inquiry that takes over from no running one.
+    #[default]
+    Created,
+    /// It starts an inquiry that takes over from the running watch.
+    Replaced,
+    /// It does nothing, because the watch already runs this manifest.
+    Unchanged,
 }
 
 /// The inquiry that another one took over from.
@@ -157,6 +176,12 @@ pub struct ValidationReport {
     pub remedies: Vec<Remedy>,
     /// The plan that would run; `null` if there are errors.
     pub plan: Option<PlanSummary>,
+    /// In a dry run, what the submission would do.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outcome: Option<Outcome>,
+    /// In a dry run, the inquiry that would be replaced, and what would change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub predecessor: Option<Predecessor>,
 }
 
 /// The plan that a manifest is compiled to.
@@ -185,6 +210,9 @@ pub struct PlanSummary {
 /// An instrument of an inquiry.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct InquiryInstrument {
+    /// The instrument's own labels. It also has those of its inquiry.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub labels: BTreeMap<String, String>,
     /// The plugin's own name.
     pub plugin: String,
     /// The plugin's version.
@@ -243,6 +271,10 @@ pub enum StepKind {
 /// An inquiry with its instruments, steps and finding.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct InquiryDetails {
+    /// The manifest's labels, and the name of its site.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = LabelValues)]
+    pub labels: BTreeMap<String, String>,
     /// A sentence for each cleanup step that has failed. A device may still be on, whatever the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failed_cleanups: Vec<String>,
@@ -265,7 +297,6 @@ pub struct InquiryDetails {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub certificate_refusals: Vec<String>,
     /// The finding, once it is concluded.
-    #[schema(value_type = Option<Object>)]
     #[serde(default, deserialize_with = "embedded")]
     pub finding: Option<Finding>,
     /// The last finding of a continuous inquiry that has not ended.
@@ -337,7 +368,6 @@ pub struct NewAnswer {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct InterimFinding {
     /// The finding.
-    #[schema(value_type = BTreeMap<String, serde_json::Value>)]
     #[serde(deserialize_with = "embedded")]
     pub finding: Finding,
     /// When the finding was computed (RFC 3339).
@@ -443,7 +473,6 @@ pub struct FindingDocument {
     #[schema(value_type = String)]
     pub at: Rfc3339,
     /// The finding.
-    #[schema(value_type = BTreeMap<String, serde_json::Value>)]
     #[serde(deserialize_with = "embedded")]
     pub finding: Finding,
     /// Where the ledger records the finding.
@@ -572,6 +601,9 @@ pub struct ListQuery {
     pub verdict: Option<Verdict>,
     /// Lists only inquiries with this tag.
     pub tag: Option<String>,
+    /// Lists only inquiries with an instrument whose labels meet this selector, in the syntax of Kubernetes.
+    #[param(example = "region=north,floor in (1,2)")]
+    pub labels: Option<String>,
     /// Lists only inquiries of this tenant.
     #[param(max_length = 63)]
     pub tenant: Option<String>,

@@ -60,7 +60,6 @@ pub struct PeriodDetails {
     #[serde(flatten)]
     pub period: Period,
     /// Its finding.
-    #[schema(value_type = Object)]
     #[serde(deserialize_with = "embedded")]
     pub finding: Finding,
     /// How many readings of a closed period's time arrived after it had closed. The period's finding does not have

@@ -133,6 +133,7 @@ pub fn build(config: ServerConfig, parts: AppParts) -> Result<Arc<App>, StartErr
     // The plan is at most a quarter of a small watch. Its driver shares it with the cache.
     conductor.cache_plans((mib_of_watches << 20) / 4);
     Ok(Arc::new(App {
+        watch_locks: Default::default(),
         capacity: Capacity::new(mib_of_watches),
         gate: Gate::new(gate_config, conductor.clone(), metrics.denials.clone()),
         plugins: Plugins::new(catalogue, runtime, uploads, readiness.clone()),

@@ -4,7 +4,7 @@ use inquisitor_access::gate::Principal;
 use inquisitor_app::App;
 use inquisitor_app::queries::scope::Scope;
 use inquisitor_app::queries::search::natural_order;
-use inquisitor_app::queries::{names, watches};
+use inquisitor_app::queries::{labels, names, watches};
 use inquisitor_server::problem::{HttpError, Result};
 use inquisitor_values::Timestamp;
 use jiff::civil::Date;
@@ -12,7 +12,7 @@ use jiff::civil::Date;
 use crate::form::Form;
 use crate::frame::{Frame, link};
 
-const FIELDS: [&str; 4] = ["from", "to", "watch", "sensor"];
+const FIELDS: [&str; 5] = ["from", "to", "watch", "sensor", "labels"];
 /// With more sensors than this, their names are suggested only once a watch is chosen.
 const MAX_SUGGESTIONS: usize = 500;
 
@@ -30,7 +30,8 @@ pub(super) fn read(form: &Form, frame: &Frame) -> Result<Scope> {
     if times.is_empty() {
         return Err(HttpError::bad_request("“From” is later than “To”; swap the two dates"));
     }
-    Ok(Scope { watch: form.get("watch").to_owned(), sensor: form.get("sensor").to_owned(), times })
+    let labels = labels::selector(form.get("labels"))?;
+    Ok(Scope { watch: form.get("watch").to_owned(), sensor: form.get("sensor").to_owned(), labels, times })
 }
 
 /// Accepts only the spelling that a date field can show. jiff would also accept a time of day, and drop it.

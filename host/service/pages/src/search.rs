@@ -1,7 +1,9 @@
 //! The part of a page's address that searches, sorts and narrows its list.
 
+use inquisitor_app::queries::labels;
 use inquisitor_app::queries::search::Search;
 use inquisitor_conductor::Summary;
+use inquisitor_server::problem::Result;
 use inquisitor_values::text::shorten;
 
 use crate::form::Form;
@@ -12,19 +14,26 @@ const MAX_SEARCH: usize = 256;
 
 pub(super) struct Narrowing {
     pub(super) search: Search,
+    /// The selector as it was typed.
+    pub(super) labels: String,
     pub(super) sort: String,
     /// The manifest id and the name of each watch that can be chosen.
     pub(super) watches: Vec<(String, String)>,
 }
 
 impl Narrowing {
-    pub(super) fn of(form: &Form, running: &[Summary]) -> Self {
+    pub(super) fn of(form: &Form, running: &[Summary]) -> Result<Self> {
         let field = |name| shorten(form.get(name), MAX_SEARCH);
-        Self {
-            search: Search { words: field("search"), watch: field("watch") },
+        Ok(Self {
+            search: Search {
+                words: field("search"),
+                watch: field("watch"),
+                labels: labels::selector(form.get("labels"))?,
+            },
+            labels: form.get("labels").to_owned(),
             sort: field("sort"),
             watches: running.iter().map(|watch| (watch.manifest_id.clone(), watch.name.clone())).collect(),
-        }
+        })
     }
 
     pub(super) fn is_narrowed(&self) -> bool {
@@ -38,7 +47,12 @@ impl Narrowing {
 
     /// Returns a link that keeps this view, except for the `changed` fields.
     pub(super) fn link(&self, path: &str, changed: &[(&str, &str)]) -> String {
-        let own = [("search", &self.search.words), ("watch", &self.search.watch), ("sort", &self.sort)];
+        let own = [
+            ("search", &self.search.words),
+            ("watch", &self.search.watch),
+            ("labels", &self.labels),
+            ("sort", &self.sort),
+        ];
         let kept = own.into_iter().filter(|(name, _)| changed.iter().all(|(other, _)| other != name));
         link(
             path,

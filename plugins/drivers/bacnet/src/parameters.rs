@@ -17,6 +17,7 @@ use crate::point::{self, Point};
 /// Parameters of the instrument.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-udp" = true))]
 pub(crate) struct Parameters {
     /// Where the device or its router is, as `address: "10.0.0.5:47808"`. 47808 is the usual port.
     #[schemars(regex(pattern = r"^[^/]+:[0-9]+$"))]

@@ -10,6 +10,7 @@ use crate::keys::{Cipher, Hash};
 /// Parameters of the instrument.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(extend("x-inquisitor-udp" = true))]
 pub(crate) struct Parameters {
     /// Where the agent is, as `address: "10.0.0.5:161"`. 161 is the usual port.
     #[schemars(regex(pattern = r"^[^/]+:[0-9]+$"))]

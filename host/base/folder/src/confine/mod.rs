@@ -10,6 +10,8 @@
 //!
 //! Each function opens the file or folder and returns its descriptor. No path is checked first and opened later.
 
+mod sensors;
+
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::path::{Component, Path};
@@ -17,6 +19,7 @@ use std::path::{Component, Path};
 use inquisitor_manifest::spec::FileGrant;
 use inquisitor_os::path::{canonical, with_slashes};
 
+pub use self::sensors::{is_sensor, is_sensor_folder};
 use crate::folder::{Error, Folder, plain};
 
 /// A directory that a plugin can access. It is held open, because a user-supplied path could resolve to
@@ -106,7 +109,11 @@ pub fn open_grant(grant: &FileGrant, roots: &[FileGrant]) -> Result<FolderGrant,
             AllowedBy::Operator(option, path.clone()),
         ));
     };
-    let folder = Folder::open(Path::new(&root.path)).and_then(|root| root.enter(&rest));
+    let folder = if *read_only && is_sensor(Path::new(path)) {
+        Folder::open(Path::new(path))
+    } else {
+        Folder::open(Path::new(&root.path)).and_then(|root| root.enter(&rest))
+    };
     let folder = folder.map_err(|error| Refusal::of(path, &error))?;
     Ok(FolderGrant { path: path.clone(), folder, read_only: *read_only })
 }

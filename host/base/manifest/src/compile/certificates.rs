@@ -97,7 +97,7 @@ impl Compiler<'_> {
     }
 
     /// Returns the quantities that an instrument measures. The set is empty if the manifest does not tell them.
-    fn known_quantities<'s>(
+    pub(super) fn known_quantities<'s>(
         &'s self,
         instrument: &'s Instrument,
         plugin: &'s PluginInfo,

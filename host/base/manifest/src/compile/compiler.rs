@@ -113,6 +113,21 @@ impl<'a> Compiler<'a> {
         names
     }
 
+    /// Returns a field of each instrument that sets it, by id.
+    pub(super) fn by_member<T: Clone + Default + PartialEq>(
+        &self,
+        field: fn(&crate::spec::Instrument) -> &T,
+    ) -> BTreeMap<String, T> {
+        let mut by_id = BTreeMap::new();
+        for (instrument, members) in self.manifest.instruments.iter().zip(&self.members) {
+            let value = field(instrument);
+            if *value != T::default() {
+                by_id.extend(members.iter().map(|member| (member.id.clone(), value.clone())));
+            }
+        }
+        by_id
+    }
+
     /// Returns the value at the path `keys` in the manifest's body.
     pub(super) fn field(&self, keys: &[Key]) -> Option<At<'a>> {
         self.parsed.body()?.at(keys)

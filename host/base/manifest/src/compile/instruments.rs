@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use inquisitor_values::InstrumentId;
 use inquisitor_values::serial_port::is_port_name;
+use inquisitor_values::{InstrumentId, Parameter};
 use serde_json::Value;
 
-use super::broker;
 use super::compiler::Compiler;
+use super::{broker, grants};
 use crate::catalogue::{PluginInfo, PluginReference, ResolveError, WantedCapability};
 use crate::diagnostic::{Code, Diagnostic, list, list_all, nearest, quote};
+use crate::edition::Edition;
 use crate::named_device::NamedDevice;
 use crate::plan::{ANY_QUANTITY, Plan, PlannedInstrument};
 use crate::shape::TextRule;
@@ -60,7 +61,7 @@ impl<'a> Compiler<'a> {
             let Some(plugin) = plugin else { continue };
             // Destructure every field, so that a new field cannot be forgotten here. The resolved plugin
             // replaces `kind` and `provider`. The `Member`s that this instrument expands to supply `id` and
-            // `source`. `name` goes into the plan's `names`.
+            // `source`. The plan has `name`, `labels` and `counters` in maps of their own.
             let Instrument {
                 parameters,
                 probe_interval,
@@ -70,6 +71,9 @@ impl<'a> Compiler<'a> {
                 provider: _,
                 id: _,
                 name: _,
+                labels: _,
+                counters: _,
+                targets: _,
                 source: _,
             } = instrument;
             let script = plugin.parameters_schema.script();
@@ -99,6 +103,24 @@ impl<'a> Compiler<'a> {
             }
         }
         planned
+    }
+
+    pub(super) fn lacking_parameters(&self, resolved: &Resolved) -> BTreeMap<String, Vec<Parameter>> {
+        const ADVISED: [Parameter; 4] =
+            [Parameter::Accuracy, Parameter::OnChange, Parameter::Time, Parameter::Where];
+        let mut by_plugin = BTreeMap::new();
+        if self.manifest.requirements.is_empty() || self.parsed.edition() == Edition::First {
+            return by_plugin;
+        }
+        for plugin in resolved.iter().flatten() {
+            by_plugin.entry(plugin.name.clone()).or_insert_with(|| {
+                Vec::from_iter(
+                    ADVISED.into_iter().filter(|advised| plugin.parameters_schema.lacks(advised.name())),
+                )
+            });
+        }
+        by_plugin.retain(|_, lacking| !lacking.is_empty());
+        by_plugin
     }
 
     fn unresolved(&mut self, at: Option<At<'a>>, index: usize, error: &ResolveError) {
@@ -202,6 +224,26 @@ impl<'a> Compiler<'a> {
         }
         if let Some(at) = self.field(&[Manifest::BELIEF, WrittenBelief::OBSERVE, Observe::QUANTITY]) {
             self.quantity(at, "belief.observe.quantity", &measured);
+        }
+    }
+
+    /// Warns of counters that their instrument does not measure.
+    pub(super) fn check_counters(&mut self, resolved: &Resolved) {
+        let manifest = self.manifest;
+        let written = self.items(&[Manifest::INSTRUMENTS]);
+        for (index, ((instrument, plugin), at)) in
+            manifest.instruments.iter().zip(resolved).zip(written).enumerate()
+        {
+            let Some(plugin) = plugin.as_ref().filter(|_| !instrument.counters.is_empty()) else { continue };
+            let known =
+                Vec::from_iter(self.known_quantities(instrument, plugin).into_iter().map(str::to_owned));
+            if known.is_empty() {
+                continue;
+            }
+            let known = BTreeSet::from_iter(known.iter().map(String::as_str));
+            for (position, counter) in at.items_of(Instrument::COUNTERS).enumerate() {
+                self.quantity(counter, &format!("instruments[{index}].counters[{position}]"), &known);
+            }
         }
     }
 
@@ -320,16 +362,7 @@ fn devices(parameters: &Parameters) -> Vec<String> {
 
 /// Returns the `host:port` of each parameter that is an HTTP or HTTPS URL.
 fn servers(parameters: &Parameters) -> Vec<String> {
-    let authority = |url: &str| {
-        let (port, rest) = match url.strip_prefix("https://") {
-            Some(rest) => (443, rest),
-            None => (80, url.strip_prefix("http://")?),
-        };
-        let authority = rest.split(['/', '?', '#']).next().unwrap_or(rest);
-        let has_port = TextRule::Authority.check(authority).is_ok();
-        Some(if has_port { authority.to_owned() } else { format!("{authority}:{port}") })
-    };
-    parameters.values().filter_map(Value::as_str).filter_map(authority).collect()
+    parameters.values().filter_map(Value::as_str).filter_map(grants::server_of_url).collect()
 }
 
 /// Formats a size in the manifest's notation. Sizes from 1 MiB on are rounded up to whole MiB.

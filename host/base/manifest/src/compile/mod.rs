@@ -12,6 +12,7 @@ mod columns;
 mod commands;
 pub(crate) mod compiler;
 mod formulas;
+mod grants;
 mod hooks;
 mod inputs;
 mod instruments;
@@ -56,6 +57,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
     if parsed.certificate_files().next().is_some() {
         certificates::fill(written.to_mut(), parsed);
     }
+    grants::fill(&mut written, parsed, catalogue, &mut diagnostics);
     let written = written.as_ref();
     let with_columns = columns::with_columns(written, catalogue, parsed.edition());
     let manifest = with_columns.as_deref().unwrap_or(written);
@@ -86,6 +88,7 @@ pub fn compile(parsed: &Parsed, catalogue: &dyn Catalogue) -> (Option<Plan>, Dia
     compiler.check_certificates(&resolved);
     compiler.ask_catalogue();
     compiler.check_quantities(&resolved);
+    compiler.check_counters(&resolved);
     compiler.questions(&resolved);
     compiler.check_spelling_of_quantities();
     compiler.check_simulations(&resolved);
@@ -115,6 +118,7 @@ impl Compiler<'_> {
             tenant,
             kind,
             site,
+            labels,
             metadata,
             execution,
             preflight,
@@ -148,6 +152,10 @@ impl Compiler<'_> {
         }
         Plan {
             names: self.names(),
+            labels: labels.clone(),
+            instrument_labels: self.by_member(|instrument| &instrument.labels),
+            counters: self.by_member(|instrument| &instrument.counters),
+            lacking_parameters: self.lacking_parameters(resolved),
             manifest_id: id.clone(),
             name: name.clone(),
             manifest_digest: self.parsed.digest.clone(),

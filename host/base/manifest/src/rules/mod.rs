@@ -5,6 +5,7 @@ mod belief;
 mod certificates;
 mod databases;
 mod execution;
+mod labels;
 mod monitoring;
 mod procedure;
 mod requirements;
@@ -59,9 +60,11 @@ impl<'m> Rules<'m> {
         self.reports(body, path);
         self.destinations(body, path);
         self.capabilities(body, Manifest::CAPABILITIES, path);
+        self.labels(body, path);
         for (index, instrument) in body.items_of(Manifest::INSTRUMENTS).enumerate() {
             let path = path.field(Manifest::INSTRUMENTS);
             self.capabilities(instrument, Instrument::CAPABILITIES, &path.index(index));
+            self.labels(instrument, &path.index(index));
         }
         self.requirements(body, path);
         self.monitoring(body, path);

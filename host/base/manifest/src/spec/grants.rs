@@ -80,8 +80,8 @@ impl Network {
 /// those.
 #[derive(Default, Declared)]
 pub(crate) struct HttpGrant {
-    /// The address (`host:port`).
-    #[field(value = TextRule::Authority)]
+    /// The address (`host:port`). In an instrument's own grant, the default is the address in its parameters.
+    #[field(value = TextRule::Authority, default)]
     to: String,
     /// The header values by header name. The values may contain secret references.
     #[field(value = headers(), default)]
@@ -104,8 +104,8 @@ fn http_grant() -> impl ValueKind<Value = HttpGrant> {
 /// An address for outgoing TCP. The host can handle TLS for it, and make instruments take turns.
 #[derive(Default, Declared)]
 pub(crate) struct TcpGrant {
-    /// The address (`host:port`).
-    #[field(value = TextRule::Authority)]
+    /// The address (`host:port`). In an instrument's own grant, the default is the address in its parameters.
+    #[field(value = TextRule::Authority, default)]
     to: String,
     /// Whether the host encrypts the connection with TLS. Setting `trust` or `identity` also turns TLS on.
     #[field(default)]

@@ -1,15 +1,17 @@
 //! Instruments and their calibrations.
 
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{Labels, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::Parameters;
 use super::access::Capabilities;
 use super::grants::Network;
+use super::labels::labels;
 use super::sources::{Substrate, source};
+use super::targets::Targets;
 use crate::declare::{
-    Declared, TextRule, ValueKind, converted, date, declared, drift, duration_at_least, list, not_negative,
-    one_or_many, positive,
+    Declared, TextRule, ValueKind, converted, date, declared, drift, duration_at_least, list, list_of,
+    not_negative, one_or_many, positive,
 };
 
 /// The shortest interval at which a continuous inquiry may observe an instrument (10 ms). The interval is
@@ -19,6 +21,8 @@ pub const MIN_PROBE_INTERVAL: TimeSpan = TimeSpan::from_millis(10);
 const MAX_CALIBRATION_POINTS: usize = 1000;
 /// The maximum number of quantities for which one instrument can have calibrations.
 const MAX_CALIBRATIONS: usize = 64;
+/// The maximum number of an instrument's quantities that a manifest can mark as counters.
+const MAX_COUNTERS: usize = 256;
 
 /// An instrument that takes readings.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Declared)]
@@ -37,6 +41,19 @@ pub struct Instrument {
     #[field(value = TextRule::Name)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
+    /// Your own words for the instrument, such as `room: kitchen`. It also has the manifest's labels.
+    #[field(value = labels(), default)]
+    #[serde(default, skip_serializing_if = "Labels::is_empty")]
+    pub labels: Labels,
+    /// The quantities that only count up, such as `energy`. Prometheus gets them as counters.
+    #[field(value = list_of(TextRule::Name, 0..=MAX_COUNTERS), default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub counters: Vec<String>,
+    /// A list, or the path of a CSV file. The entry stands for one instrument for each row, and `{{address}}` stands for
+    /// the row's column `address`.
+    #[field(default)]
+    #[serde(skip)]
+    pub targets: Targets,
     /// Where the plugin comes from. The default is `internal`.
     #[field(value = TextRule::Provider, default = "internal".to_owned(), after = source)]
     pub provider: String,

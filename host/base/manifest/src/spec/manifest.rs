@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use inquisitor_values::Labels;
 use serde::{Deserialize, Serialize};
 
 use super::MAX_INSTRUMENTS;
@@ -13,6 +14,7 @@ use super::execution::{Execution, PreflightCheck, Validation, WrittenExecution};
 use super::grants::WrittenCapabilities;
 use super::inputs::{Input, MAX_INPUTS};
 use super::instruments::Instrument;
+use super::labels::labels;
 use super::monitoring::{Monitoring, WrittenMonitoring};
 use super::protocol::Protocol;
 use super::reports::{Analysis, Reporting};
@@ -52,6 +54,10 @@ pub struct Manifest {
     #[field(value = TextRule::Name)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
+    /// Your own words for the inquiry, such as `region: north`. They select it in lists, and are on its metrics.
+    #[field(value = labels(), default)]
+    #[serde(default, skip_serializing_if = "Labels::is_empty")]
+    pub labels: Labels,
     /// Author, time, description, tags.
     #[field(default)]
     pub metadata: Metadata,

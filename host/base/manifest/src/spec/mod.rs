@@ -41,6 +41,7 @@ mod expectation;
 mod grants;
 mod inputs;
 mod instruments;
+mod labels;
 mod manifest;
 mod monitoring;
 mod protocol;
@@ -50,6 +51,7 @@ mod requirements;
 mod serial;
 mod sources;
 mod sweep;
+mod targets;
 mod term;
 mod time_zone;
 
@@ -74,6 +76,7 @@ pub use self::requirements::*;
 pub use self::serial::*;
 pub use self::sources::*;
 pub use self::sweep::*;
+pub use self::targets::*;
 pub use self::term::*;
 pub use self::time_zone::*;
 

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::MAX_INSTRUMENTS;
 use super::monitoring::AlarmRule;
+use super::targets::Targets;
 use crate::declare::{
     Declared, TextRule, ValueKind, amount, converted, date, declared, duration, duration_at_least, list,
     list_of, not_negative, number_above,
@@ -26,6 +27,11 @@ pub struct Requirement {
     /// `defaults.rs` fills in the default.
     #[field(value = TextRule::Name, default)]
     pub id: String,
+    /// A list, or the path of a CSV file. The entry stands for one requirement for each row, which applies to the
+    /// instrument with the row's `id`.
+    #[field(default)]
+    #[serde(skip)]
+    pub targets: Targets,
     /// The quantity that the requirement applies to.
     #[field(value = TextRule::Name)]
     pub quantity: String,
@@ -101,6 +107,7 @@ impl Requirement {
     /// Returns a requirement without limits, which takes readings as exact.
     pub fn without_limits(quantity: &str) -> Self {
         Self {
+            targets: Targets,
             id: quantity.to_owned(),
             quantity: quantity.to_owned(),
             unit: None,

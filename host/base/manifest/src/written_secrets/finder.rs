@@ -169,7 +169,7 @@ impl Finder {
         }
     }
 
-    /// Notes that these ranges of a text are secret, unless they are filled in later. Returns the field if it has any.
+    /// Notes that these ranges of a text are secret, unless they are filled in later. Returns the last field that got one.
     fn add(
         &mut self,
         at: At<'_>,
@@ -177,31 +177,30 @@ impl Finder {
         server: &str,
         mut ranges: Vec<Range<usize>>,
     ) -> Option<&mut Field> {
-        let value = at.text()?;
         ranges.sort_by_key(|range| range.start);
-        let mut parts: Vec<Part> = Vec::new();
-        for range in ranges {
+        let mut last = None;
+        for (origin, range) in ranges.into_iter().flat_map(|range| at.origins(range)) {
+            let value = origin.written()?;
             let written = &value[range.clone()];
             let is_filled_in =
                 secret::text_has_secret(written) || !placeholder::names_in(&Value::from(written)).is_empty();
-            if written.is_empty()
-                || is_filled_in
-                || parts.last().is_some_and(|last| last.range.end > range.start)
-            {
+            if written.is_empty() || is_filled_in {
+                continue;
+            }
+            let span = origin.whole_span();
+            let new = Field { span, keys: BTreeSet::new(), value: value.to_owned(), parts: Vec::new() };
+            let field = self.fields.entry(span.start).or_insert(new);
+            field.keys.insert(key.to_owned());
+            last = Some(span.start);
+            if field.parts.iter().any(|part| part.range.start < range.end && range.start < part.range.end) {
                 continue;
             }
             let unescaped = secret::resolve_text(written, &mut |_| None);
             let text = unescaped.map_or_else(|_| written.to_owned(), |resolved| resolved.value);
-            parts.push(Part { range, secret: WrittenSecret { text, server: server.to_owned() } });
+            field.parts.push(Part { range, secret: WrittenSecret { text, server: server.to_owned() } });
+            field.parts.sort_by_key(|part| part.range.start);
         }
-        if parts.is_empty() {
-            return None;
-        }
-        let span = at.whole_span();
-        let new = Field { span, keys: BTreeSet::new(), value: value.to_owned(), parts };
-        let field = self.fields.entry(span.start).or_insert(new);
-        field.keys.insert(key.to_owned());
-        Some(field)
+        self.fields.get_mut(&last?)
     }
 }
 

@@ -113,7 +113,7 @@ impl<'a> WrittenSecrets<'a> {
     /// Returns the manifest with these values in its fields.
     fn text_with(&self, values: &BTreeMap<usize, String>) -> String {
         let original = self.parsed.text();
-        let Some(root) = self.parsed.root().filter(|_| !values.is_empty()) else {
+        let Some(root) = self.parsed.written_root().filter(|_| !values.is_empty()) else {
             return original.to_owned();
         };
         let mut text = String::new();
@@ -155,7 +155,7 @@ fn json_with(at: At<'_>, values: &BTreeMap<usize, String>) -> Value {
         return at.items().map(|item| json_with(item, values)).collect();
     }
     match values.get(&at.whole_span().start) {
-        Some(value) if at.text().is_some() => value.as_str().into(),
+        Some(value) if at.written().is_some() => value.as_str().into(),
         _ => at.json(),
     }
 }

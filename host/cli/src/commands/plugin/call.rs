@@ -3,19 +3,21 @@
 
 use std::path::Path;
 use std::process::ExitCode;
+use std::time::Duration;
 
-use inquisitor_authoring::callable::Callable;
+use inquisitor_authoring::callable::{CallOptions, CallParameters, Callable, PreviousRound};
 use inquisitor_authoring::recording::{self, RecordedCall};
 use inquisitor_authoring::replay;
 use inquisitor_executor::offers::ListRequest;
 use inquisitor_manifest::spec::Parameters;
+use inquisitor_model::reading::Observation;
 use inquisitor_runtime::request::Report;
 use inquisitor_values::Failure;
 
 use super::calling::{self, Components};
 use super::outcome;
-use crate::args::Global;
 use crate::args::plugin::PluginCall;
+use crate::args::{Global, Output};
 use crate::settings::Settings;
 use crate::{exit, host, input, print};
 
@@ -31,10 +33,52 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &PluginCall)
         let profile = args.profile.as_deref().map(read_profile).transpose()?;
         callable.ask_for_list(&mut given, ListRequest { profile, ..ListRequest::new(narrowed) })?;
     }
-    let Some(file) = &args.record else { return show(global, &callable.call(&options, given).await?) };
+    if let Some(count) = args.rounds {
+        let every = args.every.map_or(Duration::from_secs(1), |every| every.0);
+        return rounds(global, &callable, &options, &given, count, every).await;
+    }
+    let Some(file) = &args.record else {
+        let report = callable.call(&options, given).await?;
+        let code = show(global, &report)?;
+        if args.list.is_none() && report.result.as_ref().is_ok_and(Observation::is_empty) {
+            print::note(
+                "\nA plugin that calculates a rate, or that waits for its device's next message, has no reading in its first round. \
+                To see the next rounds, add --rounds 3.",
+            );
+        }
+        return Ok(code);
+    };
     let call = RecordedCall::make(&callable, &options, given).await?;
     let code = show(global, &call.report)?;
     save(&callable, call, file).await?;
+    Ok(code)
+}
+
+/// Fails if any round fails. The later rounds still run, because they show whether the plugin recovers.
+async fn rounds(
+    global: &Global,
+    callable: &Callable,
+    options: &CallOptions,
+    given: &CallParameters,
+    count: u32,
+    every: Duration,
+) -> anyhow::Result<ExitCode> {
+    let mut previous = PreviousRound::default();
+    let mut code = ExitCode::SUCCESS;
+    let mut due = tokio::time::Instant::now();
+    for round in 1..=count {
+        tokio::time::sleep_until(due).await;
+        due = tokio::time::Instant::now() + every;
+        let report = callable.call_again(options, given.clone(), &mut previous).await?;
+        if global.output == Output::Text {
+            print::note(&format!("{}round {round} of {count}", if round > 1 { "\n" } else { "" }));
+        }
+        outcome::show(global, &report)?;
+        if report.result.is_err() {
+            code = ExitCode::from(exit::ERROR);
+        }
+    }
+    previous.close().await;
     Ok(code)
 }
 

@@ -7,6 +7,7 @@ use inquisitor_executor::offers::{self, Offer};
 use inquisitor_model::call::{LogLine, Usage};
 use inquisitor_model::format::{plain, with_unit};
 use inquisitor_model::reading::{Observation, Reading, Series, Value};
+use inquisitor_model::reserved::Reserved;
 use inquisitor_os::SYSTEM;
 use inquisitor_runtime::request::Report;
 use inquisitor_values::serial_port::is_device;
@@ -174,7 +175,15 @@ fn reading_line(reading: &Reading) -> String {
     let uncertainty = reading.uncertainty.map(|uncertainty| format!(" ± {uncertainty}")).unwrap_or_default();
     let unit = if reading.unit == "1" { String::new() } else { format!(" {}", reading.unit) };
     let time = reading.time.map(Timestamp::to_jiff).map(|time| format!(" at {time}")).unwrap_or_default();
-    format!("{} = {value}{uncertainty}{unit}, confidence {}{time}", reading.quantity, reading.confidence)
+    let name = name_of(&reading.quantity, Reserved(&reading.attributes));
+    format!("{name} = {value}{uncertainty}{unit}, confidence {}{time}", reading.confidence)
+}
+
+/// Returns a quantity with its channel, as in `temperature [mixing chamber]`.
+fn name_of(quantity: &str, reserved: Reserved<'_>) -> String {
+    let channel =
+        reserved.channel().map(|channel| format!(" [{}]", channel.escape_debug())).unwrap_or_default();
+    format!("{quantity}{channel}{}", if reserved.is_counter() { " (counter)" } else { "" })
 }
 
 fn series_line(series: &Series) -> String {
@@ -182,7 +191,7 @@ fn series_line(series: &Series) -> String {
     let maximum = series.values.iter().copied().fold(f64::NEG_INFINITY, f64::max);
     format!(
         "{} = {} values from {minimum} to {maximum} {}, confidence {}",
-        series.quantity,
+        name_of(&series.quantity, Reserved(&series.attributes)),
         series.values.len(),
         series.unit,
         series.confidence

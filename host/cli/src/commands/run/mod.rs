@@ -36,7 +36,7 @@ use crate::{exit, host, input, ledger_key, print};
 const NOTICES_PATIENCE: Duration = Duration::from_secs(15);
 
 pub(crate) async fn run(global: &Global, settings: &Settings, args: &Run) -> anyhow::Result<ExitCode> {
-    let manifest = input::text(&args.manifest);
+    let manifest = input::manifest(&args.manifest);
     let earlier = EarlierResults {
         readings: args.results.readings.as_deref(),
         junit: args.results.junit.as_deref(),

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
+use inquisitor_folder::confine::{is_sensor, is_sensor_folder};
 use inquisitor_manifest::spec::FileGrant;
 use inquisitor_os::path::{SYSTEM_FOLDERS, canonical, with_slashes};
 
@@ -19,6 +20,10 @@ pub(super) fn grantable(settings: &Settings) -> anyhow::Result<Vec<FileGrant>> {
     let write = settings.allow_write.iter().map(|path| ("--allow-write", path, false));
     read.chain(write)
         .map(|(option, path, read_only)| {
+            // Such a folder may appear later, when its driver is loaded.
+            if read_only && (is_sensor_folder(path) || is_sensor(path)) {
+                return Ok(FileGrant { path: path.display().to_string(), read_only });
+            }
             let real = canonical(path)
                 .with_context(|| format!("{option} {}: the folder cannot be used", path.display()))?;
             if let Some(own) = own.iter().find(|own| own.starts_with(&real) || real.starts_with(own)) {
@@ -85,5 +90,17 @@ mod tests {
             assert!(error.contains("and with it the host"), "{error}");
         }
         assert!(grantable(&settings(folder.path().join("none"))).is_err());
+    }
+
+    #[test]
+    fn of_the_system_only_the_sensors_can_be_granted_and_only_for_reading() {
+        let reading =
+            |path: &str| grantable(&Settings { allow_read: vec![path.into()], ..Settings::default() });
+        assert!(reading("/sys/bus/w1/devices").is_ok() && reading("/sys/class/hwmon/hwmon0").is_ok());
+        assert!(reading("/sys/class").is_err());
+        assert!(
+            grantable(&Settings { allow_write: vec!["/sys/class/hwmon".into()], ..Settings::default() })
+                .is_err()
+        );
     }
 }

@@ -128,6 +128,7 @@ impl Service {
             wire::CLOCK => encode(&Timestamp::now()),
             wire::CAN_LEAD => encode(&relief::can_lead(&self.node)),
             wire::PRESENT => encode(&present::answer(&self.node, &message(rest)?).await),
+            wire::PRESENT_VALUES => encode(&present::answer_values(&self.node, message(rest)?).await),
             wire::STEP_OFFER => encode(&steps::answer::offer(&self.node, running, from)),
             wire::STEP_PORTS => encode(&steps::answer::serial_ports(&self.node)),
             wire::STEP_RUN => steps::answer::begin(&self.node, running, from, message(rest)?),

@@ -313,8 +313,8 @@ pub(crate) fn declared(store: &StateStore) -> Result<Vec<Summary>> {
     Ok(found)
 }
 
-/// Returns a tenant's most recent inquiries, together with the newest unfinished inquiry of each of its
-/// manifests. Each of the two groups has at most `limit` inquiries. The combined list is sorted newest first.
+/// Returns a tenant's `limit` most recent inquiries, together with the newest unfinished inquiry of each of its manifests.
+/// The combined list is sorted newest first.
 pub(crate) fn recent(store: &StateStore, tenant: &TenantName, limit: usize) -> Result<Vec<Summary>> {
     let view = View::new(store)?;
     let prefix = text_key(&[tenant]);
@@ -324,8 +324,7 @@ pub(crate) fn recent(store: &StateStore, tenant: &TenantName, limit: usize) -> R
         ids.insert(number_of(&key)?, decode_id(id)?);
     }
     let mut end = prefix_end(&prefix);
-    for _ in 0..limit {
-        let Some((key, made)) = view.range(Table::ManifestUse, &prefix, &end, 1, true)?.pop() else { break };
+    while let Some((key, made)) = view.range(Table::ManifestUse, &prefix, &end, 1, true)?.pop() {
         let made: MadeRow = decode("an unfinished inquiry", &made)?;
         ids.insert(number_of(&key)?, made.inquiry);
         // Skips older inquiries of the same manifest.

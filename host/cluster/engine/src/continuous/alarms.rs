@@ -21,6 +21,7 @@ use crate::commit::commit;
 use crate::conclude::{Concluder, Question};
 use crate::error::EngineError;
 use crate::judge::{Judge, Moment, behind};
+use crate::present_values::Row;
 use crate::records::counts;
 use crate::signals::past;
 
@@ -51,6 +52,8 @@ pub(super) struct Alarms<'a> {
     pub(super) concluder: &'a Concluder,
     pub(super) inquiry: &'a Inquiry,
     plan: Arc<Plan>,
+    /// The watch's row in the table of present values.
+    pub(super) present: Arc<Row>,
     /// `None` until it is loaded, and after a call that was dropped.
     judge: tokio::sync::Mutex<Option<Judge>>,
     pace: Mutex<Pace>,
@@ -98,10 +101,12 @@ impl<'a> Alarms<'a> {
             earliest_call: now + MIN_PAUSE,
             status: None,
         };
+        let plan = Arc::new(inquiry.plan.clone());
         let alarms = Self {
             concluder,
             inquiry,
-            plan: Arc::new(inquiry.plan.clone()),
+            present: concluder.present_values.open(inquiry, plan.clone(), concluder.clock.now()),
+            plan,
             judge: tokio::sync::Mutex::default(),
             pace: Mutex::new(pace),
             has_begun: CancellationToken::new(),
@@ -213,7 +218,9 @@ impl<'a> Alarms<'a> {
             Some(judge) => judge,
             None => {
                 self.await_predecessor().await?;
-                Box::pin(Judge::load(journal, inquiry, &concluder.clock)).await?
+                let mut judge = Box::pin(Judge::load(journal, inquiry, &concluder.clock)).await?;
+                self.present.restore(std::mem::take(&mut judge.latest), concluder.clock.now());
+                judge
             }
         };
         self.pace.lock().begin_call();
@@ -230,10 +237,12 @@ impl<'a> Alarms<'a> {
         self.has_judged.notify_one();
 
         let taken = take(&mut judge, &moment, &outcome.status);
+        self.present.set_status(outcome.status);
         let rounds_per_checkpoint =
             self.max_unseen() as usize * self.plan.steps.iter().filter(|step| counts(step)).count();
         let news = &judge.news;
         if news.needs_checkpoint || news.rounds >= rounds_per_checkpoint || judge.is_far_from_checkpoint() {
+            judge.latest = self.present.checkpoint(moment.now);
             judge = judge.store(journal, &inquiry.id).await?;
         }
         *slot = Some(judge);

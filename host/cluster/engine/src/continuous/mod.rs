@@ -42,6 +42,7 @@ pub(crate) async fn work(
     let archiver = Archiver::new(concluder, inquiry);
     let keeper = Keeper { concluder, inquiry, archiver: &archiver };
     let alarms = Alarms::new(concluder, inquiry);
+    run.block.present = Some(alarms.present.clone());
     let updates = || Updates::new(&alarms, notices, observer.as_ref(), inboxes.open(&inquiry.id));
 
     let first_rounds = run.ready_steps(progress, |step| !step.is_final());

@@ -158,6 +158,7 @@ impl<'a> Updates<'a> {
             return Ok(());
         };
 
+        self.alarms.present.set_finding(&finding, at);
         let plan = &inquiry.plan;
         let has_answer = !plan.requirements.is_empty() || finding.verdict == Verdict::Measured;
         self.follows_rounds = plan.belief.is_some() || !has_answer || !has_read_all;

@@ -65,7 +65,7 @@ pub(crate) struct Driver {
     holds: Holds,
     log_lines: LogLines,
     successions: continuous::Successions,
-    pub(crate) inboxes: continuous::Inboxes,
+    pub(crate) inboxes: Arc<continuous::Inboxes>,
 }
 
 impl Driver {

@@ -6,6 +6,7 @@ use inquisitor_decision::Carryover;
 use inquisitor_journal::lineage::{Chunk, Succession, SuccessionKind};
 use inquisitor_journal::log::{Backlog, Position, Reader, ReaderCheckpoint};
 use inquisitor_journal::{Command, Inquiry, Journal, JournalError};
+use inquisitor_log::{Latest, Round};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::cause::Cause;
 use inquisitor_model::loss::{Loss, Part};
@@ -17,6 +18,7 @@ use crate::clock::Clock;
 use crate::commit::commit;
 use crate::error::EngineError;
 use crate::log::{defect, store};
+use crate::present_values;
 use crate::verdict::{Checkpoint, Verdict};
 
 /// No state is larger when it is decompressed.
@@ -52,11 +54,11 @@ impl Judge {
             None => Self::first(journal, first).await?,
         };
         while let Some((predecessor, blocks)) = chain.pop() {
-            judge.catch_up(journal, &predecessor, blocks).await?;
+            judge.catch_up(journal, &predecessor, blocks, clock.now()).await?;
             let successor = chain.last().map_or(inquiry, |(successor, _)| successor);
             judge = judge.hand_over(journal, predecessor, successor, clock).await?;
         }
-        judge.catch_up(journal, inquiry, blocks).await?;
+        judge.catch_up(journal, inquiry, blocks, clock.now()).await?;
         Ok(judge)
     }
 
@@ -114,11 +116,14 @@ impl Judge {
         journal: &dyn Journal,
         inquiry: &Inquiry,
         rest: Rest,
+        now: Timestamp,
     ) -> Result<(), EngineError> {
-        match rest {
-            Rest::Blocks(blocks) => self.read_blocks(journal, &inquiry.plan, blocks).await,
-            Rest::Records => self.read_records(journal, inquiry).await,
-        }
+        let Rest::Blocks(blocks) = rest else { return self.read_records(journal, inquiry).await };
+        let mut latest = std::mem::take(&mut self.latest);
+        let follow = |round: &Round| latest.merge(Latest::of(round), now);
+        self.read_blocks(journal, &inquiry.plan, blocks, follow).await?;
+        self.latest = latest;
+        Ok(())
     }
 
     /// Returns the judge for the inquiry that takes over.
@@ -168,6 +173,8 @@ impl Judge {
             Self::new(summary, Verdict::new(at, start))
         };
         next.recent = self.recent.handed_over((before, after), predecessor.submitted);
+        next.latest = self.latest;
+        present_values::hand_over(&mut next.latest, before, after);
         next.news.needs_checkpoint = true;
         next
     }
@@ -183,6 +190,7 @@ impl Judge {
         self.news.needs_checkpoint = false;
         let encode = move || {
             let json = serde_json::to_vec(&self).map_err(defect)?;
+            self.latest = Latest::default();
             Ok::<_, EngineError>((zstd::bulk::compress(&json, COMPRESSION_LEVEL).map_err(defect)?, self))
         };
         let (bytes, judge) = spawn_blocking(encode).await.map_err(defect)??;

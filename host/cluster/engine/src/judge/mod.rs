@@ -20,7 +20,7 @@ use inquisitor_decision::Carryover;
 use inquisitor_decision::requirements::ClockSet;
 use inquisitor_journal::lineage::Chunk;
 use inquisitor_journal::{Inquiry, Journal};
-use inquisitor_log::{Position, Round, Unread};
+use inquisitor_log::{Latest, Position, Round, Unread};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::alarm::{Transition, Watch};
@@ -55,6 +55,9 @@ pub(crate) struct Judge {
     unread: Unread,
     clock_steps: Vec<ClockSet>,
     pub(crate) verdict: Verdict,
+    /// The copy of the [present values](crate::present_values). It is only filled while the judge is stored or loaded.
+    #[serde(default)]
+    pub(crate) latest: Latest,
     /// When this process last advanced the summary.
     #[serde(skip)]
     judged_at: Option<Instant>,
@@ -124,6 +127,7 @@ impl Judge {
             unread: Unread::default(),
             clock_steps: Vec::new(),
             verdict,
+            latest: Latest::default(),
             judged_at: None,
             news: News::default(),
         }
@@ -132,7 +136,7 @@ impl Judge {
     /// Reads the blocks that were appended since the last call.
     pub(crate) async fn read(&mut self, journal: &dyn Journal, inquiry: &Inquiry) -> Result<(), EngineError> {
         let blocks = journal.blocks(&inquiry.id, self.position).await?;
-        self.read_blocks(journal, &inquiry.plan, blocks).await?;
+        self.read_blocks(journal, &inquiry.plan, blocks, |_| ()).await?;
         // Once the host's clock was set, a stored date does not tell when its reading counted. It could pass for fresh.
         if self.summary.has_skew() || !self.clock_steps.is_empty() {
             return Ok(());
@@ -145,11 +149,13 @@ impl Judge {
         journal: &dyn Journal,
         plan: &Plan,
         blocks: Vec<(Position, Chunk)>,
+        mut also: impl FnMut(&Round),
     ) -> Result<(), EngineError> {
         let first_date = self.verdict.first_date(plan);
         for (position, block) in blocks {
             for round in read_block(journal, plan, block).await?.rounds {
                 self.note(plan, &round, first_date);
+                also(&round);
                 if !round.observed.observation.is_empty() {
                     self.recent.add(round);
                 }

@@ -3,6 +3,8 @@
 //! A round that has ended joins the open block, and waits for the next tick. The first round whose wait is over commits the
 //! block for all. The watches have the same ticks, so their blocks share one commit.
 
+use std::sync::Arc;
+
 use futures::future::try_join_all;
 use inquisitor_journal::log::TracedCall;
 use inquisitor_journal::{Command, Inquiry, Journal, JournalError, StepResult};
@@ -14,6 +16,7 @@ use tokio::sync::{oneshot, watch};
 use crate::commit::commit;
 use crate::error::EngineError;
 use crate::log::store_block;
+use crate::present_values::{Row, RowUpdate};
 use crate::series::repeats::{RepeatsByStep, remove_repeats};
 
 /// Blocks are committed at the multiples of this interval.
@@ -43,6 +46,8 @@ pub(crate) struct OpenBlock {
     repeats: tokio::sync::Mutex<RepeatsByStep>,
     /// Each call that is in progress holds a receiver.
     calls: watch::Sender<()>,
+    /// The watch's present values, which each commit updates.
+    pub(crate) present: Option<Arc<Row>>,
 }
 
 impl OpenBlock {
@@ -86,7 +91,7 @@ impl OpenBlock {
         };
         let mut waiting = std::mem::take(&mut *self.waiting.lock());
         waiting.retain(|one| !one.committed.is_closed());
-        Box::pin(commit_all(journal, inquiry, &mut repeats, waiting)).await
+        Box::pin(commit_all(journal, inquiry, &mut repeats, waiting, self.present.as_deref())).await
     }
 }
 
@@ -95,10 +100,15 @@ async fn commit_all(
     inquiry: &Inquiry,
     repeats: &mut RepeatsByStep,
     mut waiting: Vec<Waiting>,
+    present: Option<&Row>,
 ) -> Result<(), EngineError> {
     let has_round = Vec::from_iter(waiting.iter().map(|one| one.round.is_some()));
     let rounds = waiting.iter_mut().filter_map(|one| one.round.take()).collect();
     let (rounds, delivered) = remove_repeats(journal, inquiry, repeats, rounds).await?;
+
+    let mut update = RowUpdate::default();
+    rounds.iter().for_each(|round| update.add_round(round));
+    waiting.iter().for_each(|waiting| update.add_call(&waiting.call));
 
     let mut rounds = rounds.into_iter();
     let mut senders = Vec::new();
@@ -125,6 +135,9 @@ async fn commit_all(
         .await?;
 
     repeats.extend(delivered);
+    if let Some(row) = present {
+        row.update(update);
+    }
     for sender in senders {
         // Sending fails only if the round has stopped waiting.
         let _ = sender.send(());

@@ -34,6 +34,7 @@ use inquisitor_manifest::spec::Axiom;
 use inquisitor_model::finding::{NotApplied, Rule};
 
 use self::intake::intake;
+pub(crate) use self::nature::is_possible;
 use crate::calibration::Calibrations;
 use crate::exclusions::Judged;
 use crate::table::Table;

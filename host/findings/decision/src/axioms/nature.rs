@@ -40,6 +40,10 @@ impl Range {
     }
 }
 
+pub(crate) fn is_possible(quantity: &str, unit: &str, value: f64) -> bool {
+    Range::of(quantity, unit).is_none_or(|range| range.has(value))
+}
+
 /// Returns whether a reading's time is more than [`AHEAD`] after `given`, the time at which the instrument
 /// reported it.
 pub(super) fn is_of_the_future(time: Timestamp, given: Timestamp) -> bool {

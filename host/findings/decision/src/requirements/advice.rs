@@ -8,7 +8,7 @@ use inquisitor_manifest::spec::{Axiom, Requirement};
 use inquisitor_model::finding::{Decision, Remedy};
 use inquisitor_model::loss::Span;
 use inquisitor_model::subject::Instruments as _;
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{Parameter, TimeSpan};
 
 use super::decision::{Cause, decide};
 use super::evidence::Evidence;
@@ -57,8 +57,22 @@ impl SubjectAdvice {
         }
         let mut remedies = Remedies { evidence, limits, all: Vec::new() };
         judged.causes.iter().for_each(|cause| remedies.add_for(judged, cause));
+        let ids = Vec::from_iter(judged.records.iter().map(|record| record.id));
+        remedies.all.retain(|(_, remedy)| can_be_followed(remedy, evidence.plan, &ids));
         Self { remedies: remedies.all, ..advice }
     }
+}
+
+/// Returns `false` if the remedy names a parameter that none of the plugins of these instruments has.
+pub(super) fn can_be_followed(remedy: &Remedy, plan: &Plan, ids: &[&str]) -> bool {
+    let parameter = match remedy {
+        Remedy::StateAccuracy { .. } => Parameter::Accuracy,
+        Remedy::OnChange => Parameter::OnChange,
+        Remedy::IgnoreTimes => Parameter::Time,
+        Remedy::SelectRows => Parameter::Where,
+        _ => return true,
+    };
+    ids.is_empty() || !ids.iter().all(|id| plan.lacks_parameter(id, parameter))
 }
 
 /// Returns the remedies for all undecided subjects together. If the subjects need different values for one

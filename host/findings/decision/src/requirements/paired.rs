@@ -8,9 +8,11 @@ use inquisitor_model::finding::{
     Combination, Decision, NoReadingCause, NoResult, PairedBy, PointCheck, RecordFinding, Remedy,
     RequirementFinding, SilentInput, SubjectFinding, SubjectReason, Unjudged,
 };
+use inquisitor_model::subject::Instruments as _;
 use inquisitor_model::units::{Converter, UnitError};
 use inquisitor_statistics::arbitration;
 
+use super::advice::can_be_followed;
 use super::decision::{Cause, decide};
 use super::evidence::Evidence;
 use super::in_set::{MOMENT, SetJudge};
@@ -332,6 +334,8 @@ impl<'r> Paired<'r, '_, '_> {
             if lacks_accuracy || judged.causes.iter().any(|cause| matches!(cause, Cause::Near { .. })) {
                 remedies.push(Remedy::SimpleAcceptance);
             }
+            let plan = self.evidence.plan;
+            remedies.retain(|remedy| can_be_followed(remedy, plan, &[plan.instrument_of(name)]));
         }
         let finding = SubjectFinding {
             reasons_details: self.reasons(judged, limits, unit),

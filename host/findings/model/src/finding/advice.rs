@@ -2,11 +2,13 @@
 
 use inquisitor_values::{Setting, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::subject_reason::Side;
 
 /// A line that could be added to the manifest to make an undecided requirement decidable.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = FindingAdvice)]
 pub struct Advice {
     /// Name of the field, such as `max_gap`.
     pub field: String,

@@ -2,6 +2,7 @@
 
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::estimate::TooFewInstruments;
 use super::unjudged::Unjudged;
@@ -9,7 +10,7 @@ use crate::loss::LostData;
 use crate::units::UnitError;
 
 /// The probabilities of the states over time.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct BeliefFinding {
     /// The state that the model decided on, or `None` if it reached no decision.
     pub decision: Option<String>,
@@ -30,7 +31,7 @@ pub struct BeliefFinding {
 }
 
 /// A time interval in a state other than the asserted one.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Departure {
     /// The state.
     pub state: String,

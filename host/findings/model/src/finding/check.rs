@@ -3,14 +3,16 @@
 use inquisitor_values::InstrumentId;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use utoipa::ToSchema;
 
 use super::derived::NoResult;
 use super::requirement::Decision;
 use super::unjudged::Unjudged;
+use crate::detail::Detail;
 use crate::units::UnitError;
 
 /// The decision on one quantity in the `expect` of one step.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, ToSchema)]
 pub struct CheckFinding {
     /// The name of the step, with the number of its point.
     pub step: String,
@@ -19,10 +21,12 @@ pub struct CheckFinding {
     pub point: Option<usize>,
     /// The id of the instrument. `None` for a question to the operator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
     pub instrument: Option<InstrumentId>,
     /// The name of the quantity.
     pub quantity: String,
     /// The number, text or boolean that decided. For several readings, it is the worst one.
+    #[schema(value_type = Option<Object>)]
     pub value: Option<Value>,
     /// Whether the instrument was overloaded. `value` is then the end of its range.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -55,6 +59,7 @@ pub struct CheckFinding {
     pub reason: Option<String>,
     /// `reason` in machine-readable form.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Detail>)]
     pub reason_detail: Option<CheckDoubt>,
 }
 

@@ -4,12 +4,15 @@ mod formula_error;
 
 use inquisitor_values::TimeSpan;
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::detail::Detail;
 
 pub use self::formula_error::FormulaError;
 use super::estimate::{BudgetLine, NoInterval};
 
 /// A quantity that was calculated from others.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct DerivedFinding {
     /// Its name.
     pub quantity: String,
@@ -26,13 +29,14 @@ pub struct DerivedFinding {
         deserialize_with = "crate::detail::or_default",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schema(value_type = Option<Detail>)]
     pub refused_detail: Option<NoResult>,
     /// The result.
     pub result: Option<DerivedResult>,
 }
 
 /// The value of a derived quantity and its uncertainty.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct DerivedResult {
     /// The value.
     pub value: f64,
@@ -54,11 +58,12 @@ pub struct DerivedResult {
     pub notes: Vec<String>,
     /// Each entry of `notes`, in machine-readable form.
     #[serde(default, deserialize_with = "crate::detail::or_default", skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Detail>)]
     pub notes_details: Vec<DerivedNote>,
 }
 
 /// The result of propagating the input distributions by Monte Carlo (JCGM 101:2008).
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct MonteCarlo {
     /// The number of trials.
     pub trials: usize,

@@ -5,13 +5,16 @@ mod refusal;
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::detail::Detail;
 
 pub use self::budget::{BudgetLine, BudgetSource, Source};
 pub use self::refusal::{NoEstimate, NoInterval, Refusal, TooFewInstruments};
 
 /// The estimate of one quantity: its mean over the record. If a requirement refers to the quantity, the
 /// estimate covers the requirement's period, and changes over time add nothing to its uncertainty.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Estimate {
     /// Name of the quantity.
     pub quantity: String,
@@ -28,6 +31,7 @@ pub struct Estimate {
         deserialize_with = "crate::detail::or_default",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schema(value_type = Option<Detail>)]
     pub no_interval_detail: Option<NoInterval>,
     /// Standard uncertainty (k = 1).
     pub standard_uncertainty: Option<f64>,
@@ -77,7 +81,8 @@ pub struct Estimate {
 }
 
 /// A value at a moment.
-#[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = FindingSpot)]
 pub struct Spot {
     /// The time of the value, in nanoseconds since the Unix epoch.
     pub time: Timestamp,
@@ -86,7 +91,8 @@ pub struct Spot {
 }
 
 /// The estimate at one moment.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, ToSchema)]
+#[schema(as = FindingMoment)]
 pub struct Moment {
     /// The time of the moment, in nanoseconds since the Unix epoch.
     pub time: Timestamp,
@@ -102,7 +108,7 @@ pub struct Moment {
 }
 
 /// What one instrument contributed to an estimate.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Contribution {
     /// Id of the instrument.
     pub instrument: String,
@@ -136,7 +142,7 @@ pub struct Contribution {
 }
 
 /// How well instruments agree.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Heterogeneity {
     /// Cochran's Q.
     pub q: f64,
@@ -157,6 +163,7 @@ pub struct Heterogeneity {
         deserialize_with = "crate::detail::or_default",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schema(value_type = Option<Detail>)]
     pub tau_squared_by_detail: Option<TauSquaredBy>,
     /// The Birge ratio √(Q / ν), where ν is `degrees_of_freedom`.
     pub birge_ratio: f64,
@@ -176,7 +183,7 @@ pub enum TauSquaredBy {
 }
 
 /// A quantity without an estimate.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Undetermined {
     /// Name of the quantity.
     pub quantity: String,
@@ -188,6 +195,7 @@ pub struct Undetermined {
         deserialize_with = "crate::detail::or_default",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schema(value_type = Option<Detail>)]
     pub reason_detail: Option<NoEstimate>,
 }
 

@@ -6,14 +6,16 @@ mod rule;
 
 use inquisitor_values::Timestamp;
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 pub use self::expression_error::ExpressionError;
 pub use self::notes::{NotApplied, OverdueCalibration};
 pub use self::rule::Rule;
+use crate::detail::Detail;
 use crate::units::UnitError;
 
 /// A reading that an axiom excluded.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Exclusion {
     /// Id of the instrument.
     pub instrument: String,
@@ -43,6 +45,7 @@ pub struct Exclusion {
         deserialize_with = "crate::detail::or_default",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schema(value_type = Option<Detail>)]
     pub rule_detail: Option<Rule>,
     /// Why the rule could not be evaluated for this reading; `None` if the reading violated it.
     #[serde(
@@ -50,6 +53,7 @@ pub struct Exclusion {
         deserialize_with = "crate::detail::or_default",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schema(value_type = Option<Detail>)]
     pub error_detail: Option<EvaluationError>,
     /// The amount by which the reading violates the rule, in the axiom's unit. `None` if the rule has no
     /// numeric distance.
@@ -57,7 +61,7 @@ pub struct Exclusion {
 }
 
 /// How many readings of an instrument an axiom excluded.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ExclusionCount {
     /// Id of the instrument.
     pub instrument: String,
@@ -71,6 +75,7 @@ pub struct ExclusionCount {
         deserialize_with = "crate::detail::or_default",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schema(value_type = Option<Detail>)]
     pub rule_detail: Option<Rule>,
     /// The number of excluded readings.
     pub readings: usize,

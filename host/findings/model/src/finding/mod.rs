@@ -24,6 +24,7 @@ mod unjudged;
 use inquisitor_manifest::spec::InputValue;
 use inquisitor_values::{TimeSpan, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 pub use self::advice::*;
 pub use self::belief::*;
@@ -42,10 +43,11 @@ pub use self::state::{Present, State, SubjectState};
 pub use self::statistics::*;
 pub use self::subject_reason::*;
 pub use self::unjudged::*;
+use crate::detail::Detail;
 use crate::loss::InstrumentLoss;
 
 /// The answer to an inquiry.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 // `remote = "Self"` makes serde derive plain functions instead of its traits. `legacy::findings` implements
 // the traits by wrapping those functions, so that every deserialized finding has details.
 #[serde(remote = "Self")]
@@ -56,6 +58,7 @@ pub struct Finding {
     pub reasons: Vec<String>,
     /// Each item of `reasons` in machine-readable form. Empty in findings from earlier releases.
     #[serde(default, deserialize_with = "crate::detail::or_default", skip_serializing_if = "lacks_reasons")]
+    #[schema(value_type = Vec<Detail>)]
     pub reasons_details: Vec<Reason>,
     /// Remarks that need attention regardless of the verdict: losses, overdue calibrations, and instruments
     /// that read the same data.
@@ -63,6 +66,7 @@ pub struct Finding {
     pub remarks: Vec<String>,
     /// Each item of `remarks` in machine-readable form. Empty in findings from earlier releases.
     #[serde(default, deserialize_with = "crate::detail::or_default", skip_serializing_if = "lacks_remarks")]
+    #[schema(value_type = Vec<Detail>)]
     pub remarks_details: Vec<Remark>,
     /// An estimate for each quantity that could be estimated, in the order in which the quantities first
     /// appear.
@@ -71,6 +75,7 @@ pub struct Finding {
     pub undetermined: Vec<Undetermined>,
     /// The values of the manifest's inputs, such as the serial number of the unit under test.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Object>)]
     pub inputs: Vec<InputValue>,
     /// The results at each point of the manifest's sweeps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -90,6 +95,7 @@ pub struct Finding {
     /// Up to 100 data losses, whether or not they affect the verdict. The list has the first unreadable rows
     /// of each instrument, and the latest losses.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Object>)]
     pub losses: Vec<InstrumentLoss>,
     /// Readings that violated an axiom; at most [`MAX_LISTED_EXCLUSIONS`], in order of instrument, step and position.
     pub exclusions: Vec<Exclusion>,
@@ -167,7 +173,7 @@ pub fn has_times(requirements: &[RequirementFinding], instrument: &str) -> bool 
 pub const MAX_LISTED_EXCLUSIONS: usize = 1000;
 
 /// The overall result of an inquiry.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "UPPERCASE")]
 pub enum Verdict {
     /// Every requirement is met. If the manifest has a belief, its asserted state held too.
@@ -194,7 +200,7 @@ impl std::fmt::Display for Verdict {
 }
 
 /// An instrument that has been silent for too long.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Silence {
     /// Id of the instrument.
     pub instrument: String,
@@ -204,7 +210,7 @@ pub struct Silence {
 }
 
 /// What one instrument contributed to the inquiry.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct InstrumentSummary {
     /// Id of the instrument.
     pub instrument: String,
@@ -222,7 +228,7 @@ pub struct InstrumentSummary {
 }
 
 /// The last reading of a quantity that an instrument gave.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct LatestReading {
     /// Name of the quantity.
     pub quantity: String,
@@ -242,7 +248,8 @@ impl LatestReading {
 }
 
 /// A summary of one instrument's non-numeric readings of one quantity.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[schema(as = FindingCategorical)]
 pub struct Categorical {
     /// Id of the instrument.
     pub instrument: String,

@@ -3,20 +3,23 @@
 use inquisitor_manifest::spec::{InputValue, Variable};
 use inquisitor_values::SubjectName;
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::requirement::Decision;
 
 /// The values and decisions at one point of a sweep.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct PointFinding {
     /// The number of the point. It starts at 1, and counts across all phases.
     pub number: usize,
     /// The name of the phase.
     pub phase: String,
     /// The values of the phase's numeric variables.
+    #[schema(value_type = Vec<Object>)]
     pub variables: Vec<Variable>,
     /// The values of its other variables.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Object>)]
     pub texts: Vec<InputValue>,
     /// The measured values, followed by the derived ones. A quantity without a value here is left out.
     pub values: Vec<PointValue>,
@@ -25,7 +28,7 @@ pub struct PointFinding {
 }
 
 /// The value of a quantity at a point.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct PointValue {
     /// The name of the quantity.
     pub quantity: String,
@@ -47,11 +50,12 @@ pub struct PointValue {
 }
 
 /// The decision of one requirement for one subject at a point.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct PointCheck {
     /// The id of the requirement.
     pub requirement: String,
     /// The name of the subject, as in the requirement's finding.
+    #[schema(value_type = String)]
     pub subject: SubjectName,
     /// The value that decided, in the unit of the requirement's finding. For several readings, it is the
     /// worst one. `None` if the point has no value.

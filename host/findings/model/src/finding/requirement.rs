@@ -3,6 +3,9 @@
 use inquisitor_manifest::spec::Within;
 use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::detail::Detail;
 
 use super::advice::{Advice, Remedy};
 use super::estimate::{BudgetLine, Spot};
@@ -14,7 +17,7 @@ use super::subject_reason::SubjectReason;
 pub const ACTIVATION_ENERGY: f64 = 83.144;
 
 /// The result for one requirement: whether it was met, and the figures that led to this decision.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct RequirementFinding {
     /// The requirement's id in the manifest.
     pub id: String,
@@ -32,6 +35,7 @@ pub struct RequirementFinding {
     pub max: Option<f64>,
     /// The limits that depend on the point, as the manifest writes them. Each point has its own `min` and `max`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
     pub within: Option<Within>,
     /// How the readings were paired. `None` if they were judged over time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -73,11 +77,12 @@ pub struct RequirementFinding {
     pub advice: Vec<Advice>,
     /// Each item of `advice` in machine-readable form. Empty in findings from earlier releases.
     #[serde(default, deserialize_with = "crate::detail::or_default", skip_serializing_if = "lacks_remedies")]
+    #[schema(value_type = Vec<Detail>)]
     pub advice_details: Vec<Remedy>,
 }
 
 /// What tells which readings belong together, if their times do not.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PairedBy {
     /// The readings of one point of a sweep belong together.
@@ -111,7 +116,7 @@ impl RequirementFinding {
 }
 
 /// The limits of an allowance, which permits certain excursions. Durations are in nanoseconds.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct Permitted {
     /// The value above which time counts against the allowance. It is the requirement's upper limit, or the
@@ -145,10 +150,11 @@ pub struct Permitted {
 }
 
 /// A description of one record that was judged. A record is one instrument's readings of one quantity.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct RecordFinding {
     /// The instrument, or the channel if the instrument has several.
     #[serde(rename = "instrument")]
+    #[schema(value_type = String)]
     pub subject: SubjectName,
     /// Name of the quantity.
     pub quantity: String,
@@ -169,7 +175,8 @@ pub struct RecordFinding {
 }
 
 /// How the instruments of a consensus are combined at each moment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = FindingCombination)]
 pub struct Combination {
     /// Whether the consensus is the median of the instruments. If false, it is their weighted mean.
     pub is_median: bool,
@@ -178,7 +185,7 @@ pub struct Combination {
 }
 
 /// An answer to a requirement.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize, ToSchema)]
 pub enum Decision {
     /// The requirement was met.
     #[serde(rename = "conforms")]
@@ -206,9 +213,10 @@ impl Decision {
 
 /// Whether one subject met a requirement. A subject is an instrument, the consensus of several instruments,
 /// or a derived quantity.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize, ToSchema)]
 pub struct SubjectFinding {
     /// Id of the instrument, `consensus`, or the name of a derived quantity.
+    #[schema(value_type = String)]
     pub subject: SubjectName,
     /// The decision on whether this subject met the requirement.
     pub decision: Decision,
@@ -219,6 +227,7 @@ pub struct SubjectFinding {
     pub reasons: Vec<String>,
     /// Each item of `reasons` in machine-readable form. Empty in findings from earlier releases.
     #[serde(default, deserialize_with = "crate::detail::or_default", skip_serializing_if = "lacks_reasons")]
+    #[schema(value_type = Vec<Detail>)]
     pub reasons_details: Vec<SubjectReason>,
     /// Start of the subject's own period, in nanoseconds since the Unix epoch, if its record starts late.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -302,7 +311,8 @@ fn lacks_reasons(reasons: &[SubjectReason]) -> bool {
 
 /// The arithmetic mean and the mean kinetic temperature of a record. Each value is weighted by the time
 /// around it.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, ToSchema)]
+#[schema(as = FindingMean)]
 pub struct Mean {
     /// The time-weighted mean.
     pub value: f64,
@@ -322,7 +332,7 @@ pub struct Mean {
 /// The time that counts against an allowance, in nanoseconds. Each duration is a pair of a lower and an upper
 /// bound. The lower bound is the time in which the value exceeded the limit by more than the guard band. The
 /// upper bound also includes the time in which the value was within the guard band.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AllowanceUse {
     /// Position in [`RequirementFinding::allowances`], from 0.
     pub allowance: usize,
@@ -337,7 +347,8 @@ pub struct AllowanceUse {
 pub const MAX_STRETCHES: usize = 100;
 
 /// A lowest or highest value, with its time and uncertainty.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, ToSchema)]
+#[schema(as = FindingExtreme)]
 pub struct Extreme {
     /// The time of the value, in nanoseconds since the Unix epoch.
     pub time: Timestamp,
@@ -348,7 +359,8 @@ pub struct Extreme {
 }
 
 /// A time interval without usable readings.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = FindingGap)]
 pub struct Gap {
     /// The start of the gap, in nanoseconds since the Unix epoch.
     pub from: Timestamp,
@@ -357,7 +369,7 @@ pub struct Gap {
 }
 
 /// A time interval in which the value was beyond the limits.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Excursion {
     /// The start of the excursion, in nanoseconds since the Unix epoch.
     pub from: Timestamp,

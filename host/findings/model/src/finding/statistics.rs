@@ -4,12 +4,16 @@ mod conclusion;
 mod refusal;
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::detail::Detail;
 
 pub use self::conclusion::{FittedLine, Regressor, TestConclusion, TestedMean};
 pub use self::refusal::{TestParameterError, TestRefusal, TestedValues};
 
 /// Result of a statistical test.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[schema(as = FindingTestResult)]
 pub struct TestResult {
     /// Name of the test, as in the manifest.
     pub test: String,
@@ -29,6 +33,7 @@ pub struct TestResult {
         deserialize_with = "crate::detail::or_default",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schema(value_type = Option<Detail>)]
     pub refused_detail: Option<TestRefusal>,
     /// The result in a sentence.
     pub conclusion: String,
@@ -38,5 +43,6 @@ pub struct TestResult {
         deserialize_with = "crate::detail::or_default",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schema(value_type = Option<Detail>)]
     pub conclusion_detail: Option<TestConclusion>,
 }

@@ -3,6 +3,8 @@
 
 use std::borrow::Cow;
 
+use super::energy::as_products;
+
 /// The codes of ISO 4217, with a few that were withdrawn lately and still stand in records.
 const CODES: &str = "\
     AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BOV BRL BSD BTN BWP BYN \
@@ -36,9 +38,9 @@ pub(crate) fn split(unit: &str) -> Parts<'_> {
             Parts { currency: unit, ucum: "1".into() }
         }
         Some((currency, rest)) if is_currency(currency) => {
-            Parts { currency, ucum: format!("1/{rest}").into() }
+            Parts { currency, ucum: format!("1/{}", as_products(rest)).into() }
         }
-        _ => Parts { currency: "", ucum: unit.into() },
+        _ => Parts { currency: "", ucum: as_products(unit) },
     }
 }
 

@@ -6,6 +6,7 @@
 
 mod currency;
 mod curves;
+mod energy;
 
 use std::collections::BTreeMap;
 
@@ -68,7 +69,7 @@ pub fn check_conversion(from: &str, to: &str) -> Result<(), UnitError> {
     Ok(())
 }
 
-/// Checks that `code` is a valid UCUM code, a currency, or a price in a currency.
+/// Checks that `code` is a valid UCUM code, a unit of meters such as `kWh`, a currency, or a price in a currency.
 ///
 /// # Errors
 /// When the code is empty, longer than [`MAX_UNIT_BYTES`] or unknown to UCUM.
@@ -98,7 +99,7 @@ fn known_level(code: &str) -> (&str, f64) {
 /// Returns the dimensions and the scale of a unit, or `None` for a currency and for a code that is no unit.
 pub fn analyze(code: &str) -> Option<ucum::Analysis> {
     let (known, reference) = known_level(code);
-    let mut analysis = ucum::analyze(known).ok()?;
+    let mut analysis = ucum::analyze(&energy::as_products(known)).ok()?;
     analysis.factor *= reference;
     Some(analysis)
 }

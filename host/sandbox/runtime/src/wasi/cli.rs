@@ -70,7 +70,8 @@ impl Guest {
 
 impl preopens::Host for Guest {
     fn get_directories(&mut self) -> wasmtime::Result<Vec<(Resource<Descriptor>, String)>> {
-        let granted = self.wasi.folders();
+        let mut granted = self.wasi.folders();
+        granted.extend(Vec::from_iter(granted.iter().flat_map(FolderGrant::sensors)));
         let mut directories = Vec::with_capacity(granted.len());
         for FolderGrant { path, folder, read_only } in granted {
             let (perms, mode) = if read_only {

@@ -10,7 +10,7 @@ use inquisitor_manifest::spec::{
 };
 use inquisitor_manifest::{secret, show_duration as duration, show_size as size};
 use inquisitor_net::networks::is_reserved;
-use inquisitor_net::policy::{allows_address, authority_matches, secret_entry};
+use inquisitor_net::policy::{allows_address, authority_matches, is_for_many_hosts, secret_entry};
 use inquisitor_policy::{Policy, SECRET_PREFIX};
 use inquisitor_values::TimeSpan;
 use serde_json::Value;
@@ -170,13 +170,13 @@ fn plugin(instrument: &PlannedInstrument, policy: &Policy, found: &mut Found) {
 ///
 /// The recipient of a secret can read it, so a secret may go only to the addresses that its entry in the
 /// policy's `secrets` names. If the entry names no address, the secret may go to the hosts that the policy's
-/// capabilities name explicitly. A host of `*` does not count, because it would include the submitter's own
-/// server.
+/// capabilities name explicitly. An entry for many hosts does not count, because it could include the submitter's
+/// own server.
 fn secret_of_the_host(name: &str, to: Option<&str>, policy: &Policy, found: &mut Found) {
     let is_unnamed = to.is_some_and(|to| {
         let allowed = policy.capabilities.all_addresses();
         let matching: Vec<&String> = allowed.filter(|pattern| authority_matches(pattern, to)).collect();
-        !matching.is_empty() && matching.iter().all(|pattern| pattern.starts_with("*:"))
+        !matching.is_empty() && matching.iter().all(|pattern| is_for_many_hosts(pattern))
     });
     let allows = |entry: &String| match secret_entry(entry) {
         (other, _) if other != name => false,
@@ -190,7 +190,8 @@ fn secret_of_the_host(name: &str, to: Option<&str>, policy: &Policy, found: &mut
         Some(to) => (format!("the secret `{name}` to be sent to `{to}`"), format!("{name}@{to}")),
         None => (format!("the secret `{name}`"), name.to_owned()),
     };
-    let note = if is_unnamed { "; `*` among the capabilities lets no secret go anywhere" } else { "" };
+    let note =
+        if is_unnamed { "; `*` or a network among the capabilities lets no secret go anywhere" } else { "" };
     found.add("secrets", &asked, &format!("{}{note}", listed(&policy.secrets)), by("--secrets", entry));
 }
 
@@ -287,7 +288,8 @@ impl Address {
         };
         if !allows_address(policy, authority, self.protocol) {
             let of_host = authority.rsplit_once(':').is_some_and(|(host, _)| is_reserved(host));
-            let note = if of_host { "; `*` does not stand for the host's own addresses" } else { "" };
+            let note =
+                if of_host { "; `*` and networks do not stand for the host's own addresses" } else { "" };
             found.add(
                 self.protocol.field(),
                 &format!("`{authority}`"),

@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use inquisitor_access::error::{AppError, Result};
 use inquisitor_manifest::spec::Calibration;
-use inquisitor_manifest::{Parsed, parse_bytes};
+use inquisitor_manifest::{Parsed, inline_targets, parse_bytes};
+use inquisitor_os::text::decode;
 use inquisitor_values::{Digest, InquiryId};
 
 use super::files::SentFiles;
@@ -57,6 +59,26 @@ impl Draft {
             preferred: BTreeSet::new(),
             layouts: BTreeMap::new(),
         }
+    }
+
+    /// Writes the files of targets that came with the manifest into its text.
+    pub(super) fn with_targets(mut self) -> Result<Self> {
+        let Ok(text) = std::str::from_utf8(&self.text) else { return Ok(self) };
+        let mut used = Vec::new();
+        let read = |path: &str| {
+            used.push(path.to_owned());
+            let content = self
+                .files
+                .0
+                .get(path)
+                .ok_or("it did not come with the manifest; send it as a part `file` of a form")?;
+            decode(content.to_vec()).map_err(|error| error.to_string())
+        };
+        if let Some(inlined) = inline_targets(text, read).map_err(AppError::invalid)? {
+            self.text = inlined.into();
+        }
+        self.files.0.retain(|path, _| !used.contains(path));
+        Ok(self)
     }
 
     pub(super) fn parse(&self) -> Parsed {

@@ -32,8 +32,7 @@ pub use draft::{Draft, Edited};
 pub use files::SentFiles;
 pub use inputs::Inputs;
 pub use submit::{
-    EarlierSubmission, Submitted, cancel, earlier_submission, remove, report, request_cancel,
-    running_namesake, submit,
+    EarlierSubmission, Submitted, cancel, dry_run, earlier_submission, remove, report, request_cancel, submit,
 };
 pub use succession::{Replaces, until_ended};
 pub use validate::{Validation, validate};

@@ -6,7 +6,7 @@ use futures::future::BoxFuture;
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{Action, Permit, Principal};
 use inquisitor_access::obstacle::Obstacles;
-use inquisitor_api_types::inquiries::{BroughtFile, InquirySummary, Predecessor, ValidationReport};
+use inquisitor_api_types::inquiries::{BroughtFile, InquirySummary, Outcome, Predecessor, ValidationReport};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_engine::Submission;
 use inquisitor_journal::lineage::Succession;
@@ -18,7 +18,7 @@ use inquisitor_values::{InquiryId, Timestamp, WatchId};
 
 use super::authorize::{admit, review};
 use super::sites::until_caught_up;
-use super::succession::{Replaces, succession};
+use super::succession::{Effect, Replaces, changes_since, effect, succession};
 use super::validate::Validation;
 use crate::queries::plan::from_plan;
 use crate::queries::{inquiries, sites, watches};
@@ -31,6 +31,8 @@ pub enum Submitted {
     Created(Box<InquirySummary>, Option<Predecessor>),
     /// An earlier submission with the same idempotency key created this inquiry.
     Earlier(InquiryId),
+    /// This inquiry already runs the manifest.
+    Unchanged(InquiryId),
 }
 
 impl Submitted {
@@ -38,7 +40,7 @@ impl Submitted {
     pub fn id(self) -> InquiryId {
         match self {
             Self::Created(inquiry, _) => InquiryId::new(inquiry.id),
-            Self::Earlier(id) => id,
+            Self::Earlier(id) | Self::Unchanged(id) => id,
         }
     }
 }
@@ -66,6 +68,8 @@ pub fn submit<'a>(
         drop(parsed);
         let inputs = plan.inputs.clone();
         let (blobs, files): (Vec<_>, Vec<_>) = files.into_iter().unzip();
+        let watch = WatchId::new(&tenant, &plan.manifest_id);
+        let _turn = if plan.is_continuous() { Some(app.watch_locks.lock(&watch).await) } else { None };
         // Look for an earlier submission with this key before checking the quota, because that submission may
         // have used the quota up.
         if let Some(key) = &idempotency_key
@@ -77,9 +81,14 @@ pub fn submit<'a>(
                 .map(drop)?;
             return repeat(app, earlier, &files, &inputs).await;
         }
-        let is_edit = !matches!(replaces, Replaces::Nothing);
-        let (permit, bounds) = admit(app, principal, &tenant, &plan, &secrets, bytes, is_edit).await?;
-        let succession = succession(app, &WatchId::new(&tenant, &plan.manifest_id), &plan, replaces).await?;
+        let predecessor = match effect(app, &watch, &plan, replaces).await? {
+            Effect::Keeps(running) => return Ok(Submitted::Unchanged(running)),
+            Effect::Replaces(running) => Some(running),
+            Effect::Creates => None,
+        };
+        let (permit, bounds) =
+            admit(app, principal, &tenant, &plan, &secrets, bytes, predecessor.is_some()).await?;
+        let succession = succession(app, &watch, &plan, predecessor).await?;
         // The history of a declared file is kept where the file comes from.
         if matches!(succession, Some(Succession::Takeover(_))) && !matches!(origin, Origin::Declared { .. }) {
             app.gate.require_reason(&permit)?;
@@ -157,7 +166,32 @@ pub async fn report(app: &App, principal: &Principal, validation: Validation) ->
         violations,
         remedies,
         plan: plan.map(|plan| inquiries::plan_summary(&plan, tenant)),
+        outcome: None,
+        predecessor: None,
     })
+}
+
+/// Like [`report`], and also tells what [`submit`] would do to the watch.
+pub async fn dry_run(
+    app: &App,
+    principal: &Principal,
+    validation: Validation,
+    replaces: Replaces,
+) -> Result<ValidationReport> {
+    let Some(plan) = &validation.validated.plan else {
+        return Err(invalid(&validation.validated.diagnostics));
+    };
+    app.gate.require_watch(principal, Action::InquirySubmit, &plan.manifest_id).await?;
+    let (outcome, predecessor) =
+        match effect(app, &WatchId::new(&validation.tenant, &plan.manifest_id), plan, replaces).await? {
+            Effect::Creates => (Outcome::Created, None),
+            Effect::Keeps(_) => (Outcome::Unchanged, None),
+            Effect::Replaces(running) => (
+                Outcome::Replaced,
+                Some(Succession::Takeover(changes_since(app, running, plan).await?).into()),
+            ),
+        };
+    Ok(ValidationReport { outcome: Some(outcome), predecessor, ..report(app, principal, validation).await? })
 }
 
 /// The error for a manifest with mistakes.
@@ -203,7 +237,7 @@ pub struct EarlierSubmission {
     pub predecessor: Option<Predecessor>,
 }
 
-/// Describes the inquiry of [`Submitted::Earlier`].
+/// Describes the inquiry of [`Submitted::Earlier`] or [`Submitted::Unchanged`].
 pub async fn earlier_submission(app: &App, id: &InquiryId) -> Result<EarlierSubmission> {
     let inquiry = current_summary(app, id).await?;
     let (link, _) = app.conductor.lineage(id).await?;
@@ -213,16 +247,6 @@ pub async fn earlier_submission(app: &App, id: &InquiryId) -> Result<EarlierSubm
 async fn current_summary(app: &App, id: &InquiryId) -> Result<InquirySummary> {
     let summary = app.conductor.summary(id).await?.ok_or_else(|| inquiries::missing(id))?;
     Ok(inquiries::summary(summary))
-}
-
-/// If the manifest is continuous, returns the newest running inquiry with the same manifest id.
-pub fn running_namesake(app: &App, validation: &Validation) -> Result<Option<InquiryId>> {
-    match &validation.validated.plan {
-        Some(plan) if plan.is_continuous() => {
-            Ok(app.conductor.running_of(&WatchId::new(&validation.tenant, &plan.manifest_id))?)
-        }
-        _ => Ok(None),
-    }
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use inquisitor_access::error::{AppError, Result};
-use inquisitor_conductor::SummaryStage;
+use inquisitor_conductor::{Summary, SummaryStage};
 use inquisitor_decision::revisions::reads_alike;
 use inquisitor_engine::plugin_state::lost_states;
 use inquisitor_journal::lineage::{Succession, Takeover};
@@ -16,6 +16,7 @@ use inquisitor_values::{Digest, InquiryId, WatchId};
 use super::sites::until_caught_up;
 use crate::queries::inquiries::missing;
 use crate::queries::plan::from_plan;
+use crate::queries::watches::is_watching;
 use crate::saved::Trial;
 use crate::state::App;
 
@@ -28,11 +29,9 @@ const MAX_RUNNING: usize = 16;
 
 /// Which inquiry a submission takes over from.
 pub enum Replaces {
-    /// The submission replaces no inquiry. It resumes its watch, if that has ended. If the plan has alarms and an inquiry with the same manifest
-    /// id is running, the submission is refused. Otherwise the new inquiry would receive the rows that are
-    /// pushed to the running inquiry.
+    /// The submission replaces no inquiry. It resumes its watch, if that has ended, and is refused if that is running.
     Nothing,
-    /// The running inquiry with the same manifest id.
+    /// The running watch with the same manifest id, if there is one and the manifest changes it.
     Running {
         /// If set, the submission is refused unless this is that inquiry.
         expected: Option<InquiryId>,
@@ -41,31 +40,66 @@ pub enum Replaces {
     Inquiry(InquiryId),
 }
 
+/// What a submission does to its watch.
+pub(super) enum Effect {
+    Creates,
+    Replaces(InquiryId),
+    /// This inquiry already runs the same text, with the same inputs, files and plugins.
+    Keeps(InquiryId),
+}
+
+/// Finds out what a submission would do, and changes nothing.
+pub(super) async fn effect(app: &App, watch: &WatchId, plan: &Plan, replaces: Replaces) -> Result<Effect> {
+    let expected = match replaces {
+        Replaces::Inquiry(inquiry) => return Ok(Effect::Replaces(inquiry)),
+        Replaces::Nothing => {
+            let Some(twin) = running(app, watch, plan).await? else { return Ok(Effect::Creates) };
+            return Err(AppError::conflict(format!(
+                "inquiry {} already runs with the manifest id `{}`; change it with `inquisitor apply` or `?replace=true`, or choose \
+                 another `id`",
+                twin.id, plan.manifest_id
+            )));
+        }
+        Replaces::Running { expected } => expected,
+    };
+    if !plan.is_continuous() {
+        return Err(AppError::conflict(
+            "only a continuous inquiry can be applied or take over, and no instrument of this one has a probeInterval",
+        ));
+    }
+    let Some(running) = running(app, watch, plan).await? else {
+        let Some(expected) = expected else { return Ok(Effect::Creates) };
+        return Err(AppError::conflict(format!(
+            "inquiry {expected} is not running, so there is nothing to replace"
+        )));
+    };
+    let id = running.id;
+    if let Origin::Declared { file } = running.origin {
+        return Err(AppError::conflict(format!(
+            "inquiry {id} is declared in `{file}`; change that file instead"
+        )));
+    }
+    if expected.is_some_and(|expected| expected != id) {
+        return Err(AppError::Outdated(format!(
+            "the running inquiry is now {id}; read its manifest, and make the change again"
+        )));
+    }
+    let has_same_text = running.manifest_digest == plan.manifest_digest;
+    if has_same_text && changes_since(app, id.clone(), plan).await?.changes.is_empty() {
+        return Ok(Effect::Keeps(id));
+    }
+    Ok(Effect::Replaces(id))
+}
+
+/// Prepares a submission that replaces the inquiry `predecessor`, or none.
 pub(super) async fn succession(
     app: &App,
     watch: &WatchId,
     plan: &Plan,
-    replaces: Replaces,
+    predecessor: Option<InquiryId>,
 ) -> Result<Option<Succession>> {
-    if !matches!(replaces, Replaces::Nothing) {
-        until_handed_over(app, watch).await?;
-    }
-    let predecessor = match replaces {
-        Replaces::Nothing => {
-            refuse_twin(app, watch, plan).await?;
-            return resumption(app, watch, plan).await;
-        }
-        Replaces::Inquiry(inquiry) => inquiry,
-        Replaces::Running { expected } => {
-            let running = running(app, watch, plan).await?;
-            if expected.is_some_and(|expected| expected != running) {
-                return Err(AppError::Outdated(format!(
-                    "the running inquiry is now {running}; read its manifest, and make the change again"
-                )));
-            }
-            running
-        }
-    };
+    let Some(predecessor) = predecessor else { return resumption(app, watch, plan).await };
+    until_handed_over(app, watch).await?;
     let before = app.conductor.definition(&predecessor).await?.ok_or_else(|| missing(&predecessor))?;
     refuse_undone_edit(app, &before, plan).await?;
     let takeover = takeover(app, &before, plan).await?;
@@ -130,7 +164,7 @@ async fn refuse_undone_edit(app: &App, before: &Inquiry, plan: &Plan) -> Result<
     Ok(())
 }
 
-async fn changes_since(app: &App, predecessor: InquiryId, plan: &Plan) -> Result<Takeover> {
+pub(super) async fn changes_since(app: &App, predecessor: InquiryId, plan: &Plan) -> Result<Takeover> {
     let after = plan.clone();
     let changes =
         from_plan(app, &predecessor, move |before| inquisitor_manifest::changes(&before, &after)).await?;
@@ -142,8 +176,6 @@ async fn resumption(app: &App, watch: &WatchId, plan: &Plan) -> Result<Option<Su
     if !plan.is_continuous() {
         return Ok(None);
     }
-    // Another member may have accepted or cancelled the last inquiry a moment ago.
-    app.conductor.linearize().await?;
     let running = app.conductor.all_running_of(watch, MAX_RUNNING)?;
     for id in &running {
         if app.conductor.summary(id).await?.is_some_and(|one| one.cancel_requested.is_none()) {
@@ -173,38 +205,13 @@ pub async fn until_ended(app: &App, id: &InquiryId, timeout: Duration) -> bool {
     ended.await.is_ok()
 }
 
-async fn refuse_twin(app: &App, watch: &WatchId, plan: &Plan) -> Result<()> {
-    if plan.has_alarms()
-        && let Some(inquiry) = app.conductor.running_of(watch)?
-        && app.conductor.summary(&inquiry).await?.is_some_and(|summary| summary.cancel_requested.is_none())
-    {
-        return Err(AppError::conflict(format!(
-            "inquiry {inquiry} already runs with the manifest id `{}`; take over from it with --replace, or choose another `id`",
-            plan.manifest_id
-        )));
-    }
-    Ok(())
-}
-
-async fn running(app: &App, watch: &WatchId, plan: &Plan) -> Result<InquiryId> {
+/// Returns the inquiry that runs a watch and was not cancelled. One-time inquiries may run side by side.
+async fn running(app: &App, watch: &WatchId, plan: &Plan) -> Result<Option<Summary>> {
     if !plan.is_continuous() {
-        return Err(AppError::conflict(
-            "only a continuous inquiry can take over, and no instrument of this one has a probeInterval",
-        ));
+        return Ok(None);
     }
-    // Catch up with the cluster first, because another member may have accepted the predecessor a moment ago.
+    // Another member may have accepted or cancelled the last inquiry a moment ago.
     app.conductor.linearize().await?;
-    let Some(inquiry) = app.conductor.running_of(watch)? else {
-        return Err(AppError::conflict(format!(
-            "no inquiry with the manifest id `{}` is running, so there is nothing to replace; keep the `id` of the running manifest, or \
-             submit this one without --replace",
-            plan.manifest_id
-        )));
-    };
-    match app.conductor.summary(&inquiry).await?.map(|summary| summary.origin) {
-        Some(Origin::Declared { file }) => Err(AppError::conflict(format!(
-            "inquiry {inquiry} is declared in `{file}`; change that file instead"
-        ))),
-        _ => Ok(inquiry),
-    }
+    let Some(id) = app.conductor.running_of(watch)? else { return Ok(None) };
+    Ok(app.conductor.summary(&id).await?.filter(is_watching))
 }

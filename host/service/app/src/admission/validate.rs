@@ -72,6 +72,9 @@ pub fn validate<'a>(
     mut draft: Draft,
 ) -> BoxFuture<'a, Result<Validation>> {
     Box::pin(async move {
+        if !draft.files.is_empty() {
+            draft = app.in_turn(principal, move || draft.with_targets()).await??;
+        }
         let parsed = parse(app, principal, &draft).await?;
         if let Some(manifest) = &parsed.manifest {
             edit::inherit(app, principal, &mut draft, manifest).await?;
@@ -190,7 +193,7 @@ fn may_be_slow(app: &App, principal: &Principal, draft: &Draft) -> bool {
     let sees = |owner: Option<&TenantName>| owner.is_none_or(|owner| principal.sees_tenant(owner));
     draft.declared.is_some()
         || text.len() > LARGE_MANIFEST
-        || text.windows(7).any(|word| word == b"matches" || word == b"pattern")
+        || text.windows(7).any(|word| word == b"matches" || word == b"pattern" || word == b"targets")
         || text.windows(11).any(|word| word == b"calibration")
         || text.iter().any(|byte| b"*?".contains(byte))
         || app.conductor.registry().plugins().any(|plugin| sees(plugin.tenant.as_ref()))

@@ -11,7 +11,7 @@ use inquisitor_notices::{Failure, Outages, ending_edit};
 use inquisitor_values::{TenantName, Timestamp};
 
 use super::scope::Scope;
-use super::{inquiries, names, page, sites};
+use super::{inquiries, labels, names, page, sites};
 use crate::state::App;
 
 /// Converts stored alarms to the form that clients see, and adds their names, their notes and the delivery status
@@ -61,9 +61,10 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
     }
     filter.tenant = asked.or(filter.tenant);
     filter.all = query.all == Some(true);
+    let selector = labels::selector(query.labels.as_deref().unwrap_or_default())?;
     let page = app.conductor.alarms(filter, before, limit).await?;
     Ok(Page {
-        items: with_notices(app, principal, page.items).await?,
+        items: with_notices(app, principal, labels::retain_alarms(app, &selector, page.items).await?).await?,
         next: page.next.map(|id| id.to_string()),
     })
 }
@@ -133,6 +134,9 @@ async fn is_in_scope(app: &App, scope: &Scope, stored: &StoredAlarm) -> Result<b
         _ => alarm.closing.map_or_else(|| Timestamp::now().max(from), |closing| closing.until),
     };
     if !scope.has_watch(&stored.manifest_id) || from >= scope.times.end || until < scope.times.start {
+        return Ok(false);
+    }
+    if !labels::selects_alarm(app, &scope.labels, stored).await? {
         return Ok(false);
     }
     if scope.sensor.is_empty() {

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use inquisitor_model::subject::Instruments as _;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{LabelSelector, Timestamp};
 
 /// The records that a reader has asked for. An empty text passes all.
 #[derive(Debug, Clone)]
@@ -12,6 +12,8 @@ pub struct Scope {
     pub watch: String,
     /// The whole id or name of a sensor, in either case. A part would find "Freezer 12" for "Freezer 1".
     pub sensor: String,
+    /// Conditions on the labels of an alarm's sensor. The audit trail has no such field.
+    pub labels: LabelSelector,
     /// The range of time.
     pub times: Range<Timestamp>,
 }

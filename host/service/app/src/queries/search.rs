@@ -1,6 +1,7 @@
 //! Narrows and orders the lists of sensors.
 
 use inquisitor_conductor::Summary;
+use inquisitor_values::LabelSelector;
 
 /// The sensors that a reader has asked for.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -9,6 +10,8 @@ pub struct Search {
     pub words: String,
     /// The manifest id of a watch. If empty, all watches are meant.
     pub watch: String,
+    /// Conditions on the labels of a sensor.
+    pub labels: LabelSelector,
 }
 
 impl Search {

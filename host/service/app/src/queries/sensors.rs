@@ -8,7 +8,7 @@ use std::sync::Arc;
 use inquisitor_access::error::Result;
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_conductor::Summary;
-use inquisitor_values::Timestamp;
+use inquisitor_values::{Labels, Timestamp};
 
 use super::board::{self, Gauge};
 use super::plan;
@@ -24,6 +24,8 @@ pub struct Sensor {
     pub id: String,
     /// The name by which people know it.
     pub name: String,
+    /// Its labels, with those of its watch.
+    pub labels: Labels,
     /// The value in the worst state among those that it gives or contributes to, or `None` before its first reading.
     pub gauge: Option<Gauge>,
     /// When its next calibration is due.
@@ -66,6 +68,7 @@ pub async fn list(
     for (latest, watch) in board::of_all(app, &seen).await?.into_iter().zip(&seen) {
         all.extend(of_watch(app, watch, latest.unwrap_or_default().gauges).await?);
     }
+    all.retain(|sensor| search.labels.selects(&sensor.labels));
     all.retain(|one| {
         search
             .finds(&one.watch, &[&one.name, &one.id, one.gauge.as_ref().map_or("", |gauge| &gauge.quantity)])
@@ -111,6 +114,7 @@ async fn of_watch(app: &App, watch: &Arc<Summary>, mut gauges: Vec<Gauge>) -> Re
             watch: watch.clone(),
             id: id.clone(),
             name: name.clone(),
+            labels: planned.labels.of_subject(id).clone(),
             gauge: by_instrument.remove(id.as_str()).cloned(),
             due,
         });

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use inquisitor_access::error::Result;
+use inquisitor_journal::figures::Figures;
 use inquisitor_resources::sized_cache::SizedCache;
 use inquisitor_values::{InquiryId, TenantName, Timestamp};
 use lru::LruCache;
@@ -32,6 +33,7 @@ pub struct Caches {
     /// The details of ended inquiries.
     pub ended: EndedInquiries,
     pub(crate) plan_facts: FactsOfPlans,
+    pub(crate) final_figures: FinalFigures,
     /// Responses that are slow to compute and may be slightly out of date.
     pub(crate) recent: Recent,
     /// The names of steps, for use in event streams.
@@ -60,6 +62,15 @@ impl FactsOfPlans {
 
     pub(crate) fn keep(&self, id: &InquiryId, facts: &Arc<PlanFacts>) {
         self.0.put(id.clone(), facts.clone(), id.len() + facts.bytes());
+    }
+}
+
+/// The figures of the findings of ended inquiries, by id.
+pub(crate) struct FinalFigures(pub(crate) SizedCache<InquiryId, Arc<Figures>>);
+
+impl Default for FinalFigures {
+    fn default() -> Self {
+        Self(SizedCache::new(MAX_KEPT))
     }
 }
 

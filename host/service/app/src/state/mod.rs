@@ -10,6 +10,7 @@ pub(crate) mod declared;
 mod plan_facts;
 mod previews;
 mod uplink;
+mod watch_locks;
 
 use std::sync::Arc;
 
@@ -39,6 +40,7 @@ pub(crate) use plan_facts::PlanFacts;
 pub(crate) use previews::Previews;
 pub use uplink::LinkState;
 pub(crate) use uplink::Uplink;
+use watch_locks::WatchLocks;
 
 /// The parts of a running host. Requests and duties share it behind an [`Arc`].
 pub struct App {
@@ -65,6 +67,7 @@ pub struct App {
     /// Responses that are reused.
     pub caches: Caches,
     pub(crate) declared: Declared,
+    pub(crate) watch_locks: WatchLocks,
     pub(crate) uplink: Uplink,
     /// Lets one backup run at a time.
     pub backups: Backups,

@@ -1,9 +1,11 @@
 //! What lists need from the plan of a watch.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::subject::Instruments as _;
+use inquisitor_model::watch_labels::WatchLabels;
 use inquisitor_values::{InstrumentId, Timestamp};
 
 /// The bytes of a map's entry, or of an empty value, beside its texts.
@@ -13,6 +15,7 @@ const OVERHEAD: usize = 96;
 pub(crate) struct PlanFacts {
     /// The name of each instrument, by id.
     pub(crate) names: BTreeMap<String, String>,
+    pub(crate) labels: Arc<WatchLabels>,
     pub(crate) has_receivers: bool,
     pub(crate) calibrations_due: Vec<(InstrumentId, Timestamp)>,
 }
@@ -21,6 +24,7 @@ impl PlanFacts {
     pub(crate) fn of(plan: &Plan) -> Self {
         Self {
             names: plan.instruments.keys().map(|id| (id.to_string(), plan.name_of(id).to_owned())).collect(),
+            labels: Arc::new(WatchLabels::of(plan)),
             has_receivers: !plan.receivers().is_empty() || !plan.notify.is_empty(),
             calibrations_due: plan.calibrations_due(),
         }
@@ -34,6 +38,6 @@ impl PlanFacts {
     /// Estimates the memory that the facts take.
     pub(crate) fn bytes(&self) -> usize {
         let names: usize = self.names.iter().map(|(id, name)| OVERHEAD + id.len() + name.len()).sum();
-        names + OVERHEAD * (1 + self.calibrations_due.len())
+        names + self.labels.bytes() + OVERHEAD * (1 + self.calibrations_due.len())
     }
 }

@@ -13,6 +13,7 @@ use inquisitor_api_types::alarms::Alarm;
 use inquisitor_app::queries::board::{
     self, Board, GAUGES_ON_A_PAGE, Gauge, Group, Order, STUCK_AFTER, StateCounts,
 };
+use inquisitor_app::queries::labels;
 use inquisitor_app::queries::outages::{self, OutageView};
 use inquisitor_app::queries::search::Search;
 use inquisitor_app::queries::{alarms, manifests, procedures, receivers, storage, watches};
@@ -81,7 +82,7 @@ pub(super) async fn page(Caller(app, principal): Caller, frame: Frame, form: For
         return Ok(Redirect::to("/plugins").into_response());
     }
     let page = form.get("page").parse::<u16>().unwrap_or(1).max(1);
-    let narrowing = Narrowing::of(&form, &watches::seen(&app, &principal).await?);
+    let narrowing = Narrowing::of(&form, &watches::seen(&app, &principal).await?)?;
     let board = board::board(&app, &principal, &narrowing.search, narrowing.order(&ORDERS), page - 1).await?;
     let pages = board.found.div_ceil(GAUGES_ON_A_PAGE).max(1);
     if usize::from(page) > pages {
@@ -105,6 +106,7 @@ async fn matters(
 ) -> Result<Vec<Matter>> {
     let mut unsettled = alarms::unsettled(app, principal, None).await?;
     unsettled.retain(|stored| search.has_watch(&stored.manifest_id));
+    let unsettled = labels::retain_alarms(app, &search.labels, unsettled).await?;
     let outages = outages::among(app, principal, &unsettled).await?;
     let (open, closed) =
         unsettled.split_at(unsettled.partition_point(|stored| stored.alarm.closing.is_none()));

@@ -62,7 +62,7 @@ fn has_ended(watch: &Summary) -> bool {
 
 pub(super) async fn list(Caller(app, principal): Caller, frame: Frame, form: Form) -> Result<Response> {
     let running = watches::seen(&app, &principal).await?;
-    let mut narrowing = Narrowing::of(&form, &running);
+    let mut narrowing = Narrowing::of(&form, &running)?;
     let found = reviews::list(&app, &principal, &narrowing.search, MAX_SIGNED).await?;
     for watch in found.watches {
         if narrowing.watches.iter().all(|(id, _)| *id != watch.manifest_id) {

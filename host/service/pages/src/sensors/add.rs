@@ -31,7 +31,7 @@ use super::modbus;
 use super::rebase::rebase;
 use super::told::Told;
 use super::value::{Picked, timing};
-use super::{contact, limits, rule};
+use super::{contact, labels, limits, rule};
 use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::{Frame, link, render};
 use crate::setup::{self, Document, Readers, Sensor, Watch};
@@ -330,7 +330,10 @@ pub(crate) async fn finish(
     }
     let old = draft.replaces.as_ref().map(|name| document.sensor(name).ok_or_else(expired)).transpose()?;
     let mut sensor = timing::connected(&draft, &picked, &document);
-    set(&mut sensor.instrument, "name", old.as_ref().and_then(|old| old.instrument.get("name").cloned()));
+    for kept in ["name", "labels"] {
+        set(&mut sensor.instrument, kept, old.as_ref().and_then(|old| old.instrument.get(kept).cloned()));
+    }
+    labels::suggest(old.as_ref(), &document, &mut form);
     let all = Vec::from_iter(document.sensors());
     let further = old.as_ref().map(|old| device::further_values(&all, old)).unwrap_or_default();
     let mut fields = Vec::new();
@@ -366,6 +369,7 @@ pub(crate) async fn finish(
     timing::suggest_silence(&[&picked], &draft, similar.as_ref(), frame.now, &mut form);
     let mut groups = vec![Group::open("Sensor", fields)];
     groups.extend(limits::groups(&sensor, is_contact, old.is_none() && picked.fits_presets()));
+    groups.push(labels::group());
     let make = |form: &Form| {
         let mut sensor = sensor.clone();
         picked.with_chosen_ids(&picked, form).apply(&mut sensor, form)?;
@@ -395,7 +399,8 @@ pub(crate) async fn finish(
         if old.is_none() {
             check_name(&document, &id)?;
         }
-        let sensor = make(&form)?;
+        let mut sensor = make(&form)?;
+        labels::apply(&mut sensor, &mut document, &form)?;
         timing::check(&picked, &sensor)?;
         put_checked(&mut document, &id, sensor.clone())?;
         if let Some(old) = old.as_ref().filter(|_| form.filled(WHOLE_DEVICES).is_some()) {

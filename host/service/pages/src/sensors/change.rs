@@ -16,7 +16,7 @@ use inquisitor_server::problem::{HttpError, Result};
 use super::json::{set, text};
 use super::rebase::rebase;
 use super::told::Told;
-use super::{limits, rule, unread};
+use super::{labels, limits, rule, unread};
 use crate::form::{Field, Form, FormPage, Group, Kind};
 use crate::frame::{Frame, link};
 use crate::setup::{self, Document, Sensor, Watch};
@@ -53,6 +53,7 @@ pub(crate) async fn edit(
     rebase(&app, &principal, (&watch, &told), Some(&name), &mut form).await?;
     limits::suggest(&sensor, &mut form);
     form.suggest("name", sensor.name());
+    labels::suggest(Some(&sensor), &document, &mut form);
     let is_contact = sensor.contact().is_some();
     let limits_unit = if is_contact {
         String::new()
@@ -75,6 +76,7 @@ pub(crate) async fn edit(
         0,
         Group::open("Sensor", [Field::new("name", "Name", "The sensor keeps its record under a new name")]),
     );
+    page.groups.push(labels::group());
     let offer = samples::unread(&app, &watch.inquiry, &name).await?;
     if let Some(offer) = &offer {
         page.groups.push(Group::open("Messages", [unread::field(offer)]));
@@ -92,6 +94,7 @@ pub(crate) async fn edit(
         }
         unread::apply(offer.as_ref(), &mut sensor, &form)?;
         limits::apply(&mut sensor, &form)?;
+        labels::apply(&mut sensor, &mut document, &form)?;
         document.put(&name, sensor);
         told.apply(&mut document, &form)?;
         Ok(page_of(&setup::save(&app, &principal, tenant, &document, Some(&watch)).await?, &name))

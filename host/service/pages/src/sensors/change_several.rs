@@ -1,4 +1,4 @@
-//! The form that changes the limits or the receivers of several sensors at once.
+//! The form that changes the limits, the labels or the receivers of several sensors at once.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,8 +9,8 @@ use inquisitor_server::api::auth::Caller;
 use inquisitor_server::problem::{HttpError, Result};
 
 use super::json::text;
-use super::limits;
 use super::told::Told;
+use super::{labels, limits};
 use crate::form::{Field, Form, FormPage, Group};
 use crate::frame::Frame;
 use crate::setup::{self, Document, Sensor, Watch};
@@ -72,6 +72,10 @@ pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, mut form:
         ),
         groups: vec![
             Group::open("Limits", FIELDS.map(|(name, label)| Field::new(name, label, hint(name)))),
+            Group::open(
+                "Labels",
+                [Field::new("labels", "Labels to add or change", "Such as room=kitchen, floor=2")],
+            ),
             Group::open("Who is told, for all sensors of these watches", told.optional_fields()),
         ],
         button: "Save",
@@ -125,6 +129,7 @@ fn change(document: &mut Document, mut sensor: Sensor, form: &Form) -> Result<()
         return Err(wrong("it has several calibrations, so `due` is edited as text"));
     }
     limits::apply(&mut sensor, &own).map_err(|error| wrong(error.detail()))?;
+    labels::add(&mut sensor, form)?;
     document.put(&text(&sensor.instrument["id"]), sensor);
     Ok(())
 }

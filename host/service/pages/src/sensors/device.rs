@@ -27,7 +27,9 @@ pub(super) fn quantity(sensor: &Sensor) -> Option<&Value> {
 /// Returns a place with another probe. The place keeps its name and its limits.
 pub(super) fn with_probe(place: &Sensor, probe: &Sensor) -> Sensor {
     let mut sensor = Sensor { instrument: probe.instrument.clone(), requirement: place.requirement.clone() };
-    set(&mut sensor.instrument, "name", place.instrument.get("name").cloned());
+    for kept in ["name", "labels"] {
+        set(&mut sensor.instrument, kept, place.instrument.get(kept).cloned());
+    }
     // A probe that sends every hour would seem silent at a place that expects a message every minute.
     for name in ["max_gap", "max_loss"] {
         set(&mut sensor.requirement, name, probe.requirement.get(name).cloned());

@@ -89,7 +89,7 @@ pub(super) fn told(plan: &Plan) -> Vec<String> {
 
 pub(crate) async fn page(Caller(app, principal): Caller, frame: Frame, form: Form) -> Result<Response> {
     let running = watches::seen(&app, &principal).await?;
-    let mut narrowing = Narrowing::of(&form, &running);
+    let mut narrowing = Narrowing::of(&form, &running)?;
     if narrowing.sort.is_empty() {
         "watch".clone_into(&mut narrowing.sort);
     }

@@ -14,6 +14,7 @@ mod device;
 mod drivers;
 mod grants;
 mod json;
+mod labels;
 mod limits;
 pub(super) mod list;
 mod listing;

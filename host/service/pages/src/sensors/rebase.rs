@@ -6,8 +6,8 @@ use inquisitor_app::queries::inquiries;
 use inquisitor_server::problem::{HttpError, Result};
 use inquisitor_values::InquiryId;
 
-use super::limits;
 use super::told::Told;
+use super::{labels, limits};
 use crate::form::Form;
 use crate::setup::{Document, Watch};
 
@@ -33,7 +33,9 @@ pub(super) async fn rebase(
     let shown = |document: &Document| {
         let mut shown = Form::default();
         told.suggest(document, &mut shown);
-        if let Some(sensor) = sensor.and_then(|name| document.sensor(name)) {
+        let sensor = sensor.and_then(|name| document.sensor(name));
+        labels::suggest(sensor.as_ref(), document, &mut shown);
+        if let Some(sensor) = sensor {
             limits::suggest(&sensor, &mut shown);
             shown.suggest("name", sensor.name());
         }

@@ -62,6 +62,7 @@ impl Document {
         if instruments.is_empty()
             || instruments.len() != requirements.len()
             || !requirements.iter().all(is_own)
+            || instruments.iter().any(|instrument| instrument.get("targets").is_some())
             || document.sensors().count() != instruments.len()
             || ["substrate", "protocol"].iter().any(|shared| document.0.get(shared).is_some())
         {
@@ -95,6 +96,14 @@ impl Document {
 
     pub(crate) fn site(&self) -> Option<&str> {
         self.0["site"].as_str()
+    }
+
+    pub(crate) fn labels(&self) -> &Value {
+        &self.0["labels"]
+    }
+
+    pub(crate) fn fields_mut(&mut self) -> &mut Value {
+        &mut self.0
     }
 
     pub(crate) fn time_zone(&self) -> &str {

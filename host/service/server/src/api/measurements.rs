@@ -35,9 +35,8 @@ struct MeasurementsQuery {
 /// Get the measurements of a tenant's inquiries, for Prometheus.
 ///
 /// The response is in Prometheus' text format 0.0.4. For each manifest, it covers the running inquiry, or
-/// else the last inquiry. It contains the estimates with their uncertainties, the requirements, the verdict,
-/// and each instrument's last value and agreement. The host caches the response for a second, or for twenty
-/// times as long as it took to compute.
+/// else the last inquiry. It contains the present value of each sensor, the health of each instrument, the
+/// requirements, the estimates and the verdict.
 #[utoipa::path(
     get,
     path = "/v1/metrics",
@@ -55,7 +54,7 @@ async fn show(Caller(app, principal): Caller, Query(query): Query<MeasurementsQu
 
 /// Read the stored readings of a tenant's watches, by Prometheus' remote read.
 ///
-/// The series are those of `inquisitor_reading` in `/v1/metrics`. A query with too many samples is refused.
+/// The series are those of `inquisitor_reading` and `inquisitor_reading_total` in `/v1/metrics`. A query with too many samples is refused.
 #[utoipa::path(
     post,
     path = "/v1/prometheus/read",

@@ -176,7 +176,11 @@ impl Document {
             }
         }
         // utoipa's document can always be written as JSON; a test checks that.
-        let text = description.to_json().unwrap_or_default();
+        let mut json = serde_json::to_value(description).unwrap_or_default();
+        for (name, schema) in inquisitor_manifest::embedded_schemas("#/components/schemas/Manifest") {
+            json["components"]["schemas"][format!("Manifest{name}")] = schema;
+        }
+        let text = json.to_string();
         let mut encoder = GzEncoder::new(Vec::new(), flate2::Compression::default());
         let gzip = encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish()).ok().map(Bytes::from);
         Self { gzip, tag: hex::encode(Sha256::digest(&text)), bytes: Bytes::from(text) }

@@ -49,6 +49,8 @@ pub(crate) const COMPARE: &str = "/cluster/compare";
 pub(crate) const CAN_LEAD: &str = "/cluster/can-lead";
 /// Asks the leader for the present finding of an inquiry. Older releases (up to data format 9) refuse this request.
 pub(crate) const PRESENT: &str = "/inquiry/present";
+/// Asks the leader for the present values of a tenant's watches.
+pub(crate) const PRESENT_VALUES: &str = "/watches/values";
 /// The path of the leader's request to run an attempt at a step. The response is the stream that
 /// [`inquisitor_leases::stream`] describes.
 pub(crate) const STEP_RUN: &str = "/step/run";
@@ -87,7 +89,9 @@ const MAX_APPEND_BYTES: u64 = 2 * MAX_COMMAND_BYTES as u64 + FRAME_BYTES;
 pub(crate) fn max_body_bytes(path: &str) -> Option<u64> {
     match path {
         HELLO | JOIN | ELECT | VOTE | PRE_VOTE | READ_INDEX | CHANGE_MEMBERS | SWITCH_FORMAT | STEP_RUN
-        | STEP_OFFER | STEP_PORTS | BACKFILL | CLOCK | CAN_LEAD | PRESENT | COMPARE => Some(FRAME_BYTES),
+        | STEP_OFFER | STEP_PORTS | BACKFILL | CLOCK | CAN_LEAD | PRESENT | PRESENT_VALUES | COMPARE => {
+            Some(FRAME_BYTES)
+        }
         APPEND => Some(MAX_APPEND_BYTES),
         PROPOSE => Some((MAX_PROPOSE_BYTES + MAX_COMMAND_BYTES) as u64 + FRAME_BYTES),
         // Leave room for the snapshot's metadata, which list every member.

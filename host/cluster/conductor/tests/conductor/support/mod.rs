@@ -43,6 +43,10 @@ pub fn plan(name: &str, steps: usize) -> Plan {
     };
     Plan {
         names: Default::default(),
+        labels: Default::default(),
+        instrument_labels: Default::default(),
+        counters: Default::default(),
+        lacking_parameters: Default::default(),
         manifest_id: "cold-chain".into(),
         name: name.into(),
         manifest_digest: "ab".repeat(32),

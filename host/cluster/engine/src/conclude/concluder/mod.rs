@@ -29,6 +29,7 @@ use crate::commit::{commit, load};
 use crate::error::EngineError;
 use crate::judge::{Judge, behind};
 use crate::overload::Overload;
+use crate::present_values;
 use crate::records::{OnceRecorded, readings_memory};
 use crate::series::spans::{Calendars, OpenPeriods};
 use crate::signals::{Signals, Stop};
@@ -52,6 +53,7 @@ pub(crate) struct Concluder {
     pub(crate) clock: Clock,
     pub(crate) vitals: Arc<Vitals>,
     pub(crate) overload: Overload,
+    pub(crate) present_values: Arc<present_values::Table>,
     calendars: Calendars,
 }
 
@@ -89,6 +91,7 @@ impl Concluder {
             clock,
             vitals: Arc::default(),
             overload: Overload::default(),
+            present_values: Arc::default(),
             calendars: Calendars::default(),
         }
     }

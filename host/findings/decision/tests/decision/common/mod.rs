@@ -40,6 +40,10 @@ pub fn plan(instruments: &[&str]) -> Plan {
     };
     Plan {
         names: Default::default(),
+        labels: Default::default(),
+        instrument_labels: Default::default(),
+        counters: Default::default(),
+        lacking_parameters: Default::default(),
         manifest_id: "test".to_owned(),
         name: "Test".to_owned(),
         manifest_digest: "0".repeat(64),
@@ -166,6 +170,7 @@ pub fn expression(text: &str) -> Axiom {
 /// temperature stays within its limit.
 pub fn storage(of: Subject) -> Requirement {
     Requirement {
+        targets: Default::default(),
         id: format!("{of:?}"),
         quantity: "temperature".to_owned(),
         unit: Some("Cel".to_owned()),

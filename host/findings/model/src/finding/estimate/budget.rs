@@ -1,9 +1,12 @@
 //! The lines of an uncertainty budget.
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::detail::Detail;
 
 /// One line of an uncertainty budget.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct BudgetLine {
     /// What causes the uncertainty.
     pub source: String,
@@ -13,6 +16,7 @@ pub struct BudgetLine {
         deserialize_with = "crate::detail::or_default",
         skip_serializing_if = "Option::is_none"
     )]
+    #[schema(value_type = Option<Detail>)]
     pub source_detail: Option<BudgetSource>,
     /// How this component was evaluated: Type A or Type B.
     pub evaluation: Source,
@@ -76,7 +80,8 @@ pub enum BudgetSource {
 }
 
 /// How a component of uncertainty was evaluated (GUM 2.3.2, 2.3.3).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = FindingSource)]
 pub enum Source {
     /// Type A: by the statistics of readings.
     #[serde(rename = "A")]

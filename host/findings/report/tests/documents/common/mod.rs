@@ -137,6 +137,10 @@ fn plan(name: &str, instruments: &[&str]) -> Plan {
     };
     Plan {
         names: Default::default(),
+        labels: Default::default(),
+        instrument_labels: Default::default(),
+        counters: Default::default(),
+        lacking_parameters: Default::default(),
         manifest_id: "shipment".into(),
         name: name.into(),
         manifest_digest: "cd".repeat(32),
@@ -237,6 +241,7 @@ fn shipment_plan() -> Plan {
         },
     ];
     plan.requirements = vec![Requirement {
+        targets: Default::default(),
         id: "storage".into(),
         quantity: "temperature".into(),
         unit: Some("Cel".into()),

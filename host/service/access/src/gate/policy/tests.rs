@@ -40,6 +40,10 @@ fn plan() -> Plan {
     };
     Plan {
         names: Default::default(),
+        labels: Default::default(),
+        instrument_labels: Default::default(),
+        counters: Default::default(),
+        lacking_parameters: Default::default(),
         manifest_id: "cold-chain".into(),
         name: "Cold chain".into(),
         manifest_digest: "cd".repeat(32),

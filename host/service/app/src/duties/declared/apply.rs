@@ -1,11 +1,13 @@
 //! Submits and cancels the inquiries of declared files. These actions need no API key, but the tenant's
 //! policy still applies.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::{Action, Principal};
+use inquisitor_api_types::violation::Violation;
 use inquisitor_declared::{DECLARED, Wanted};
 use inquisitor_policy::Origin;
 use inquisitor_values::{InquiryId, TenantName};
@@ -25,8 +27,8 @@ pub(super) enum SubmitResult {
     /// The file's text has changed since the reconciler decided to submit it, or the plugins that the file
     /// uses have been removed.
     Changed,
-    /// The submission is not allowed. A retry is useless until the text, the tenants or the plugins change.
-    Refused(String),
+    /// The submission is not allowed. A retry is useless until something changes. `rules` are those that it violates.
+    Refused { message: String, rules: BTreeSet<String> },
     /// The submission failed, but may succeed later.
     NotNow(String),
 }
@@ -63,10 +65,35 @@ pub(super) async fn submit(
         Ok(Submitted::Created(inquiry, _)) => {
             SubmitResult::Submitted { inquiry: InquiryId::new(inquiry.id), earlier: false }
         }
-        Ok(Submitted::Earlier(inquiry)) => SubmitResult::Submitted { inquiry, earlier: true },
+        Ok(Submitted::Earlier(inquiry) | Submitted::Unchanged(inquiry)) => {
+            SubmitResult::Submitted { inquiry, earlier: true }
+        }
         Err(error) if may_pass(&error) => SubmitResult::NotNow(error.detail_with_remedies()),
-        Err(error) => SubmitResult::Refused(error.detail_with_remedies()),
+        Err(error) => {
+            let rules = match &error {
+                AppError::Forbidden { obstacles, .. } => rules_of(&obstacles.violations),
+                _ => BTreeSet::new(),
+            };
+            SubmitResult::Refused { message: error.detail_with_remedies(), rules }
+        }
     }
+}
+
+/// Returns the rules that a file's submission would violate now. Unlike a refused submission, this leaves no entry in the
+/// ledger.
+pub(super) async fn violated_rules(
+    app: &Arc<App>,
+    principal: &Principal,
+    directory: &Path,
+    file: &str,
+) -> Option<BTreeSet<String>> {
+    let Content::Bytes(text) = scan::read(directory, file).await else { return None };
+    let validation = validate(app, principal, file, text.into()).await.ok()?;
+    Some(rules_of(&admission::report(app, principal, validation).await.ok()?.violations))
+}
+
+fn rules_of(violations: &[Violation]) -> BTreeSet<String> {
+    violations.iter().map(|violation| violation.rule.clone()).collect()
 }
 
 /// Returns whether the error is temporary: the same submission may succeed later without any change to the

@@ -11,9 +11,9 @@ use std::io::{ErrorKind, Read as _};
 use std::path::Path;
 
 use inquisitor_folder::{Error, Folder};
-use inquisitor_manifest::MAX_MANIFEST_BYTES;
+use inquisitor_manifest::{MAX_MANIFEST_BYTES, inline_targets};
 use inquisitor_os::file::{Identity, identity};
-use inquisitor_os::text::to_utf8;
+use inquisitor_os::text::{decode, to_utf8};
 
 /// The maximum number of files that are examined. Further files are only counted.
 pub(super) const MAX_FILES: usize = 1000;
@@ -73,9 +73,26 @@ pub(super) fn is_manifest(name: &str) -> bool {
         })
 }
 
+/// Reads a manifest, with the rows of its files of targets.
+pub(super) fn read(directory: &Path, name: &str) -> Content {
+    let content = read_file(directory, name);
+    let Content::Bytes(bytes) = &content else { return content };
+    let read_targets = |path: &str| match read_file(directory, path) {
+        Content::Bytes(bytes) if bytes.len() > MAX_MANIFEST_BYTES => Err("it is too large".to_owned()),
+        Content::Bytes(bytes) => decode(bytes).map_err(|error| error.to_string()),
+        Content::Gone => Err("it is not in the directory".to_owned()),
+        Content::Unusable(why) => Err(why),
+    };
+    match inline_targets(std::str::from_utf8(bytes).unwrap_or_default(), read_targets) {
+        Ok(None) => content,
+        Ok(Some(text)) => Content::Bytes(text.into_bytes()),
+        Err(message) => Content::Unusable(message),
+    }
+}
+
 /// Reads a file of the directory, and converts UTF-16. Reads at most one byte more than the size limit of a manifest, so
 /// that an oversized file can be detected.
-pub(super) fn read(directory: &Path, name: &str) -> Content {
+fn read_file(directory: &Path, name: &str) -> Content {
     let file = match Folder::open(directory).and_then(|folder| folder.file(Path::new(name))) {
         Ok(file) => file,
         // Treat a dangling link as an unusable file. If it counted as a removed file, its inquiry would be

@@ -92,17 +92,20 @@ struct Reconciler {
     history: History,
     /// Files whose submission was refused, usually by a policy.
     refused: BTreeMap<String, Refused>,
+    /// When the refused files are looked at again.
+    next_review: Instant,
     holds: BTreeMap<String, Hold>,
     /// What was last logged about each file.
     logged: BTreeMap<String, String>,
     unsettled: bool,
 }
 
-/// A version of a file whose submission was refused. The submission is not retried until the file's text or
-/// the registry of tenants, keys and plugins changes.
+/// A version of a file whose submission was refused. The submission is not retried until the file's text, the registry of
+/// tenants, keys and plugins, or the rules that the file violates change.
 struct Refused {
     digest: String,
     registry: u64,
+    rules: BTreeSet<String>,
     message: String,
 }
 
@@ -127,6 +130,7 @@ impl Reconciler {
             checks: BTreeMap::new(),
             history: History::default(),
             refused: BTreeMap::new(),
+            next_review: Instant::now(),
             holds: BTreeMap::new(),
             logged: BTreeMap::new(),
             unsettled: false,
@@ -158,6 +162,7 @@ impl Reconciler {
                     Ok(()) = loaded_plugins.changed() => break,
                     () = tokio::time::sleep_until(next) => break,
                     _ = tick.tick() => {
+                        self.review_refusals().await;
                         if self.unsettled || applied.has_changed().unwrap_or(false) {
                             applied.borrow_and_update();
                             self.reconcile().await;
@@ -180,6 +185,25 @@ impl Reconciler {
         let found = scan(&self.app, &self.directory, &self.checks).await;
         self.take_in(found);
         self.reconcile().await;
+    }
+
+    /// Lifts the refusals whose cause may be gone, because a receiver, a site, a secret or a file exists now.
+    async fn review_refusals(&mut self) {
+        const REST_FACTOR: u32 = 20;
+        let began = Instant::now();
+        if began < self.next_review {
+            return;
+        }
+        let mut lifted = Vec::new();
+        for (file, refused) in self.refused.iter().filter(|(_, refused)| !refused.rules.is_empty()) {
+            let rules = apply::violated_rules(&self.app, &principal(), &self.directory, file).await;
+            if rules.is_some_and(|rules| rules != refused.rules) {
+                lifted.push(file.clone());
+            }
+        }
+        self.refused.retain(|file, _| !lifted.contains(file));
+        self.unsettled |= !lifted.is_empty();
+        self.next_review = began + began.elapsed() * REST_FACTOR;
     }
 
     fn take_in(&mut self, found: Result<Scan, String>) {
@@ -364,9 +388,9 @@ impl Reconciler {
                 }
                 self.wake.notify_one();
             }
-            SubmitResult::Refused(message) => {
+            SubmitResult::Refused { message, rules } => {
                 let registry = self.app.conductor.registry().version;
-                let refused = Refused { digest: wanted.digest.clone(), registry, message };
+                let refused = Refused { digest: wanted.digest.clone(), registry, rules, message };
                 self.refused.insert(file.to_owned(), refused);
             }
             SubmitResult::NotNow(message) => self.hold(file, message),

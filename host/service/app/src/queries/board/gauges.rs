@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use inquisitor_conductor::Summary;
 use inquisitor_decision::numbers::Numbers;
+use inquisitor_journal::present_values::{SeriesValue, ShownValue, WatchValues};
 use inquisitor_model::contact::ContactWords;
 use inquisitor_model::finding::{
     Finding, InstrumentSummary, Remark, RequirementFinding, Spot, State, SubjectFinding,
@@ -71,11 +72,25 @@ pub struct Gauge {
     pub course: Vec<Spot>,
 }
 
+/// The present values of the channels, by instrument. A finding has only one last reading of each instrument and quantity.
+pub(super) type Channels = HashMap<String, Vec<SeriesValue>>;
+
+pub(super) fn channels(values: &WatchValues) -> Channels {
+    let mut all = Channels::new();
+    for instrument in &values.instruments {
+        for series in instrument.series.iter().filter(|series| series.subject != instrument.id.as_str()) {
+            all.entry(instrument.id.to_string()).or_default().push(series.clone());
+        }
+    }
+    all
+}
+
 /// Returns a gauge for each subject of each requirement, followed by a gauge for each other numeric value
 /// that an instrument reports. `open` has the requirement and the subject of each open alarm.
 pub(super) fn of(
     inquiry: &Arc<Summary>,
     finding: &Finding,
+    channels: &Channels,
     open: &BTreeSet<(String, SubjectName)>,
     drawn: Timestamp,
     now: Timestamp,
@@ -107,32 +122,59 @@ pub(super) fn of(
             .latest
             .iter()
             .filter(|latest| !watched.contains(&(instrument.instrument.as_str(), &latest.quantity)));
-        gauges.extend(others.map(|latest| Gauge {
-            inquiry: inquiry.clone(),
-            subject: instrument.instrument.as_str().into(),
-            instrument: instrument.instrument.clone(),
-            name: instrument.instrument.clone(),
-            inputs: Vec::new(),
-            quantity: latest.quantity.clone(),
-            requirement: None,
-            state: if is_silent { Some(State::NoData) } else { None },
-            notes: if is_unwatched { vec!["No requirement covers it".to_owned()] } else { Vec::new() },
-            is_outdated: false,
-            is_simulated: false,
-            is_paused: false,
-            value: latest.usable.map(|spot| {
-                (reading_in_words(finding, &latest.quantity, spot.value), format::unit(&latest.unit))
-            }),
-            number: latest.usable.map(|spot| spot.value),
-            read: latest.usable.map(|spot| spot.time),
-            limits: None,
-            unit: latest.unit.clone(),
-            min: None,
-            max: None,
-            max_gap: None,
-            holds: false,
-            course: Vec::new(),
-        }));
+        let unjudged =
+            |subject: &str, quantity: &str, unit: &str, spot: Option<Spot>, is_silent: bool| Gauge {
+                inquiry: inquiry.clone(),
+                subject: subject.into(),
+                instrument: instrument.instrument.clone(),
+                name: subject.to_owned(),
+                inputs: Vec::new(),
+                quantity: quantity.to_owned(),
+                requirement: None,
+                state: if is_silent { Some(State::NoData) } else { None },
+                notes: if is_unwatched { vec!["No requirement covers it".to_owned()] } else { Vec::new() },
+                is_outdated: false,
+                is_simulated: false,
+                is_paused: false,
+                value: spot.map(|spot| (reading_in_words(finding, quantity, spot.value), format::unit(unit))),
+                number: spot.map(|spot| spot.value),
+                read: spot.map(|spot| spot.time),
+                limits: None,
+                unit: unit.to_owned(),
+                min: None,
+                max: None,
+                max_gap: None,
+                holds: false,
+                course: Vec::new(),
+            };
+        for latest in others {
+            let own = channels.get(&instrument.instrument).into_iter().flatten();
+            let own = Vec::from_iter(own.filter(|series| series.quantity == latest.quantity));
+            if own.is_empty() {
+                gauges.push(unjudged(
+                    &instrument.instrument,
+                    &latest.quantity,
+                    &latest.unit,
+                    latest.usable,
+                    is_silent,
+                ));
+            }
+            for series in own {
+                let spot = match series.value {
+                    Some(ShownValue::Gauge(value) | ShownValue::Counter(value)) => {
+                        Some(Spot { time: series.date, value })
+                    }
+                    Some(ShownValue::Text(_)) | None => None,
+                };
+                gauges.push(unjudged(
+                    &series.subject,
+                    &series.quantity,
+                    &series.unit,
+                    spot,
+                    !series.is_fresh,
+                ));
+            }
+        }
     }
     let simulated: HashSet<&String> = finding.simulated_instruments().iter().collect();
     for gauge in &mut gauges {

@@ -14,8 +14,8 @@ use inquisitor_values::json::Json as _;
 use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 
 use super::gauges::{self, Gauge};
-use crate::queries::inquiries;
-use crate::queries::plan;
+use crate::queries::present_values::{self, ValuesByWatch};
+use crate::queries::{inquiries, plan};
 use crate::state::{App, off_thread};
 
 /// A list of more watches than this begins with their stored findings.
@@ -35,23 +35,29 @@ pub struct Latest {
 
 /// Returns the gauges of an inquiry's present finding, or `None` if it has no finding.
 pub async fn present(app: &App, inquiry: Arc<Summary>) -> Result<Option<Latest>> {
+    let values = present_values::of_watches(app, std::slice::from_ref(&inquiry)).await;
+    computed(app, inquiry, &values).await
+}
+
+async fn computed(app: &App, inquiry: Arc<Summary>, values: &ValuesByWatch) -> Result<Option<Latest>> {
     let Some(finding) = inquiries::latest_finding(app, &inquiry.id).await? else { return Ok(None) };
-    of_finding(app, inquiry, finding).await.map(Some)
+    of_finding(app, inquiry, finding, values).await.map(Some)
 }
 
 /// Like [`present`], without asking the watch to compute a finding. A watch stores its finding whenever a state changes, so
 /// only the values are old.
-async fn stored(app: &App, inquiry: Arc<Summary>) -> Result<Option<Latest>> {
+async fn stored(app: &App, inquiry: Arc<Summary>, values: &ValuesByWatch) -> Result<Option<Latest>> {
     let Some(mut finding) = app.conductor.finding(&inquiry.id).await? else { return Ok(None) };
     finding.at = Timestamp::now().min(finding.at + LONGEST_UNSTORED);
-    of_finding(app, inquiry, finding).await.map(Some)
+    of_finding(app, inquiry, finding, values).await.map(Some)
 }
 
 /// Reads many inquiries, in their order. Pass the gauges that are shown to [`refresh`].
 pub(in crate::queries) async fn of_all(app: &App, all: &[Arc<Summary>]) -> Result<Vec<Option<Latest>>> {
     let is_few = all.len() <= MAX_PRESENT;
+    let values = &present_values::of_watches(app, all).await;
     let read = stream::iter(all.to_vec()).map(|inquiry| async move {
-        if is_few { present(app, inquiry).await } else { stored(app, inquiry).await }
+        if is_few { computed(app, inquiry, values).await } else { stored(app, inquiry, values).await }
     });
     read.buffered(AT_ONCE).try_collect().await
 }
@@ -80,7 +86,13 @@ fn identity(gauge: &Gauge) -> (InquiryId, String, String, Option<String>) {
     (gauge.inquiry.id.clone(), gauge.subject.to_string(), gauge.quantity.clone(), gauge.requirement.clone())
 }
 
-async fn of_finding(app: &App, inquiry: Arc<Summary>, stored: StoredFinding) -> Result<Latest> {
+async fn of_finding(
+    app: &App,
+    inquiry: Arc<Summary>,
+    stored: StoredFinding,
+    values: &ValuesByWatch,
+) -> Result<Latest> {
+    let channels = values.get(&inquiry.watch()).map(gauges::channels).unwrap_or_default();
     let standings = app.conductor.watch(&inquiry.id, Timestamp::MAX).await?.standings;
     let open: BTreeSet<_> = standings
         .into_iter()
@@ -91,7 +103,7 @@ async fn of_finding(app: &App, inquiry: Arc<Summary>, stored: StoredFinding) -> 
     let read = off_thread(move || {
         let mut finding = Finding::from_json(&stored.json)?;
         finding.silent = overdue(&finding, inquiry.submitted, Timestamp::now());
-        let mut gauges = gauges::of(&inquiry, &finding, &open, stored.at, Timestamp::now());
+        let mut gauges = gauges::of(&inquiry, &finding, &channels, &open, stored.at, Timestamp::now());
         for gauge in &mut gauges {
             gauge.name = planned.name_of(&gauge.subject);
         }
@@ -112,7 +124,7 @@ pub fn overdue(finding: &Finding, submitted: Timestamp, now: Timestamp) -> Vec<S
 }
 
 /// Returns the shortest `max_gap` that any requirement gives each instrument.
-pub(in crate::queries) fn shortest_gaps(finding: &Finding) -> BTreeMap<&str, TimeSpan> {
+fn shortest_gaps(finding: &Finding) -> BTreeMap<&str, TimeSpan> {
     let mut shortest_gaps: BTreeMap<&str, TimeSpan> = BTreeMap::new();
     for record in finding.requirements.iter().flat_map(|asked| &asked.records) {
         if let Some(max_gap) = record.max_gap {

@@ -21,11 +21,11 @@ use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
 pub use self::gauges::Gauge;
 pub use self::groups::{GAUGES_ON_A_PAGE, Group, Order, StateCounts};
 pub use self::latest::{Latest, overdue, present};
-pub(super) use self::latest::{of_all, refresh, shortest_gaps};
+pub(super) use self::latest::{of_all, refresh};
 pub(crate) use self::waiting::Waiting;
 use super::plan;
 use super::search::Search;
-use super::{inquiries, recent};
+use super::{inquiries, labels, recent};
 use crate::state::App;
 
 /// How long an inquiry may make no progress before it counts as stuck.
@@ -77,8 +77,15 @@ pub async fn board(
 }
 
 async fn read(app: &App, principal: &Principal, search: &Search, order: Order, page: usize) -> Result<Board> {
-    let (mut running, is_cut) = inquiries::running(app, principal.filter()).await?;
-    running.retain(|inquiry| search.has_watch(&inquiry.manifest_id));
+    let (all, is_cut) = inquiries::running(app, principal.filter()).await?;
+    let mut running = Vec::new();
+    for inquiry in all {
+        if search.has_watch(&inquiry.manifest_id)
+            && labels::selects_inquiry(app, &search.labels, &inquiry.id).await?
+        {
+            running.push(inquiry);
+        }
+    }
     let mut board = Board { running: running.len(), is_cut, ..Board::default() };
     let (queued, begun): (Vec<Summary>, Vec<Summary>) = running.into_iter().partition(|one| one.queued);
     let mut found = Vec::new();
@@ -86,15 +93,18 @@ async fn read(app: &App, principal: &Principal, search: &Search, order: Order, p
     let listed = begun.len();
     for (latest, inquiry) in of_all(app, &begun).await?.into_iter().zip(begun) {
         let planned = if inquiry.continuous { plan::facts(app, &inquiry.id).await? } else { Arc::default() };
+        let is_selected = |subject: &str| search.labels.selects(planned.labels.of_subject(subject));
         for (instrument, due) in &planned.calibrations_due {
-            if *due < Timestamp::now() + CALIBRATION_NOTICE {
+            if *due < Timestamp::now() + CALIBRATION_NOTICE && is_selected(instrument) {
                 board.calibrations.push((inquiry.clone(), instrument.to_string(), *due));
             }
         }
-        let Some(Latest { gauges, silent, known_until }) = latest else {
+        let Some(Latest { mut gauges, mut silent, known_until }) = latest else {
             board.others.push(inquiry);
             continue;
         };
+        gauges.retain(|gauge| is_selected(&gauge.subject) || gauge.inputs.iter().any(|id| is_selected(id)));
+        silent.retain(|silence| is_selected(&silence.instrument));
         board.silent.extend(silent.into_iter().map(|silence| (inquiry.clone(), silence)));
         if gauges.iter().any(|gauge| gauge.is_outdated) {
             board.waiting.push(Waiting::for_update(inquiry.clone(), known_until));

@@ -1,31 +1,24 @@
 //! Collects the readings that a query selects, and turns them into series.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use inquisitor_access::error::{AppError, Result};
 use inquisitor_access::gate::Principal;
 use inquisitor_codec::archive::{Archive, Entry};
 use inquisitor_conductor::Summary;
-use inquisitor_decision::INTERVALS_SEEN;
+use inquisitor_decision::shown_value;
 use inquisitor_engine::{Revisions, SeriesReader};
 use inquisitor_journal::lineage::Chunks;
-use inquisitor_manifest::plan::Plan;
-use inquisitor_model::finding::Finding;
-use inquisitor_model::subject::Instruments as _;
-use inquisitor_model::units::Converter;
-use inquisitor_values::json::Json as _;
-use inquisitor_values::{TenantName, TimeSpan};
+use inquisitor_journal::present_values::WatchValues;
+use inquisitor_values::TimeSpan;
 
 use super::held;
 use super::packed::PackedMessage;
 use super::protocol::{Label, Sample, TimeSeries};
 use super::selection::Selection;
-use crate::queries::board::shortest_gaps;
-use crate::queries::inquiries::latest_finding;
-use crate::queries::measurements::READING_NAME;
-use crate::queries::readings::{Corrections, Stored, corrected};
-use crate::queries::recent;
+use super::watch::{Key, Watch};
+use crate::queries::readings::{Corrections, Stored, correction_of};
 use crate::state::{App, off_thread};
 
 /// The maximum number of samples in a response. Each takes about 8 bytes in compressed form.
@@ -41,56 +34,12 @@ fn too_many() -> AppError {
     ))
 }
 
-/// What the latest finding of a watch says about its series.
-#[derive(Default)]
-struct Known {
-    /// The unit in which `/v1/metrics` has each quantity.
-    units: HashMap<String, String>,
-    max_gaps: HashMap<String, TimeSpan>,
-}
-
-impl Known {
-    async fn of(app: &App, watch: &Summary) -> Result<Self> {
-        let Some(stored) = latest_finding(app, &watch.id).await? else { return Ok(Self::default()) };
-        let finding = off_thread(move || Finding::from_json(&stored.json)).await?;
-        let finding = finding.map_err(|error| AppError::internal(&error))?;
-        let latest = finding.instruments.iter().flat_map(|one| &one.latest);
-        Ok(Self {
-            units: latest.map(|one| (one.quantity.clone(), one.unit.clone())).collect(),
-            max_gaps: shortest_gaps(&finding).into_iter().map(|(id, gap)| (id.to_owned(), gap)).collect(),
-        })
-    }
-
-    /// Adds the `max_gap` of the instruments that have no record in the finding, such as one with only imported readings.
-    fn add_planned_gaps(&mut self, plan: &Plan) {
-        for (id, planned) in &plan.instruments {
-            let id = id.to_string();
-            let by_default = planned.probe_interval.map(|interval| interval * INTERVALS_SEEN);
-            let own = plan
-                .requirements
-                .iter()
-                .filter(|asked| asked.instruments.is_empty() || asked.instruments.contains(&id));
-            if let Some(shortest) = own.filter_map(|asked| asked.max_gap.or(by_default)).min() {
-                self.max_gaps.entry(id).or_insert(shortest);
-            }
-        }
-    }
-}
-
 /// A watch whose readings are being read.
-struct Watch {
-    manifest_id: String,
-    known: Known,
+struct Reading {
+    watch: Watch,
     revisions: Revisions,
     corrections: Corrections,
-}
-
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Labels {
-    inquiry: String,
-    instrument: String,
-    quantity: String,
-    unit: String,
+    series: BTreeMap<Key, Series>,
 }
 
 #[derive(Default)]
@@ -126,7 +75,7 @@ impl Series {
 /// The readings that were found so far.
 pub(super) struct Found {
     selection: Arc<Selection>,
-    series: BTreeMap<Labels, Series>,
+    series: BTreeMap<Vec<Label>, Series>,
     /// The number of further readings that fit into the response.
     room: usize,
 }
@@ -142,67 +91,66 @@ impl Found {
         app: &App,
         principal: &Principal,
         newest: &Summary,
+        present: Option<&WatchValues>,
     ) -> Result<Self> {
-        let mut known = Known::of(app, newest).await?;
-        known.add_planned_gaps(&recent::plan(app, &newest.id).await?);
+        let watch = Watch::load(app, newest, present).await?;
         // A reading from before the range may still be the last value at its start.
-        let lead = known.max_gaps.values().copied().max().unwrap_or(TimeSpan::ZERO);
-        let times = self.selection.start - lead..self.selection.end + TimeSpan::from_millis(1);
+        let times = self.selection.start - watch.longest_gap()..self.selection.end + TimeSpan::from_millis(1);
         let store = app.conductor.as_ref();
         let revisions = Revisions::of(store, &newest.id, &times).await?;
-        let instrument = self.selection.only("instrument");
+        let instrument = self.selection.only("instrument").map(|subject| watch.instrument_of(subject));
         let mut reader =
             SeriesReader::open(store, &revisions, Chunks::Touching(times.clone()), instrument).await?;
         reader.retain_imports(|id| self.selection.passes("instrument", id));
         let stored = Stored::new(reader, revisions.clone(), times);
-        let mut watch = Watch {
-            manifest_id: newest.manifest_id.clone(),
-            known,
-            revisions,
-            corrections: Corrections::default(),
-        };
+        let mut reading =
+            Reading { watch, revisions, corrections: Corrections::default(), series: BTreeMap::new() };
         for window in stored.windows() {
-            let window = window.read(app, principal, &mut watch.corrections).await?;
-            let add = move || self.add_window(&watch, window.readings()).map(|()| (self, watch));
-            (self, watch) = off_thread(add).await??;
+            let window = window.read(app, principal, &mut reading.corrections).await?;
+            let add = move || self.add_window(&mut reading, window.readings()).map(|()| (self, reading));
+            (self, reading) = off_thread(add).await??;
+        }
+        for (key, mut series) in reading.series {
+            let labels = reading.watch.labels(&key);
+            if !self.selection.passes_series(&labels) {
+                continue;
+            }
+            // An instrument may have named its only channel for a part of the range.
+            if let Some(other) = self.series.remove(&labels) {
+                other.into_readings()?.into_iter().try_for_each(|sample| series.push(sample))?;
+            }
+            series.max_gap = reading.watch.max_gap(&key.instrument);
+            self.series.insert(labels, series);
         }
         Ok(self)
     }
 
-    fn add_window(&mut self, watch: &Watch, readings: &Archive) -> Result<()> {
+    fn add_window(&mut self, reading: &mut Reading, readings: &Archive) -> Result<()> {
         let entries = Vec::from_iter(readings.entries());
         for run in entries.chunk_by(|one, next| std::ptr::eq(one.shape, next.shape)) {
-            let series = run[0].shape.series();
-            self.add_run(watch, series.instrument.to_string(), run)?;
-            if let Some(channel) = series.channel {
-                let name = watch.revisions.newest.plan.channel_name(series.instrument, channel);
-                self.add_run(watch, name.into(), run)?;
-            }
+            self.add_run(reading, run)?;
         }
         Ok(())
     }
 
-    /// Adds readings that have the same instrument, quantity and unit.
-    fn add_run(&mut self, watch: &Watch, instrument: String, run: &[Entry<'_>]) -> Result<()> {
+    /// Adds readings that have the same series and unit.
+    fn add_run(&mut self, reading: &mut Reading, run: &[Entry<'_>]) -> Result<()> {
         let shape = run[0].shape;
-        let usual_unit = watch.known.units.get(&shape.quantity);
-        let converter = usual_unit.and_then(|unit| Converter::between(&shape.unit, unit).ok());
-        let labels = Labels {
-            inquiry: watch.manifest_id.clone(),
-            instrument,
-            quantity: shape.quantity.clone(),
-            unit: usual_unit.filter(|_| converter.is_some()).unwrap_or(&shape.unit).clone(),
-        };
-        let own =
-            [("instrument", &labels.instrument), ("quantity", &labels.quantity), ("unit", &labels.unit)];
-        if !own.iter().all(|(label, value)| self.selection.passes(label, value)) {
-            return Ok(());
+        let (key, converter) = reading.watch.key_of(shape);
+        if !reading.series.contains_key(&key) {
+            let passes = |is_one_of_several| {
+                self.selection.passes_series(&reading.watch.labels_as(&key, is_one_of_several))
+            };
+            if !passes(false) && !passes(true) {
+                return Ok(());
+            }
         }
-        let series = self.series.entry(labels).or_default();
-        series.max_gap =
-            watch.known.max_gaps.get(shape.instrument.as_str()).copied().unwrap_or(series.max_gap);
+        let series = reading.series.entry(key).or_default();
         for entry in run {
-            let Some(value) = corrected(entry, &watch.revisions, &watch.corrections) else { continue };
+            let correction = correction_of(entry, &reading.revisions, &reading.corrections);
+            let Some(value) = shown_value(&entry.value, &shape.quantity, &shape.unit, &correction) else {
+                continue;
+            };
             let value = converter.as_ref().map_or(value, |converter| converter.value(value));
             self.room = self.room.checked_sub(1).ok_or_else(too_many)?;
             series.push(Sample { value, time: entry.time.as_millis() })?;
@@ -211,26 +159,17 @@ impl Found {
     }
 
     /// Returns the result of the query and the number of its samples, which is at most `room`.
-    pub(super) fn into_result(self, tenant: &TenantName, room: usize) -> Result<(PackedMessage, usize)> {
+    pub(super) fn into_result(self, room: usize) -> Result<(PackedMessage, usize)> {
         let times = self.selection.start.as_millis()..=self.selection.end.as_millis();
         let mut result = PackedMessage::default();
         let mut total = 0;
-        for (Labels { inquiry, instrument, quantity, unit }, series) in self.series {
+        for (labels, series) in self.series {
             let max_gap = i64::try_from(series.max_gap.as_millis()).unwrap_or(i64::MAX);
             let limit = MAX_OF_A_SERIES.min(room - total);
             let samples =
                 held::samples(series.into_readings()?, max_gap, times.clone(), limit).ok_or_else(too_many)?;
             total += samples.len();
-            let labels = [
-                ("__name__", READING_NAME.to_owned()),
-                ("inquiry", inquiry),
-                ("instrument", instrument),
-                ("quantity", quantity),
-                ("tenant", tenant.to_string()),
-                ("unit", unit),
-            ];
             if !samples.is_empty() {
-                let labels = labels.map(|(name, value)| Label { name: name.to_owned(), value }).into();
                 let mut packed = PackedMessage::default();
                 packed.merge(&TimeSeries { labels, samples })?;
                 result.push(packed)?;

@@ -1,4 +1,5 @@
-//! Serves the stored readings of a tenant's watches by Prometheus' remote read, as the series `inquisitor_reading`.
+//! Serves the stored readings of a tenant's watches by Prometheus' remote read, as the series `inquisitor_reading` and
+//! `inquisitor_reading_total`.
 //!
 //! An answer is whole or refused. A chart from a part of the readings would look like a complete one.
 
@@ -7,6 +8,7 @@ mod held;
 mod packed;
 mod protocol;
 mod selection;
+mod watch;
 
 use std::sync::Arc;
 
@@ -20,6 +22,7 @@ use self::packed::PackedMessage;
 pub use self::protocol::MAX_REQUEST;
 use self::protocol::ReadRequest;
 use self::selection::Selection;
+use super::present_values;
 use crate::state::{App, off_thread};
 
 /// The maximum numbers of queries in a request, and of matchers in a query. Prometheus sends one query.
@@ -44,11 +47,12 @@ pub async fn read(app: &App, principal: &Principal, tenant: Option<&str>, body: 
     for query in queries {
         let selection = Arc::new(off_thread(move || Selection::of(query)).await??);
         let mut found = Found::new(selection.clone(), room);
-        for watch in watches(app, &principal, &selection).await? {
-            found = found.add_watch(app, &principal, &watch).await?;
+        let watches = watches(app, &principal, &selection).await?;
+        let present = present_values::of_watches(app, &watches).await;
+        for watch in &watches {
+            found = found.add_watch(app, &principal, watch, present.get(&watch.watch())).await?;
         }
-        let tenant = tenant.clone();
-        let (result, samples) = off_thread(move || found.into_result(&tenant, room)).await??;
+        let (result, samples) = off_thread(move || found.into_result(room)).await??;
         room -= samples;
         response.push(result)?;
     }
@@ -56,7 +60,7 @@ pub async fn read(app: &App, principal: &Principal, tenant: Option<&str>, body: 
 }
 
 /// Returns the newest inquiry of each selected watch, including those that have ended.
-async fn watches(app: &App, principal: &Principal, selection: &Selection) -> Result<Vec<Summary>> {
+async fn watches(app: &App, principal: &Principal, selection: &Selection) -> Result<Vec<Arc<Summary>>> {
     let mut found = Vec::new();
     if selection.end < selection.start
         || !selection.passes_tenant(principal.tenant.as_deref().unwrap_or_default())
@@ -73,7 +77,7 @@ async fn watches(app: &App, principal: &Principal, selection: &Selection) -> Res
                 && selection.passes("inquiry", &inquiry.manifest_id)
                 && app.conductor.lineage(&inquiry.id).await?.1.newest == inquiry.id
             {
-                found.push(inquiry);
+                found.push(Arc::new(inquiry));
             }
         }
         before = page.next;

@@ -52,7 +52,7 @@ pub(super) struct TimeSeries {
     pub(super) samples: Vec<Sample>,
 }
 
-#[derive(Message)]
+#[derive(Message, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Label {
     #[prost(string, tag = "1")]
     pub(super) name: String,

@@ -3,8 +3,8 @@
 use inquisitor_access::error::Result;
 use inquisitor_values::Timestamp;
 
-use super::protocol::{Matcher, Query};
-use crate::queries::measurements::READING_NAME;
+use super::protocol::{Label, Matcher, Query};
+use crate::queries::measurements::{COUNTER_NAME, READING_NAME};
 
 /// What one query asks for.
 pub(super) struct Selection {
@@ -29,12 +29,19 @@ impl Selection {
         self.matchers.iter().filter(|one| one.name == label).find_map(Matcher::only)
     }
 
-    /// Whether the conditions on the labels that all series of a tenant share are met.
+    /// Whether the query may select any series of a tenant.
     pub(super) fn passes_tenant(&self, tenant: &str) -> bool {
-        self.matchers.iter().all(|one| match one.name.as_str() {
-            "__name__" => one.passes(READING_NAME),
-            "tenant" => one.passes(tenant),
-            name => ["inquiry", "instrument", "quantity", "unit"].contains(&name) || one.passes(""),
+        self.passes("tenant", tenant)
+            && [READING_NAME, COUNTER_NAME].iter().any(|name| self.passes("__name__", name))
+            && ["job", "instance"].iter().all(|label| self.passes(label, ""))
+    }
+
+    /// Whether the query selects the series with exactly these labels.
+    pub(super) fn passes_series(&self, labels: &[Label]) -> bool {
+        self.matchers.iter().all(|matcher| {
+            matcher.passes(
+                labels.iter().find(|label| label.name == matcher.name).map_or("", |label| &label.value),
+            )
         })
     }
 }

@@ -22,8 +22,8 @@ use inquisitor_values::json::Json as _;
 use inquisitor_values::{Digest, InquiryId, TenantName, TimeSpan, Timestamp};
 
 use super::entry::{CONCLUDED, Entry, UPDATED};
-use super::page;
 use super::plan::{from_plan, room_for_plan};
+use super::{labels, page};
 use crate::state::App;
 use crate::written_secrets;
 pub use named::resolve;
@@ -150,8 +150,14 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         any_input: query.any_input,
         manifests: principal.watches.clone(),
     };
+    let selector = labels::selector(query.labels.as_deref().unwrap_or_default())?;
     let page = app.conductor.inquiries(&filter, before, limit).await?;
-    let mut items: Vec<InquirySummary> = page.items.into_iter().map(view::summary).collect();
+    let mut items = Vec::new();
+    for inquiry in page.items {
+        if labels::selects_inquiry(app, &selector, &inquiry.id).await? {
+            items.push(view::summary(inquiry));
+        }
+    }
     for item in items.iter_mut().filter(|item| item.continuous && item.status == InquiryStatus::Running) {
         item.state = state::worst(app, &InquiryId::new(&item.id)).await?;
     }

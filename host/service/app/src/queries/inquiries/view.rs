@@ -133,6 +133,7 @@ pub(super) fn details(
     let interim =
         inquiry.interim.map(|interim| InterimFinding { finding: interim.finding, at: Rfc3339(interim.at) });
     let mut details = InquiryDetails {
+        labels: inquisitor_model::watch_labels::WatchLabels::of(&inquiry.plan).of_watch().0.clone(),
         failed_cleanups: Vec::new(),
         inquiry: summary.clone(),
         message: obstacle.map(str::to_owned),
@@ -237,6 +238,7 @@ fn instruments(plan: &Plan) -> BTreeMap<String, InquiryInstrument> {
         .iter()
         .map(|(id, instrument)| {
             let view = InquiryInstrument {
+                labels: plan.instrument_labels.get(id.as_str()).cloned().unwrap_or_default().0,
                 plugin: instrument.plugin.clone(),
                 version: instrument.version.clone(),
                 newer_version: None,

@@ -1,47 +1,54 @@
 //! Defines the Prometheus series of a tenant's sites.
 
 use inquisitor_api_types::sites::{SiteState, SiteSummary};
-use inquisitor_values::TenantName;
-use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 
-pub(super) fn text(tenant: &TenantName, sites: &[SiteSummary]) -> prometheus::Result<String> {
-    let registry = Registry::new();
-    let family = |name: &str, help: &str, labels: &[&str]| {
-        let gauges = GaugeVec::new(Opts::new(name, help).const_label("tenant", tenant.as_str()), labels)?;
-        registry.register(Box::new(gauges.clone())).map(|()| gauges)
-    };
-    let gauge = |name, help| family(name, help, &["site"]);
-    let info = family("inquisitor_site_info", "Always 1; the release of a site.", &["site", "version"])?;
-    let connected =
-        gauge("inquisitor_site_connected", "Whether a site that has joined has reported lately.")?;
-    let contact =
-        gauge("inquisitor_site_last_contact_timestamp_seconds", "Unix time of a site's last report.")?;
-    let backlog = gauge(
+use super::exposition::{Exposition, Family, flag};
+
+type Value = fn(&SiteSummary) -> Option<f64>;
+
+const GAUGES: [(&str, &str, Value); 5] = [
+    ("inquisitor_site_connected", "Whether a site that has joined has reported lately.", |site| {
+        Some(flag(site.state == SiteState::Connected))
+    }),
+    ("inquisitor_site_last_contact_timestamp_seconds", "Unix time of a site's last report.", |site| {
+        Some(site.report.as_ref()?.contact.0.as_secs() as f64)
+    }),
+    (
         "inquisitor_site_backlog_readings",
         "Readings that a site had yet to forward at its last report.",
-    )?;
-    let offset = gauge(
+        |site| Some(site.report.as_ref()?.backlog_readings as f64),
+    ),
+    (
         "inquisitor_site_clock_offset_seconds",
         "Seconds by which a site's clock is ahead of this host's.",
-    )?;
-    let problems =
-        gauge("inquisitor_site_problems", "Watches that a site does not run as they are written.")?;
-    let watches =
-        family("inquisitor_site_watch_info", "Always 1; the site that reads a watch.", &["site", "inquiry"])?;
-    for site in
-        sites.iter().filter(|site| matches!(site.state, SiteState::Connected | SiteState::Unreachable))
-    {
-        let name = site.name.as_str();
-        connected.with_label_values(&[name]).set(u8::from(site.state == SiteState::Connected).into());
-        for watch in &site.watches {
-            watches.with_label_values(&[name, watch]).set(1.0);
+        |site| Some(site.report.as_ref()?.clock_offset_seconds),
+    ),
+    ("inquisitor_site_problems", "Watches that a site does not run as they are written.", |site| {
+        Some(site.report.as_ref()?.problems.len() as f64)
+    }),
+];
+const INFO: Family = Family { name: "inquisitor_site_info", help: "Always 1; the release of a site." };
+const WATCH_INFO: Family =
+    Family { name: "inquisitor_site_watch_info", help: "Always 1; the site that reads a watch." };
+
+pub(super) fn write<'a>(exposition: &mut Exposition<'a>, sites: &'a [SiteSummary]) {
+    let joined =
+        || sites.iter().filter(|site| matches!(site.state, SiteState::Connected | SiteState::Unreachable));
+    for (name, help, value_of) in GAUGES {
+        for site in joined() {
+            if let Some(value) = value_of(site) {
+                exposition.add(&Family { name, help }, [("site", site.name.as_str())], value);
+            }
         }
-        let Some(report) = &site.report else { continue };
-        info.with_label_values(&[name, &report.version]).set(1.0);
-        contact.with_label_values(&[name]).set(report.contact.0.as_secs() as f64);
-        backlog.with_label_values(&[name]).set(report.backlog_readings as f64);
-        offset.with_label_values(&[name]).set(report.clock_offset_seconds);
-        problems.with_label_values(&[name]).set(report.problems.len() as f64);
     }
-    TextEncoder::new().encode_to_string(&registry.gather())
+    for site in joined() {
+        if let Some(report) = &site.report {
+            exposition.add(&INFO, [("site", site.name.as_str()), ("version", report.version.as_str())], 1.0);
+        }
+    }
+    for site in joined() {
+        for watch in &site.watches {
+            exposition.add(&WATCH_INFO, [("site", site.name.as_str()), ("inquiry", watch.as_str())], 1.0);
+        }
+    }
 }

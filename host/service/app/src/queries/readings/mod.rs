@@ -30,7 +30,7 @@ pub use reader::json;
 use reader::{Parts, Selection};
 pub use sheet::Lines;
 pub(crate) use stored::Stored;
-pub(super) use stored::corrected;
+pub(super) use stored::correction_of;
 
 /// A page of the readings of an inquiry.
 pub async fn list(

@@ -8,6 +8,7 @@ use inquisitor_access::gate::Principal;
 use inquisitor_api_types::readings::{ReadingItem, ReadingUse};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_codec::archive::{Archive, Entry, Shape};
+use inquisitor_decision::Correction;
 use inquisitor_decision::revisions::Revision;
 use inquisitor_engine::{Revisions, SeriesReader};
 use inquisitor_resources::shares::Share;
@@ -120,17 +121,15 @@ pub(super) fn instrument_of<'s>(shape: &'s Shape, revisions: &Revisions) -> Cow<
 }
 
 /// Returns a reading's value after calibration, or `None` if it is no number.
-pub(in crate::queries) fn corrected(
+pub(super) fn corrected(entry: &Entry<'_>, revisions: &Revisions, corrections: &Corrections) -> Option<f64> {
+    Some(correction_of(entry, revisions, corrections).apply(entry.value.as_f64()?))
+}
+
+pub(in crate::queries) fn correction_of<'r>(
     entry: &Entry<'_>,
-    revisions: &Revisions,
+    revisions: &'r Revisions,
     corrections: &Corrections,
-) -> Option<f64> {
+) -> Correction<'r> {
     let Shape { quantity, unit, .. } = entry.shape;
-    let correction = corrections.of(
-        &revisions.at(entry.time).plan,
-        &instrument_of(entry.shape, revisions),
-        quantity,
-        unit,
-    );
-    Some(correction.apply(entry.value.as_f64()?))
+    corrections.of(&revisions.at(entry.time).plan, &instrument_of(entry.shape, revisions), quantity, unit)
 }

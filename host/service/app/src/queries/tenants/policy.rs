@@ -8,6 +8,7 @@ use std::path::{Component, Path};
 use inquisitor_access::error::{Mistake, Result};
 use inquisitor_api_types::policy::Policy;
 use inquisitor_manifest::{show_duration as duration, show_size as size};
+use inquisitor_net::address_pattern::AddressPattern;
 use inquisitor_net::policy::secret_entry;
 use inquisitor_policy as stored;
 use inquisitor_values::TimeSpan;
@@ -94,9 +95,8 @@ fn find_mistakes(policy: &Policy, mistakes: &mut Vec<Mistake>) {
     let allowed = &policy.capabilities;
     for (name, patterns) in [("http", &allowed.http), ("tcp", &allowed.tcp), ("udp", &allowed.udp)] {
         for (at, pattern) in patterns.iter().enumerate() {
-            if !is_authority(pattern) {
-                let path = format!("capabilities.{name}[{at}]");
-                add(mistakes, path, "it is no `host:port`; either may be `*`");
+            if let Err(error) = AddressPattern::parse(pattern) {
+                add(mistakes, format!("capabilities.{name}[{at}]"), &error.to_string());
             }
         }
     }
@@ -151,12 +151,7 @@ fn add(mistakes: &mut Vec<Mistake>, path: impl Into<String>, message: &str) {
 }
 
 fn is_authority(pattern: &str) -> bool {
-    let Some((host, port)) = pattern.rsplit_once(':') else { return false };
-    let good_host = host == "*"
-        || (!host.is_empty()
-            && !host.contains(['*', '/', '@'])
-            && format!("{host}:1").parse::<http::uri::Authority>().is_ok());
-    good_host && (port == "*" || port.parse::<u16>().is_ok_and(|port| port > 0))
+    AddressPattern::parse(pattern).is_ok()
 }
 
 fn steps_up(path: &Path) -> bool {

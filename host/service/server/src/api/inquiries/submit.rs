@@ -8,7 +8,7 @@ use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, StatusCode, header};
 use inquisitor_access::error::AppError;
 use inquisitor_access::gate::{Action, Principal};
-use inquisitor_api_types::inquiries::{SubmittedInquiry, ValidationReport};
+use inquisitor_api_types::inquiries::{Outcome, SubmittedInquiry, ValidationReport};
 use inquisitor_api_types::problem::Problem;
 use inquisitor_app::App;
 use inquisitor_app::admission::{self, Draft, Edited, Inputs, Replaces, Submitted, Validation};
@@ -42,10 +42,11 @@ const MAX_IDEMPOTENCY_KEY: usize = 255;
 pub(super) struct SubmitQuery {
     /// Validate and plan the manifest without submitting it, as `POST /v1/inquiries/validate` does. Unlike
     /// that endpoint, a dry run returns the same error as a real submission if the manifest is invalid or the
-    /// key may not submit.
+    /// key may not submit. It also tells what would change.
     dry_run: Option<bool>,
-    /// Replace the running continuous inquiry that has the same manifest id. The old inquiry concludes, and
-    /// its alarms, pauses and periods continue in the new inquiry.
+    /// Apply the manifest of a watch: create the watch, replace the running one with the same manifest id, or do nothing
+    /// if that already runs this manifest. A replaced inquiry concludes, and its alarms, pauses and periods continue in
+    /// the new one.
     replace: Option<bool>,
 }
 
@@ -70,18 +71,18 @@ pub(super) struct SubmitQuery {
             (String = "application/yaml"),
             (String = "application/x-yaml"),
             (String = "text/yaml"),
-            (Object = "application/json"),
+            (ref("#/components/schemas/Manifest") = "application/json"),
             (SubmissionForm = "multipart/form-data"),
         ),
     ),
     responses(
         (status = 201, description = "It is taken in.", body = SubmittedInquiry, headers(("Location" = String, description = "Path of the inquiry."))),
-        (status = 200, description = "The idempotency key made this inquiry before; or, with `dry_run`, a `ValidationReport`.", body = SubmittedInquiry, headers(
+        (status = 200, description = "The idempotency key made this inquiry before, or the watch is unchanged; or, with `dry_run`, a `ValidationReport`.", body = SubmittedInquiry, headers(
             ("Location" = String, description = "Path of the inquiry."),
             ("Idempotent-Replayed" = String, description = "`true`"),
         )),
         (status = 404, description = "The manifest names a tenant that is not there.", body = Problem, content_type = "application/problem+json"),
-        (status = 409, description = "Another manifest of the same id is running, or there is nothing to replace.", body = Problem, content_type = "application/problem+json"),
+        (status = 409, description = "A watch of the same id is running, and `replace` is not set or cannot replace it.", body = Problem, content_type = "application/problem+json"),
         (status = 412, description = "Somebody else has replaced the inquiry that `If-Match` names.", body = Problem, content_type = "application/problem+json"),
         (status = 413, description = "The manifest is larger than this host takes.", body = Problem, content_type = "application/problem+json"),
         (status = 415, description = "The body is said to be no manifest.", body = Problem, content_type = "application/problem+json"),
@@ -104,38 +105,40 @@ pub(super) async fn submit(
         draft.edits = Some(Edited::Running);
     }
     let validation = validate_and_count(&app, &principal, draft).await?;
-    if query.dry_run == Some(true) && validation.validated.plan.is_some() {
-        return Ok(Json(admission::report(&app, &principal, validation).await?).into_response());
-    }
-    let diagnostics = validation.validated.diagnostics.iter();
-    let warnings = diagnostics.filter(|one| one.severity == Severity::Warning).cloned().collect();
-    let files: Vec<_> = validation.files.iter().map(|(_, file)| file.clone()).collect();
-    let origin = Origin::Key { key: principal.key.clone() };
     let replaces = match (query.replace == Some(true), revision::expected(&headers)?) {
         (true, expected) => Replaces::Running { expected: expected.map(InquiryId::new) },
         (false, None) => Replaces::Nothing,
         (false, Some(_)) => return Err(HttpError::bad_request("the header If-Match needs `?replace=true`")),
     };
-    let running =
-        if query.replace == Some(true) { None } else { admission::running_namesake(&app, &validation)? };
-    let (status, replayed, inquiry, predecessor) =
-        match admission::submit(&app, &principal, validation, origin, idempotency_key, replaces).await? {
-            Submitted::Created(inquiry, predecessor) => (StatusCode::CREATED, None, *inquiry, predecessor),
-            Submitted::Earlier(id) => {
-                let earlier = admission::earlier_submission(&app, &id).await?;
-                let replayed = Some([("idempotent-replayed", "true")]);
-                (StatusCode::OK, replayed, earlier.inquiry, earlier.predecessor)
-            }
-        };
-    let location = [(header::LOCATION, format!("/v1/inquiries/{}", inquiry.id))];
-    let submitted = SubmittedInquiry {
-        also_running: if replayed.is_none() { running.map(String::from) } else { None },
-        inquiry,
-        predecessor,
-        warnings,
-        file: files.first().cloned(),
-        files,
+    if query.dry_run == Some(true) {
+        return Ok(Json(admission::dry_run(&app, &principal, validation, replaces).await?).into_response());
+    }
+    let diagnostics = validation.validated.diagnostics.iter();
+    let warnings = diagnostics.filter(|one| one.severity == Severity::Warning).cloned().collect();
+    let files: Vec<_> = validation.files.iter().map(|(_, file)| file.clone()).collect();
+    let origin = Origin::Key { key: principal.key.clone() };
+    let submitted =
+        admission::submit(&app, &principal, validation, origin, idempotency_key, replaces).await?;
+    let is_unchanged = matches!(submitted, Submitted::Unchanged(_));
+    let (status, replayed, inquiry, predecessor) = match submitted {
+        Submitted::Created(inquiry, predecessor) => (StatusCode::CREATED, None, *inquiry, predecessor),
+        Submitted::Earlier(id) => {
+            let earlier = admission::earlier_submission(&app, &id).await?;
+            let replayed = Some([("idempotent-replayed", "true")]);
+            (StatusCode::OK, replayed, earlier.inquiry, earlier.predecessor)
+        }
+        Submitted::Unchanged(id) => {
+            (StatusCode::OK, None, admission::earlier_submission(&app, &id).await?.inquiry, None)
+        }
     };
+    let outcome = match &predecessor {
+        _ if is_unchanged => Outcome::Unchanged,
+        Some(predecessor) if !predecessor.resumed => Outcome::Replaced,
+        _ => Outcome::Created,
+    };
+    let location = [(header::LOCATION, format!("/v1/inquiries/{}", inquiry.id))];
+    let submitted =
+        SubmittedInquiry { outcome, inquiry, predecessor, warnings, file: files.first().cloned(), files };
     Ok((status, location, replayed, Json(submitted)).into_response())
 }
 
@@ -159,7 +162,7 @@ struct ValidateQuery {}
             (String = "application/yaml"),
             (String = "application/x-yaml"),
             (String = "text/yaml"),
-            (Object = "application/json"),
+            (ref("#/components/schemas/Manifest") = "application/json"),
             (SubmissionForm = "multipart/form-data"),
         ),
     ),

@@ -1,0 +1,35 @@
+//! Checks the names and the values of labels.
+
+use inquisitor_values::labels::{Labels, SITE_LABEL};
+
+use super::Rules;
+use crate::diagnostic::{Code, quote};
+use crate::path::Path;
+use crate::spec::Manifest;
+use crate::tree::At;
+
+impl Rules<'_> {
+    /// Checks the labels of the body or of an instrument.
+    pub(super) fn labels(&mut self, owner: At<'_>, path: &Path<'_>) {
+        let path = path.field(Manifest::LABELS);
+        for label in owner.get(Manifest::LABELS).into_iter().flat_map(At::entries) {
+            let name = label.key_text();
+            // The checker has reported a list or an object.
+            let Some(value) = label.written() else { continue };
+            let wrong = match Labels::check(name, value) {
+                Err(error) => error.to_string(),
+                Ok(()) if name == SITE_LABEL && self.manifest.site.is_some() => {
+                    "is already set by the field `site`".to_owned()
+                }
+                Ok(()) => continue,
+            };
+            self.push(
+                label,
+                Code::InvalidValue,
+                &path.key(name),
+                format!("the label {} {wrong}", quote(name)),
+                None,
+            );
+        }
+    }
+}
