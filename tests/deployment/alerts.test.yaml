@@ -492,6 +492,32 @@ tests:
       - {eval_time: 103m, alertname: InquisitorNoMeasurements, exp_alerts: []}
       - {eval_time: 110m, alertname: InquisitorNoMeasurements, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor-measurements, namespace: n}}]}
 
+  - name: a device with a long max_gap fails, and one alert follows the other
+    interval: 1m
+    input_series:
+      - {series: 'inquisitor_instrument_up{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", location="cellar", instrument="a", pod="p0"}', values: '1x9 0x50'}
+      - {series: 'inquisitor_instrument_last_reading_timestamp_seconds{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", location="cellar", instrument="a", pod="p0"}', values: '0+60x9 540x50'}
+      - {series: 'inquisitor_instrument_max_gap_seconds{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", location="cellar", instrument="a", pod="p0"}', values: '1800x60'}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: InquisitorInstrumentDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: InquisitorInstrumentDown, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor-measurements, namespace: n, tenant: t, inquiry: room, location: cellar, instrument: a}}]}
+      - {eval_time: 20m, alertname: InquisitorNoReading, exp_alerts: []}
+      - {eval_time: 45m, alertname: InquisitorInstrumentDown, exp_alerts: []}
+      - {eval_time: 45m, alertname: InquisitorNoReading, exp_alerts: [{exp_labels: {severity: critical, job: inquisitor-measurements, namespace: n, tenant: t, inquiry: room, location: cellar, instrument: a}}]}
+
+  - name: one probe of a logger is unplugged, and later the logger fails
+    interval: 1m
+    input_series:
+      - {series: 'inquisitor_instrument_up{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", location="cellar", instrument="a"}', values: '1x39 0x20'}
+      - {series: 'inquisitor_reading{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", location="cellar", instrument="a@[left]", quantity="t", unit="Cel"}', values: '4x39 stale'}
+      - {series: 'inquisitor_reading_timestamp_seconds{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", location="cellar", instrument="a@[left]", quantity="t"}', values: '0+60x39 2340x20'}
+      - {series: 'inquisitor_reading{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", location="cellar", instrument="a@[right]", quantity="t", unit="Cel"}', values: '4x9 stale'}
+      - {series: 'inquisitor_reading_timestamp_seconds{job="inquisitor-measurements", namespace="n", tenant="t", inquiry="room", location="cellar", instrument="a@[right]", quantity="t"}', values: '0+60x9 540x50'}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: InquisitorValueStale, exp_alerts: []}
+      - {eval_time: 25m, alertname: InquisitorValueStale, exp_alerts: [{exp_labels: {severity: warning, job: inquisitor-measurements, namespace: n, tenant: t, inquiry: room, location: cellar, instrument: "a@[right]", subject: a, quantity: t}}]}
+      - {eval_time: 58m, alertname: InquisitorValueStale, exp_alerts: []}
+
   - name: a sender that is slower than its probe interval
     interval: 1m
     input_series:

@@ -232,7 +232,7 @@ def test_the_dashboards_use_metrics_that_exist_and_leave_none_out() -> None:
 
 def test_the_list_of_metrics_knows_all_that_the_host_counts() -> None:
     app = chart.REPOSITORY / "host" / "service" / "app" / "src"
-    sources = [*(app / "metrics").glob("*.rs"), app / "queries" / "measurements" / "series.rs"]
+    sources = [*(app / "metrics").glob("*.rs"), app / "queries" / "measurements" / "families.rs"]
     names = {name for path in sources for name in re.findall(r'"(inquisitor_[a-z_]*[a-z])"', path.read_text())}
     listed = {re.sub("_(bucket|sum|count)$", "", name) for name in metrics()}
     assert names and names <= listed | {"inquisitor_server"}

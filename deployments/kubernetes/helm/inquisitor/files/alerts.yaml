@@ -456,6 +456,7 @@ groups:
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitormemoryhigh
 
   # What inquiries measure: GET /v1/metrics, which takes a key. Any number of members may be asked for the same.
+  # `without (instance, pod)` merges the members and keeps the labels of a watch, so that Alertmanager can route by them.
   - name: inquisitor-measurements
     rules:
       - alert: InquisitorNoMeasurements
@@ -476,14 +477,14 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} series of {{ $labels.tenant }} are left out of its measurements"
-          description: States and alarms are left out last, but the alerts on readings are blind for the other series. Raise the tenant's limit.
+          description: States, alarms and readings are left out last. Alerts on the other series are blind. Raise the tenant's limit.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorseriesomitted
       - alert: InquisitorNoReading
         expr: |
-          time() - max by (job, namespace, tenant, inquiry, instrument) (inquisitor_instrument_last_reading_timestamp_seconds{job="inquisitor-measurements"})
+          time() - max without (instance, pod) (inquisitor_instrument_last_reading_timestamp_seconds{job="inquisitor-measurements"})
             > 120 + (
-              max by (job, namespace, tenant, inquiry, instrument) (inquisitor_instrument_max_gap_seconds{job="inquisitor-measurements"})
-              or 3 * max by (job, namespace, tenant, inquiry, instrument) (inquisitor_instrument_probe_interval_seconds{job="inquisitor-measurements"})
+              max without (instance, pod) (inquisitor_instrument_max_gap_seconds{job="inquisitor-measurements"})
+              or 3 * max without (instance, pod) (inquisitor_instrument_probe_interval_seconds{job="inquisitor-measurements"})
             )
             unless on (job, namespace, tenant, inquiry) (
               inquisitor_site_watch_info{job="inquisitor-measurements"}
@@ -495,9 +496,43 @@ groups:
           summary: "{{ $labels.instrument }} of {{ $labels.inquiry }} has brought no reading for {{ $value | humanizeDuration }}"
           description: That is two minutes more than its max_gap, or than three of its probe intervals. Readings that an axiom excludes do not count.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitornoreading
+      - alert: InquisitorInstrumentDown
+        expr: |
+          max without (instance, pod) (inquisitor_instrument_up{job="inquisitor-measurements"}) == 0
+            and on (job, namespace, tenant, inquiry, instrument)
+              time() - inquisitor_instrument_last_reading_timestamp_seconds{job="inquisitor-measurements"}
+                <= 120 + inquisitor_instrument_max_gap_seconds{job="inquisitor-measurements"}
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instrument }} of {{ $labels.inquiry }} does not answer"
+          description: Its polls have failed for five minutes. InquisitorNoReading takes over when its max_gap has passed.
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorinstrumentdown
+      - alert: InquisitorValueStale
+        # The `instrument` of a channel is `ID@[CHANNEL]`. `subject` gets the ID.
+        expr: |
+          label_replace(
+            time() - max without (instance, pod) (inquisitor_reading_timestamp_seconds{job="inquisitor-measurements"}) < 86400,
+            "subject", "$1", "instrument", `(.+?)(@\[.*)?`
+          )
+            unless on (job, namespace, tenant, inquiry, instrument, quantity) (
+              inquisitor_reading{job="inquisitor-measurements"}
+                or inquisitor_reading_total{job="inquisitor-measurements"}
+                or inquisitor_reading_info{job="inquisitor-measurements"}
+            )
+            and on (job, namespace, tenant, inquiry, subject)
+              label_replace(inquisitor_instrument_up{job="inquisitor-measurements"} == 1, "subject", "$1", "instrument", "(.*)")
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instrument }} of {{ $labels.inquiry }} has no present {{ $labels.quantity }}"
+          description: The instrument answers, but this value of it is missing or an overload.
+          runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorvaluestale
       - alert: InquisitorInstrumentDiffers
         expr: |
-          max by (job, namespace, tenant, inquiry, instrument, quantity) (avg_over_time(inquisitor_instrument_agrees{job="inquisitor-measurements"}[15m])) < 0.5
+          max without (instance, pod) (avg_over_time(inquisitor_instrument_agrees{job="inquisitor-measurements"}[15m])) < 0.5
             and on (job, namespace, tenant, inquiry)
               max by (job, namespace, tenant, inquiry) (inquisitor_inquiry_running{job="inquisitor-measurements"}) == 1
         for: 5m
@@ -509,7 +544,7 @@ groups:
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorinstrumentdiffers
       - alert: InquisitorRequirementInDanger
         expr: |
-          min by (job, namespace, tenant, inquiry, requirement, subject) (predict_linear(inquisitor_requirement_margin{job="inquisitor-measurements"}[1h], 3600)) < 0
+          min without (instance, pod, quantity, unit) (predict_linear(inquisitor_requirement_margin{job="inquisitor-measurements"}[1h], 3600)) < 0
             and on (job, namespace, tenant, inquiry)
               max by (job, namespace, tenant, inquiry) (inquisitor_inquiry_running{job="inquisitor-measurements"}) == 1
         for: 10m
@@ -521,7 +556,7 @@ groups:
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorrequirementindanger
       - alert: InquisitorOutOfLimits
         expr: |
-          max by (job, namespace, tenant, inquiry, requirement, subject) (inquisitor_requirement_state{job="inquisitor-measurements", state="alarm"})
+          max without (instance, pod, state) (inquisitor_requirement_state{job="inquisitor-measurements", state="alarm"})
             unless on (job, namespace, tenant, inquiry) inquisitor_alarms{job="inquisitor-measurements", status="open"} == 0
         labels:
           severity: critical
@@ -531,7 +566,7 @@ groups:
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitoroutoflimits
       - alert: InquisitorRequirementNotMet
         expr: |
-          max by (job, namespace, tenant, inquiry, requirement) (inquisitor_requirement_decision{job="inquisitor-measurements", decision="does_not_conform"}) == 1
+          max without (instance, pod, decision) (inquisitor_requirement_decision{job="inquisitor-measurements", decision="does_not_conform"}) == 1
             and on (job, namespace, tenant, inquiry)
               time() - max by (job, namespace, tenant, inquiry) (inquisitor_finding_timestamp_seconds{job="inquisitor-measurements"}) < 86400
         labels:
