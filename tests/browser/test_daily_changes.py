@@ -69,6 +69,19 @@ def test_a_place_keeps_its_limits_and_record_and_a_probe_takes_its_calibration_a
     assert gateway.alarms() == ["Fridge"]
 
 
+def test_a_label_from_the_form_selects_a_sensor(gateway: Gateway, page: Page) -> None:
+    gateway.push([message("A", 4), message("B", -20)])
+    page.goto("/sensors/sensors/edit?sensor=Freezer")
+    send(page, "Save", {"Labels of the sensor": "room=cellar", "Labels of its watch": "ward=north"})
+    for selector, names in [("room=cellar", ["Freezer"]), ("ward=north,!room", ["Fridge"]), ("ward=south", [])]:
+        page.goto(f"/sensors?labels={selector}")
+        expect(page.locator("#sensors tbody th a")).to_have_text(names)
+    page.goto("/?labels=room=cellar")
+    expect(page.locator("main")).to_contain_text("Freezer")
+    expect(page.locator("main")).not_to_contain_text("Fridge")
+    expect_accessible(page)
+
+
 @pytest.mark.parametrize("swaps", [1, 3])
 def test_a_late_excursion_from_before_a_swap_raises_the_alarm_of_the_earlier_place(
     gateway: Gateway, page: Page, swaps: int

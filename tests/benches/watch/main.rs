@@ -7,6 +7,7 @@
 //! - `wide`: 1,000 sensors that each push once a minute, in one watch and in ten, then by MQTT, and the page "Now";
 //! - `steady`: the memory of three hosts with 512 MiB over an hour of polls, of pushes and of MQTT messages;
 //! - `drivers`: a poll by SNMP, BACnet and OPC UA, beside one by Modbus;
+//! - `scrape`: a scrape of 400 and of 4,000 sensors, beside Prometheus' federation of the same series;
 //! - `year`: the chart of one sensor's year;
 //! - `history`: importing a year of 20 and of 200 sensors, its report, and a remote read.
 //!
@@ -20,6 +21,7 @@ mod history;
 mod hosts;
 mod meters;
 mod polled;
+mod scrape;
 mod senders;
 mod sensors;
 mod steady;
@@ -82,6 +84,12 @@ fn main() {
     }
     if wants("drivers") {
         drivers::run(seconds / 5);
+    }
+    if wants("scrape") {
+        scrape::run(400);
+        if !has("--test") {
+            scrape::run(4000);
+        }
     }
     if wants("year") {
         chart_of_a_year();

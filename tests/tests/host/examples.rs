@@ -150,3 +150,37 @@ fn silicon_resistivity_meets_the_certified_values() {
         assert!((found - value).abs() <= 1e-9 * value, "{name}: {found} is not {value} to nine digits");
     }
 }
+
+/// A mount namespace gives the example a `/sys` of its own, with links as the kernel makes them.
+#[test]
+fn the_script_for_a_raspberry_pi_reads_its_sensors_and_nothing_else() {
+    inquisitor_tests::needs(&[inquisitor_tests::Need::Namespaces]);
+    let desk = crate::desk::Desk::new();
+    desk.ok("inquisitor example raspberry-pi");
+    for (list, device, file, value) in [
+        ("bus/w1/devices", "28-0001", "temperature", 4500),
+        ("class/hwmon", "hwmon0", "temp1_input", 48_000),
+        ("bus/iio/devices", "iio:device0", "in_temp_input", 21_250),
+    ] {
+        desk.write(&format!("sys/devices/board/{device}/{file}"), format!("{value}\n"));
+        desk.ok(&format!("mkdir -p sys/{list}; ln -sr sys/devices/board/{device} sys/{list}; ln -s .. sys/devices/board/{device}/device"));
+    }
+    desk.write("sys/devices/board/hwmon0/name", "cpu_thermal\n");
+    desk.write("sys/devices/board/eeprom", "secret");
+    let on_board = |command: &str| format!("unshare -rm sh -c 'mount --bind sys /sys && {command}'");
+
+    desk.ok(&on_board("inquisitor run raspberry-pi/inquiry.yaml --readings read.csv"));
+    let read = desk.wait_for("read.csv", "");
+    for (channel, value) in [("28-0001", "4.5"), ("cpu_thermal", "48"), ("iio:device0", "21.25")] {
+        assert!(
+            read.lines().any(|row| row.contains(channel) && row.contains(&format!(",{value}"))),
+            "{read}"
+        );
+    }
+    for (path, mode) in
+        [("hwmon0/device/eeprom", "r"), ("hwmon0/../../../devices/board/eeprom", "r"), ("hwmon0/name", "w")]
+    {
+        desk.write("pry.py", format!("def observe(step):\n    open('/sys/class/hwmon/{path}', '{mode}')\n    yield 'opened', True\n"));
+        desk.fails(&on_board("inquisitor plugin call pry.py --allow-read /sys/class/hwmon"), "Error");
+    }
+}

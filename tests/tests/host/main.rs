@@ -37,6 +37,7 @@ mod installed;
 mod large;
 mod late;
 mod manual;
+mod meters;
 mod metrics;
 mod mqtt;
 mod netns;

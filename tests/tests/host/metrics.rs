@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use crate::desk::Desk;
 
 /// A running program. It ends with the test.
-struct Running(Child);
+pub(crate) struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
@@ -23,7 +23,7 @@ impl Drop for Running {
     }
 }
 
-fn prometheus(folder: &Path, config: &str) -> (Running, String) {
+pub(crate) fn prometheus(folder: &Path, config: &str) -> (Running, String) {
     let file = folder.join("prometheus.yml");
     std::fs::write(&file, config).unwrap();
     // A port that was free a moment ago, because Prometheus does not report which port it has chosen.
@@ -51,7 +51,7 @@ fn get(address: &str, path: &str) -> Option<String> {
 }
 
 /// The values of an instant query, one for each series.
-fn query(prometheus: &str, series: &str) -> Vec<String> {
+pub(crate) fn query(prometheus: &str, series: &str) -> Vec<String> {
     let escaped: String = series
         .bytes()
         .map(|byte| match byte {

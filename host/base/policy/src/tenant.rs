@@ -159,7 +159,7 @@ pub struct Rates {
     pub uploads_per_hour: Option<u32>,
     /// The maximum number of steps in one inquiry.
     pub steps: Option<u32>,
-    /// The maximum number of series in `/v1/metrics`. The default is 7,000.
+    /// The maximum number of series in `/v1/metrics`. By default, every reading has its series.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub series: Option<u32>,
 }

@@ -135,7 +135,7 @@ pub(crate) struct PolicyOptions {
     /// Maximum number of steps in one inquiry.
     #[arg(long, value_name = "COUNT")]
     pub(crate) steps: Option<u32>,
-    /// Maximum number of series in `/v1/metrics`. [default: 7000]
+    /// Maximum number of series in `/v1/metrics`. [default: every reading, and 200000 in all]
     #[arg(long, value_name = "COUNT")]
     pub(crate) series: Option<u32>,
     /// Remove inquiries this long after they end.

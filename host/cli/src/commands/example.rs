@@ -86,6 +86,13 @@ const EXAMPLES: &[Example] = &[
         ["tank.py"]
     ),
     example!("cold-room", "A room that a host watches continuously", RUN, []),
+    example!(
+        "meters",
+        "Forty energy meters from one entry and a list",
+        SHOW_README,
+        ["meters.csv", "meters.py"]
+    ),
+    example!("raspberry-pi", "The 1-Wire, hwmon and IIO sensors of a board", SHOW_README, []),
     example!("price-feeds", "Three feeds of a price, one stale and one wrong", SHOW_README, ["feeds.py"]),
     example!(
         "telegraf",

@@ -21,6 +21,7 @@ fn passes_all(desk: &Desk, copies: &str) {
     };
     desk.fails(&call("unknown", ""), "invalid parameter at `/case`: there is no such case");
     desk.says(&call("loss", ""), "warn: the case is loss");
+    desk.says(&call("counter", ""), "voltage [left] (counter) = 7");
     let printed = desk.ok(&call("loss", "--output json"));
     for expected in ["the buffer overflowed", "1767268800000000000", "1767268801000000000"] {
         assert!(printed.contains(expected), "{printed}");

@@ -115,3 +115,13 @@ fn new_projects_in_rust() {
     work_on(&mut desk, "target/debug/examples/simulator", "src/lib.rs", "");
     desk.ok(&format!("cd table; cp $repository/examples/dust-sensor/lib.rs src/lib.rs; {checks}"));
 }
+
+#[test]
+fn a_plugin_that_needs_an_earlier_round_is_explained_and_can_be_called_again() {
+    let desk = Desk::new();
+    let script = "def observe(step):\n    step.state['rounds'] = rounds = step.state.get('rounds', 0) + 1\n    \
+                  if rounds > 1:\n        yield 'rounds', rounds\n";
+    desk.write("rate.py", script);
+    desk.says("inquisitor plugin call rate.py --wall 600s", "add --rounds 3");
+    desk.says("inquisitor plugin call rate.py --wall 600s --rounds 3 --every 10ms", "rounds = 3");
+}

@@ -18,3 +18,4 @@ mod procedures;
 mod properties;
 mod sources;
 mod spellings;
+mod targets;

@@ -5,7 +5,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::{Axiom, DecisionRule, Subject};
 use inquisitor_model::finding::{ExcludedBy, Remedy, Rule, SubjectReason, Verdict};
 use inquisitor_model::reading::Observed;
-use inquisitor_values::TimeSpan;
+use inquisitor_values::{Parameter, TimeSpan};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
@@ -36,6 +36,14 @@ fn a_skipped_hour_asks_for_the_time_zone() {
 fn the_widest_accuracy_that_decides_is_named() {
     let observed = [logger("a", 10, &record(50, &[(20, 1, 7.7)]))];
     assert_eq!(remedies(&observed), [Remedy::StateAccuracy { widest: Some(0.31) }, Remedy::SimpleAcceptance]);
+}
+
+#[test]
+fn no_accuracy_is_advised_for_a_plugin_without_that_parameter() {
+    let finding = checked(&[logger("a", 10, &record(50, &[(20, 1, 7.7)]))], |plan| {
+        plan.lacking_parameters.insert(plan.instruments["a"].plugin.clone(), vec![Parameter::Accuracy]);
+    });
+    assert_eq!(finding.requirements[0].advice_details, [Remedy::SimpleAcceptance]);
 }
 
 #[test]

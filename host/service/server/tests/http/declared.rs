@@ -272,6 +272,40 @@ async fn tenants_are_looked_up_and_their_policy_applies() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_file_runs_once_its_receiver_exists_and_follows_its_list_of_targets() {
+    let directory = Directory::new();
+    directory.write("rooms.csv", "id\nkitchen\n");
+    directory.write(
+        "rooms.yaml",
+        "{ id: rooms, alarms: { notify: [{ receiver: manager }] }, instruments: [{ type: echo, targets: rooms.csv, probeInterval: 1h }] }",
+    );
+    let host = directory.setup().start().await;
+    let allowed = json!({ "policy": { "capabilities": { "http": ["127.0.0.1:*"] } } });
+    assert_eq!(
+        TestResponse::of(host.admin(Method::PUT, "/v1/tenants/default").json(&allowed)).await.status,
+        200
+    );
+    let lacks_receiver =
+        |shown: &Value| shown["message"].as_str().is_some_and(|text| text.contains("manager"));
+    until(&host, "rooms.yaml", "refused", lacks_receiver).await;
+
+    let hook = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let receiver = json!({ "url": format!("http://{}/", hook.local_addr().unwrap()) });
+    let saved = TestResponse::of(host.admin(Method::PUT, "/v1/receivers/manager").json(&receiver)).await;
+    assert!(saved.status < 300, "{saved:?}");
+    let first = until_state(&host, "rooms.yaml", "running").await;
+
+    directory.write("rooms.csv", "id\nkitchen\ncellar\n");
+    until(&host, "rooms.yaml", "edited", |shown| {
+        shown["state"] == "running" && shown["inquiry"] != first["inquiry"]
+    })
+    .await;
+    assert!(host.get("/v1/inquiries/rooms").await.body["instruments"]["cellar"].is_object());
+    drop(hook);
+    host.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_second_file_of_a_manifest_id_is_told_of_the_first() {
     let directory = Directory::new();
     directory.write("a.yaml", &continuous("same", "one"));

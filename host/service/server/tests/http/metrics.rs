@@ -105,7 +105,7 @@ arbitration: { max_faulty: 1 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
-    let host = Setup::new().shipping(&["thermal-probe"]).start().await;
+    let host = Setup::new().shipping(&["echo", "thermal-probe"]).start().await;
     for tenant in ["acme", "other"] {
         host.tenant(tenant, serde_json::json!({ "quota": { "inquiries": 10, "bytes": "100MiB" } })).await;
     }
@@ -120,6 +120,8 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     let site = Site::new(&host, "acme", "north").await;
     let at_site = "{ id: depot, site: north, instruments: [{ type: thermal-probe, probeInterval: 1min }] }";
     TestResponse::of(host.with_key(&submitter, Method::POST, "/v1/inquiries").body(at_site)).await;
+    let others = "{ id: others, instruments: [{ type: echo, probeInterval: 200ms }, { type: thermal, probeInterval: 200ms, counters: [temperature] }] }";
+    TestResponse::of(host.with_key(&submitter, Method::POST, "/v1/inquiries").body(others)).await;
     site.report(inquisitor_values::Timestamp::now()).await.unwrap();
 
     let measured = async |key: &str, query: &str| {
@@ -142,7 +144,10 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
             );
             let text = answer.body.as_str().unwrap().to_owned();
             if text.contains("inquisitor_estimate_expanded_uncertainty{")
-                && text.contains("instrument=\"liar\",quantity")
+                && text.contains("inquisitor_instrument_agrees{inquiry=\"cold-room\",instrument=\"liar\"")
+                && ["_reading_total{", "_reading_info{", "_requirement_margin{"]
+                    .iter()
+                    .all(|name| text.contains(name))
             {
                 return text;
             }
@@ -175,7 +180,7 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     }
     near(of("inquisitor_instrument_max_gap_seconds", "instrument=\"north\","), 3600.0, 0.0);
     near(of("inquisitor_inquiry_running", ""), 1.0, 0.0);
-    near("inquisitor_tenant_stored_inquiries{tenant=\"acme\"}".to_owned(), 2.0, 0.0);
+    near("inquisitor_tenant_stored_inquiries{tenant=\"acme\"}".to_owned(), 3.0, 0.0);
     near("inquisitor_tenant_quota_inquiries{tenant=\"acme\"}".to_owned(), 10.0, 0.0);
     assert!(text.contains("name=\"The \\\"cold\\\" room\""), "{text}");
     assert_eq!(documented(true), served(&text));

@@ -1,0 +1,36 @@
+id: raspberry-pi
+name: The sensors of this computer
+capabilities:
+  files: [{ path: /sys/bus/w1/devices }, { path: /sys/class/hwmon }, { path: /sys/bus/iio/devices }]
+instruments:
+  - type: python
+    id: board
+    parameters:
+      script: |
+        from pathlib import Path
+
+        import inquisitor
+
+        # The folder, the names of its devices, and the file with thousandths of a degree.
+        SENSORS = [
+            ("/sys/bus/w1/devices", "28-", "temperature"),
+            ("/sys/class/hwmon", "hwmon", "temp1_input"),
+            ("/sys/bus/iio/devices", "iio:device", "in_temp_input"),
+        ]
+
+        def observe(step):
+            files = []
+            for folder, prefix, name in SENSORS:
+                devices = [device for device in Path(folder).iterdir() if device.name.startswith(prefix)]
+                files += [device / name for device in sorted(devices) if (device / name).exists()]
+            for file in files:
+                # The numbers of hwmon and IIO devices can change at each boot, but their names stay.
+                label = file.with_name("name")
+                name = label.read_text().strip() if label.exists() else file.parent.name
+                try:
+                    celsius = int(file.read_text()) / 1000
+                except (OSError, ValueError) as error:
+                    print(f"{name} cannot be read: {error}")
+                    continue
+                channel = inquisitor.channel(name, len(files))
+                yield inquisitor.Reading(quantity="temperature", value=celsius, unit="Cel", attributes=channel)
