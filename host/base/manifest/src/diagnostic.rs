@@ -569,16 +569,23 @@ mod tests {
 
     #[test]
     fn what_is_beyond_the_bound_is_counted_and_errors_win() {
-        let mut diagnostics = Diagnostics::default();
-        diagnostics.push(diagnostic(Code::LateStep));
-        for _ in 0..MAX_DIAGNOSTICS + 4 {
-            diagnostics.push(diagnostic(Code::UnknownField));
-        }
+        let many = |name: &str| {
+            let mut diagnostics = Diagnostics::default();
+            diagnostics.push(diagnostic(Code::LateStep));
+            for number in 0..MAX_DIAGNOSTICS + 4 {
+                diagnostics.push(Diagnostic {
+                    message: format!("{name} {number}"),
+                    ..diagnostic(Code::UnknownField)
+                });
+            }
+            diagnostics
+        };
+        let diagnostics = many("first");
         assert_eq!(diagnostics.as_slice().len(), MAX_DIAGNOSTICS);
         assert_eq!(diagnostics.omitted(), 5);
         assert!(diagnostics.iter().all(|kept| kept.severity == Severity::Error));
         assert_eq!(diagnostics.summary(), "1004 errors, 1 warning (the first 1000 are shown)");
-        let both = diagnostics.clone().merged(diagnostics);
+        let both = diagnostics.merged(many("second"));
         assert_eq!((both.errors(), both.warnings(), both.omitted()), (2008, 2, 1010));
     }
 

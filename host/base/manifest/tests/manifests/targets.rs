@@ -70,6 +70,9 @@ fn a_mistake_in_the_table_is_named() {
         let found = mistakes(&with_table(table).unwrap());
         assert!(found.contains(expected), "{found}");
     }
+    let misspelt =
+        mistakes("instruments: [{ type: echo, probeIntervall: 1s, targets: [{ id: a }, { id: b }] }]");
+    assert_eq!(misspelt.lines().count(), 1, "a mistake of the entry is told once: {misspelt}");
     assert!(mistakes(METERS).contains("`meters.csv` was not read"));
 }
 

@@ -62,7 +62,7 @@ pub(crate) fn once(id: &str, message: &str) -> String {
 }
 
 /// A manifest that runs until it is ended.
-fn continuous(id: &str, message: &str) -> String {
+pub(crate) fn continuous(id: &str, message: &str) -> String {
     manifest(id, message, "", ", probeInterval: 200ms")
 }
 
@@ -277,7 +277,8 @@ async fn a_file_runs_once_its_receiver_exists_and_follows_its_list_of_targets() 
     directory.write("rooms.csv", "id\nkitchen\n");
     directory.write(
         "rooms.yaml",
-        "{ id: rooms, alarms: { notify: [{ receiver: manager }] }, instruments: [{ type: echo, targets: rooms.csv, probeInterval: 1h }] }",
+        "{ id: rooms, alarms: { notify: [{ receiver: manager }] }, instruments: [{ type: echo, targets: rooms.csv, probeInterval: 1h }], \
+         requirements: [{ quantity: response_time, unit: ms, max: 1000, of: each_instrument }] }",
     );
     let host = directory.setup().start().await;
     let allowed = json!({ "policy": { "capabilities": { "http": ["127.0.0.1:*"] } } });

@@ -120,8 +120,11 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     let site = Site::new(&host, "acme", "north").await;
     let at_site = "{ id: depot, site: north, instruments: [{ type: thermal-probe, probeInterval: 1min }] }";
     TestResponse::of(host.with_key(&submitter, Method::POST, "/v1/inquiries").body(at_site)).await;
-    let others = "{ id: others, instruments: [{ type: echo, probeInterval: 200ms }, { type: thermal, probeInterval: 200ms, counters: [temperature] }] }";
+    let others =
+        "{ id: others, instruments: [{ type: thermal, probeInterval: 200ms, counters: [temperature] }] }";
     TestResponse::of(host.with_key(&submitter, Method::POST, "/v1/inquiries").body(others)).await;
+    let text = super::declared::continuous("text", "hello");
+    TestResponse::of(host.with_key(&submitter, Method::POST, "/v1/inquiries").body(text)).await;
     site.report(inquisitor_values::Timestamp::now()).await.unwrap();
 
     let measured = async |key: &str, query: &str| {
@@ -180,7 +183,7 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     }
     near(of("inquisitor_instrument_max_gap_seconds", "instrument=\"north\","), 3600.0, 0.0);
     near(of("inquisitor_inquiry_running", ""), 1.0, 0.0);
-    near("inquisitor_tenant_stored_inquiries{tenant=\"acme\"}".to_owned(), 3.0, 0.0);
+    near("inquisitor_tenant_stored_inquiries{tenant=\"acme\"}".to_owned(), 4.0, 0.0);
     near("inquisitor_tenant_quota_inquiries{tenant=\"acme\"}".to_owned(), 10.0, 0.0);
     assert!(text.contains("name=\"The \\\"cold\\\" room\""), "{text}");
     assert_eq!(documented(true), served(&text));
