@@ -277,7 +277,7 @@ fn samples() -> Vec<(Code, String, &'static str, &'static str, &'static str)> {
         (Code::NotEnoughMemory, good_with("limits: { memory: 1MiB }"), "limits.memory", "1MiB", "needs 8388608 bytes of memory, limits.memory allows 1048576"),
         (Code::CapabilityNotAsked, good_but("type: thermal", "type: modbus").replace("id: t,", "id: t, ") + "capabilities: { tcp: [\"10.0.0.5:502\"] }", "instruments[0].type", "modbus", "to read `/data/maps`"),
         (Code::CapabilityNotAsked, good_but("type: thermal", "type: modbus").replace("id: t,", "id: t, capabilities: { tcp: [\"10.0.0.5:502\"] },"), "instruments[0].type", "modbus", "to read `/data/maps`"),
-        (Code::CapabilityNotAsked, good_but("type: thermal", "type: modbus").replace("channel: 1", "address: \"10.0.0.9:502\""), "instruments[0].type", "modbus", "add `capabilities: { tcp: [\"10.0.0.9:502\"] }`"),
+        (Code::CapabilityNotAsked, good_but("type: thermal", "type: modbus").replace("channel: 1", "gateway: \"10.0.0.9:502\""), "instruments[0].type", "modbus", "add `capabilities: { tcp: [\"10.0.0.9:502\"] }`"),
         (Code::UnmeasuredQuantity, good_with("falsification: { axioms: [{ quantity: temprature, min: 1 }] }"), "falsification.axioms[0].quantity", "temprature", "did you mean `temperature`?"),
         (Code::ImpossibleRequirement, good_with("requirements: [{ id: r, quantity: humidity, max: 1 }]"), "requirements[0].quantity", "humidity", "no declared instrument measures"),
         (Code::ImpossibleRequirement, good_with("derived: [{ quantity: a, unit: K, expression: \"pressure\" }]"), "derived[0].expression", "\"pressure\"", "no declared instrument measures `pressure`"),
