@@ -34,3 +34,5 @@ instruments:
                     continue
                 channel = inquisitor.channel(name, len(files))
                 yield inquisitor.Reading(quantity="temperature", value=celsius, unit="Cel", attributes=channel)
+requirements:
+  - { quantity: temperature, unit: Cel, max: 80, of: each_instrument }

@@ -169,14 +169,20 @@ fn the_script_for_a_raspberry_pi_reads_its_sensors_and_nothing_else() {
     desk.write("sys/devices/board/eeprom", "secret");
     let on_board = |command: &str| format!("unshare -rm sh -c 'mount --bind sys /sys && {command}'");
 
-    desk.ok(&on_board("inquisitor run raspberry-pi/inquiry.yaml --readings read.csv"));
-    let read = desk.wait_for("read.csv", "");
-    for (channel, value) in [("28-0001", "4.5"), ("cpu_thermal", "48"), ("iio:device0", "21.25")] {
-        assert!(
-            read.lines().any(|row| row.contains(channel) && row.contains(&format!(",{value}"))),
-            "{read}"
-        );
-    }
+    let ran: Value =
+        serde_json::from_str(&desk.ok(&on_board("inquisitor run raspberry-pi/inquiry.yaml --output json")))
+            .unwrap();
+    assert_eq!(ran["finding"]["verdict"], "VERIFIED");
+    let subjects = ran["finding"]["requirements"][0]["subjects"].as_array().unwrap();
+    let read = Vec::from_iter(
+        subjects
+            .iter()
+            .map(|one| (one["subject"].as_str().unwrap(), one["greatest"]["value"].as_f64().unwrap())),
+    );
+    assert_eq!(
+        read,
+        [("board@[28-0001]", 4.5), ("board@[cpu_thermal]", 48.0), ("board@[iio:device0]", 21.25)]
+    );
     for (path, mode) in
         [("hwmon0/device/eeprom", "r"), ("hwmon0/../../../devices/board/eeprom", "r"), ("hwmon0/name", "w")]
     {

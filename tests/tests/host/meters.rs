@@ -60,7 +60,7 @@ instruments:
       values:
         - {{ value: /energy, quantity: energy, unit: kWh }}
         - {{ value: /power, quantity: power, unit: W }}
-        - {{ value: /relay, quantity: relay }}
+        - {{ value: /relay, quantity: relay, unit: "1" }}
         - {{ value: /inlet, quantity: temperature, unit: Cel }}
         - {{ value: /outlet, quantity: temperature, unit: Cel }}
 requirements:
@@ -161,7 +161,9 @@ fn a_pipeline_applies_a_manifest_again_and_again_and_labels_select_in_each_list(
         let listed: Value = serde_json::from_str(&listed).unwrap();
         listed.get("items").unwrap_or(&listed).as_array().unwrap().len()
     };
-    host.until("both alarms", || (count("alarm", "building=main") == 2).then_some(()));
+    host.until("both alarms", || {
+        (desk.ok("inquisitor alarm list -l building=main").matches("above").count() == 2).then_some(())
+    });
     assert_eq!([count("alarm", "location=kitchen"), count("alarm", "!location")], [1, 0]);
     assert_eq!(
         [count("inquiry", "location in (cellar,workshop)"), count("inquiry", "building!=main")],
