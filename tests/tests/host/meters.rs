@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 
 use crate::desk::Desk;
 use crate::devices::{device, hear};
+use crate::fridge::{document, push};
 use crate::metrics::{prometheus, query};
 
 struct Meter {
@@ -126,7 +127,7 @@ fn prometheus_answers_what_the_meters_have_sent_after_an_edit_a_cancellation_and
         expect(cluster, &merged(&format!("inquisitor_reading{of_lathe}")), &["20"]);
         let ages = format!("time() - {}", merged(&format!("inquisitor_reading_timestamp_seconds{of_lathe}")));
         expect(cluster, &format!("count({ages} > 3)"), &["1"]);
-        expect(cluster, "inquisitor_reading_info", &[]);
+        expect(cluster, "inquisitor_reading_info or inquisitor_instrument_agrees", &[]);
     };
     ask_all(&cluster, ["4", "19"]);
     desk.write("main.yaml", manifest("main", 60));
@@ -172,10 +173,40 @@ fn a_pipeline_applies_a_manifest_again_and_again_and_labels_select_in_each_list(
     desk.fails("inquisitor inquiry list -l location:kitchen", "is not a selector");
 
     write_watch(&desk, "main", &[("oven", &oven, "bakery"), ("lathe", &lathe, "workshop")]);
-    desk.says("inquisitor apply main.yaml --dry-run", "kitchen → bakery");
+    desk.says("inquisitor apply main.yaml --dry-run", "and keep its verdict\n  instruments.oven.labels.location: kitchen → bakery");
     assert_eq!(count("inquiry", "location=bakery"), 0);
     assert_ne!(desk.ok("inquisitor apply main.yaml"), first);
     assert_eq!(count("alarm", "location=bakery"), 1);
+    desk.fails("grep -v '^id:' main.yaml > nameless.yaml; inquisitor apply nameless.yaml", "has no `id`");
+}
+
+#[test]
+fn a_comment_does_not_clear_a_failed_verdict() {
+    let host = Server::start();
+    let mut desk = Desk::new();
+    desk.use_host(&host);
+    desk.write(
+        "fridge.yaml",
+        "id: fridge
+instruments: [{ type: table, probeInterval: 100ms, source: { type: push }, parameters: { value: t, unit: Cel, accuracy: 0.1 } }]
+requirements: [{ quantity: t, unit: Cel, max: 8, max_gap: 1h }]
+",
+    );
+    let verdict_at = |value: f64| {
+        push(&host, "fridge", &json!({ "t": value }));
+        host.until("the reading", || {
+            let finding = document(&host, "/v1/inquiries/fridge")["interim"]["finding"].take();
+            (finding["requirements"][0]["subjects"][0]["latest"] == value).then(|| finding["verdict"].clone())
+        })
+    };
+    desk.ok("inquisitor apply fridge.yaml");
+    verdict_at(12.0);
+    assert_eq!(verdict_at(4.0), "FALSIFIED");
+    desk.says("echo '# checked' >> fridge.yaml; inquisitor apply fridge.yaml", "took over");
+    assert_eq!(verdict_at(5.0), "FALSIFIED");
+    desk.says("inquisitor submit fridge.yaml --replace --dry-run", "start a new verdict");
+    desk.ok("inquisitor submit fridge.yaml --replace");
+    assert_ne!(verdict_at(6.0), "FALSIFIED");
 }
 
 #[test]

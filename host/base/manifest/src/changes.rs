@@ -45,6 +45,14 @@ pub fn differences(before: &Plan, after: &Plan) -> Vec<Difference> {
     found
 }
 
+/// Returns whether the plans differ only in what no finding depends on: names, labels and the marks of counters.
+pub fn asks_the_same(before: &Plan, after: &Plan) -> bool {
+    differences(before, after).iter().all(|difference| {
+        let path = Vec::from_iter(difference.path.iter().map(String::as_str));
+        matches!(path[..], ["name" | "tags" | "labels", ..] | ["instruments", _, "name" | "labels" | "counters", ..])
+    })
+}
+
 /// Returns a line for each of the first [`differences`], such as `requirements.storage.max: 8 → 7`.
 pub fn changes(before: &Plan, after: &Plan) -> Vec<String> {
     let line = |Difference { path, before, after }| {
@@ -73,6 +81,7 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
     let mut outline = json!(plan);
     outline["manifest_digest"] = Value::Null;
     outline["edition"] = Value::Null;
+    outline["lacking_parameters"] = Value::Null;
     // Leave out the steps of an added or removed instrument. They are not a separate change, and they would
     // shift the positions of the other steps.
     let is_common = |at: &usize| {

@@ -94,7 +94,7 @@ fn fill_id_and_name(manifest: &mut Manifest, body: At<'_>, resource_name: Option
             None => name_from_instruments(&manifest.instruments),
         };
     }
-    manifest.id = id.unwrap_or_else(|| format!("inquiry-{}", digest.get(..ID_DIGITS).unwrap_or(digest)));
+    manifest.id = id.unwrap_or_else(|| default_id(digest));
 }
 
 fn name_from_instruments(instruments: &[Instrument]) -> String {
@@ -125,3 +125,8 @@ fn asks_for_monitoring(body: At<'_>) -> bool {
         || body.get(WrittenMonitoring::PERIOD).is_some()
         || body.items_of(Manifest::REQUIREMENTS).any(|at| at.get(Requirement::ALARM).is_some())
 }
+
+pub(crate) fn default_id(digest: &str) -> String {
+    format!("inquiry-{}", digest.get(..ID_DIGITS).unwrap_or(digest))
+}
+

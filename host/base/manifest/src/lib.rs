@@ -59,7 +59,7 @@ pub use catalogue::{
     WantedCapability, resolve_among,
 };
 pub use certificate::{CertificateError, MAX_CERTIFICATE_MIB, MAX_CERTIFICATES};
-pub use changes::{Difference, Shown, changes, differences};
+pub use changes::{asks_the_same, Difference, Shown, changes, differences};
 pub use compile::compiler::MAX_EDGES;
 pub use compile::{Validated, compile, validate, validate_parsed};
 pub use diagnostic::{Code, Diagnostic, Diagnostics, MAX_DIAGNOSTICS, Related, Severity};

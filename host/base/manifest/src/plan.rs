@@ -126,6 +126,11 @@ pub fn memory_of(json: &[u8]) -> usize {
 impl_json!(Plan);
 
 impl Plan {
+    /// Returns whether the manifest has no `id`, so that each edit gives it another one.
+    pub fn has_default_id(&self) -> bool {
+        self.manifest_id == crate::defaults::default_id(&self.manifest_digest)
+    }
+
     /// Returns whether the plugin of an instrument is known not to have a parameter.
     pub fn lacks_parameter(&self, id: &str, parameter: Parameter) -> bool {
         let lacking =

@@ -379,7 +379,7 @@ impl Builder<'_> {
                 let message = "a key is a list or an object; the fields of a manifest have names";
                 let place = source.first_line(span);
                 let found = Diagnostic::new(source, Code::InvalidKey, place, self.path(), message);
-                self.diagnostics.push(found);
+                self.diagnostics.push(found.help("write a placeholder in quotes, as `\"{{address}}\"`"));
                 continue;
             };
             if key == "<<" {

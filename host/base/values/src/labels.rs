@@ -54,7 +54,7 @@ pub enum LabelError {
     ReservedName(String),
     /// A selector could not name the value.
     #[error(
-        "needs a value of 1 to {MAX_LENGTH} characters, without `,`, `=`, `!`, parentheses, or a space at its ends"
+        "needs a value of 1 to {MAX_LENGTH} characters, without `,`, `=`, `!`, `~`, `\"`, parentheses, or a space at its ends"
     )]
     InvalidValue,
 }
@@ -115,7 +115,7 @@ pub(crate) fn is_name(name: &str) -> bool {
 pub(crate) fn is_value(value: &str) -> bool {
     (1..=MAX_LENGTH).contains(&value.chars().count())
         && value.trim() == value
-        && !value.contains(|letter: char| letter.is_control() || ",=!()".contains(letter))
+        && !value.contains(|letter: char| letter.is_control() || ",=!()\"~".contains(letter))
 }
 
 #[cfg(test)]

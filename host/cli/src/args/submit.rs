@@ -46,9 +46,14 @@ pub(crate) struct Submit {
     #[arg(long, value_name = "KEY", conflicts_with = "dry_run")]
     pub(crate) idempotency_key: Option<String>,
 
-    /// Take over from the running watch with the same manifest id, as `inquisitor apply` does.
+    /// Take over from the running watch with the same manifest id, and start a new verdict. Unlike `inquisitor apply`, this also
+    /// replaces an unchanged watch.
     #[arg(long)]
     pub(crate) replace: bool,
+
+    /// Whether the command is `apply`.
+    #[arg(skip)]
+    pub(crate) is_apply: bool,
 
     /// Check the manifest as the host would, and submit nothing.
     #[arg(long)]
@@ -104,6 +109,7 @@ impl From<&Apply> for Submit {
             quiet: false,
             idempotency_key: None,
             replace: true,
+            is_apply: true,
             dry_run: apply.dry_run,
             reason: apply.reason.clone(),
             no_file: apply.no_file,

@@ -49,7 +49,7 @@ pub(crate) async fn run(
     let mut query: Vec<(&str, String)> =
         inputs.iter().map(|(name, value)| (name.as_str(), value.clone())).collect();
     if args.replace {
-        query.push(("replace", "true".to_owned()));
+        query.extend([("replace", "true".to_owned()), ("restart", (!args.is_apply).to_string())]);
     }
     if args.dry_run {
         // Checking a manifest alone needs no permission to submit.
@@ -296,17 +296,19 @@ fn validated(global: &Global, manifest: &input::Text, answer: &JsonResponse) -> 
 
 /// Says what a valid manifest would do.
 fn effect(manifest: &input::Text, report: &ValidationReport) -> String {
+    let keeps_verdict = report.predecessor.as_ref().is_some_and(|predecessor| predecessor.keeps_verdict);
     let summary = match report.outcome {
         None => "valid",
         Some(Outcome::Created) => "would create its watch",
-        Some(Outcome::Replaced) => "would replace its watch",
+        Some(Outcome::Replaced) if keeps_verdict => "would replace its watch, and keep its verdict",
+        Some(Outcome::Replaced) => "would replace its watch, and start a new verdict",
         Some(Outcome::Unchanged) => "would change nothing",
     };
     let mut lines = vec![format!("{}: {summary}", manifest.name)];
     if let Some(predecessor) = &report.predecessor {
         lines.extend(predecessor.changes.iter().map(|change| printable(&format!("  {change}")).to_string()));
         if predecessor.changes.is_empty() {
-            lines.push("  only its text differs".to_owned());
+            lines.push("  no setting differs".to_owned());
         }
     }
     lines.join("\n")

@@ -37,7 +37,7 @@ pub enum Succession {
     Resumption(Takeover),
     /// It takes over to undo a rollout. The plugins that go back get the state from before that rollout.
     Reversal(Takeover),
-    /// It takes over with the same question, for another version of a plugin or a new file. It also inherits the verdict.
+    /// It takes over with the same question, as for another version of a plugin, a new file or a label. It also inherits the verdict.
     Continuation(Takeover),
 }
 

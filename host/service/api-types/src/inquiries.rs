@@ -136,12 +136,16 @@ pub struct Predecessor {
     /// Whether the predecessor had already ended, so that the watch was not running for a while.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub resumed: bool,
+    /// Whether the verdict goes on. Otherwise the successor starts a new one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_verdict: bool,
 }
 
 impl From<Succession> for Predecessor {
     fn from(succession: Succession) -> Self {
         let Takeover { predecessor, changes } = succession.earlier().clone();
-        Self { id: predecessor.to_string(), changes, resumed: succession.is_resumption() }
+        let keeps_verdict = matches!(succession, Succession::Continuation(_));
+        Self { id: predecessor.to_string(), changes, resumed: succession.is_resumption(), keeps_verdict }
     }
 }
 

@@ -12,7 +12,7 @@ use super::{broker, grants};
 use crate::catalogue::{PluginInfo, PluginReference, ResolveError, WantedCapability};
 use crate::diagnostic::{Code, Diagnostic, list, list_all, nearest, quote};
 use crate::edition::Edition;
-use crate::named_device::NamedDevice;
+use crate::named_device::{NamedDevice, named_address};
 use crate::plan::{ANY_QUANTITY, Plan, PlannedInstrument};
 use crate::shape::TextRule;
 use crate::spec::{
@@ -20,6 +20,9 @@ use crate::spec::{
     WrittenBelief,
 };
 use crate::tree::At;
+
+/// Stands in advice for an address that the manifest does not tell.
+const ANY_ADDRESS: &str = "HOST:PORT";
 
 /// The plugin of each instrument, in the manifest's order; `None` if it could not be resolved.
 pub(super) type Resolved = Vec<Option<Arc<PluginInfo>>>;
@@ -188,6 +191,14 @@ impl<'a> Compiler<'a> {
         let asked = self.manifest.capabilities.and(&instrument.capabilities);
         for wanted in &plugin.capabilities {
             for (what, line) in missing(wanted, &asked, &instrument.parameters) {
+                let address = named_address(&plugin.parameters_schema, &instrument.parameters);
+                let lacks_port = |address: &&str| line.contains(ANY_ADDRESS) && !address.contains([':', '$', '{']);
+                if let Some(address) = address.filter(lacks_port) {
+                    let message = format!("the address {} of {} has no port, so it is not granted", quote(address), quote(&instrument.id));
+                    let help = format!("write `{address}:PORT`");
+                    self.complain(at, &format!("instruments[{index}].type"), Code::CapabilityNotAsked, message, Some(help));
+                    continue;
+                }
                 let message = format!(
                     "the plugin {} would like {what}, which the manifest does not ask for",
                     quote(&plugin.name)
@@ -300,7 +311,7 @@ fn missing(
         let wanted = match wanted {
             "*" if named.is_empty() && !asked.is_empty() => Vec::new(),
             "*" if named.is_empty() => {
-                let line = format!("capabilities: {{ {field}: [\"HOST:PORT\"] }}");
+                let line = format!("capabilities: {{ {field}: [\"{ANY_ADDRESS}\"] }}");
                 return vec![(format!("{protocol} to hosts of its choice"), line)];
             }
             "*" => named,

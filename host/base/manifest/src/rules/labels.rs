@@ -1,9 +1,9 @@
 //! Checks the names and the values of labels.
 
-use inquisitor_values::labels::{Labels, SITE_LABEL};
+use inquisitor_values::labels::{LabelError, Labels, SITE_LABEL};
 
 use super::Rules;
-use crate::diagnostic::{Code, quote};
+use crate::diagnostic::{Code, Diagnostic, quote};
 use crate::path::Path;
 use crate::spec::Manifest;
 use crate::tree::At;
@@ -23,13 +23,11 @@ impl Rules<'_> {
                 }
                 Ok(()) => continue,
             };
-            self.push(
-                label,
-                Code::InvalidValue,
-                &path.key(name),
-                format!("the label {} {wrong}", quote(name)),
-                None,
-            );
+            // The name is the same for all targets of an entry, and the value may come from a cell.
+            let is_value = Labels::check(name, value) == Err(LabelError::InvalidValue);
+            let span = if is_value { label.span() } else { label.key_span() };
+            let message = format!("the label {} {wrong}", quote(name));
+            self.diagnostics.push(Diagnostic::new(label.source(), Code::InvalidValue, span, &path.key(name), message));
         }
     }
 }

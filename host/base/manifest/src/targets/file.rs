@@ -36,7 +36,10 @@ pub fn inline_targets(
     // By the position in the text. An alias has the position of its anchor.
     let mut files: BTreeMap<usize, (At<'_>, BTreeSet<&str>)> = BTreeMap::new();
     for (entry, targets) in entries_with_targets(body).filter(|(_, targets)| targets.text().is_some()) {
-        let (_, used) = files.entry(targets.whole_span().start).or_insert((targets, BTreeSet::from([ID])));
+        let (_, used) = files.entry(targets.whole_span().start).or_insert((targets, BTreeSet::new()));
+        if entry.get(Instrument::ID).is_none() {
+            used.insert(ID);
+        }
         used.extend(placeholders(entry).into_iter().map(|(_, name)| name));
     }
     if files.is_empty() {
@@ -87,7 +90,7 @@ fn list_of(table: &str, used: &BTreeSet<&str>, is_input: impl Fn(&str) -> bool) 
     let header = reader.headers().map_err(|error| error.to_string())?.clone();
     for name in used {
         match header.iter().filter(|own| own == name).count() {
-            0 if *name != ID && !is_input(name) => {
+            0 if *name == ID || !is_input(name) => {
                 return Err(format!(
                     "it has no column {}; its first line has {}",
                     quote(name),
@@ -105,7 +108,10 @@ fn list_of(table: &str, used: &BTreeSet<&str>, is_input: impl Fn(&str) -> bool) 
             continue;
         }
         if record.len() != header.len() {
-            let line = record.position().map_or(0, csv::Position::line);
+            // The reader's position lies before any line ending that it has not taken yet.
+            let start = record.position().map_or(0, |position| position.byte() as usize);
+            let rest = table.get(start..).unwrap_or_default().trim_start_matches(['\r', '\n']);
+            let line = 1 + table[..table.len() - rest.len()].matches('\n').count();
             return Err(format!(
                 "its line {line} has {} cells, and its first line has {}",
                 record.len(),
@@ -117,7 +123,7 @@ fn list_of(table: &str, used: &BTreeSet<&str>, is_input: impl Fn(&str) -> bool) 
                 "it has more than {MAX_INSTRUMENTS} rows; divide them among several manifests"
             ));
         }
-        let cells = header.iter().zip(&record).filter(|(name, _)| used.contains(name));
+        let cells = header.iter().zip(&record).filter(|(name, _)| *name == ID || used.contains(name));
         let cells =
             Vec::from_iter(cells.map(|(name, cell)| format!("{}: {}", Value::from(name), scalar_of(cell))));
         rows.push(format!("{{{}}}", cells.join(", ")));

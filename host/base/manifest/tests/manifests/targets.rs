@@ -58,6 +58,8 @@ fn a_mistake_in_the_table_is_named() {
         ("id,host,room\na,h,k\n", "it has no column `unit`"),
         ("id,host,unit,room,host\na,h,1,k,i\n", "the column `host` twice"),
         ("id,host,unit,room\na,h,1,5,k\n", "its line 2 has 5 cells"),
+        ("\u{feff}id,host,unit,room\r\na,h,1,k\r\n\r\nb,h,1,5,k\r\n", "its line 4 has 5 cells"),
+        ("ID,host,unit,room\na,h,1,k\n", "it has no column `id`; its first line has ID"),
     ] {
         let message = with_table(table).unwrap_err();
         assert!(message.starts_with("line 3: ") && message.contains(expected), "{message}");
@@ -118,6 +120,12 @@ fn a_written_grant_gets_no_further_address_and_one_without_an_address_gets_that_
         mistakes("instruments: [{ type: modbus, capabilities: { tcp: [{ tls: true }] } }]")
             .contains("a grant has no `to`")
     );
+}
+
+#[test]
+fn an_address_without_a_port_is_named() {
+    let found = validate("m.yaml", "instruments: [{ type: modbus, id: m, parameters: { address: 10.1.2.7 } }]", &Installed::new());
+    assert!(found.diagnostics.iter().any(|one| one.message.contains("`10.1.2.7` of `m` has no port")));
 }
 
 #[test]

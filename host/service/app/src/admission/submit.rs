@@ -9,7 +9,6 @@ use inquisitor_access::obstacle::Obstacles;
 use inquisitor_api_types::inquiries::{BroughtFile, InquirySummary, Outcome, Predecessor, ValidationReport};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_engine::Submission;
-use inquisitor_journal::lineage::Succession;
 use inquisitor_journal::{Applied, AttemptStore as _, Command, LineageStore as _};
 use inquisitor_manifest::spec::InputValue;
 use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Validated};
@@ -18,7 +17,7 @@ use inquisitor_values::{InquiryId, Timestamp, WatchId};
 
 use super::authorize::{admit, review};
 use super::sites::until_caught_up;
-use super::succession::{Effect, Replaces, changes_since, effect, succession};
+use super::succession::{Effect, Replaces, changes_since, effect, of_edit, succession};
 use super::validate::Validation;
 use crate::queries::plan::from_plan;
 use crate::queries::{inquiries, sites, watches};
@@ -81,16 +80,15 @@ pub fn submit<'a>(
                 .map(drop)?;
             return repeat(app, earlier, &files, &inputs).await;
         }
-        let predecessor = match effect(app, &watch, &plan, replaces).await? {
-            Effect::Keeps(running) => return Ok(Submitted::Unchanged(running)),
-            Effect::Replaces(running) => Some(running),
-            Effect::Creates => None,
-        };
-        let (permit, bounds) =
-            admit(app, principal, &tenant, &plan, &secrets, bytes, predecessor.is_some()).await?;
-        let succession = succession(app, &watch, &plan, predecessor).await?;
+        let effect = effect(app, &watch, &plan, replaces).await?;
+        if let Effect::Keeps(running) = effect {
+            return Ok(Submitted::Unchanged(running));
+        }
+        let is_edit = matches!(effect, Effect::Replaces { .. });
+        let (permit, bounds) = admit(app, principal, &tenant, &plan, &secrets, bytes, is_edit).await?;
+        let succession = succession(app, &watch, &plan, effect).await?;
         // The history of a declared file is kept where the file comes from.
-        if matches!(succession, Some(Succession::Takeover(_))) && !matches!(origin, Origin::Declared { .. }) {
+        if is_edit && !matches!(origin, Origin::Declared { .. }) {
             app.gate.require_reason(&permit)?;
         }
         let predecessor = succession.clone().map(Predecessor::from);
@@ -186,9 +184,9 @@ pub async fn dry_run(
         match effect(app, &WatchId::new(&validation.tenant, &plan.manifest_id), plan, replaces).await? {
             Effect::Creates => (Outcome::Created, None),
             Effect::Keeps(_) => (Outcome::Unchanged, None),
-            Effect::Replaces(running) => (
+            Effect::Replaces { running, keeps_verdict } => (
                 Outcome::Replaced,
-                Some(Succession::Takeover(changes_since(app, running, plan).await?).into()),
+                Some(of_edit(changes_since(app, running, plan).await?, keeps_verdict).into()),
             ),
         };
     Ok(ValidationReport { outcome: Some(outcome), predecessor, ..report(app, principal, validation).await? })

@@ -8,6 +8,7 @@ use inquisitor_decision::revisions::reads_alike;
 use inquisitor_engine::plugin_state::lost_states;
 use inquisitor_journal::lineage::{Succession, Takeover};
 use inquisitor_journal::{AttemptStore as _, Command, Inquiry, LineageStore as _};
+use inquisitor_manifest::asks_the_same;
 use inquisitor_manifest::plan::Plan;
 use inquisitor_policy::Origin;
 use inquisitor_report::changes::release_of;
@@ -35,6 +36,8 @@ pub enum Replaces {
     Running {
         /// If set, the submission is refused unless this is that inquiry.
         expected: Option<InquiryId>,
+        /// Whether the watch starts a new verdict even if the manifest asks the same.
+        restarts: bool,
     },
     /// The given inquiry, whose declared file has changed or whose manifest was edited.
     Inquiry(InquiryId),
@@ -43,15 +46,18 @@ pub enum Replaces {
 /// What a submission does to its watch.
 pub(super) enum Effect {
     Creates,
-    Replaces(InquiryId),
+    Replaces {
+        running: InquiryId,
+        keeps_verdict: bool,
+    },
     /// This inquiry already runs the same text, with the same inputs, files and plugins.
     Keeps(InquiryId),
 }
 
 /// Finds out what a submission would do, and changes nothing.
 pub(super) async fn effect(app: &App, watch: &WatchId, plan: &Plan, replaces: Replaces) -> Result<Effect> {
-    let expected = match replaces {
-        Replaces::Inquiry(inquiry) => return Ok(Effect::Replaces(inquiry)),
+    let (expected, restarts) = match replaces {
+        Replaces::Inquiry(inquiry) => return replacement(app, inquiry, plan).await,
         Replaces::Nothing => {
             let Some(twin) = running(app, watch, plan).await? else { return Ok(Effect::Creates) };
             return Err(AppError::conflict(format!(
@@ -60,7 +66,7 @@ pub(super) async fn effect(app: &App, watch: &WatchId, plan: &Plan, replaces: Re
                 twin.id, plan.manifest_id
             )));
         }
-        Replaces::Running { expected } => expected,
+        Replaces::Running { expected, restarts } => (expected, restarts),
     };
     if !plan.is_continuous() {
         return Err(AppError::conflict(
@@ -68,6 +74,9 @@ pub(super) async fn effect(app: &App, watch: &WatchId, plan: &Plan, replaces: Re
         ));
     }
     let Some(running) = running(app, watch, plan).await? else {
+        if plan.has_default_id() {
+            return Err(AppError::conflict("the manifest has no `id`, so each edit would start another watch; add one"));
+        }
         let Some(expected) = expected else { return Ok(Effect::Creates) };
         return Err(AppError::conflict(format!(
             "inquiry {expected} is not running, so there is nothing to replace"
@@ -84,21 +93,35 @@ pub(super) async fn effect(app: &App, watch: &WatchId, plan: &Plan, replaces: Re
             "the running inquiry is now {id}; read its manifest, and make the change again"
         )));
     }
+    if restarts {
+        return Ok(Effect::Replaces { running: id, keeps_verdict: false });
+    }
     let has_same_text = running.manifest_digest == plan.manifest_digest;
     if has_same_text && changes_since(app, id.clone(), plan).await?.changes.is_empty() {
         return Ok(Effect::Keeps(id));
     }
-    Ok(Effect::Replaces(id))
+    replacement(app, id, plan).await
 }
 
-/// Prepares a submission that replaces the inquiry `predecessor`, or none.
+/// A comment or a label must not turn a failed watch into a verified one.
+async fn replacement(app: &App, running: InquiryId, plan: &Plan) -> Result<Effect> {
+    let after = plan.clone();
+    let is_same = from_plan(app, &running, move |before| asks_the_same(&before, &after)).await?;
+    Ok(Effect::Replaces { running, keeps_verdict: is_same == Some(true) })
+}
+
+pub(super) fn of_edit(takeover: Takeover, keeps_verdict: bool) -> Succession {
+    if keeps_verdict { Succession::Continuation(takeover) } else { Succession::Takeover(takeover) }
+}
+
+/// Prepares a submission that has this effect.
 pub(super) async fn succession(
     app: &App,
     watch: &WatchId,
     plan: &Plan,
-    predecessor: Option<InquiryId>,
+    effect: Effect,
 ) -> Result<Option<Succession>> {
-    let Some(predecessor) = predecessor else { return resumption(app, watch, plan).await };
+    let Effect::Replaces { running: predecessor, keeps_verdict } = effect else { return resumption(app, watch, plan).await };
     until_handed_over(app, watch).await?;
     let before = app.conductor.definition(&predecessor).await?.ok_or_else(|| missing(&predecessor))?;
     refuse_undone_edit(app, &before, plan).await?;
@@ -108,7 +131,7 @@ pub(super) async fn succession(
         let trial = Trial { digest, withdraws: false, upgrade: None };
         app.gate.propose(Command::save(&watch.tenant, &before.id, &trial)).await?;
     }
-    Ok(Some(Succession::Takeover(takeover)))
+    Ok(Some(of_edit(takeover, keeps_verdict)))
 }
 
 /// Waits until the last edit of a watch is complete. Each revision judges its readings after its predecessor has ended, so in

@@ -5,7 +5,7 @@ use inquisitor_decision::INTERVALS_SEEN;
 use inquisitor_journal::figures::{EstimateFigures, RequirementFigures};
 use inquisitor_journal::present_values::{InstrumentValues, SeriesValue, ShownValue};
 use inquisitor_model::finding::{Decision, Verdict};
-use inquisitor_values::SubjectName;
+use inquisitor_values::{SubjectName, TimeSpan};
 use inquisitor_values::labels::TEXT_LABEL;
 
 use super::exposition::{Exposition, Family, flag, seconds};
@@ -124,7 +124,8 @@ const FURTHER: [Definition; 20] = [
         "Longest time between two readings that is no silence, where it is more than three probe intervals.",
         |_, series| {
             series.of_instruments(|own| {
-                if own.max_gap > own.interval * INTERVALS_SEEN {
+                // A gap that follows from the measured intervals has their jitter.
+ if own.max_gap > own.interval * INTERVALS_SEEN + TimeSpan::SECOND {
                     Some(own.max_gap.as_secs_f64())
                 } else {
                     None

@@ -48,6 +48,8 @@ pub(super) struct SubmitQuery {
     /// if that already runs this manifest. A replaced inquiry concludes, and its alarms, pauses and periods continue in
     /// the new one.
     replace: Option<bool>,
+    /// With `replace`, take over and start a new verdict even if the manifest is unchanged.
+    restart: Option<bool>,
 }
 
 /// Submit an inquiry.
@@ -105,8 +107,10 @@ pub(super) async fn submit(
         draft.edits = Some(Edited::Running);
     }
     let validation = validate_and_count(&app, &principal, draft).await?;
+    let restarts = query.restart == Some(true);
     let replaces = match (query.replace == Some(true), revision::expected(&headers)?) {
-        (true, expected) => Replaces::Running { expected: expected.map(InquiryId::new) },
+        (true, expected) => Replaces::Running { expected: expected.map(InquiryId::new), restarts },
+        (false, _) if restarts => return Err(HttpError::bad_request("`restart` needs `replace=true`")),
         (false, None) => Replaces::Nothing,
         (false, Some(_)) => return Err(HttpError::bad_request("the header If-Match needs `?replace=true`")),
     };
