@@ -12,7 +12,7 @@ from client.api.inquiries import (
 )
 from client.api.plugins import get_v1_plugins, post_v1_plugins
 from client.api.tenants import get_v1_tenants_name, post_v1_tenants
-from client.models import InquiryStatus, ManifestManifest, NewTenant
+from client.models import InquiryStatus, ManifestBody, NewTenant
 from client.types import File
 
 host = AuthenticatedClient(base_url=sys.argv[1], token=sys.argv[2], raise_on_unexpected_status=True)
@@ -30,7 +30,7 @@ manifest = {
     "protocol": {"type": "sequential", "phases": ["execution"]},
     "instruments": [{"type": "thermal-probe", "id": "one"}],
 }
-submitted = post_v1_inquiries.sync(client=host, body=ManifestManifest.from_dict(manifest))
+submitted = post_v1_inquiries.sync(client=host, body=ManifestBody.from_dict(manifest))
 assert "event: end" in get_v1_inquiries_id_events.sync(submitted.id, client=host)
 assert get_v1_inquiries_id.sync(submitted.id, client=host).status == InquiryStatus.CONCLUDED
 finding = get_v1_inquiries_id_findings.sync(submitted.id, client=host).finding

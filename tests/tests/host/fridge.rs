@@ -25,11 +25,6 @@ pub(crate) fn json(server: &Server, command: &str) -> Value {
     server.run(command.split(' ').chain(["-o", "json"])).json()
 }
 
-/// Returns [`FRIDGE`] without its requirement. Only such a watch can run twice under one id.
-pub(crate) fn unjudged_fridge() -> &'static str {
-    FRIDGE.split_once("requirements:").unwrap().0
-}
-
 pub(crate) fn submit(server: &Server, manifest: &str, options: &[&str]) -> String {
     let file = server.file("manifest.yaml", manifest);
     succeeded(server.run(["submit", file.to_str().unwrap()].iter().chain(options))).stdout.trim().to_owned()

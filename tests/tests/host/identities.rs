@@ -148,16 +148,6 @@ fn a_stop_is_no_edit_and_an_earlier_edit_is_not_blamed_for_it() {
 }
 
 #[test]
-fn inquiries_that_run_together_under_one_id_stay_separate() {
-    let server = Server::start();
-    let ended = stop_after_a_reading(&server, FRIDGE);
-    let resumed = submit(&server, crate::fridge::unjudged_fridge(), &[]);
-    let twin = submit(&server, crate::fridge::unjudged_fridge(), &[]);
-    assert_eq!(json(&server, &format!("inquiry show {resumed}"))["predecessor"]["id"], ended);
-    assert_eq!(json(&server, &format!("inquiry show {twin}"))["predecessor"], Value::Null);
-}
-
-#[test]
 fn a_pause_of_one_instrument_does_not_silence_another_with_a_similar_id() {
     let ids = ["a", "a@[x]", "a (imported)"];
     let instruments = ids.map(|id| {

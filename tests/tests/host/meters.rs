@@ -173,7 +173,10 @@ fn a_pipeline_applies_a_manifest_again_and_again_and_labels_select_in_each_list(
     desk.fails("inquisitor inquiry list -l location:kitchen", "is not a selector");
 
     write_watch(&desk, "main", &[("oven", &oven, "bakery"), ("lathe", &lathe, "workshop")]);
-    desk.says("inquisitor apply main.yaml --dry-run", "and keep its verdict\n  instruments.oven.labels.location: kitchen → bakery");
+    desk.says(
+        "inquisitor apply main.yaml --dry-run",
+        "and keep its verdict\n  instruments.oven.labels.location: kitchen → bakery",
+    );
     assert_eq!(count("inquiry", "location=bakery"), 0);
     assert_ne!(desk.ok("inquisitor apply main.yaml"), first);
     assert_eq!(count("alarm", "location=bakery"), 1);

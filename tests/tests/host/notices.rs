@@ -95,7 +95,7 @@ fn a_watch_without_the_field_alarms_has_no_twin_and_overwrites_no_report() {
     let manifest = format!("{FRIDGE}{reporting}");
     let first = submit(&server, &manifest, &[]);
     let twin = server.run(["submit", server.file("twin.yaml", &manifest).to_str().unwrap()]);
-    assert!(twin.code != 0 && twin.stderr.contains("--replace"), "{}", twin.stderr);
+    assert!(twin.code != 0 && twin.stderr.contains("inquisitor apply"), "{}", twin.stderr);
 
     let second = submit(&server, &manifest, &["--replace"]);
     succeeded(server.run(["inquiry", "cancel", &second]));

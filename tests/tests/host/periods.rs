@@ -93,16 +93,10 @@ fn a_changed_manifest_takes_over_with_the_open_alarm_and_the_pushed_rows() {
     let server = Server::start();
     let manifest = format!("{FRIDGE}{}", daily());
     let file = server.file("early.yaml", &manifest);
-    assert!(
-        server
-            .run(["submit", file.to_str().unwrap(), "--replace"])
-            .stderr
-            .contains("there is nothing to replace")
-    );
-    let old = submit(&server, &manifest, &[]);
+    let old = submit(&server, &manifest, &["--replace"]);
     read(&server, &old, 12.0);
     assert!(
-        server.run(["submit", file.to_str().unwrap()]).stderr.contains("take over from it with --replace")
+        server.run(["submit", file.to_str().unwrap()]).stderr.contains("change it with `inquisitor apply`")
     );
     let new = submit(&server, &manifest.replace("max: 8", "max: 7"), &["--replace"]);
     // The logger still sends to the old id.

@@ -114,7 +114,9 @@ fn the_report_of_a_range_gives_each_sensor_a_line_of_its_own_colour_on_request()
 #[test]
 fn the_id_of_a_manifest_asks_which_of_two_inquiries_and_names_none_of_another_tenant() {
     let server = Server::start();
-    let ids = [(); 2].map(|()| submit(&server, crate::fridge::unjudged_fridge(), &[]));
+    let waiting = "{ id: fridge, instruments: [{ type: echo }], \
+                   protocol: { type: sequential, phases: [{ name: execution, steps: [{ name: say, type: measurement, instrument: echo, wait: 1h }] }] } }";
+    let ids = [(); 2].map(|()| submit(&server, waiting, &[]));
     let asked = server.run(["inquiry", "show", "fridge"]).stderr;
     assert!(ids.iter().all(|id| asked.contains(id)), "{asked}");
 

@@ -49,7 +49,10 @@ pub fn differences(before: &Plan, after: &Plan) -> Vec<Difference> {
 pub fn asks_the_same(before: &Plan, after: &Plan) -> bool {
     differences(before, after).iter().all(|difference| {
         let path = Vec::from_iter(difference.path.iter().map(String::as_str));
-        matches!(path[..], ["name" | "tags" | "labels", ..] | ["instruments", _, "name" | "labels" | "counters", ..])
+        matches!(
+            path[..],
+            ["name" | "tags" | "labels", ..] | ["instruments", _, "name" | "labels" | "counters", ..]
+        )
     })
 }
 

@@ -129,4 +129,3 @@ fn asks_for_monitoring(body: At<'_>) -> bool {
 pub(crate) fn default_id(digest: &str) -> String {
     format!("inquiry-{}", digest.get(..ID_DIGITS).unwrap_or(digest))
 }
-

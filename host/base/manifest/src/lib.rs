@@ -59,7 +59,7 @@ pub use catalogue::{
     WantedCapability, resolve_among,
 };
 pub use certificate::{CertificateError, MAX_CERTIFICATE_MIB, MAX_CERTIFICATES};
-pub use changes::{asks_the_same, Difference, Shown, changes, differences};
+pub use changes::{Difference, Shown, asks_the_same, changes, differences};
 pub use compile::compiler::MAX_EDGES;
 pub use compile::{Validated, compile, validate, validate_parsed};
 pub use diagnostic::{Code, Diagnostic, Diagnostics, MAX_DIAGNOSTICS, Related, Severity};
@@ -72,7 +72,7 @@ pub use parsed::{Location, Parsed, SecretReference, digest, parse, parse_bytes, 
 pub use problem::ParameterProblem;
 pub use render::{Style, render};
 pub use rules::MAX_REPORTS;
-pub use schema::{embedded_schemas, schema};
+pub use schema::{openapi_schemas, schema};
 pub use script::{Script, line_and_rest};
 pub use source::{Position, Span};
 pub use spec::{

@@ -17,7 +17,7 @@ const DESCRIPTION: &str =
 
 /// Returns the JSON Schema of a manifest, for both the plain form and the Kubernetes resource form.
 pub fn schema() -> Value {
-    let mut writer = Writer { definitions: BTreeMap::new(), prefix: "#/$defs/" };
+    let mut writer = Writer { definitions: BTreeMap::new(), is_for_openapi: false };
     let wrapped = writer.shape(Layout::Wrapped.shape());
     let bare = writer.shape(Layout::Bare.shape());
     let resource = writer.shape(Layout::Kubernetes.shape());
@@ -35,33 +35,47 @@ pub fn schema() -> Value {
     })
 }
 
-/// Returns the definitions of [`schema`] for a document that embeds them. References are `prefix` followed by a definition's
-/// name. The definition with the empty name is that of a whole manifest.
-pub fn embedded_schemas(prefix: &'static str) -> BTreeMap<String, Value> {
-    let mut writer = Writer { definitions: BTreeMap::new(), prefix };
+/// Returns the definitions of [`schema`] as components of an OpenAPI document. `Manifest` is a whole manifest, and the others
+/// have names such as `ManifestRetryPolicy`.
+pub fn openapi_schemas() -> BTreeMap<String, Value> {
+    let mut writer = Writer { definitions: BTreeMap::new(), is_for_openapi: true };
     // Generators of clients do not understand `if`.
     let forms =
         [Layout::Bare, Layout::Wrapped, Layout::Kubernetes].map(|layout| writer.shape(layout.shape()));
-    writer.definitions.insert(String::new(), json!({ "description": DESCRIPTION, "anyOf": forms }));
+    writer.definitions.insert("Manifest".to_owned(), json!({ "description": DESCRIPTION, "anyOf": forms }));
     writer.definitions
+}
+
+fn component_name(definition: &str) -> String {
+    let mut name = "Manifest".to_owned();
+    for word in definition.replace("manifest", "body").split('-') {
+        let mut letters = word.chars();
+        name.extend(letters.next().map(|first| first.to_ascii_uppercase()));
+        name.extend(letters);
+    }
+    name
 }
 
 struct Writer {
     definitions: BTreeMap<String, Value>,
-    prefix: &'static str,
+    is_for_openapi: bool,
 }
 
 impl Writer {
     /// Writes an object's definition, and returns a reference to it.
     fn reference(&mut self, object: &Object) -> Value {
-        let name = object.name.to_owned();
+        let (place, name) = if self.is_for_openapi {
+            ("components/schemas", component_name(object.name))
+        } else {
+            ("$defs", object.name.to_owned())
+        };
         let definition = self.object(object);
         let earlier = self.definitions.insert(name.clone(), definition);
         debug_assert!(
             earlier.is_none_or(|earlier| earlier == self.definitions[&name]),
             "two different objects are declared with the name `{name}`"
         );
-        json!({ "$ref": format!("{}{name}", self.prefix) })
+        json!({ "$ref": format!("#/{place}/{name}") })
     }
 
     fn object(&mut self, object: &Object) -> Value {

@@ -134,9 +134,19 @@ mod tests {
 
     #[test]
     fn a_mistake_is_refused_and_never_selects_everything() {
-        for selector in
-            ["region=", "=north", "region:north", "a in (1", "a in ()", "a in 1", "a,,b", "a=b=c", "a>1", "a=\"b\"", "a=~b.*"]
-        {
+        for selector in [
+            "region=",
+            "=north",
+            "region:north",
+            "a in (1",
+            "a in ()",
+            "a in 1",
+            "a,,b",
+            "a=b=c",
+            "a>1",
+            "a=\"b\"",
+            "a=~b.*",
+        ] {
             assert!(selector.parse::<LabelSelector>().is_err(), "{selector}");
         }
     }

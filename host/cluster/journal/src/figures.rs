@@ -166,7 +166,9 @@ fn requirements(finding: &Finding) -> BTreeMap<String, RequirementFigures> {
 fn instruments(finding: &Finding) -> BTreeMap<String, InstrumentFigures> {
     let mut agreements = BTreeMap::new();
     // Two meters or two rooms need not agree, unless a requirement takes them for one thing.
-    let is_combined = |quantity: &str| finding.requirements.iter().any(|asked| asked.quantity == quantity && asked.combination.is_some());
+    let is_combined = |quantity: &str| {
+        finding.requirements.iter().any(|asked| asked.quantity == quantity && asked.combination.is_some())
+    };
     for estimate in finding.estimates.iter().filter(|estimate| is_combined(&estimate.quantity)) {
         for own in estimate.contributions.iter().filter(|own| own.difference_uncertainty.is_some()) {
             agreements.insert((&own.instrument, &estimate.quantity), own.agrees);

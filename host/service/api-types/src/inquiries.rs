@@ -275,10 +275,6 @@ pub enum StepKind {
 /// An inquiry with its instruments, steps and finding.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct InquiryDetails {
-    /// The manifest's labels, and the name of its site.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schema(value_type = LabelValues)]
-    pub labels: BTreeMap<String, String>,
     /// A sentence for each cleanup step that has failed. A device may still be on, whatever the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failed_cleanups: Vec<String>,
@@ -300,6 +296,10 @@ pub struct InquiryDetails {
     /// The reasons why a calibration certificate that the manifest asks for was not issued.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub certificate_refusals: Vec<String>,
+    /// The manifest's labels, and the name of its site.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = LabelValues)]
+    pub labels: BTreeMap<String, String>,
     /// The finding, once it is concluded.
     #[serde(default, deserialize_with = "embedded")]
     pub finding: Option<Finding>,

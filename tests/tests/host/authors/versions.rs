@@ -29,7 +29,7 @@ fn a_rollout_moves_the_inquiries_that_name_no_version() {
         "inquisitor plugin rollout bench-thermal",
         "stays on 1.0.0: its manifest asks for another version",
     );
-    desk.says("inquisitor submit free", "has the same manifest id, and both run now");
+    desk.fails("inquisitor submit free", "already runs with the manifest id `free`");
 
     // This component would not compile to a plugin, so the answer comes before the compiler.
     let mut rebuilt = wat::parse_str("(component)").unwrap();

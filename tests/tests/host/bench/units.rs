@@ -200,8 +200,10 @@ fn a_failed_cleanup_comes_first_everywhere_until_a_person_has_made_the_device_sa
     // The plugin refuses a cleanup for a device that the instrument may not reach.
     let text =
         manifest(&bench, "").replace("type: cleanup, instrument: supply", "type: cleanup, instrument: load");
-    let load =
-        format!("  - {{ id: load, type: scpi, parameters: {{ address: \"{}\" }} }}\nprotocol:", bench.supply);
+    let load = format!(
+        "  - {{ id: load, type: scpi, parameters: {{ address: \"{}\" }}, capabilities: {{ tcp: [\"{}\"] }} }}\nprotocol:",
+        bench.supply, bench.meter
+    );
     let station = Station::new(&bench, &text.replace("protocol:", &load));
 
     let ended = station.submit(&["--set", "serial=SN1", "--watch", "--quiet"]);

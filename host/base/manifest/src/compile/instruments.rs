@@ -192,11 +192,22 @@ impl<'a> Compiler<'a> {
         for wanted in &plugin.capabilities {
             for (what, line) in missing(wanted, &asked, &instrument.parameters) {
                 let address = named_address(&plugin.parameters_schema, &instrument.parameters);
-                let lacks_port = |address: &&str| line.contains(ANY_ADDRESS) && !address.contains([':', '$', '{']);
+                let lacks_port =
+                    |address: &&str| line.contains(ANY_ADDRESS) && !address.contains([':', '$', '{']);
                 if let Some(address) = address.filter(lacks_port) {
-                    let message = format!("the address {} of {} has no port, so it is not granted", quote(address), quote(&instrument.id));
+                    let message = format!(
+                        "the address {} of {} has no port, so it is not granted",
+                        quote(address),
+                        quote(&instrument.id)
+                    );
                     let help = format!("write `{address}:PORT`");
-                    self.complain(at, &format!("instruments[{index}].type"), Code::CapabilityNotAsked, message, Some(help));
+                    self.complain(
+                        at,
+                        &format!("instruments[{index}].type"),
+                        Code::CapabilityNotAsked,
+                        message,
+                        Some(help),
+                    );
                     continue;
                 }
                 let message = format!(

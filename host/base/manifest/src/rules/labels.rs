@@ -27,7 +27,13 @@ impl Rules<'_> {
             let is_value = Labels::check(name, value) == Err(LabelError::InvalidValue);
             let span = if is_value { label.span() } else { label.key_span() };
             let message = format!("the label {} {wrong}", quote(name));
-            self.diagnostics.push(Diagnostic::new(label.source(), Code::InvalidValue, span, &path.key(name), message));
+            self.diagnostics.push(Diagnostic::new(
+                label.source(),
+                Code::InvalidValue,
+                span,
+                &path.key(name),
+                message,
+            ));
         }
     }
 }

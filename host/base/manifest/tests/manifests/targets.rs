@@ -124,7 +124,11 @@ fn a_written_grant_gets_no_further_address_and_one_without_an_address_gets_that_
 
 #[test]
 fn an_address_without_a_port_is_named() {
-    let found = validate("m.yaml", "instruments: [{ type: modbus, id: m, parameters: { address: 10.1.2.7 } }]", &Installed::new());
+    let found = validate(
+        "m.yaml",
+        "instruments: [{ type: modbus, id: m, parameters: { address: 10.1.2.7 } }]",
+        &Installed::new(),
+    );
     assert!(found.diagnostics.iter().any(|one| one.message.contains("`10.1.2.7` of `m` has no port")));
 }
 

@@ -75,7 +75,9 @@ pub(super) async fn effect(app: &App, watch: &WatchId, plan: &Plan, replaces: Re
     }
     let Some(running) = running(app, watch, plan).await? else {
         if plan.has_default_id() {
-            return Err(AppError::conflict("the manifest has no `id`, so each edit would start another watch; add one"));
+            return Err(AppError::conflict(
+                "the manifest has no `id`, so each edit would start another watch; add one",
+            ));
         }
         let Some(expected) = expected else { return Ok(Effect::Creates) };
         return Err(AppError::conflict(format!(
@@ -121,7 +123,9 @@ pub(super) async fn succession(
     plan: &Plan,
     effect: Effect,
 ) -> Result<Option<Succession>> {
-    let Effect::Replaces { running: predecessor, keeps_verdict } = effect else { return resumption(app, watch, plan).await };
+    let Effect::Replaces { running: predecessor, keeps_verdict } = effect else {
+        return resumption(app, watch, plan).await;
+    };
     until_handed_over(app, watch).await?;
     let before = app.conductor.definition(&predecessor).await?.ok_or_else(|| missing(&predecessor))?;
     refuse_undone_edit(app, &before, plan).await?;

@@ -56,6 +56,7 @@ use http::{HeaderMap, StatusCode, header};
 use inquisitor_api_types::events::{DurableEvent, EndEvent, LogEvent, ProgressEvent};
 use inquisitor_api_types::problem::Problem;
 use inquisitor_app::App;
+use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use tower::ServiceBuilder;
 use tower_http::CompressionLevel;
@@ -177,13 +178,29 @@ impl Document {
         }
         // utoipa's document can always be written as JSON; a test checks that.
         let mut json = serde_json::to_value(description).unwrap_or_default();
-        for (name, schema) in inquisitor_manifest::embedded_schemas("#/components/schemas/Manifest") {
-            json["components"]["schemas"][format!("Manifest{name}")] = schema;
+        limit_tuples(&mut json);
+        for (name, schema) in inquisitor_manifest::openapi_schemas() {
+            json["components"]["schemas"][name] = schema;
         }
         let text = json.to_string();
         let mut encoder = GzEncoder::new(Vec::new(), flate2::Compression::default());
         let gzip = encoder.write_all(text.as_bytes()).and_then(|()| encoder.finish()).ok().map(Bytes::from);
         Self { gzip, tag: hex::encode(Sha256::digest(&text)), bytes: Bytes::from(text) }
+    }
+}
+
+/// Gives each tuple a `maxItems` in place of `items: false`, which generators of clients refuse.
+fn limit_tuples(json: &mut Value) {
+    match json {
+        Value::Object(keywords) => {
+            if let Some(length) = keywords.get("prefixItems").and_then(Value::as_array).map(Vec::len) {
+                keywords.remove("items");
+                keywords.insert("maxItems".to_owned(), length.into());
+            }
+            keywords.values_mut().for_each(limit_tuples);
+        }
+        Value::Array(items) => items.iter_mut().for_each(limit_tuples),
+        _ => {}
     }
 }
 

@@ -4,7 +4,6 @@ use std::fmt::Write as _;
 use inquisitor_access::gate::Action;
 use inquisitor_api_types::problem::ProblemKind;
 use inquisitor_policy::Role;
-use serde_json::Value;
 use strum::VariantArray as _;
 
 use super::*;

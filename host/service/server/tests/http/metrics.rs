@@ -240,7 +240,8 @@ fn served(text: &str) -> BTreeSet<String> {
             .iter()
             .flat_map(|(labels, _)| labels.split(','))
             .filter_map(|pair| pair.split_once('=').map(|(label, _)| label))
-            .filter(|label| *label != "le")
+            // Each series of a site's watch has the label `site`, as it would have any other label of the watch.
+            .filter(|label| *label != "le" && (*label != "site" || name.starts_with("inquisitor_site_")))
             .collect();
         families.insert(format!("{name} {kind} {labels:?}"));
     }

@@ -5,8 +5,8 @@ use inquisitor_decision::INTERVALS_SEEN;
 use inquisitor_journal::figures::{EstimateFigures, RequirementFigures};
 use inquisitor_journal::present_values::{InstrumentValues, SeriesValue, ShownValue};
 use inquisitor_model::finding::{Decision, Verdict};
-use inquisitor_values::{SubjectName, TimeSpan};
 use inquisitor_values::labels::TEXT_LABEL;
+use inquisitor_values::{SubjectName, TimeSpan};
 
 use super::exposition::{Exposition, Family, flag, seconds};
 use super::shown::Shown;
@@ -125,7 +125,7 @@ const FURTHER: [Definition; 20] = [
         |_, series| {
             series.of_instruments(|own| {
                 // A gap that follows from the measured intervals has their jitter.
- if own.max_gap > own.interval * INTERVALS_SEEN + TimeSpan::SECOND {
+                if own.max_gap > own.interval * INTERVALS_SEEN + TimeSpan::SECOND {
                     Some(own.max_gap.as_secs_f64())
                 } else {
                     None
