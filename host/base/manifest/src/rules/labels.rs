@@ -31,7 +31,7 @@ impl Rules<'_> {
                 label.source(),
                 Code::InvalidValue,
                 span,
-                &path.key(name),
+                path.key(name),
                 message,
             ));
         }
