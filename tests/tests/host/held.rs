@@ -1,6 +1,7 @@
 //! Steps that run for as long as a test wants, because their meter holds back its answers.
 
 use std::io::Write as _;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
 use std::thread;
 
@@ -14,6 +15,7 @@ use crate::devices::{device, hear, json_of};
 pub(crate) struct HeldMeter {
     address: String,
     is_held: Arc<(Mutex<bool>, Condvar)>,
+    requests: Arc<AtomicUsize>,
 }
 
 impl HeldMeter {
@@ -21,8 +23,11 @@ impl HeldMeter {
     pub(crate) fn of(cluster: &Cluster) -> Self {
         let is_held = Arc::new((Mutex::new(true), Condvar::new()));
         let shared = Arc::clone(&is_held);
+        let requests = Arc::new(AtomicUsize::new(0));
+        let heard = Arc::clone(&requests);
         let address = device(move |stream| {
             while hear(stream)? > 0 {
+                heard.fetch_add(1, Ordering::Relaxed);
                 drop(shared.1.wait_while(shared.0.lock().unwrap(), |is_held| *is_held));
                 stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 11\r\n\r\n{\"level\":0}")?;
             }
@@ -30,7 +35,11 @@ impl HeldMeter {
         });
         let granted = cluster.run(0, ["tenant", "set", "default", "--allow-http", &address]);
         assert_eq!(granted.code, 0, "{granted:?}");
-        Self { address, is_held }
+        Self { address, is_held, requests }
+    }
+
+    pub(crate) fn requests(&self) -> usize {
+        self.requests.load(Ordering::Relaxed)
     }
 
     pub(crate) fn hold(&self) {

@@ -177,9 +177,7 @@ fn a_step_that_is_handed_back_runs_elsewhere_unless_it_must_not_be_repeated() {
     let mut dose = meter.manifest("dose", 2);
     dose["protocol"]["phases"][0]["steps"][0]["repeatable"] = false.into();
     let id = submit(&cluster, &leaving, &dose.to_string());
-    cluster.until("both steps", || {
-        (metric(leaving.address(), "inquisitor_instrument_calls_in_flight ")? >= 2.0).then_some(())
-    });
+    cluster.until("both steps", || (meter.requests() >= 2).then_some(()));
     leaving.stop();
     meter.release();
     let _next = Worker::start(&cluster, "next", &[]);
