@@ -213,6 +213,36 @@ requirements: [{ quantity: t, unit: Cel, max: 8, max_gap: 1h }]
 }
 
 #[test]
+fn the_passwords_in_a_list_are_saved_as_secrets() {
+    let host = Server::start();
+    let mut desk = Desk::new();
+    desk.use_host(&host);
+    let [oven, lathe] = [1.0, 2.0].map(meter);
+    desk.write(
+        "main.csv",
+        format!(
+            "id,address,location,pin\noven,{},a,hunter2\nlathe,{},b,80421197\n",
+            oven.address, lathe.address
+        ),
+    );
+    let login = r#"    capabilities: { http: [{ user: admin, password: "{{pin}}" }] }"#;
+    desk.write(
+        "main.yaml",
+        manifest("main", 50).replace("    parameters:", &format!("{login}\n    parameters:")),
+    );
+    let first =
+        desk.ok("inquisitor tenant set default --allow-http '127.0.0.1:*' >&2; inquisitor apply main.yaml");
+    for path in ["/v1/inquiries/main/manifest", "/v1/inquiries/main"] {
+        let stored = String::from_utf8(host.ask("GET", path, b"").unwrap()).unwrap();
+        assert!(
+            stored.contains("lathe") && !stored.contains("hunter2") && !stored.contains("80421197"),
+            "{stored}"
+        );
+    }
+    assert_eq!(desk.ok("inquisitor apply main.yaml"), first);
+}
+
+#[test]
 fn the_example_has_forty_meters_in_fifteen_lines_and_one_entry_of_the_policy() {
     let host = Server::start();
     let mut desk = Desk::new();
