@@ -43,7 +43,11 @@ pub(crate) fn run(count: usize) {
     std::fs::write(folder.join("prometheus.yaml"), config.to_string()).unwrap();
     let address = format!("127.0.0.1:{}", free_port());
     let mut prometheus = Command::new("prometheus")
-        .args(["--config.file=prometheus.yaml", &format!("--web.listen-address={address}")])
+        .args([
+            "--config.file=prometheus.yaml",
+            "--storage.tsdb.path=tsdb",
+            &format!("--web.listen-address={address}"),
+        ])
         .current_dir(folder)
         .stderr(Stdio::null())
         .spawn()
