@@ -99,10 +99,15 @@ fn properties(schema: &Value) -> impl Iterator<Item = (&String, &Value)> {
     schema["properties"].as_object().into_iter().flatten()
 }
 
+/// Drops the scheme and the path of an address such as `opc.tcp://oven:4840/zone`.
+pub(crate) fn socket_address(named: &str) -> &str {
+    let without_scheme = named.split_once("://").map_or(named, |(_, rest)| rest);
+    without_scheme.split('/').next().unwrap_or_default()
+}
+
 /// Returns the grant for an address or a URL. A manifest may grant the devices of all its instruments at its top.
 fn granted_address<'a>(named: &str, granted: &'a Capabilities) -> Option<&'a str> {
-    let without_scheme = named.split_once("://").map_or(named, |(_, rest)| rest);
-    let named = without_scheme.split('/').next().unwrap_or_default();
+    let named = socket_address(named);
     let grants =
         Vec::from_iter(granted.serial.iter().chain(&granted.tcp).chain(&granted.udp).map(String::as_str));
     if let Some(grant) = grants.iter().find(|grant| grant.eq_ignore_ascii_case(named)) {

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use crate::catalogue::{Catalogue, PluginInfo, WantedCapability};
 use crate::diagnostic::{Code, Diagnostic, Diagnostics};
 use crate::edition::Edition;
-use crate::named_device::named_address;
+use crate::named_device::{named_address, socket_address};
 use crate::parsed::Parsed;
 use crate::shape::TextRule;
 use crate::spec::{Capabilities, Instrument, Manifest, NetworkProtocol};
@@ -71,7 +71,7 @@ fn completed(instrument: &Instrument, plugin: &PluginInfo, shared: &Capabilities
     let mut own = instrument.capabilities.clone();
     let Some(named) = named_address(&plugin.parameters_schema, &instrument.parameters) else { return own };
     let server = server_of_url(named);
-    let Some(address) = server.clone().or_else(|| socket_address(named)) else { return own };
+    let address = server.clone().unwrap_or_else(|| socket_address(named).to_owned());
     if TextRule::Authority.check(&address).is_err() {
         return own;
     }
@@ -118,10 +118,4 @@ pub(super) fn server_of_url(url: &str) -> Option<String> {
     let authority = rest.split(['/', '?', '#']).next().unwrap_or(rest);
     let has_port = TextRule::Authority.check(authority).is_ok();
     Some(if has_port { authority.to_owned() } else { format!("{authority}:{port}") })
-}
-
-/// Drops the scheme and the path of an address such as `opc.tcp://oven:4840/zone`.
-fn socket_address(named: &str) -> Option<String> {
-    let without_scheme = named.split_once("://").map_or(named, |(_, rest)| rest);
-    without_scheme.split('/').next().map(str::to_owned)
 }

@@ -16,16 +16,15 @@ impl Rules<'_> {
             let name = label.key_text();
             // The checker has reported a list or an object.
             let Some(value) = label.written() else { continue };
-            let wrong = match Labels::check(name, value) {
-                Err(error) => error.to_string(),
+            // The name is the same for all targets of an entry, and the value may come from a cell.
+            let (span, wrong) = match Labels::check(name, value) {
+                Err(error @ LabelError::InvalidValue) => (label.span(), error.to_string()),
+                Err(error) => (label.key_span(), error.to_string()),
                 Ok(()) if name == SITE_LABEL && self.manifest.site.is_some() => {
-                    "is already set by the field `site`".to_owned()
+                    (label.key_span(), "is already set by the field `site`".to_owned())
                 }
                 Ok(()) => continue,
             };
-            // The name is the same for all targets of an entry, and the value may come from a cell.
-            let is_value = Labels::check(name, value) == Err(LabelError::InvalidValue);
-            let span = if is_value { label.span() } else { label.key_span() };
             let message = format!("the label {} {wrong}", quote(name));
             self.diagnostics.push(Diagnostic::new(
                 label.source(),
