@@ -528,7 +528,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instrument }} of {{ $labels.inquiry }} has no present {{ $labels.quantity }}"
-          description: The instrument answers, but this value of it is missing or an overload.
+          description: The instrument answers, but this value of it is missing or impossible.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorvaluestale
       - alert: InquisitorInstrumentDiffers
         expr: |
