@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use inquisitor_journal::sites::Run;
 use inquisitor_site::protocol::Report;
 use inquisitor_site::{Connection, Invitation, Membership};
 use inquisitor_tests::history::{INTERVAL, import};
@@ -164,16 +165,13 @@ fn add_site(host: &Host, number: usize) -> Outcome {
     host.post("/v1/inquiries", &manifest)?;
 
     let invitation: Invitation = added["join"].as_str().unwrap().parse().unwrap();
-    let report = json!({
-        "version": "", "time": inquisitor_values::Timestamp::now(), "backlog_readings": 0, "backlog_bytes": 0,
-        "problems": [], "receivers": [], "answers": [],
-    });
-    let report: Report = serde_json::from_value(report).unwrap();
+    let runs = vec![Run { id: 1, from: Default::default() }];
+    let mut report = Report { runs, time: inquisitor_values::Timestamp::now(), ..Report::default() };
     let membership = Membership::invited(&host.server.folder().join(&name), &invitation).unwrap();
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(async {
         let connection = Connection::new(membership).unwrap();
         connection.join(&invitation.code).await.unwrap();
-        connection.report(&report).await.unwrap();
+        connection.report(&mut report).await.unwrap();
     });
     Ok(())
 }

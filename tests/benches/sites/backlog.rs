@@ -1,18 +1,19 @@
-//! A real site that has a backlog in its outbox when its link returns.
+//! A real site that has a backlog in its log when its link returns.
 
 use std::process::Command;
 use std::sync::atomic::Ordering;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use inquisitor_site::protocol::Assignment;
-use inquisitor_site::{Membership, Outbox};
+use inquisitor_conductor::{Conductor, ConductorConfig};
+use inquisitor_site::protocol::{Assignment, Holdings};
+use inquisitor_site::{Membership, SiteLog};
 use inquisitor_tests::server::Server;
 use inquisitor_tests::usage::{peak_mib, processor_time};
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
+use inquisitor_values::{TimeSpan, Timestamp};
 
 use crate::link::Link;
-use crate::setup::{self, Centre, Thermometer, round, sample};
+use crate::setup::{self, Centre, Thermometer, round};
 
 pub(crate) const SENSORS: usize = 100;
 const BETWEEN_LOOKS: Duration = Duration::from_millis(100);
@@ -38,7 +39,9 @@ pub(crate) fn run(bits_per_second: Option<f64>) {
     centre.0.until("the first readings", || (centre.readings("north") > 0).then_some(()));
     let folder = site.stop("TERM");
     link.lead_to(None);
-    let stored = fill(&Membership::folder(&folder.path().join("data")), &centre.steps("north"));
+    let stored = tokio::runtime::Runtime::new()
+        .unwrap()
+        .block_on(fill(&folder.path().join("data"), &centre.steps("north")));
 
     let centre = Centre(Server::release_on(centre.0.stop("TERM"), &[]));
     let site = Server::release_on(folder, &[]);
@@ -49,29 +52,32 @@ pub(crate) fn run(bits_per_second: Option<f64>) {
     }
     thermometer.is_warm.store(true, Ordering::Relaxed);
     let warmed = Instant::now();
-    let mut alarm = None;
-    let mut used = None;
-    while alarm.is_none() || used.is_none() {
-        sleep(BETWEEN_LOOKS);
-        if centre.get("/v1/alarms?inquiry=door")["items"]
+    let mut new_alarm = None;
+    let mut old_alarm = None;
+    let has_excursion = |watch: &str| {
+        centre.get(&format!("/v1/alarms?inquiry={watch}&all=true"))["items"]
             .as_array()
             .unwrap()
             .iter()
             .any(|one| one["cause"] == "above")
-        {
-            alarm.get_or_insert_with(|| warmed.elapsed());
-        }
-        if backlog(&site) < 2 * SENSORS as u64 {
-            used.get_or_insert_with(|| link.used());
+    };
+    while new_alarm.is_none() || old_alarm.is_none() || backlog(&site) >= 2 * SENSORS as u64 {
+        sleep(BETWEEN_LOOKS);
+        for (watch, alarm) in [("door", &mut new_alarm), ("north", &mut old_alarm)] {
+            if alarm.is_none() && has_excursion(watch) {
+                *alarm = Some(warmed.elapsed().as_secs_f64());
+            }
         }
     }
-    let (seconds, megabytes) = used.unwrap();
     println!(
-        "  Inquisitor: {seconds:.1} s, {megabytes:.1} MB; a new alarm after {:.1} s",
-        alarm.unwrap().as_secs_f64()
+        "  Inquisitor: {:.1} s, {:.1} MB; a new alarm after {:.1} s, and that of the backlog's last hour after {:.1} s",
+        link.large_answered(),
+        link.used().1,
+        new_alarm.unwrap(),
+        old_alarm.unwrap(),
     );
     println!(
-        "    {stored:.1} bytes for a reading in the outbox; the centre used {:.1} s and at most {:.0} MiB, the site {:.1} s",
+        "    {stored:.1} bytes for a reading in the site's log; the centre used {:.1} s and at most {:.0} MiB, the site {:.1} s",
         processor_time(centre.0.process()) - before,
         peak_mib(centre.0.process()),
         processor_time(site.process()),
@@ -95,30 +101,32 @@ fn backlog(site: &Server) -> u64 {
     site.metric("inquisitor_backlog_readings") as u64
 }
 
-/// Adds the readings of the outage to the outbox. Returns the bytes that each takes there.
-fn fill(folder: &std::path::Path, steps: &[String]) -> f64 {
-    let assignments: Vec<Assignment> =
-        serde_json::from_slice(&std::fs::read(folder.join("assignments.json")).unwrap()).unwrap();
+/// Adds the readings of the outage to the log of a stopped site. Returns the bytes that each takes there.
+async fn fill(data_dir: &std::path::Path, steps: &[String]) -> f64 {
+    /// The site packs this many minutes of these sensors into one segment.
+    const SEGMENT: u64 = 200;
+    let assignments = std::fs::read(Membership::folder(data_dir).join("assignments.json")).unwrap();
+    let assignments: Vec<Assignment> = serde_json::from_slice(&assignments).unwrap();
     let watch = assignments.iter().find(|one| one.watch == "north").unwrap();
-    let mut now = (Timestamp::now() - TimeSpan::from_mins(MINUTES + 1)).round_down(TimeSpan::MILLISECOND);
-    let path = folder.join("outbox.redb");
-    let mut outbox = Outbox::open(&path, u64::MAX, now).unwrap();
-    outbox.measure(now, TimeSpan::ZERO);
-    let inquiry = InquiryId::new("earlier");
+    let conductor =
+        std::sync::Arc::new(Conductor::open(ConductorConfig::new(data_dir, "inquisitor")).await.unwrap());
+    let start = (Timestamp::now() - TimeSpan::from_mins(MINUTES + 1)).round_down(TimeSpan::MILLISECOND);
+    let mut log = SiteLog::open(conductor.clone(), u64::MAX, start).await.unwrap();
+    log.measure(start, TimeSpan::ZERO);
+    let mut rounds = Vec::new();
     for minute in 0..MINUTES {
-        now += TimeSpan::MINUTE;
-        outbox.advance(now, TimeSpan::MINUTE).unwrap();
+        let due = start + TimeSpan::from_mins(minute + 1);
         for (sensor, step) in steps.iter().enumerate() {
-            let (value, late) = sample(minute, sensor);
-            let value =
-                if sensor == 7 && (MINUTES / 3..MINUTES / 3 + 10).contains(&minute) { 12.0 } else { value };
-            let recorded = round(watch, step, now + TimeSpan::from_millis(late), value);
-            outbox.add((&inquiry, sensor, minute as u32), Some(recorded)).unwrap();
+            let is_warm = sensor == 7 && (MINUTES - 40..MINUTES - 30).contains(&minute);
+            rounds.push(round(sensor, step, (minute, due), is_warm.then_some(12.0)));
         }
-        if minute % 5 == 4 {
-            outbox.save().unwrap();
+        if (minute + 1) % SEGMENT == 0 || minute + 1 == MINUTES {
+            log.append(&watch.watch, &watch.revision, std::mem::take(&mut rounds)).await.unwrap();
         }
     }
-    let backlog = outbox.backlog();
+    let outage = TimeSpan::from_mins(MINUTES);
+    log.follow_to(start + outage, outage).await.unwrap();
+    let backlog = log.backlog(&Holdings::new());
+    conductor.shutdown().await;
     backlog.bytes as f64 / backlog.readings as f64
 }

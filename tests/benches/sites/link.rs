@@ -2,7 +2,7 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread::{sleep, spawn};
 use std::time::{Duration, Instant};
@@ -15,6 +15,10 @@ pub(crate) struct Link {
     bytes: AtomicU64,
     /// When the first byte has passed since the link came up.
     first_use: Mutex<Option<Instant>>,
+    /// Whether a large request waits for its answer.
+    has_large_request: AtomicBool,
+    /// The seconds from the first byte to the answer to the last large request.
+    large_answered: Mutex<f64>,
     /// All connections share the line.
     line: Mutex<()>,
 }
@@ -29,6 +33,8 @@ impl Link {
             far_end: Mutex::default(),
             bytes: AtomicU64::new(0),
             first_use: Mutex::default(),
+            has_large_request: AtomicBool::new(false),
+            large_answered: Mutex::default(),
             line: Mutex::default(),
         });
         let shared = link.clone();
@@ -36,16 +42,18 @@ impl Link {
             for near in listener.incoming().flatten() {
                 let Some(address) = shared.far_end.lock().unwrap().clone() else { continue };
                 let far = TcpStream::connect(&address).unwrap();
-                for (from, to) in [(near.try_clone().unwrap(), far.try_clone().unwrap()), (far, near)] {
+                for (from, to, is_answer) in
+                    [(near.try_clone().unwrap(), far.try_clone().unwrap(), false), (far, near, true)]
+                {
                     let link = shared.clone();
-                    spawn(move || link.pass_on(from, to));
+                    spawn(move || link.pass_on(from, to, is_answer));
                 }
             }
         });
         link
     }
 
-    fn pass_on(&self, mut from: TcpStream, mut to: TcpStream) {
+    fn pass_on(&self, mut from: TcpStream, mut to: TcpStream, is_answer: bool) {
         to.set_nodelay(true).unwrap();
         let mut buffer = vec![0; 16 << 10];
         while let Ok(length @ 1..) = from.read(&mut buffer) {
@@ -54,6 +62,11 @@ impl Link {
             if let Some(rate) = self.bits_per_second {
                 let _line = self.line.lock().unwrap();
                 sleep(Duration::from_secs_f64(length as f64 * 8.0 / rate));
+            }
+            if !is_answer && length == buffer.len() {
+                self.has_large_request.store(true, Ordering::Relaxed);
+            } else if is_answer && self.has_large_request.swap(false, Ordering::Relaxed) {
+                *self.large_answered.lock().unwrap() = self.used().0;
             }
             if to.write_all(&buffer[..length]).is_err() {
                 break;
@@ -67,6 +80,11 @@ impl Link {
         self.bytes.store(0, Ordering::Relaxed);
         *self.first_use.lock().unwrap() = None;
         *self.far_end.lock().unwrap() = address.map(|url| url.trim_start_matches("http://").to_owned());
+    }
+
+    /// Returns the seconds from the first byte until the far end had answered all requests of 16 KiB or more.
+    pub(crate) fn large_answered(&self) -> f64 {
+        *self.large_answered.lock().unwrap()
     }
 
     /// Returns the seconds since the first byte, and the megabytes in both directions. The time before that byte only

@@ -1,16 +1,17 @@
-//! A real centre with many sites. Each site is an outbox and a connection of the library, in this process.
+//! A real centre with many sites. Each site is a connection of the library, in this process.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use inquisitor_ledger::Signer;
-use inquisitor_site::protocol::{Report, fingerprint};
-use inquisitor_site::{Connection, Invitation, Membership, Outbox, Sealer};
+use inquisitor_journal::log::Position;
+use inquisitor_journal::sites::Run;
+use inquisitor_log::Block;
+use inquisitor_site::protocol::{Content, Delivery, Mark, Piece, Report, fingerprint};
+use inquisitor_site::{Connection, Invitation, Membership};
 use inquisitor_tests::usage::{peak_mib, processor_time};
-use inquisitor_values::{InquiryId, TimeSpan, Timestamp};
-use serde_json::json;
+use inquisitor_values::{TimeSpan, Timestamp};
 
-use crate::setup::{Centre, round, sample};
+use crate::setup::{Centre, round};
 
 const SENSORS: usize = 24;
 const CYCLE: Duration = Duration::from_secs(5);
@@ -33,7 +34,12 @@ pub(crate) fn run(sites: u32, seconds: u64) {
     for (site, invitation) in (0..sites).zip(invitations) {
         let own = folder.path().join(&invitation.name);
         let cycles = (seconds / CYCLE.as_secs()) as usize;
-        tasks.push(runtime.spawn(forward(own, invitation, steps.clone(), CYCLE * site / sites, cycles)));
+        tasks.push(runtime.spawn(deliver(own, invitation, steps.clone(), CYCLE * site / sites, cycles)));
+    }
+    let mut peaks = Vec::new();
+    for _ in 0..3 {
+        std::thread::sleep(Duration::from_secs(seconds / 3));
+        peaks.push(format!("{:.0}", peak_mib(centre.0.process())));
     }
     let mut waits = Vec::from_iter(tasks.into_iter().flat_map(|task| runtime.block_on(task).unwrap()));
     let share = (processor_time(centre.0.process()) - before) / seconds as f64;
@@ -42,17 +48,17 @@ pub(crate) fn run(sites: u32, seconds: u64) {
     let stored: u64 = (0..sites).map(|site| centre.readings(&format!("site-{site}"))).sum();
     println!("{sites} sites with {SENSORS} sensors that they read each minute, for {seconds} s");
     println!(
-        "  {stored} of {} readings; {:.0} % of a processor, at most {:.0} MiB; a report and a delivery: median {:?}, 99 % {:?}",
+        "  {stored} of {} readings; {:.0} % of a processor, at most {} MiB after each third; a report and a delivery: median {:?}, 99 % {:?}",
         waits.len() * SENSORS / CYCLES,
         share * 100.0,
-        peak_mib(centre.0.process()),
+        peaks.join(", "),
         waits[waits.len() / 2],
         waits[waits.len() * 99 / 100],
     );
 }
 
 /// Returns how long the centre took in each cycle.
-async fn forward(
+async fn deliver(
     folder: PathBuf,
     invitation: Invitation,
     steps: Vec<String>,
@@ -62,42 +68,37 @@ async fn forward(
     tokio::time::sleep(delay).await;
     let connection = Connection::new(Membership::invited(&folder, &invitation).unwrap()).unwrap();
     connection.join(&invitation.code).await.unwrap();
-    let signer: Signer = Signer::key_text(&[7; 32]).parse().unwrap();
-    let mut last = Timestamp::now();
-    let mut outbox = Outbox::open(&folder.join("outbox"), u64::MAX, last).unwrap();
-    let report = json!({
-        "version": "", "time": last, "backlog_readings": 0, "backlog_bytes": 0, "problems": [], "receivers": [], "answers": [],
-    });
-    let mut report: Report = serde_json::from_value(report).unwrap();
-    let instructions = connection.report(&report).await.unwrap();
+    let mut report =
+        Report { runs: vec![Run { id: 1, from: Position(0) }], time: Timestamp::now(), ..Report::default() };
+    let instructions = connection.report(&mut report).await.unwrap();
     let watch = instructions.watches.unwrap().remove(0);
     report.revisions = Some(vec![watch.revision.clone()]);
     report.known_alarms = instructions.alarms.as_ref().map(fingerprint);
-    outbox.measure(last, TimeSpan::ZERO);
+    report.pauses = Some([].into());
+    report.unsent.insert(watch.watch.clone(), None);
 
-    let inquiry = InquiryId::new("own");
     let mut waits = Vec::new();
     let mut ticks = tokio::time::interval(CYCLE);
     for cycle in 0..cycles {
         ticks.tick().await;
-        let now = Timestamp::now();
-        outbox.advance(now, now.since(std::mem::replace(&mut last, now))).unwrap();
-        for (sensor, step) in steps.iter().enumerate().skip(cycle % CYCLES).step_by(CYCLES) {
-            let recorded = round(&watch, step, now, sample(cycle as u64, sensor).0);
-            outbox.add((&inquiry, sensor, cycle as u32), Some(recorded)).unwrap();
-        }
-        outbox.note_gathered(std::slice::from_ref(&inquiry), TimeSpan::ZERO);
+        let now = Timestamp::now().round_down(TimeSpan::MILLISECOND);
+        let due = ((cycle / CYCLES) as u64, now - TimeSpan::SECOND);
+        let polled = steps.iter().enumerate().skip(cycle % CYCLES).step_by(CYCLES);
+        let block = Block { rounds: polled.map(|(sensor, step)| round(sensor, step, due, None)).collect() };
+        let positions = report.end..Position(report.end.0 + block.readings() as u64);
+        report.end = positions.end;
         report.time = now;
-        report.complete_until = outbox.backlog().complete_until;
-        let delivery = outbox
-            .next_delivery(0, true, Sealer { site: &invitation.name, signer: &signer })
-            .unwrap()
-            .unwrap();
+        let content = Content::Rounds(block.encode().unwrap());
+        let piece =
+            Piece { watch: watch.watch.clone(), revision: watch.revision.clone(), positions, content };
         let began = Instant::now();
-        connection.report(&report).await.unwrap();
-        connection.deliver(delivery).await.unwrap();
+        connection.report(&mut report).await.unwrap();
+        connection
+            .deliver(&mut Delivery { run: 1, pieces: vec![piece], ..Delivery::default() })
+            .await
+            .unwrap();
         waits.push(began.elapsed());
-        outbox.accepted().unwrap();
+        report.mark = Some(Mark { time: now, ends: [(watch.watch.clone(), report.end)].into() });
     }
     waits
 }

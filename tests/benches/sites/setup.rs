@@ -6,11 +6,11 @@ use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use inquisitor_site::Round;
-use inquisitor_site::protocol::Assignment;
+use inquisitor_log::Round;
+use inquisitor_model::reading::{Observation, Observed, Reading};
 use inquisitor_tests::http::{Request, ask};
 use inquisitor_tests::server::{API_KEY, PATIENCE, Server};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{TimeSpan, Timestamp};
 use serde_json::{Value, json};
 
 pub(crate) struct Centre(pub(crate) Server);
@@ -120,14 +120,29 @@ pub(crate) fn sample(minute: u64, sensor: usize) -> (f64, u64) {
     ((50 + (hash >> 61)) as f64 / 10.0, (hash >> 40) % 8)
 }
 
-/// Returns a round as a site would have recorded it.
-pub(crate) fn round(watch: &Assignment, step: &str, started: Timestamp, value: f64) -> Round {
-    let reading = json!({
-        "quantity": "temperature", "unit": "Cel", "confidence": 1, "value": { "number": value }, "uncertainty": 0.3 / 3_f64.sqrt(),
-    });
-    let round = json!({
-        "watch": watch.watch, "revision": watch.revision, "step": step, "started": started, "reach": 0,
-        "readings": { "readings": [reading] },
-    });
-    serde_json::from_value(round).unwrap()
+/// Returns the round of a sensor in a minute, as a site would have recorded it. Its call takes 2 to 5 ms.
+pub(crate) fn round(sensor: usize, step: &str, (minute, due): (u64, Timestamp), value: Option<f64>) -> Round {
+    let (usual, late) = sample(minute, sensor);
+    let reading = Reading {
+        quantity: "temperature".to_owned(),
+        value: inquisitor_model::reading::Value::Number(value.unwrap_or(usual)),
+        unit: "Cel".to_owned(),
+        uncertainty: Some(0.3 / 3_f64.sqrt()),
+        confidence: 1.0,
+        time: None,
+        attributes: Default::default(),
+    };
+    let time = due + TimeSpan::from_millis(late);
+    let observation = Observation { readings: vec![reading], series: Vec::new() };
+    Round {
+        number: minute as u32 + 1,
+        ended: time + TimeSpan::from_millis(2 + sample(minute, sensor + 1000).1 / 2),
+        previous_due: time - TimeSpan::MINUTE,
+        ..Round::of(Observed {
+            instrument: format!("s{sensor}").into(),
+            step: step.to_owned(),
+            time,
+            observation,
+        })
+    }
 }

@@ -104,10 +104,10 @@ fn outline(plan: &Plan, other: &Plan) -> Value {
     outline["steps"] = (0..plan.steps.len()).filter(is_common).map(step).collect();
     // Move these fields to the paths that they have in the manifest, which differ from those in the plan.
     outline["monitoring"] = Value::Null;
-    if let Some(Monitoring { remind, receivers, calendar }) = &plan.monitoring {
+    if let Some(Monitoring { remind, receivers, calendar, .. }) = &plan.monitoring {
         outline["alarms"] = json!({ "remind": remind, "notify": receivers });
         outline["period"] = json!(calendar.as_ref().map(|calendar| calendar.length));
-        outline["time_zone"] = json!(calendar.as_ref().map(|calendar| &calendar.time_zone));
+        outline["time_zone"] = json!(plan.time_zone_name());
     }
     outline["requirements"] =
         plan.requirements.iter().map(|asked| (asked.id.clone(), json!(asked))).collect();

@@ -3,7 +3,6 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::LazyLock;
 
 use inquisitor_values::{
     Digest, InstrumentId, Labels, Parameter, SharedMap, SharedVec, TenantName, TimeSpan, Timestamp, impl_json,
@@ -39,7 +38,7 @@ pub struct Plan {
     pub author: Option<String>,
     /// The type of inquiry, if named.
     pub kind: Option<String>,
-    /// The site that reads the instruments. Each step of such a plan only takes the readings that the site has forwarded.
+    /// The site that reads the instruments. This host then calls none of them, and copies the site's log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
     /// Tags for search.
@@ -167,12 +166,8 @@ impl Plan {
         })
     }
 
-    /// The source from which this host gets the rows of the instrument with this id. A site's readings arrive as pushed
-    /// rows, whatever the instrument reads there.
+    /// The source of the instrument with this id.
     pub fn source_of_id(&self, id: &str) -> Option<&Substrate> {
-        if self.site.is_some() {
-            return self.pushed_source();
-        }
         self.instruments.get(id).and_then(|one| one.source.as_ref()).or(self.substrate.as_ref())
     }
 
@@ -200,12 +195,10 @@ impl Plan {
     }
 
     /// Returns the source whose rows are pushed to the inquiry. If several instruments have a push source,
-    /// those sources are all equal.
+    /// those sources are all equal. If the plan has a site, they are pushed there and not to this host.
     pub fn pushed_source(&self) -> Option<&Substrate> {
-        static FORWARDED: LazyLock<Substrate> =
-            LazyLock::new(|| Substrate::Push { parameters: Parameters::new() });
         if self.site.is_some() {
-            return Some(&FORWARDED);
+            return None;
         }
         self.sources().find(|source| matches!(source, Substrate::Push { .. }))
     }
@@ -214,7 +207,7 @@ impl Plan {
     /// needs only the rows that its `where` selects, and needs no round while it has no rows.
     pub fn only_reads_pushed_rows(&self, step: &PlannedStep) -> bool {
         let instrument = step.action.instrument().and_then(|id| self.instruments.get(id));
-        (self.site.is_some() || instrument.is_some_and(|instrument| instrument.only_reads_rows))
+        instrument.is_some_and(|instrument| instrument.only_reads_rows)
             && self.probe_interval(step).is_some()
             && matches!(self.source_of_step(step), Some(Substrate::Push { .. }))
     }
@@ -265,11 +258,15 @@ impl Plan {
         self.monitoring.as_ref()?.calendar.as_ref()
     }
 
-    /// Returns the time zone of the periods, or UTC if the plan has none.
+    /// Returns the name of the time zone of the periods and the notices, or `None` if the plan has none.
+    pub fn time_zone_name(&self) -> Option<&str> {
+        let Monitoring { calendar, time_zone, .. } = self.monitoring.as_ref()?;
+        calendar.as_ref().map(|calendar| calendar.time_zone.as_str()).or(time_zone.as_deref())
+    }
+
+    /// Returns that time zone, or UTC if the plan has none.
     pub fn time_zone(&self) -> jiff::tz::TimeZone {
-        self.calendar()
-            .and_then(|calendar| crate::spec::time_zone_named(&calendar.time_zone))
-            .unwrap_or(jiff::tz::TimeZone::UTC)
+        self.time_zone_name().and_then(crate::spec::time_zone_named).unwrap_or(jiff::tz::TimeZone::UTC)
     }
 
     /// Returns whether the inquiry opens alarms. Every watch that can fail does, with or without receivers.

@@ -32,14 +32,17 @@ pub use format::directory_format;
 pub use members::{MemberStatus, Staleness};
 pub use queries::{RaftStatus, StoreSizes};
 
+use crate::state::rows::View;
 use async_trait::async_trait;
 use futures::FutureExt as _;
 use inquisitor_journal::execution::{Executors, Worker};
+use inquisitor_journal::log::{Copies, Position};
 use inquisitor_journal::saved::{FailedCleanup, LeftSession, Saved, SavedKind};
 use inquisitor_journal::sites::{Site, SiteStatus};
 use inquisitor_journal::{Reception, Refusal, SessionMember};
 use inquisitor_ledger::Signer;
 use inquisitor_peer::WorkerHandler;
+use inquisitor_values::WatchId;
 use openraft::ServerState;
 use tokio::time::timeout;
 
@@ -506,14 +509,14 @@ impl Journal for Conductor {
         Ok(self.all_saved(Some(tenant))?)
     }
 
-    fn settled_until(
-        &self,
-        tenant: &TenantName,
-        site: &str,
-        now: Timestamp,
-    ) -> Result<Timestamp, JournalError> {
-        let status = self.saved::<SiteStatus>(tenant, site)?;
-        Ok(self.saved::<Site>(tenant, site)?.map_or(now, |site| site.settled_until(status.as_ref(), now)))
+    fn settled_until(&self, watch: &WatchId, site: &str, now: Timestamp) -> Result<Timestamp, JournalError> {
+        let status = self.saved::<SiteStatus>(&watch.tenant, site)?;
+        let complete = status.map(|status| status.complete_of(&watch.id));
+        Ok(self.saved::<Site>(&watch.tenant, site)?.map_or(now, |site| site.settled_until(complete, now)))
+    }
+
+    fn copies(&self, inquiry: &InquiryId, from: Position) -> Result<Copies, JournalError> {
+        Ok(self.read_few(|store| crate::state::log::copies(&View::new(store)?, inquiry, from))?)
     }
 
     async fn behind(&self, inquiry: &InquiryId) -> Result<Vec<usize>, JournalError> {

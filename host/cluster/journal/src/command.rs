@@ -1,6 +1,7 @@
 //! The commands that change the journal, and their results.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use inquisitor_attempts::{Abort, Route, StepRecord, Token};
 use inquisitor_manifest::plan::Plan;
@@ -10,9 +11,10 @@ use inquisitor_values::{Digest, InquiryId, TenantName, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::lineage::{Chunk, LineageChange, Succession};
-use crate::log::{Reader, ReaderCheckpoint, TracedCall};
+use crate::log::{CopiedBlock, Position, Reader, ReaderCheckpoint, TracedCall};
 use crate::reports::InlineReports;
 use crate::saved::{ReceiverChange, Savable, SavedKind};
+use crate::site_log::SiteLogChange;
 
 /// A change to the journal's state. The proposer fills in every wall-clock time, so that applying the command
 /// is deterministic.
@@ -277,18 +279,23 @@ pub enum Command {
         /// The name of each session, by the position of its step.
         names: BTreeMap<usize, String>,
     },
-    /// Like `Push`, for rows from a site. Nothing changes if the watch has taken this delivery or a later one.
-    Forward {
-        /// The inquiry.
+    /// Append a part of a site's log to the log of its watch. Nothing changes if the watch has any of its positions.
+    Copy {
+        /// The inquiry that runs the watch.
         inquiry: InquiryId,
-        /// The number of the site's delivery.
-        delivery: u64,
-        /// The rows as JSON Lines.
-        rows: String,
-        /// The step that gets each row.
-        routes: Vec<Route>,
+        /// The name of the watch's [`Copied`](crate::sites::Copied) for this log.
+        name: String,
+        /// The positions in the site's log.
+        positions: Range<Position>,
+        /// Their rounds. Without any, the positions only count as copied.
+        block: Option<CopiedBlock>,
         /// When the command was proposed.
         at: Timestamp,
+    },
+    /// Change the log of this host, which is a site.
+    SiteLog {
+        /// The change.
+        change: SiteLogChange,
     },
     /// Change the alarms, pauses or periods of an inquiry's lineage, which is the chain of inquiries that
     /// took over from one another.

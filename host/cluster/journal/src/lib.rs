@@ -18,14 +18,15 @@ mod procedure;
 mod reports;
 pub mod saved;
 pub mod sign_off;
+pub mod site_log;
 pub mod sites;
 mod traits;
 
 pub use inquisitor_attempts::{
     Abort, Answer, Attached, AttemptStore, Attempted, InboxEnd, InboxRows, Inquiry, Interim, JournalError,
     KeptState, Listening, MAX_ATTACHED_BYTES, Outline, Reception, RoundCounts, Route, Salvaged,
-    SessionMember, SiteRound, Status, StepRecord, StepResult, StepState, Token, Trace, events, execution,
-    recording, rounds,
+    SessionMember, Status, StepRecord, StepResult, StepState, Token, Trace, events, execution, recording,
+    rounds,
 };
 
 pub use self::command::{Applied, Command, Refusal};

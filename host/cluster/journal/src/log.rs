@@ -1,12 +1,13 @@
 //! The [log of a watch](inquisitor_log), as the journal stores it.
 //!
 //! The log belongs to the lineage, so its positions go on counting after an edit. Each inquiry has two readers. A block is
-//! removed once both have passed it, and no trace needs its readings. The conductor stores these types in postcard.
+//! removed once both have passed it, and no trace needs its readings. A [site](crate::site_log) keeps its blocks for longer.
+//! The conductor stores these types in postcard.
 
 use inquisitor_alarms::Summary;
 use inquisitor_attempts::{Answer, Token};
 use inquisitor_decision::Carryover;
-pub use inquisitor_log::Position;
+pub use inquisitor_log::{Position, Positions};
 use inquisitor_values::{Digest, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
@@ -31,6 +32,26 @@ pub struct TracedCall {
     /// The index of the block's round that has exactly the readings of the answer. They are then not stored again, unless
     /// the round is a first one or the block is a blob.
     pub in_block: Option<usize>,
+}
+
+/// A block in the log of a watch that has a site.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CopiedBlock {
+    /// The rounds.
+    pub block: Chunk,
+    /// When the first of them has ended at the site.
+    pub arrived: Timestamp,
+    /// Whether the site took them before it knew of the watch's last edit.
+    pub is_before_edit: bool,
+}
+
+/// The blocks that a centre has copied for one inquiry, from some position on.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Copies {
+    /// In the order in which they were copied.
+    pub blocks: Vec<(Position, CopiedBlock)>,
+    /// Whether older blocks of the site were still missing when the last one was copied.
+    pub has_gap: bool,
 }
 
 /// The readers whose positions are stored.

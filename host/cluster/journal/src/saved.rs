@@ -58,7 +58,7 @@ pub enum SavedKind {
     SiteCode,
     /// See [`SiteStatus`](crate::sites::SiteStatus).
     SiteStatus,
-    /// See [`LastDelivery`](crate::sites::LastDelivery).
+    /// The number of the last delivery that a watch had taken from a site. Only data format 12 has such values.
     LastDelivery,
     /// See [`PeerAlarms`](crate::sites::PeerAlarms).
     PeerAlarms,
@@ -79,6 +79,14 @@ pub enum SavedKind {
     KeyCreator,
     /// See [`SessionMember`].
     SessionMember,
+    /// See [`Computers`](crate::sites::Computers).
+    Computers,
+    /// See [`Copied`](crate::sites::Copied).
+    Copied,
+    /// See [`SealMark`](crate::sites::SealMark).
+    SealMark,
+    /// A stretch of a site's calendar.
+    Stretch,
 }
 
 impl SavedKind {
@@ -89,9 +97,15 @@ impl SavedKind {
             // One watch alone can have a thousand sensors, each with a password.
             Self::Secret => MAX_SAVED * 10,
             // These belong to watches and their readings, which the tenant's quota limits.
-            Self::LastDelivery | Self::Seals | Self::Trial | Self::OutdatedWatch | Self::SessionMember => {
-                usize::MAX
-            }
+            Self::LastDelivery
+            | Self::Computers
+            | Self::Copied
+            | Self::SealMark
+            | Self::Stretch
+            | Self::Seals
+            | Self::Trial
+            | Self::OutdatedWatch
+            | Self::SessionMember => usize::MAX,
             // There is at most one for each key, and the keys have a limit of their own.
             Self::KeyCreator => usize::MAX,
             _ => MAX_SAVED,
@@ -130,6 +144,10 @@ impl SavedKind {
             Self::LastDelivery => "last deliveries",
             Self::PeerAlarms => "alarms of peers",
             Self::Seals => "seals",
+            Self::Computers => "computers of sites",
+            Self::Copied => "copied positions",
+            Self::SealMark => "marks of seals",
+            Self::Stretch => "stretches of the calendar",
             Self::AgeClock => "age clocks",
             Self::OwnKeys => "own keys",
             Self::LedgerKey => "ledger keys",

@@ -7,14 +7,14 @@ use std::ops::Range;
 use async_trait::async_trait;
 use inquisitor_attempts::{AttemptStore, JournalError, StepRecord};
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
-use inquisitor_values::{InquiryId, TenantName, Timestamp};
+use inquisitor_values::{InquiryId, TenantName, Timestamp, WatchId};
 use serde::{Deserialize, Serialize};
 
 use crate::command::{Applied, Command};
 use crate::lineage::{
     AlarmNote, Chunk, Chunks, Lineage, Link, Period, PeriodFinding, SeriesChunk, StoredReadings,
 };
-use crate::log::{Backlog, Position, Reader, RecordedSummaries};
+use crate::log::{Backlog, Copies, Position, Reader, RecordedSummaries};
 use crate::saved::{FailedCleanup, Saved};
 
 /// The size and root hash of the ledger at one moment.
@@ -62,18 +62,22 @@ pub trait Journal: AttemptStore + LineageStore {
         Ok(Vec::new())
     }
 
-    /// Returns the time up to which the readings of a site have arrived, or are no longer waited for.
+    /// Returns the time up to which the readings of a watch have arrived from its site, or are no longer waited for.
     ///
     /// # Errors
     /// If the store cannot be read.
-    fn settled_until(
-        &self,
-        tenant: &TenantName,
-        site: &str,
-        now: Timestamp,
-    ) -> Result<Timestamp, JournalError> {
-        let _ = (tenant, site);
+    fn settled_until(&self, watch: &WatchId, site: &str, now: Timestamp) -> Result<Timestamp, JournalError> {
+        let _ = (watch, site);
         Ok(now)
+    }
+
+    /// Like [`LineageStore::blocks`], for an inquiry that has a site.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    fn copies(&self, inquiry: &InquiryId, from: Position) -> Result<Copies, JournalError> {
+        let _ = (inquiry, from);
+        Ok(Copies::default())
     }
 
     /// Returns the positions of the steps that failed to read the rows of an inbox and have not caught up since.

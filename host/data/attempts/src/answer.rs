@@ -11,7 +11,7 @@ use inquisitor_values::{Digest, Failure, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::inbox::InboxEnd;
-use crate::parts::{Attached, KeptState, Listening, Salvaged, Shortage, SiteRound, StepResult};
+use crate::parts::{Attached, KeptState, Listening, Salvaged, Shortage, StepResult};
 use crate::recording::{Recording, SessionUse};
 
 /// The outcome of one call. Its JSON reads as a [`StepRecord`](crate::StepRecord), which is how bundles show it.
@@ -61,9 +61,9 @@ pub struct Trace {
     /// What the host lacked to keep the instrument open for its next call.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shortage: Option<Shortage>,
-    /// What the site has said of its last round, if the step takes forwarded readings.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub at_site: Option<Box<SiteRound>>,
+    /// Whether a site has made the call before it knew of the watch's last edit.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_before_edit: bool,
     /// How far the call has read an inbox.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub inbox_end: Option<InboxEnd>,

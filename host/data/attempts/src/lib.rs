@@ -21,9 +21,7 @@ mod store;
 pub use self::answer::{Answer, Trace};
 pub use self::inbox::{InboxEnd, InboxRows, Reception, SessionMember};
 pub use self::inquiry::{Abort, Inquiry, Interim, Outline, RoundCounts, Status, StepState, Token};
-pub use self::parts::{
-    Attached, KeptState, Listening, MAX_ATTACHED_BYTES, Salvaged, Shortage, SiteRound, StepResult,
-};
+pub use self::parts::{Attached, KeptState, Listening, MAX_ATTACHED_BYTES, Salvaged, Shortage, StepResult};
 pub use self::record::{Attempted, StepRecord};
 pub use self::route::Route;
 pub use self::store::{AttemptStore, JournalError};

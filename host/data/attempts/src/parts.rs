@@ -18,15 +18,6 @@ pub struct Salvaged {
     pub readings: StepResult,
 }
 
-/// The last round that a site has forwarded for a step.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct SiteRound {
-    /// Why it has failed.
-    pub failure: Option<Failure>,
-    /// Whether the site ran it before it knew of the watch's last edit.
-    pub is_before_edit: bool,
-}
-
 /// Whether a host keeps a device's input for the next round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -10,7 +10,7 @@ use inquisitor_values::{Digest, Failure, Timestamp, impl_json};
 use serde::{Deserialize, Serialize};
 
 use crate::answer::{Answer, Trace};
-use crate::parts::{Attached, KeptState, Listening, Salvaged, Shortage, SiteRound, StepResult};
+use crate::parts::{Attached, KeptState, Listening, Salvaged, Shortage, StepResult};
 use crate::recording::{Recording, SessionUse};
 
 /// How an attempt ended.
@@ -52,9 +52,9 @@ pub struct StepRecord {
     /// older members may ignore it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shortage: Option<Shortage>,
-    /// What the site has said of its last round, if the step takes forwarded readings.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub at_site: Option<Box<SiteRound>>,
+    /// Whether a site has made the call before it knew of the watch's last edit.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_before_edit: bool,
     /// The earlier readings that were written into the step's parameters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sent_readings: Vec<InputValue>,
@@ -149,7 +149,7 @@ impl From<Answer> for StepRecord {
             losses: trace.losses,
             listening: trace.listening,
             shortage: trace.shortage,
-            at_site: trace.at_site,
+            is_before_edit: trace.is_before_edit,
             sent_readings: Vec::new(),
             salvaged,
             started: trace.started,
@@ -172,7 +172,7 @@ impl From<StepRecord> for Answer {
             losses: record.losses,
             listening: record.listening,
             shortage: record.shortage,
-            at_site: record.at_site,
+            is_before_edit: record.is_before_edit,
             inbox_end: None,
             started: record.started,
             ended: record.ended,

@@ -6,7 +6,7 @@
 
 pub mod archive;
 mod compression;
-pub mod forwarded;
+pub mod format_12;
 pub mod packed;
 mod readings;
 pub mod seal;

@@ -54,7 +54,7 @@ pub fn pack_values(values: &[f64]) -> Vec<u8> {
 }
 
 /// The reverse of [`pack_values`].
-fn unpack_values(packed: &[u8]) -> Vec<f64> {
+pub fn unpack_values(packed: &[u8]) -> Vec<f64> {
     match packed.split_first() {
         Some((places @ ..=MAX_PLACES, integers)) => from_decimals(*places, unpack_integers(integers)),
         Some((_, bytes)) => bytes.as_chunks().0.iter().copied().map(f64::from_le_bytes).collect(),
@@ -103,7 +103,7 @@ pub(crate) fn count_times(packed: &[u8]) -> usize {
 
 /// The inverse of [`pack_times`]. Bytes that [`pack_times`] did not produce cause no error, but decode to
 /// arbitrary times.
-fn unpack_times(packed: &[u8]) -> Vec<Timestamp> {
+pub fn unpack_times(packed: &[u8]) -> Vec<Timestamp> {
     unpack_integers(packed).into_iter().map(Timestamp::from_nanos).collect()
 }
 

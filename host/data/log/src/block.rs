@@ -2,23 +2,26 @@
 
 use inquisitor_model::loss::Loss;
 use inquisitor_model::reading::{Observation, Observed};
-use inquisitor_values::Timestamp;
+use inquisitor_values::{Failure, Timestamp};
 use serde::{Deserialize, Serialize};
 
-/// The place of a block in its log. Positions go on counting when a watch is edited.
+/// A place in the logs of a cluster. All watches share one count, so the positions of one log have gaps.
+///
+/// A block takes [as many positions](Round::width) as it has readings. A site can therefore send any part of it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Position(pub u64);
 
 impl Position {
-    /// Returns the position of the following block.
+    /// Returns the position from which a reader goes on after the block at this one.
     #[must_use]
     pub fn next(self) -> Self {
         Self(self.0 + 1)
     }
 }
 
-/// The rounds that were committed together. A block has at most one round of each step.
+/// The rounds that were committed together. A host's own block has at most one round of each step. A block from a site may
+/// have many, and those of each step are in their order.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Block {
     /// The rounds.
@@ -72,6 +75,17 @@ pub struct Round {
     pub is_cut_off: bool,
     /// The data that existed but were not read.
     pub losses: Vec<Loss>,
+    /// What went wrong in the call, if anything did.
+    pub trouble: Option<Box<Trouble>>,
+}
+
+/// The part of a call's trace that a centre shows for its site. The trace itself stays at the site.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Trouble {
+    /// How the call has failed.
+    pub failure: Option<Failure>,
+    /// The instrument's first warning.
+    pub warning: Option<String>,
 }
 
 impl Round {
@@ -89,8 +103,14 @@ impl Round {
             has_rejected_rows: false,
             is_cut_off: false,
             losses: Vec::new(),
+            trouble: None,
             observed,
         }
+    }
+
+    /// Returns the number of positions that the round takes.
+    pub fn width(&self) -> u64 {
+        self.observed.observation.len().max(1) as u64
     }
 }
 
@@ -98,6 +118,12 @@ impl Block {
     /// Returns the number of readings.
     pub fn readings(&self) -> usize {
         self.rounds.iter().map(|round| round.observed.observation.len()).sum()
+    }
+
+    /// Returns when the first and the last round have ended.
+    pub fn arrival(&self) -> Option<(Timestamp, Timestamp)> {
+        let ends = || self.rounds.iter().map(|round| round.ended);
+        ends().min().zip(ends().max())
     }
 
     /// Returns the dates of the first and the last reading or failure.

@@ -22,6 +22,20 @@ pub(super) enum Purpose {
     Handover,
 }
 
+/// From where the judge sees the rounds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Viewpoint {
+    /// This host has taken them.
+    Own,
+    /// A site has taken them. The judge's time is the one at which they arrived there, so it decides what the site has.
+    Site {
+        /// This host's calendar.
+        present: Timestamp,
+    },
+    /// A copy of such a judge goes on to the present without further rounds. It finds the silences that the link causes.
+    Centre,
+}
+
 pub(super) struct Context<'a> {
     pub(super) plan: &'a Plan,
     pub(super) asked: &'a Requirement,
@@ -34,6 +48,7 @@ pub(super) struct Context<'a> {
     /// The instruments that have joined the running verdict.
     pub(super) joined: &'a BTreeMap<String, Timestamp>,
     pub(super) purpose: Purpose,
+    pub(super) viewpoint: Viewpoint,
 }
 
 impl Context<'_> {

@@ -13,7 +13,7 @@ use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{SubjectName, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::context::{Context, Purpose};
+use super::context::{Context, Purpose, Viewpoint};
 use super::disagreement::Disagreement;
 use super::pauses::BegunPauses;
 use super::rounds::{Cursors, RoundsByStep};
@@ -51,6 +51,8 @@ pub struct Conditions<'a> {
     pub watch: Option<&'a Watch>,
     /// The summary of the verdict. The judge reads only its losses, and which instruments have joined.
     pub unread: &'a Carryover,
+    /// From where the rounds are seen.
+    pub viewpoint: Viewpoint,
 }
 
 /// The result of one call of the judge.
@@ -219,6 +221,7 @@ impl Summary {
                 timeline: &self.timeline,
                 joined: &conditions.unread.joined,
                 purpose,
+                viewpoint: conditions.viewpoint,
             };
             judge_subjects(self.subjects.entry(asked.id.clone()).or_default(), &context, &mut outcome);
             for (instrument, comparisons) in &courses.comparisons {

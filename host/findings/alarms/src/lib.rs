@@ -50,6 +50,7 @@ mod totals;
 mod unwatched;
 mod window;
 
+pub use self::context::Viewpoint;
 pub use self::failures::Failures;
 pub use self::judge::{Conditions, Outcome, Summary};
 pub use self::note::AlarmNote;

@@ -41,3 +41,12 @@ pub(super) fn judge(news: &News<'_>, overloads: &[Timestamp], delay: TimeSpan, a
         previous = next;
     }
 }
+
+/// Closes the silence that a site's link has caused. It has lasted until the latest value, although the backlog fills it.
+pub(super) fn end_outage(news: &News<'_>, alarms: &mut TopicAlarms<'_>) {
+    if let Some(latest) = news.latest()
+        && news.is_fresh()
+    {
+        alarms.close(latest);
+    }
+}

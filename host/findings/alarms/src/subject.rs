@@ -11,7 +11,7 @@ use inquisitor_model::subject::Instruments as _;
 use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::context::{Context, Purpose};
+use super::context::{Context, Purpose, Viewpoint};
 use super::excursions::Excursions;
 use super::limit::Limit;
 use super::news::News;
@@ -131,7 +131,11 @@ impl Subject {
         let mut alarms = self.alarms(context, name, AlarmCause::NoData);
         let last_overload = self.overload.map(|overload| overload.last);
         let overloads = Vec::from_iter(last_overload.iter().chain(&news.overloads).map(|sample| sample.time));
-        silence::judge(&news, &overloads, delay.unwrap_or(TimeSpan::ZERO).max(news.max_age), &mut alarms);
+        if !alarms.is_of_link() {
+            silence::judge(&news, &overloads, delay.unwrap_or(TimeSpan::ZERO).max(news.max_age), &mut alarms);
+        } else if context.viewpoint == Viewpoint::Centre {
+            silence::end_outage(&news, &mut alarms);
+        }
         self.record(AlarmCause::NoData, alarms, &mut judged);
         if let Some(limits) = context.limits() {
             for side in &limits.sides {
@@ -222,6 +226,9 @@ impl Subject {
     fn news<'a>(&mut self, context: &Context<'a>, course: &'a SubjectCourse) -> News<'a> {
         let SubjectCourse { name, values, .. } = course;
         let interval = freshness::probe_interval(context.plan, name);
+        // A site needs about as long to get a new watch as a reading needs to come from it.
+        let is_on_its_way = context.viewpoint == Viewpoint::Centre || self.latest.is_none();
+        let transit = if is_on_its_way { context.plan.transit() } else { TimeSpan::ZERO };
         let mut news = News {
             values,
             window: context.window,
@@ -240,7 +247,7 @@ impl Subject {
             expected_since: Timestamp::MIN,
             now: context.timeline.now,
             follows_clock: context.is_watched() && context.purpose == Purpose::Update,
-            max_age: freshness::max_age(values.max_gap, interval) + context.plan.transit(),
+            max_age: freshness::max_age(values.max_gap, interval) + transit,
         };
         if self.latest.is_some() {
             self.watched_since = None;
@@ -314,9 +321,10 @@ impl Subject {
     }
 
     fn record(&mut self, cause: AlarmCause, alarms: TopicAlarms<'_>, judged: &mut Judged) {
+        let stays_unknown = alarms.stays_unknown();
         let (transitions, Standing { is_open, at }) = alarms.end();
         judged.transitions.extend(transitions);
-        if at > Timestamp::MIN {
+        if at > Timestamp::MIN && !stays_unknown {
             self.transitions.insert(cause, at);
         }
         if is_open {

@@ -7,7 +7,7 @@ use inquisitor_model::alarm::{
 };
 use inquisitor_values::{TimeSpan, Timestamp};
 
-use super::context::Context;
+use super::context::{Context, Viewpoint};
 use super::news::News;
 use super::timeline::{Skew, Timeline};
 
@@ -48,8 +48,11 @@ impl<'a> TopicAlarms<'a> {
         pauses.sort_by_key(|pause| pause.from);
         let standing = watch.standings.get(&topic).copied();
         // A time in the future was written before the clock was set back, and says nothing about new readings.
-        let judged_until =
-            standing.map(|one| one.at).filter(|at| Some(*at) != known && *at <= skew.to_calendar(now));
+        let present = match context.viewpoint {
+            Viewpoint::Site { present } => present.max(skew.to_calendar(now)),
+            Viewpoint::Own | Viewpoint::Centre => skew.to_calendar(now),
+        };
+        let judged_until = standing.map(|one| one.at).filter(|at| Some(*at) != known && *at <= present);
         Self {
             context,
             skew,
@@ -65,6 +68,21 @@ impl<'a> TopicAlarms<'a> {
 
     pub(super) fn is_open(&self) -> bool {
         self.standing.is_open
+    }
+
+    /// Returns whether the open alarm is a silence that only the centre of a site has seen.
+    pub(super) fn is_of_link(&self) -> bool {
+        self.context.viewpoint != Viewpoint::Own
+            && self.topic.cause == AlarmCause::NoData
+            && self.standing.is_open
+            && self.judged_until == Some(self.standing.at)
+    }
+
+    /// Returns whether the journal's last transition is still unknown to the judge after this call. The judge of a site's
+    /// rounds may not have come to its time yet.
+    pub(super) fn stays_unknown(&self) -> bool {
+        let is_ahead = self.judged_until > Some(self.skew.to_calendar(self.context.timeline.now));
+        self.is_of_link() || (is_ahead && self.transitions.is_empty())
     }
 
     /// Returns whether the journal already reflects the readings at this time.

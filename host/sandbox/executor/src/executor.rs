@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use futures::future::BoxFuture;
 use inquisitor_attempts::events::Event;
 use inquisitor_attempts::execution::Propagation;
-use inquisitor_attempts::{Answer, AttemptStore, InboxEnd, Inquiry, KeptState, SiteRound, StepResult, Trace};
+use inquisitor_attempts::{Answer, AttemptStore, InboxEnd, Inquiry, KeptState, StepResult, Trace};
 use inquisitor_folder::confine::{FolderGrant, Refusal};
 use inquisitor_manifest::line_and_rest;
 use inquisitor_manifest::plan::{Action, Plan};
@@ -34,11 +34,11 @@ use crate::config::ExecutorConfig;
 use crate::crash_guard::CrashGuard;
 use crate::disk::Disk;
 use crate::limits::{self, HostLimits, attempt_timeout, timed_out};
+use crate::losses;
 use crate::named_secrets::NamedSecrets;
 use crate::recording::Captured;
 use crate::request::{Call, RequestBuilder};
 use crate::sandbox::{KeptSessions, Running, Sandbox};
-use crate::{forwarded, losses};
 
 /// The memory for instruments is divided by this number to size an extra budget for buffered broker messages.
 ///
@@ -76,7 +76,6 @@ struct Progress {
     data_written: Option<Timestamp>,
     files: Vec<FileRead>,
     losses: Vec<Loss>,
-    at_site: Option<SiteRound>,
     recording: Option<Captured>,
     state_place: StatePlace,
 }
@@ -333,15 +332,10 @@ impl LocalExecutor {
                 None => {
                     Report::failed(Failure::Host { message: format!("the plan has no instrument `{id}`") })
                 }
+                // The site calls the instrument. This record only shows that the step has begun.
                 Some(_) if attempt.inquiry.plan.site.is_some() => {
-                    let rows = forwarded::unread(store, attempt).await?;
-                    if let Some(end) = rows.end {
-                        inbox_end.get_or_init(|| end);
-                    }
-                    let (mut report, last) = forwarded::report(&rows.batches);
-                    progress.at_site = last;
-                    progress.losses = std::mem::take(&mut report.losses);
-                    report
+                    let nothing = StepResult::Inline(Observation::default());
+                    return Ok(Answer::without_call(nothing, started, Timestamp::now()));
                 }
                 Some(instrument) => {
                     let call = Call { host: self.host(), attempt, id, instrument, parameters, started };
@@ -376,7 +370,6 @@ impl LocalExecutor {
                 losses: losses::bounded(progress.losses),
                 listening: progress.running.listening,
                 shortage: progress.running.shortage,
-                at_site: progress.at_site.map(Box::new),
                 inbox_end: inbox_end.into_inner(),
                 ..answer.trace
             };

@@ -15,7 +15,6 @@ mod crash_guard;
 mod devices;
 mod disk;
 mod executor;
-mod forwarded;
 mod inquiries;
 mod limits;
 mod losses;

@@ -84,7 +84,7 @@ pub struct ServerConfig {
 pub struct SiteConfig {
     /// The site's centre, name and key.
     pub membership: Membership,
-    /// The most bytes that readings may take while they wait for the link.
+    /// The most bytes that the site's log may take.
     pub max_backlog_bytes: u64,
 }
 

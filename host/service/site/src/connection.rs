@@ -11,7 +11,9 @@ use rustls::CertificateError;
 use url::Url;
 
 use crate::membership::{Membership, is_loopback};
-use crate::protocol::{Instructions, Join, Report, pack, unpack};
+use crate::protocol::{
+    Delivery, Instructions, Join, Joined, Receipt, Report, VERSION, VERSION_HEADER, pack, unpack,
+};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// A link that drops packets is noticed after this time, so a report is tried again soon.
@@ -26,9 +28,15 @@ pub enum LinkError {
     /// The centre has understood the request, and would refuse it again.
     #[error("the centre refuses: {0}")]
     Refused(String),
-    /// The centre did not answer, or cannot take the request now.
+    /// The centre cannot take the request now.
+    #[error("the centre is busy: {0}")]
+    Busy(String),
+    /// No answer has come.
     #[error("the centre cannot be reached: {0}")]
     Unreachable(String),
+    /// Somebody else has answered, such as a proxy or a portal.
+    #[error("something between this site and its centre answers in its place, with {0}")]
+    Foreign(StatusCode),
     /// The address would expose the site's key.
     #[error(
         "a site reaches its centre only by HTTPS, and {0} is no such address; set --external-url at the centre"
@@ -74,26 +82,40 @@ impl Connection {
     /// If the code was used or has expired, or the request fails.
     pub async fn join(&self, code: &str) -> Result<(), LinkError> {
         let join = Join { code: code.to_owned(), key: Digest::of(&self.membership.key) };
-        self.post("join", serde_json::json!(join).to_string().into_bytes(), REPORT_TIMEOUT).await.map(drop)
+        let (status, answer) =
+            self.post("join", serde_json::json!(join).to_string().into_bytes(), REPORT_TIMEOUT).await?;
+        match serde_json::from_slice(&answer) {
+            Ok(Joined { key }) if key == join.key => Ok(()),
+            _ => Err(LinkError::Foreign(status)),
+        }
     }
 
     /// Sends a report.
     ///
     /// # Errors
-    /// If the request fails.
-    pub async fn report(&self, report: &Report) -> Result<Instructions, LinkError> {
+    /// If the request fails, or the answer is not the centre's.
+    pub async fn report(&self, report: &mut Report) -> Result<Instructions, LinkError> {
+        report.nonce = rand::random();
         let packed = pack(report).map_err(|error| LinkError::Unreachable(error.to_string()))?;
-        let answer = self.post("reports", packed, REPORT_TIMEOUT).await?;
-        unpack(&answer)
-            .map_err(|error| LinkError::Unreachable(format!("its answer is not understood: {error}")))
+        let (status, answer) = self.post("reports", packed, REPORT_TIMEOUT).await?;
+        match unpack::<Instructions>(&answer) {
+            Ok(instructions) if instructions.nonce == report.nonce => Ok(instructions),
+            _ => Err(LinkError::Foreign(status)),
+        }
     }
 
-    /// Sends a packed delivery.
+    /// Sends a delivery.
     ///
     /// # Errors
-    /// If the request fails. The centre may still have accepted it.
-    pub async fn deliver(&self, delivery: Vec<u8>) -> Result<(), LinkError> {
-        self.post("deliveries", delivery, DELIVERY_TIMEOUT).await.map(drop)
+    /// If the request fails, or the answer is not the centre's. The centre may still have taken it.
+    pub async fn deliver(&self, delivery: &mut Delivery) -> Result<Receipt, LinkError> {
+        delivery.nonce = rand::random();
+        let encoded = delivery.encode().map_err(|error| LinkError::Unreachable(error.to_string()))?;
+        let (status, answer) = self.post("deliveries", encoded, DELIVERY_TIMEOUT).await?;
+        match unpack::<Receipt>(&answer) {
+            Ok(receipt) if receipt.nonce == delivery.nonce => Ok(receipt),
+            _ => Err(LinkError::Foreign(status)),
+        }
     }
 
     /// Fetches the component of a plugin.
@@ -102,7 +124,7 @@ impl Connection {
     /// If the request fails, or the bytes have another digest.
     pub async fn plugin(&self, digest: &Digest) -> Result<Vec<u8>, LinkError> {
         let request = self.http.get(self.url(&format!("plugins/{digest}"))).timeout(PLUGIN_TIMEOUT);
-        let bytes = self.send(request).await?;
+        let (_, bytes) = self.send(request).await?;
         if Digest::of(&bytes) != *digest {
             return Err(LinkError::Unreachable(format!("the plugin {digest} arrived damaged")));
         }
@@ -114,26 +136,31 @@ impl Connection {
         format!("{}/v1/link/{tenant}/{name}/{path}", centre.as_str().trim_end_matches('/'))
     }
 
-    async fn post(&self, path: &str, body: Vec<u8>, timeout: Duration) -> Result<Vec<u8>, LinkError> {
+    async fn post(
+        &self,
+        path: &str,
+        body: Vec<u8>,
+        timeout: Duration,
+    ) -> Result<(StatusCode, Vec<u8>), LinkError> {
         let request = self.http.post(self.url(path)).header("content-type", "application/octet-stream");
         self.send(request.body(body).timeout(timeout)).await
     }
 
-    async fn send(&self, request: RequestBuilder) -> Result<Vec<u8>, LinkError> {
-        let response =
-            request.bearer_auth(&self.membership.key).send().await.map_err(|error| unreachable(&error))?;
+    async fn send(&self, request: RequestBuilder) -> Result<(StatusCode, Vec<u8>), LinkError> {
+        let request = request.bearer_auth(&self.membership.key).header(VERSION_HEADER, VERSION);
+        let response = request.send().await.map_err(|error| unreachable(&error))?;
         let status = response.status();
         let body = response.bytes().await.map_err(|error| unreachable(&error))?;
         if status.is_success() {
-            return Ok(body.into());
+            return Ok((status, body.into()));
         }
         let problem = serde_json::from_slice::<serde_json::Value>(&body).unwrap_or_default();
         Err(match problem["detail"].as_str() {
             Some(detail) if status.is_client_error() && status != StatusCode::TOO_MANY_REQUESTS => {
                 LinkError::Refused(detail.to_owned())
             }
-            Some(detail) => LinkError::Unreachable(detail.to_owned()),
-            None => LinkError::Unreachable(format!("a proxy answers with {status}")),
+            Some(detail) => LinkError::Busy(detail.to_owned()),
+            None => LinkError::Foreign(status),
         })
     }
 }

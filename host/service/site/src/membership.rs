@@ -82,7 +82,7 @@ impl fmt::Debug for Membership {
 }
 
 impl Membership {
-    /// Returns the folder in which a site keeps its membership, its watches and its outbox.
+    /// Returns the folder in which a site keeps its membership and its watches.
     pub fn folder(data_dir: &Path) -> PathBuf {
         data_dir.join("site")
     }

@@ -29,10 +29,12 @@ impl Rules<'_> {
             complain(alarms, Code::Conflict, &path.field(WrittenMonitoring::ALARMS), message, help);
         }
         let Some(period) = body.get(WrittenMonitoring::PERIOD) else {
-            if let Some(zone) = body.get(WrittenMonitoring::TIME_ZONE) {
+            if let Some(zone) = body.get(WrittenMonitoring::TIME_ZONE)
+                && body.get(WrittenMonitoring::ALARMS).is_none()
+            {
                 let help =
                     "add `period: day`, or leave it out; a source has its own parameter for its time zone";
-                let message = "`time_zone` has no effect without `period`";
+                let message = "`time_zone` has no effect without `period` or `alarms`";
                 complain(zone, Code::IgnoredField, &path.field(WrittenMonitoring::TIME_ZONE), message, help);
             }
             return;

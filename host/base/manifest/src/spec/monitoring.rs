@@ -28,6 +28,9 @@ pub struct Monitoring {
     pub receivers: Vec<Route>,
     /// The calendar that divides the record into periods, or `None` if the inquiry has no periods.
     pub calendar: Option<Calendar>,
+    /// The time zone of the notices, if there is no calendar that has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
 }
 
 /// The fields of the body that are about alarms and periods.
@@ -37,7 +40,7 @@ pub(crate) struct WrittenMonitoring {
     alarms: Option<Alarms>,
     /// Gives a continuous inquiry a finding and reports for each day, week or month.
     period: Option<PeriodLength>,
-    /// The time zone of the periods, such as `Europe/Berlin`.
+    /// The time zone of the periods and of the times in notices, such as `Europe/Berlin`.
     #[field(value = TextRule::TimeZone)]
     time_zone: Option<String>,
 }
@@ -58,8 +61,10 @@ pub(crate) struct Alarms {
 impl From<WrittenMonitoring> for Monitoring {
     fn from(WrittenMonitoring { alarms, period, time_zone }: WrittenMonitoring) -> Self {
         let Alarms { notify, remind } = alarms.unwrap_or_default();
-        let calendar = period.zip(time_zone).map(|(length, time_zone)| Calendar { length, time_zone });
-        Self { remind: remind.unwrap_or(DEFAULT_REMIND), receivers: notify, calendar }
+        let calendar =
+            period.zip(time_zone.clone()).map(|(length, time_zone)| Calendar { length, time_zone });
+        let time_zone = if calendar.is_some() { None } else { time_zone };
+        Self { remind: remind.unwrap_or(DEFAULT_REMIND), receivers: notify, calendar, time_zone }
     }
 }
 

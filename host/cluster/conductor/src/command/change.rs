@@ -14,11 +14,13 @@
 //! commands that use it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use bytes::Bytes;
 use inquisitor_journal::lineage::{Chunk, LineageChange};
-use inquisitor_journal::log::{Reader, ReaderCheckpoint};
+use inquisitor_journal::log::{CopiedBlock, Position, Reader, ReaderCheckpoint};
 use inquisitor_journal::saved::{ReceiverChange, SavedKind};
+use inquisitor_journal::site_log::SiteLogChange;
 use inquisitor_journal::{Command, InlineReports, Route};
 use inquisitor_ledger::Hash;
 use inquisitor_policy::{Access, PluginRecord, Pulled, Role};
@@ -82,6 +84,14 @@ pub(crate) enum Proposal {
         inquiry: InquiryId,
         names: BTreeMap<usize, String>,
     },
+    Copy {
+        inquiry: InquiryId,
+        name: String,
+        positions: Range<Position>,
+        block: Option<CopiedBlock>,
+        at: Timestamp,
+    },
+    SiteLog(SiteLogChange),
 }
 
 /// A command as the log stores it.
@@ -193,7 +203,7 @@ pub(crate) enum Change {
         /// This field exists since data format 10.
         #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
         routes: Option<Vec<Route>>,
-        /// The number of a site's delivery, which always has routes. This field exists since data format 12.
+        /// The number of a site's delivery, which always has routes. Only data format 12 sets this field.
         #[serde(deserialize_with = "default_at_end", skip_serializing_if = "Option::is_none")]
         delivery: Option<u64>,
     },
@@ -273,6 +283,10 @@ impl Proposal {
                 Self::Receive { inquiry, step: number("step", step)?, rows }
             }
             Command::Subscriptions { inquiry, names } => Self::Subscriptions { inquiry, names },
+            Command::Copy { inquiry, name, positions, block, at } => {
+                Self::Copy { inquiry, name, positions, block, at }
+            }
+            Command::SiteLog { change } => Self::SiteLog(change),
             plain => Self::Plain(Change::from_command(plain)?),
         })
     }
@@ -281,7 +295,7 @@ impl Proposal {
     pub(crate) fn space_need(&self) -> SpaceNeed {
         let change = match self {
             Self::Plain(change) | Self::Authorized(_, change) => change,
-            Self::Receive { .. } => return SpaceNeed::Readings,
+            Self::Receive { .. } | Self::Copy { .. } => return SpaceNeed::Readings,
             _ => return SpaceNeed::Any,
         };
         match change {
@@ -317,7 +331,9 @@ impl Change {
             | Command::Append { .. }
             | Command::Advance { .. }
             | Command::Receive { .. }
-            | Command::Subscriptions { .. } => {
+            | Command::Subscriptions { .. }
+            | Command::Copy { .. }
+            | Command::SiteLog { .. } => {
                 let problem = "a decision stands for one change, not for another decision";
                 return Err(ConductorError::Command(problem.into()));
             }
@@ -427,14 +443,6 @@ impl Change {
                 routes,
                 delivery: None,
             },
-            Command::Forward { inquiry, delivery, rows, routes, at } => Self::Push {
-                inquiry,
-                count: rows.lines().count() as u64,
-                rows: rows.into(),
-                at,
-                routes: Some(routes),
-                delivery: Some(delivery),
-            },
             Command::RemoveInquiry { inquiry, rule, at } => Self::RemoveInquiry { inquiry, rule, at },
             Command::RemoveReadings { inquiry, rule, at } => Self::RemoveReadings { inquiry, rule, at },
             Command::Save { tenant, kind, name, json, at, told } => {
@@ -539,6 +547,10 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
             .collect(),
         Command::InstallPlugin { plugin, .. } | Command::ReplacePlugin { plugin, .. } => vec![&plugin.digest],
         Command::Lineage { change, .. } => change.blobs(),
+        Command::Copy { block, .. } => block.iter().filter_map(|copied| copied.block.blob()).collect(),
+        Command::SiteLog { change: SiteLogChange::Replace { added: (_, entry), .. } } => {
+            Vec::from_iter(entry.blob())
+        }
         Command::Authorized { change, .. } => blobs(change),
         Command::Advance { checkpoint, with, .. } => {
             checkpoint.blobs().chain(with.iter().flat_map(|with| blobs(with))).collect()
@@ -562,7 +574,7 @@ pub(crate) fn blobs(command: &Command) -> Vec<&Digest> {
         | Command::RemovePlugin { .. }
         | Command::RemoveInquiry { .. }
         | Command::RemoveReadings { .. }
-        | Command::Forward { .. }
+        | Command::SiteLog { change: SiteLogChange::Keep(_) }
         | Command::Push { .. } => Vec::new(),
     }
 }

@@ -1,6 +1,7 @@
 //! Checks commands before they are proposed, since applying one must never fail.
 
 use inquisitor_journal::saved::MAX_SAVED_BYTES;
+use inquisitor_journal::site_log::SiteLogChange;
 use inquisitor_ledger::{Hash, MAX_ENTRY_BYTES, MAX_SAFE_INTEGER};
 use inquisitor_policy::{MAX_RECORD_BYTES, PluginRecord};
 use serde::Serialize;
@@ -42,7 +43,9 @@ impl Proposal {
             Self::SetClusterId(_)
             | Self::Append { .. }
             | Self::Receive { .. }
-            | Self::Subscriptions { .. } => (None, None),
+            | Self::Subscriptions { .. }
+            | Self::Copy { .. }
+            | Self::SiteLog(_) => (None, None),
         };
         if let Some(change) = change {
             change.check()?;
@@ -50,6 +53,8 @@ impl Proposal {
         let blobs = match self {
             Self::Append { block: Some(block), .. } => Vec::from_iter(block.blob()),
             Self::Advance { checkpoint, .. } => checkpoint.blobs().collect(),
+            Self::Copy { block: Some(copied), .. } => Vec::from_iter(copied.block.blob()),
+            Self::SiteLog(SiteLogChange::Replace { added: (_, entry), .. }) => Vec::from_iter(entry.blob()),
             _ => Vec::new(),
         };
         for blob in blobs {

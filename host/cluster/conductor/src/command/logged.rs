@@ -103,6 +103,8 @@ pub(crate) fn needs_request_id(command: &Command) -> bool {
             | Command::Append { .. }
             | Command::Advance { .. }
             | Command::Subscriptions { .. }
+            | Command::Copy { .. }
+            | Command::SiteLog { .. }
             | Command::KeepRounds { .. }
             | Command::Update { .. }
             | Command::CloseRounds { .. }

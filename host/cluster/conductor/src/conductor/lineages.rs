@@ -9,6 +9,7 @@ use inquisitor_journal::lineage::{
 };
 use inquisitor_journal::log::{Backlog, Position, Reader, RecordedSummaries};
 use inquisitor_journal::sign_off::SignOff;
+use inquisitor_journal::site_log::SiteEntry;
 use inquisitor_journal::{Attempted, JournalError, LineageStore, StepRecord};
 use inquisitor_model::alarm::{Alarm, Pause, Watch};
 use inquisitor_values::{InquiryId, TenantName, Timestamp, WatchId};
@@ -25,6 +26,12 @@ use crate::state::{log, read, series};
 const ATTEMPTS_AT_ONCE: usize = 256;
 
 impl Conductor {
+    /// Returns the entries of this [site's log](inquisitor_journal::site_log) from a position on, and the position that its
+    /// next block gets.
+    pub async fn site_log(&self, from: Position) -> Result<(Vec<(Position, SiteEntry)>, Position)> {
+        self.read(move |store| log::of_site(&View::new(store)?, from)).await
+    }
+
     /// Returns the alarm with this id, if it exists.
     pub fn alarm(&self, id: u64) -> Result<Option<StoredAlarm>> {
         self.read_few(|store| lineages::alarm(&View::new(store)?, id))

@@ -4,7 +4,8 @@
 //! - this module: the order of operations, and the ledger.
 //! - `submission`: accepting an inquiry; `steps`: leases and records; `ending`: findings, and ending an
 //!   inquiry.
-//! - `log`: the log of a watch; `block`: the traces beside it; `kept_rounds`: those that outlast the history.
+//! - `log`: the log of a watch; `block`: the traces beside it; `kept_rounds`: those that outlast the history;
+//!   `sites`: the log of a site, and its copy.
 //! - `gathered`: one ledger entry for many rounds; `removal`: removing data for retention.
 //! - `gating`: tenants and their keys, plugins and saved values; `once`: commands that may arrive twice;
 //!   `pushed`: rows that wait for instruments; `lineages`: alarms, pauses, periods and takeovers.
@@ -22,6 +23,7 @@ mod once;
 pub(crate) mod progress;
 mod pushed;
 mod removal;
+mod sites;
 mod steps;
 mod submission;
 
@@ -117,6 +119,10 @@ fn apply_proposal(rows: &mut RowWriter, progress: &mut Progress, proposal: &Prop
         Proposal::Subscriptions { inquiry, names } => {
             return Ok(pushed::name_subscriptions(rows, inquiry, names)?.applied);
         }
+        Proposal::Copy { inquiry, name, positions, block, at } => {
+            return Ok(sites::copy(rows, inquiry, (name, positions), block.as_ref(), *at)?.applied);
+        }
+        Proposal::SiteLog(change) => return Ok(sites::change(rows, change)?.applied),
         Proposal::SetClusterId(cluster) => return found(rows, cluster),
     };
     if let Some(access) = access {

@@ -22,6 +22,11 @@ pub(crate) const MEMBERSHIP: &[u8] = b"membership";
 /// The key of a row that exists only in a cluster that was restored as a rehearsal.
 pub(crate) const REHEARSAL: &[u8] = b"rehearsal";
 
+/// The key of the row that holds the position of the next block, of whichever watch.
+pub(crate) const LOG_END: &[u8] = b"log-end";
+/// The key of a row that exists only on a host that keeps a [site's log](inquisitor_journal::site_log).
+pub(crate) const SITE_LOG: &[u8] = b"site-log";
+
 /// How far the log has been applied, and how far the ledger has grown. This row is written with every
 /// transaction.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]

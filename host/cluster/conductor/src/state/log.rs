@@ -3,13 +3,17 @@
 use std::ops::Range;
 
 use inquisitor_journal::lineage::Chunk;
-use inquisitor_journal::log::{Backlog, Position, Reader, ReaderCheckpoint, RecordedSummaries};
+use inquisitor_journal::log::{
+    Backlog, CopiedBlock, Copies, Position, Reader, ReaderCheckpoint, RecordedSummaries,
+};
+use inquisitor_journal::site_log::SiteEntry;
 use inquisitor_values::InquiryId;
 
 use crate::error::Result;
 use crate::state::blocks::RecordReader;
-use crate::state::keys::{inquiry_prefix, number_at, numbered_key};
-use crate::state::record::{LogRow, RecordRow};
+use crate::state::head::LOG_END;
+use crate::state::keys::{inquiry_prefix, number_at, number_of, numbered_key};
+use crate::state::record::{CopyFacts, LogRow, RecordRow};
 use crate::state::rows::ReadRows;
 use crate::state::table::Table;
 use crate::storage::encoding::{decode, decode_json};
@@ -40,6 +44,39 @@ pub(crate) fn blocks(
         blocks.push((Position(position), decode::<LogRow>("a block", &row)?.block));
     }
     Ok(blocks)
+}
+
+/// Returns the position that the next block gets.
+pub(crate) fn end(rows: &impl ReadRows) -> Result<Position> {
+    Ok(rows.row(Table::Meta, LOG_END)?.unwrap_or_default())
+}
+
+pub(crate) fn copies(rows: &impl ReadRows, inquiry: &InquiryId, from: Position) -> Result<Copies> {
+    let mut copies = Copies::default();
+    for (position, row) in rows.numbered(Table::Log, inquiry, from.0..END.0)? {
+        let LogRow { block, copy, .. } = decode("a block", &row)?;
+        // An upgrade appends the rows that were in the inbox as the host's own block.
+        let (arrived, _) = block.span().unwrap_or_default();
+        let CopyFacts { arrived, is_before_edit, has_gap } =
+            copy.unwrap_or(CopyFacts { arrived, is_before_edit: false, has_gap: false });
+        copies.blocks.push((Position(position), CopiedBlock { block, arrived, is_before_edit }));
+        copies.has_gap = has_gap;
+    }
+    Ok(copies)
+}
+
+/// Returns the entries of a site's log from a position on, and the position that its next block gets.
+pub(crate) fn of_site(
+    rows: &impl ReadRows,
+    from: Position,
+) -> Result<(Vec<(Position, SiteEntry)>, Position)> {
+    let mut entries = Vec::new();
+    for (key, row) in
+        rows.range(Table::SiteLog, &from.0.to_be_bytes(), &END.0.to_be_bytes(), usize::MAX, false)?
+    {
+        entries.push((Position(number_of(&key)?), decode("an entry of the site's log", &row)?));
+    }
+    Ok((entries, end(rows)?))
 }
 
 pub(crate) fn backlog(rows: &impl ReadRows, inquiry: &InquiryId, reader: Reader) -> Result<Backlog> {

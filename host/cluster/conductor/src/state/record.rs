@@ -310,6 +310,17 @@ pub(crate) struct LogRow {
     pub(crate) block: Chunk,
     /// The number of the block's traces, if they need its readings. The row is then removed with them.
     pub(crate) traces: Option<u64>,
+    /// Set if the block was copied from a site.
+    pub(crate) copy: Option<CopyFacts>,
+}
+
+/// What the readers of a [copied block](inquisitor_journal::log::CopiedBlock) need beside its rounds.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct CopyFacts {
+    pub(crate) arrived: Timestamp,
+    pub(crate) is_before_edit: bool,
+    /// Whether older blocks of the site were still missing.
+    pub(crate) has_gap: bool,
 }
 
 /// What keeps the traces of a block.

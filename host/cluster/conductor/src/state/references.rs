@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use inquisitor_journal::lineage::{Chunk, PeriodFinding, SeriesChunk};
 use inquisitor_journal::log::ReaderCheckpoint;
 use inquisitor_journal::sign_off::SignOff;
+use inquisitor_journal::site_log::SiteEntry;
 use inquisitor_policy::PluginRecord;
 
 use crate::command::parts::{RawDigest, digest};
@@ -45,6 +46,12 @@ pub(crate) fn named_by(table: Table, row: &[u8]) -> Result<Vec<RawDigest>> {
         }
         Table::Log => Vec::from_iter(
             decode::<LogRow>("a block", row)?.block.blob().map(|blob| digest(blob)).transpose()?,
+        ),
+        Table::SiteLog => Vec::from_iter(
+            decode::<SiteEntry>("an entry of the site's log", row)?
+                .blob()
+                .map(|blob| digest(blob))
+                .transpose()?,
         ),
         Table::LogReaders => {
             let checkpoint: ReaderCheckpoint = decode("a reader's checkpoint", row)?;

@@ -139,8 +139,8 @@ pub(crate) enum Table {
     BlockUse = 51,
     /// The blocks of each watch's [log](inquisitor_journal::log), keyed by inquiry id and position. Since data format 13.
     Log = 52,
-    /// The position of each log's next block, keyed by lineage.
-    LogEnds = 53,
+    /// The [log of a host that is a site](inquisitor_journal::site_log), keyed by position.
+    SiteLog = 53,
     /// The checkpoints of the logs' readers, keyed by inquiry id and reader.
     LogReaders = 54,
     /// The names of the broker sessions that an inquiry has taken over, keyed by inquiry id.

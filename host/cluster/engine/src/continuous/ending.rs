@@ -38,10 +38,13 @@ pub(super) async fn end(
     passed: &BTreeSet<usize>,
 ) -> Result<Option<Stop>, EngineError> {
     let plan = &run.inquiry.plan;
+    if plan.site.is_some() {
+        return wind_up(run, progress).await;
+    }
     run.executor.sources().leave(&run.inquiry.id, Leaving::ForGood);
     let listeners = run.listeners.positions();
     last_rounds(run, progress, |position| listeners.contains(&position)).await?;
-    let is_read_once = plan.site.is_some() || plan.sources().any(Substrate::is_read_once);
+    let is_read_once = plan.sources().any(Substrate::is_read_once);
     let read = tokio::select! {
         read = read_last_rows(run, progress, passed) => Some(read),
         () = drain_deadline(run), if is_read_once => None,

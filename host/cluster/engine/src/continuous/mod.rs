@@ -2,6 +2,7 @@
 
 mod alarms;
 mod before_log;
+mod copies;
 mod ending;
 mod observe;
 mod present;
@@ -42,7 +43,9 @@ pub(crate) async fn work(
     let archiver = Archiver::new(concluder, inquiry);
     let keeper = Keeper { concluder, inquiry, archiver: &archiver };
     let alarms = Alarms::new(concluder, inquiry);
-    run.block.present = Some(alarms.present.clone());
+    if inquiry.plan.site.is_none() {
+        run.block.present = Some(alarms.present.clone());
+    }
     let updates = || Updates::new(&alarms, notices, observer.as_ref(), inboxes.open(&inquiry.id));
 
     let first_rounds = run.ready_steps(progress, |step| !step.is_final());
@@ -76,6 +79,7 @@ pub(crate) async fn work(
     if stop.is_none() {
         // The last rounds may open or close an alarm. If they cannot be judged, the final finding fails too and says why.
         let judge_last_rounds = async {
+            alarms.is_ending.cancel();
             if inquiry.plan.has_alarms() {
                 updates().update().await?;
             }

@@ -12,6 +12,7 @@ use inquisitor_model::cause::SkipReason;
 use inquisitor_values::{TimeSpan, Timestamp};
 
 use super::alarms::Alarms;
+use super::copies::{self, CopyReader};
 use super::schedule::Schedule;
 use crate::archiver::Archiver;
 use crate::commit::load;
@@ -52,6 +53,7 @@ pub(super) async fn observe<'a>(
         in_time: BTreeSet::new(),
         last_ledger_entry: None,
         readings_since_entry: 0,
+        copies: CopyReader::default(),
     };
     // A new leader finds both inquiries of an edit. The old one must not change the states that the new one has read.
     let is_replaced = run.inquiry.cancel_requested.is_some()
@@ -68,6 +70,9 @@ pub(super) async fn observe<'a>(
             break stop;
         }
     };
+    if matches!(stop, Stop::Asked | Stop::TimedOut) {
+        copies::await_last_rounds(run).await?;
+    }
     observing.finish(&stop).await?;
     Ok(stop)
 }
@@ -88,6 +93,8 @@ struct Observing<'a> {
     /// the ledger yet.
     last_ledger_entry: Option<Timestamp>,
     readings_since_entry: usize,
+    /// It is used only if the watch has a site.
+    copies: CopyReader,
 }
 
 impl Observing<'_> {
@@ -199,7 +206,8 @@ impl Observing<'_> {
         if self.last_ledger_entry.is_some_and(|last| (last..last + wait).contains(&now)) {
             return Ok(());
         }
-        if self.readings_since_entry > 0 {
+        // A site's blocks may have nothing but failures.
+        if self.readings_since_entry > 0 || self.copies.take_has_read() {
             self.archiver.hurry();
         } else {
             self.alarms.concluder.close_rounds(&self.run.inquiry.id).await?;
@@ -214,15 +222,32 @@ impl Observing<'_> {
         let run = self.run;
         let pause = self.schedule.pause(run.clock.now());
         let lacks_workers = self.running.len() >= run.workers();
+        let follows_site = run.inquiry.plan.site.is_some() && self.running.is_empty();
         tokio::select! {
             biased;
             stop = run.signals.stopped() => Ok(Some(stop)),
+            () = tokio::time::sleep(copies::LOOK_EVERY), if follows_site => self.read_copies().await.map(|()| None),
             // A step gives `None` if this host gave the inquiry up while the step was waiting to retry.
             Some(finished) = self.running.next() => Ok(finished?.and_then(|finished| self.note(&finished))),
             () = tokio::time::sleep(pause.into()) => Ok(None),
             () = run.leases.freed_worker(), if lacks_workers => Ok(None),
             () = self.alarms.has_room.notified() => Ok(None),
         }
+    }
+
+    /// Tells the readers of the log of the blocks that were copied from the watch's site.
+    async fn read_copies(&mut self) -> Result<(), EngineError> {
+        /// Findings are slow while the log has this many readings that are not archived.
+        const ARCHIVED_AT: usize = 50_000;
+        let Some(news) = Box::pin(self.copies.read(self.run, self.progress, self.alarms)).await? else {
+            return Ok(());
+        };
+        self.alarms.call_soon();
+        self.readings_since_entry += news.readings;
+        if self.readings_since_entry >= ARCHIVED_AT && !news.has_gap {
+            self.last_ledger_entry = None;
+        }
+        Ok(())
     }
 
     /// Takes note of a recorded round. Returns the reason if the inquiry must end.
@@ -283,7 +308,7 @@ impl Observing<'_> {
     }
 }
 
-/// Ends the rounds that were cut off after a failed call with readings. Bundles and a site's outbox take only whole rounds.
+/// Ends the rounds that were cut off after a failed call with readings. Bundles take only whole rounds.
 async fn end_rounds_with_readings(run: &Run<'_>, progress: &mut Progress) -> Result<(), EngineError> {
     // Only the journal knows how far the dropped rounds have come.
     let inquiry = load(run.journal, &run.inquiry.id).await?;

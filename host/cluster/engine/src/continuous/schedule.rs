@@ -13,9 +13,6 @@ use crate::run::{Progress, Run};
 /// which changes when the next round is due.
 const MAX_SLEEP: TimeSpan = TimeSpan::from_secs(30);
 
-/// How often a step looks for forwarded readings. They have already waited for their round at the site.
-const FORWARDED_EVERY: TimeSpan = TimeSpan::SECOND;
-
 /// Each repeated step is sleeping, ready, or running a round.
 pub(super) struct Schedule<'a> {
     run: &'a Run<'a>,
@@ -45,9 +42,9 @@ impl<'a> Schedule<'a> {
             last_look: now,
             next_look: now,
         };
-        for (position, step) in plan.steps.iter().enumerate() {
+        // The site runs the rounds of its watches.
+        for (position, step) in plan.steps.iter().enumerate().filter(|_| plan.site.is_none()) {
             let Some(interval) = plan.probe_interval(step) else { continue };
-            let interval = if plan.site.is_some() { interval.min(FORWARDED_EVERY) } else { interval };
             let mut rounds = Rounds { anchor: run.inquiry.submitted, interval };
             // A step without a record is still to run its first round.
             if progress.done.contains_key(&position) {

@@ -13,11 +13,12 @@ use inquisitor_model::loss::{Loss, Part};
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::{InquiryId, Timestamp};
 
+use super::of_site::Edit;
 use super::{Judge, Moment};
 use crate::clock::Clock;
 use crate::commit::commit;
 use crate::error::EngineError;
-use crate::log::{defect, store};
+use crate::log::{defect, read_block, store};
 use crate::present_values;
 use crate::verdict::{Checkpoint, Verdict};
 
@@ -30,6 +31,24 @@ const COMPRESSION_LEVEL: i32 = 1;
 impl Judge {
     /// Returns the judge of an inquiry, which has read all blocks so far.
     pub(crate) async fn load(
+        journal: &dyn Journal,
+        inquiry: &Inquiry,
+        clock: &Clock,
+    ) -> Result<Self, EngineError> {
+        let mut judge = Self::resume(journal, inquiry, clock).await?;
+        if inquiry.plan.site.is_some() {
+            // Only the driver judges these rounds, and a backlog may have millions.
+            for (_, copied) in journal.copies(&inquiry.id, judge.position)?.blocks {
+                for round in read_block(journal, &inquiry.plan, copied.block).await?.rounds {
+                    judge.note_copied(&inquiry.plan, &round);
+                }
+            }
+        }
+        Ok(judge)
+    }
+
+    /// Like [`Self::load`], but leaves the blocks of a site for the driver to replay.
+    pub(crate) async fn resume(
         journal: &dyn Journal,
         inquiry: &Inquiry,
         clock: &Clock,
@@ -53,12 +72,15 @@ impl Judge {
             Some(judge) => judge,
             None => Self::first(journal, first).await?,
         };
+        judge.load_earlier_plans(journal).await?;
         while let Some((predecessor, blocks)) = chain.pop() {
             judge.catch_up(journal, &predecessor, blocks, clock.now()).await?;
             let successor = chain.last().map_or(inquiry, |(successor, _)| successor);
             judge = judge.hand_over(journal, predecessor, successor, clock).await?;
         }
-        judge.catch_up(journal, inquiry, blocks, clock.now()).await?;
+        if inquiry.plan.site.is_none() || matches!(blocks, Rest::Records) {
+            judge.catch_up(journal, inquiry, blocks, clock.now()).await?;
+        }
         Ok(judge)
     }
 
@@ -150,11 +172,27 @@ impl Judge {
         keeps_verdict: bool,
     ) -> Self {
         let before = &predecessor.plan;
-        let unread = self.unread(before, &[]);
-        let elapsed = moment.elapsed_since(&self.summary, None);
-        let conditions =
-            Conditions { now: moment.now, elapsed, watch: moment.watch.as_ref(), unread: &unread };
-        let summary = self.summary.handed_over((before, after), at, &self.recent.by_step(), conditions);
+        let mut lagging = None;
+        let (summary, recent) = if before.site.is_some() {
+            self.edits.push(Edit::of(predecessor, at));
+            let present = self.after_all_edits(after, moment);
+            if before.site == after.site {
+                lagging = Some((self.summary, self.recent, self.edits));
+            }
+            present
+        } else {
+            let unread = self.unread(before, &[]);
+            let elapsed = moment.elapsed_since(&self.summary, None);
+            let conditions = Conditions {
+                now: moment.now,
+                elapsed,
+                watch: moment.watch.as_ref(),
+                unread: &unread,
+                viewpoint: moment.viewpoint,
+            };
+            let summary = self.summary.handed_over((before, after), at, &self.recent.by_step(), conditions);
+            (summary, self.recent.handed_over((before, after), predecessor.submitted))
+        };
 
         let mut next = if keeps_verdict {
             for id in after.instruments.keys().filter(|id| !before.instruments.contains_key(*id)) {
@@ -172,7 +210,11 @@ impl Judge {
             }
             Self::new(summary, Verdict::new(at, start))
         };
-        next.recent = self.recent.handed_over((before, after), predecessor.submitted);
+        next.recent = recent;
+        // The site's rounds from before the edit may still be on their way.
+        if let Some(lagging) = lagging {
+            (next.summary, next.recent, next.edits) = lagging;
+        }
         next.latest = self.latest;
         present_values::hand_over(&mut next.latest, before, after);
         next.news.needs_checkpoint = true;

@@ -6,16 +6,18 @@
 //! | this one | reads blocks, and calls the [judge](inquisitor_alarms) |
 //! | `recent` | the few rounds that the judge compares new readings with |
 //! | `checkpoint` | stores the reader's state, loads it, and hands it over at an edit |
+//! | `of_site` | reads the rounds of a site, for which an edit counts only once their time has come to it |
 //! | `before_log` | converts a watch from before data format 13 |
 
 mod before_log;
 mod checkpoint;
+mod of_site;
 mod recent;
 
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
-use inquisitor_alarms::{Conditions, Outcome, Summary};
+use inquisitor_alarms::{Conditions, Outcome, Summary, Viewpoint};
 use inquisitor_decision::Carryover;
 use inquisitor_decision::requirements::ClockSet;
 use inquisitor_journal::lineage::Chunk;
@@ -30,6 +32,7 @@ use inquisitor_values::{TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+use self::of_site::Edit;
 use self::recent::RecentRounds;
 use crate::clock::{Clock, ClockStep};
 use crate::error::EngineError;
@@ -58,6 +61,9 @@ pub(crate) struct Judge {
     /// The copy of the [present values](crate::present_values). It is only filled while the judge is stored or loaded.
     #[serde(default)]
     pub(crate) latest: Latest,
+    /// The edits that `summary` and `recent` have not come to yet, oldest first. Only a watch with a site has any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    edits: Vec<Edit>,
     /// When this process last advanced the summary.
     #[serde(skip)]
     judged_at: Option<Instant>,
@@ -88,6 +94,9 @@ pub(crate) struct Moment {
     pub(crate) watch: Option<Watch>,
     /// The positions of the steps that have not read all rows that reached the host.
     pub(crate) behind: Vec<usize>,
+    pub(crate) viewpoint: Viewpoint,
+    /// Whether [`Judge::look_ahead`] may open alarms.
+    pub(crate) opens_silences: bool,
 }
 
 impl Moment {
@@ -101,12 +110,23 @@ impl Moment {
         if inquiry.plan.has_alarms() {
             watch = Some(journal.watch(&inquiry.id, clock.now() - PAUSES_MATTER).await?);
         }
-        Ok(Self { now: clock.now(), instant: Instant::now(), last_step: clock.last_step(), watch, behind })
+        Ok(Self {
+            now: clock.now(),
+            instant: Instant::now(),
+            last_step: clock.last_step(),
+            watch,
+            behind,
+            viewpoint: Viewpoint::Own,
+            opens_silences: true,
+        })
     }
 
     /// Returns the time since the judge made `summary`, if the calendar does not tell it. `judged_at` is known if this
     /// process made the summary.
     fn elapsed_since(&self, summary: &Summary, judged_at: Option<Instant>) -> Option<TimeSpan> {
+        if self.viewpoint != Viewpoint::Own {
+            return Some(self.now.since(summary.time()));
+        }
         if let Some(then) = judged_at {
             return Some(self.instant.duration_since(then).into());
         }
@@ -128,6 +148,7 @@ impl Judge {
             clock_steps: Vec::new(),
             verdict,
             latest: Latest::default(),
+            edits: Vec::new(),
             judged_at: None,
             news: News::default(),
         }
@@ -137,6 +158,15 @@ impl Judge {
     pub(crate) async fn read(&mut self, journal: &dyn Journal, inquiry: &Inquiry) -> Result<(), EngineError> {
         let blocks = journal.blocks(&inquiry.id, self.position).await?;
         self.read_blocks(journal, &inquiry.plan, blocks, |_| ()).await?;
+        self.load_neighbours(journal, inquiry).await
+    }
+
+    /// Loads the stored readings around the late ones that were read.
+    pub(crate) async fn load_neighbours(
+        &mut self,
+        journal: &dyn Journal,
+        inquiry: &Inquiry,
+    ) -> Result<(), EngineError> {
         // Once the host's clock was set, a stored date does not tell when its reading counted. It could pass for fresh.
         if self.summary.has_skew() || !self.clock_steps.is_empty() {
             return Ok(());
@@ -207,11 +237,22 @@ impl Judge {
         moment: &Moment,
         stop: &AtomicBool,
     ) -> Option<(Outcome, Vec<(usize, u32)>)> {
+        let earlier = self.earlier_plan();
+        let plan = earlier.as_deref().unwrap_or(plan);
         let unread = self.unread(plan, &moment.behind);
         let elapsed = moment.elapsed_since(&self.summary, self.judged_at);
-        let conditions =
-            Conditions { now: moment.now, elapsed, watch: moment.watch.as_ref(), unread: &unread };
-        let outcome = self.summary.advance(plan, &self.recent.by_step(), conditions, stop)?;
+        let conditions = Conditions {
+            now: moment.now,
+            elapsed,
+            watch: moment.watch.as_ref(),
+            unread: &unread,
+            viewpoint: moment.viewpoint,
+        };
+        let mut outcome = self.summary.advance(plan, &self.recent.by_step(), conditions, stop)?;
+        if earlier.is_some() {
+            // The earlier plan lacks the subjects that an edit has added.
+            outcome.transitions.retain(|transition| !of_site::ends_unwatched(transition));
+        }
         self.judged_at = Some(moment.instant);
 
         let mut alarm_rounds = BTreeSet::new();
@@ -280,7 +321,7 @@ pub(crate) async fn behind(
 ) -> Result<Vec<usize>, EngineError> {
     let plan = &inquiry.plan;
     let mut behind = Vec::new();
-    if plan.site.is_some() || plan.sources().any(Substrate::is_read_once) {
+    if plan.site.is_none() && plan.sources().any(Substrate::is_read_once) {
         behind = journal.behind(&inquiry.id).await?;
         // The journal tracks pushed rows for every step, including steps with a different source.
         behind.retain(|position| {

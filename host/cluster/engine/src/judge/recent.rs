@@ -26,11 +26,11 @@ const SETTLED_ROUNDS: usize = 3;
 const ROWS_OF_A_ROUND: usize = 1024;
 
 /// By the name of the step.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct RecentRounds(BTreeMap<String, OfStep>);
 
 /// The rounds with readings, in the order of their arrival.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 struct OfStep {
     rounds: Vec<Round>,
 

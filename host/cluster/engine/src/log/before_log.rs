@@ -10,7 +10,7 @@ use crate::recorded_rounds::RecordedRounds;
 use crate::records::load_round;
 
 /// The rounds in the history of one step, oldest first. Each lacks the rows of the delivery before it.
-pub(crate) struct RoundsInRecords<'a> {
+pub struct RoundsInRecords<'a> {
     inquiry: &'a Inquiry,
     position: usize,
     records: RecordedRounds,
@@ -18,12 +18,17 @@ pub(crate) struct RoundsInRecords<'a> {
 }
 
 impl<'a> RoundsInRecords<'a> {
-    pub(crate) fn new(inquiry: &'a Inquiry, position: usize) -> Self {
+    /// Begins with the oldest round of the step at this position.
+    pub fn new(inquiry: &'a Inquiry, position: usize) -> Self {
         let records = RecordedRounds::new(&inquiry.id, position, 0);
         Self { inquiry, position, records, repeats: Repeats::new(Timestamp::MIN) }
     }
 
-    pub(crate) async fn next(&mut self, journal: &dyn Journal) -> Result<Option<Round>, EngineError> {
+    /// Returns the next round.
+    ///
+    /// # Errors
+    /// If the journal cannot be read.
+    pub async fn next(&mut self, journal: &dyn Journal) -> Result<Option<Round>, EngineError> {
         let Some((number, record)) = self.records.next(journal).await? else { return Ok(None) };
         let plan = &self.inquiry.plan;
         let mut round = load_round(journal, plan, &plan.steps[self.position], number, &record.into()).await?;

@@ -9,7 +9,7 @@ use inquisitor_manifest::plan::Plan;
 use inquisitor_resources::blocking::spawn_blocking;
 use inquisitor_values::Timestamp;
 
-pub(crate) use self::before_log::RoundsInRecords;
+pub use self::before_log::RoundsInRecords;
 use crate::error::EngineError;
 use crate::records::{counts, damaged_round};
 

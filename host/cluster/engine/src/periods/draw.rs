@@ -296,6 +296,16 @@ async fn of_rounds(
         let known: BTreeSet<String> = steps.iter().map(|one| one.step.clone()).collect();
         steps.extend(outcomes(&inquiry).into_iter().filter(|one| !known.contains(&one.step)));
     }
+    // A site's backlog goes to the inquiry that runs when it arrives.
+    let mut last = span.revisions.newest.id.clone();
+    while span.revisions.newest.plan.site.is_some()
+        && let Some(successor) = journal.lineage(&last).await?.0.successor
+        && let Some(later) = journal.definition(&successor).await?
+    {
+        let judge = Box::pin(Judge::load(journal, &later, &concluder.clock)).await?;
+        unread.losses.merge(&judge.unread(&later.plan, &[]).losses);
+        last = successor;
+    }
     Ok((steps, unread))
 }
 

@@ -27,11 +27,8 @@ const RETRY: Duration = Duration::from_secs(60);
 /// The delay before checking again whether a predecessor has archived its last rounds.
 const PREDECESSOR: Duration = Duration::from_secs(1);
 
-/// The delay before checking again whether a site has forwarded a period's readings.
+/// The delay before checking again whether a site has delivered a period's readings.
 const SITE: Duration = Duration::from_secs(5);
-/// How often, and how far apart, the keeper looks whether forwarded rows have been read.
-const LOOKS_FOR_ROWS: u32 = 50;
-const BETWEEN_LOOKS: Duration = Duration::from_millis(70);
 
 /// Closes and delivers the periods of one inquiry while it is driven. Does nothing for an inquiry without
 /// periods.
@@ -84,7 +81,7 @@ impl Keeper<'_> {
         }
         let mut span = period.span(store, id).await?;
         let settling = span.revisions.newest.plan.settling();
-        let arrived = self.arrived_until(now).await?;
+        let arrived = self.arrived_until(now)?;
         let settled = arrived - settling;
         let mut remark = None;
         if lineage.open_readings > most && (span.from + settling..span.until).contains(&settled) {
@@ -110,21 +107,10 @@ impl Keeper<'_> {
         Ok(Duration::ZERO)
     }
 
-    /// Returns the time up to which the readings of the watch's site are in its rounds, or `now` if it has no site.
-    async fn arrived_until(&self, now: Timestamp) -> Result<Timestamp, EngineError> {
+    /// Returns the time up to which the readings of the watch's site are in its log, or `now` if it has no site.
+    fn arrived_until(&self, now: Timestamp) -> Result<Timestamp, EngineError> {
         let Some(site) = &self.inquiry.plan.site else { return Ok(now) };
-        let journal = self.concluder.journal.as_ref();
-        let arrived = journal.settled_until(&self.inquiry.bounds.tenant, site, now)?;
-        // Each step that has unread rows now must read them. A busy watch may always have some step with rows.
-        let mut unread = journal.steps_with_rows(&self.inquiry.id).await?;
-        for _ in 0..LOOKS_FOR_ROWS {
-            if unread.is_empty() {
-                return Ok(arrived);
-            }
-            tokio::time::sleep(BETWEEN_LOOKS).await;
-            unread = &unread & &journal.steps_with_rows(&self.inquiry.id).await?;
-        }
-        Ok(Timestamp::MIN)
+        Ok(self.concluder.journal.settled_until(&self.inquiry.watch(), site, now)?)
     }
 
     /// Returns whether closing the span should wait for an upload. This is the case if an instrument has no

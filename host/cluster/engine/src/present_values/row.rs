@@ -57,6 +57,15 @@ impl RowUpdate {
         self.ended = self.ended.max(round.ended);
     }
 
+    pub(crate) fn add_call_of_site(
+        &mut self,
+        step: usize,
+        duration: TimeSpan,
+        failure: Option<&'static str>,
+    ) {
+        self.calls.push((step, duration, failure));
+    }
+
     pub(crate) fn add_call(&mut self, call: &TracedCall) {
         let failure = match &call.answer.result {
             StepResult::Skipped { .. } | StepResult::Failed(Failure::Cancelled) => return,

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use inquisitor_codec::decode_readings;
+use inquisitor_codec::{Encoding, encode_readings, is_surely_inline};
 use inquisitor_journal::{Journal, Salvaged, StepRecord, StepResult};
 use inquisitor_model::reading::{Observation, Reading};
 use inquisitor_values::Timestamp;
@@ -89,6 +90,22 @@ pub fn join_attempts(
 fn identity(reading: &Reading) -> Option<Vec<u8>> {
     reading.time?;
     serde_json::to_vec(reading).ok()
+}
+
+/// Returns the result of a call that has given these readings. Many readings become a blob.
+pub(crate) async fn stored_result(
+    journal: &dyn Journal,
+    observation: Observation,
+) -> Result<StepResult, EngineError> {
+    if is_surely_inline(&observation) {
+        return Ok(StepResult::Inline(observation));
+    }
+    let readings = observation.len();
+    let memory = observation.memory();
+    let encoded = encode_readings(&observation, Encoding::of(readings));
+    let bytes = encoded
+        .ok_or_else(|| EngineError::Defect { message: "the readings of a round are too large".to_owned() })?;
+    Ok(StepResult::Blob { digest: journal.put_blob(bytes).await?, readings, memory })
 }
 
 #[cfg(test)]

@@ -1,9 +1,10 @@
 //! Turns the answer of a call into its round for the log.
 
-use inquisitor_journal::{Answer, Journal, JournalError, StepResult};
-use inquisitor_log::{Delivery, Origin, Round};
+use inquisitor_journal::{Answer, Attached, Journal, JournalError, StepResult};
+use inquisitor_log::{Delivery, Origin, Round, Trouble};
 use inquisitor_manifest::plan::{Plan, PlannedStep};
 use inquisitor_manifest::spec::Substrate;
+use inquisitor_model::call::LogLevel;
 use inquisitor_model::cause::{Cause, SkipReason};
 use inquisitor_model::loss::{Loss, Part};
 use inquisitor_model::reading::Observation;
@@ -80,12 +81,24 @@ pub(super) fn round_of(
         has_rejected_rows,
         is_cut_off: matches!(answer.result, StepResult::Skipped { reason: SkipReason::InquiryStopped }),
         losses,
+        trouble: trouble(answer),
         observed: with_readings(
             step,
             answer.trace.started,
             answer.trace.data_written,
             readings.unwrap_or_default(),
         ),
+    }
+}
+
+fn trouble(answer: &Answer) -> Option<Box<Trouble>> {
+    let mut warning = None;
+    if let Some(Attached::Inline(lines)) = &answer.trace.logs {
+        warning = lines.iter().find(|line| line.level == LogLevel::Warn).map(|line| line.message.clone());
+    }
+    match (answer.result.failure(), warning) {
+        (None, None) => None,
+        (failure, warning) => Some(Box::new(Trouble { failure: failure.cloned(), warning })),
     }
 }
 

@@ -31,7 +31,7 @@ pub use self::holds::{Holder, device_holder};
 pub(crate) use self::leases::reads_inbox;
 pub(crate) use self::listeners::Listeners;
 pub(crate) use self::log_lines::LogLines;
-pub(crate) use self::progress::{Done, Finished, Progress};
+pub(crate) use self::progress::{Done, Finished, Progress, StepProgress};
 pub use self::retries::next_attempt;
 pub(crate) use self::review::broken;
 pub(crate) use self::safeguards::Safeguards;

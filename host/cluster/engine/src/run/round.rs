@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use inquisitor_journal::Answer;
 use inquisitor_journal::log::TracedCall;
+use inquisitor_journal::{Answer, Token};
 use inquisitor_log::Round;
 use inquisitor_manifest::spec::MAX_WORKERS;
 use inquisitor_sources::keeps_listening;
@@ -86,6 +86,23 @@ impl Run<'_> {
         }
     }
 
+    /// Records a call that the watch's site has made, as the step's next round.
+    pub(crate) async fn record_of_site(
+        &self,
+        position: usize,
+        so_far: StepProgress,
+        answer: Answer,
+    ) -> Result<Finished, EngineError> {
+        let round = so_far.round + 1;
+        let attempt = so_far.attempts + 1;
+        let executor = self.executor.name().to_owned();
+        let token = match self.leases.term(position) {
+            Some(term) => Token { term, attempt },
+            None => self.lease(position, round, attempt, executor.clone()).await?,
+        };
+        self.end_round(position, round, Called { token, executor, answer }, None).await
+    }
+
     /// Appends the last call of a round. `next_round` is as in [`Self::append`].
     pub(super) async fn end_round(
         &self,
@@ -113,7 +130,9 @@ impl Run<'_> {
         let plan = &self.inquiry.plan;
         let step = &plan.steps[position];
         let mut round = None;
-        if counts(step) && (is_final || answer.readings() > 0) {
+        // The rounds of a site are in the log already, except for those that an upgrade has found in the inbox.
+        let is_copied = plan.site.is_some() && answer.trace.inbox_end.is_none();
+        if counts(step) && !is_copied && (is_final || answer.readings() > 0) {
             let whole = load_round(self.journal, plan, step, number, &answer).await?;
             round = Some(if is_final { whole } else { only_readings(whole) });
         }
@@ -138,5 +157,12 @@ impl Run<'_> {
 
 /// The readings of a call that is made again count at once. Only the round's last call says what was not read.
 fn only_readings(round: Round) -> Round {
-    Round { delivery: None, failure: None, has_rejected_rows: false, losses: Vec::new(), ..round }
+    Round {
+        delivery: None,
+        failure: None,
+        has_rejected_rows: false,
+        losses: Vec::new(),
+        trouble: None,
+        ..round
+    }
 }

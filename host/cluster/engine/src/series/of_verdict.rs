@@ -1,11 +1,12 @@
 //! Reads the readings that the verdict of a watch covers. They are those that its own inquiries have stored.
 
+use std::collections::BTreeSet;
 use std::ops::{Range, RangeInclusive};
 
 use inquisitor_codec::archive::Archive;
 use inquisitor_journal::lineage::Chunks;
 use inquisitor_journal::{Inquiry, Journal};
-use inquisitor_values::{TimeSpan, Timestamp};
+use inquisitor_values::{InstrumentId, TimeSpan, Timestamp};
 
 use super::reader::SeriesReader;
 use super::revisions::Revisions;
@@ -19,6 +20,8 @@ pub(crate) struct VerdictReader {
     pub(crate) from: Timestamp,
     /// When the verdict's inquiries were submitted.
     inquiries: RangeInclusive<Timestamp>,
+    /// The instruments of a watch that has a site. Its inquiry also stores those that an edit has replaced.
+    instruments: Option<BTreeSet<InstrumentId>>,
 }
 
 impl VerdictReader {
@@ -46,7 +49,9 @@ impl VerdictReader {
         let mut series =
             SeriesReader::open(journal, &revisions, Chunks::Touching(from..Timestamp::MAX), None).await?;
         series.retain_imports(|_| false);
-        Ok(Self { series, from, inquiries: began..=inquiry.submitted.max(began) })
+        let instruments =
+            inquiry.plan.site.as_ref().map(|_| inquiry.plan.instruments.keys().cloned().collect());
+        Ok(Self { series, from, inquiries: began..=inquiry.submitted.max(began), instruments })
     }
 
     /// Returns the readings of these times, and the first and the last time of each damaged part.
@@ -55,7 +60,10 @@ impl VerdictReader {
         journal: &dyn Journal,
         times: Range<Timestamp>,
     ) -> Result<(Archive, Vec<(Timestamp, Timestamp)>), EngineError> {
-        let (readings, damaged) = self.series.read_sound(journal, times.clone(), u64::MAX).await?;
+        let (mut readings, damaged) = self.series.read_sound(journal, times.clone(), u64::MAX).await?;
+        if let Some(instruments) = &self.instruments {
+            readings = readings.of_instruments(|id| instruments.contains(id));
+        }
         let began = *self.inquiries.start();
         let spans = damaged.iter().map(|one| one.chunk.span().unwrap_or((times.start.max(began), times.end)));
         let spans = Vec::from_iter(spans.filter(|(_, last)| *last >= began));

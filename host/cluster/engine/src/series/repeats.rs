@@ -60,6 +60,26 @@ pub(crate) async fn remove_repeats(
     Ok((new, states))
 }
 
+/// Removes the rows that the series has from the first rounds of a site. A new computer knows nothing of the rows that the
+/// former one has delivered. Returns whether any round has changed.
+pub(crate) async fn remove_known_rows(
+    journal: &dyn Journal,
+    inquiry: &Inquiry,
+    rounds: &mut [Round],
+) -> Result<bool, EngineError> {
+    let first = Vec::from_iter(rounds.iter_mut().filter(|round| round.number == 0 || round.is_backlog));
+    let dates = first.iter().flat_map(|round| dated_rows(&round.observed)).map(|(_, date, _)| date).collect();
+    let stored = stored_at(journal, inquiry, dates).await?;
+    if stored.is_empty() {
+        return Ok(false);
+    }
+    let mut predecessors = Predecessors::of(inquiry);
+    for round in first {
+        remove_stored(journal, &mut predecessors, &stored, round).await?;
+    }
+    Ok(true)
+}
+
 /// Returns the state of a step whose first round with rows under this driver is `round`.
 async fn resume(journal: &dyn Journal, inquiry: &Inquiry, round: &mut Round) -> Result<Repeats, EngineError> {
     let mut repeats = Repeats::new(round.ended);

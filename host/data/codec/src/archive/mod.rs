@@ -345,6 +345,16 @@ impl Archive {
         own
     }
 
+    /// Leaves out the entries of the instruments that are not wanted.
+    #[must_use]
+    pub fn of_instruments(self, is_wanted: impl Fn(&str) -> bool) -> Self {
+        let mut kept = Self::default();
+        for column in self.columns.into_iter().filter(|column| is_wanted(&column.shape.instrument)) {
+            kept.add(column);
+        }
+        kept
+    }
+
     /// Reassigns earlier entries to other instruments. With `(id, until, name)`, the entries of `id` before the time `until`
     /// belong to `name`. The oldest comes first.
     #[must_use]

@@ -65,7 +65,8 @@ fn a_total_that_runs_out_in_a_pause_is_told_after_it() {
 fn each_period_has_its_own_total() {
     let mut fridge = Fridge::new(with_total(12)).beginning_at(1400);
     let calendar = Some(Calendar { length: PeriodLength::Day, time_zone: "UTC".to_owned() });
-    fridge.plan.monitoring = Some(Monitoring { remind: DEFAULT_REMIND, receivers: Vec::new(), calendar });
+    fridge.plan.monitoring =
+        Some(Monitoring { remind: DEFAULT_REMIND, receivers: Vec::new(), calendar, time_zone: None });
     let fridge = after(fridge, &Vec::from_iter((1400..).zip(doors(7))));
     let raised = Vec::from_iter(fridge.alarms.iter().map(|(_, minute, _)| *minute));
     assert_eq!(raised, [1427, 1435, 1467]);

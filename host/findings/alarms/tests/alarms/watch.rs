@@ -111,7 +111,13 @@ impl Fridge {
         self.logged.drain(..old);
         let elapsed =
             self.last_minute.replace(minute).and_then(|last| Some(minute.checked_sub(last)? * MINUTE));
-        let conditions = Conditions { now, elapsed, watch: Some(&self.watch), unread: &self.memory };
+        let conditions = Conditions {
+            now,
+            elapsed,
+            watch: Some(&self.watch),
+            unread: &self.memory,
+            viewpoint: inquisitor_alarms::Viewpoint::Own,
+        };
         let rounds = self.rounds();
         let judged =
             self.judge.advance(&self.plan, &by_step(&rounds), conditions, &AtomicBool::new(false)).unwrap();
@@ -231,8 +237,13 @@ impl Fridge {
         self.last_minute = None;
         self.append();
         let clock = Clock { since: self.since, now: at + self.plan.settling(), has_ended: false };
-        let conditions =
-            Conditions { now: at, elapsed: None, watch: Some(&self.watch), unread: &self.memory };
+        let conditions = Conditions {
+            now: at,
+            elapsed: None,
+            watch: Some(&self.watch),
+            unread: &self.memory,
+            viewpoint: inquisitor_alarms::Viewpoint::Own,
+        };
         self.judge = self.judge.handed_over((&self.plan, &after), at, &by_step(&self.rounds()), conditions);
         self.memory = conclude_running(&self.plan, &self.observed(), &[], clock, &self.memory)
             .1

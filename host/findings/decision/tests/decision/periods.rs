@@ -16,8 +16,12 @@ fn days(allowance: &Allowance, of: Subject, values: &[f64]) -> [Draft; 2] {
     [0, 1].map(|day| {
         checked(&[logger("a", 1, values), logger("b", 1, &other)], |plan| {
             let calendar = Some(Calendar { length: PeriodLength::Day, time_zone: "UTC".into() });
-            plan.monitoring =
-                Some(Monitoring { remind: TimeSpan::NANOSECOND, receivers: Vec::new(), calendar });
+            plan.monitoring = Some(Monitoring {
+                remind: TimeSpan::NANOSECOND,
+                receivers: Vec::new(),
+                calendar,
+                time_zone: None,
+            });
             let asked = &mut plan.requirements[0];
             (asked.from, asked.until) =
                 (Some(START + day * DAY), Some(START + (day + 1) * DAY - TimeSpan::NANOSECOND));

@@ -53,7 +53,9 @@ pub enum Cause {
     Damaged,
     /// A site's store was full before the site could forward the readings.
     SiteStoreFull,
-    /// A site's clock was not set when it took the readings, and nothing tells their times.
+    /// A centre was restored from a backup, and its site had already deleted the later readings.
+    SiteHasDeleted,
+    /// A site's clock was not set between two power cuts, so only the order and the bounds of its readings are known.
     SiteClockUnknown,
     /// A host stopped during a listening window, while it was collecting messages.
     StoppedWhileListening,
@@ -196,6 +198,7 @@ impl Cause {
             | Self::WatchStopped
             | Self::Damaged
             | Self::SiteStoreFull
+            | Self::SiteHasDeleted
             | Self::SiteClockUnknown
             | Self::StoppedWhileListening
             | Self::InstrumentFailed

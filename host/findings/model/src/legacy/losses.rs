@@ -96,6 +96,7 @@ pub fn sentence(cause: &Cause) -> String {
         Cause::WatchStopped => "the watch was not running".to_owned(),
         Cause::Damaged => "the stored readings are damaged or missing".to_owned(),
         Cause::SiteStoreFull => "the site's store was full".to_owned(),
+        Cause::SiteHasDeleted => "the site had deleted them".to_owned(),
         Cause::SiteClockUnknown => "the site's clock was not set".to_owned(),
         Cause::InstrumentFailed => "the instrument failed on them".to_owned(),
         Cause::SettingFailed { step } => format!("the step {step} failed to set a device"),

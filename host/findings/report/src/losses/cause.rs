@@ -75,8 +75,9 @@ fn words(cause: &Cause, audience: Audience) -> Words {
         Cause::StoppedWhileListening => Words::fact("a host stopped while it listened"),
         Cause::WatchStopped => Words::fact("the watch was not running"),
         Cause::SiteStoreFull => Words::fact("the site's store was full before its link returned"),
+        Cause::SiteHasDeleted => Words::fact("the site had deleted them when this host asked for them again"),
         Cause::SiteClockUnknown => {
-            Words::fact("the site's clock was not set, so the times of its readings are unknown")
+            Words::fact("the site's clock was not set, so its readings may be later than they are dated")
         }
         Cause::Damaged => Words::fact("the stored readings are damaged or missing"),
         Cause::InstrumentFailed => Words::fact("the instrument failed on them"),

@@ -55,7 +55,7 @@ fn all_causes() -> Vec<Cause> {
 
     let mut causes = variants(
         "unreadable_row failed reported driver_changed watch_stopped damaged stopped_while_listening instrument_failed setting_failed no_room \
-         input_overflow input_unread not_connected queue_full burst kept_by_broker expired site_store_full site_clock_unknown sentence",
+         input_overflow input_unread not_connected queue_full burst kept_by_broker expired site_store_full site_has_deleted site_clock_unknown sentence",
         json!({
             "file": text("file"), "channel": { "code": "broker", "topic": excerpt("topic") },
             "place": { "line": 6, "item": 2 }, "reading": excerpt("reading"), "fault": { "code": "unclosed_list" },

@@ -57,7 +57,7 @@ fn question(dice: &mut Dice, mut plan: Plan) -> Combined {
     }
     if dice.one_in(2) {
         let calendar = Some(Calendar { length: PeriodLength::Day, time_zone: "UTC".into() });
-        plan.monitoring = Some(Monitoring { remind: DAY, receivers: Vec::new(), calendar });
+        plan.monitoring = Some(Monitoring { remind: DAY, receivers: Vec::new(), calendar, time_zone: None });
     }
     if dice.one_in(3) {
         plan.falsification

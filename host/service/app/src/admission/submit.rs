@@ -16,7 +16,7 @@ use inquisitor_policy::Origin;
 use inquisitor_values::{InquiryId, Timestamp, WatchId};
 
 use super::authorize::{admit, review};
-use super::sites::until_caught_up;
+use super::sites::require_caught_up;
 use super::succession::{Effect, Replaces, changes_since, effect, of_edit, succession};
 use super::validate::Validation;
 use crate::queries::plan::from_plan;
@@ -138,8 +138,8 @@ pub async fn cancel(app: &App, permit: Permit, id: &InquiryId) -> Result<()> {
             app.gate.require_reason(&permit)?;
         }
         if watches::is_watching(&watch) {
-            let site = sites::site_of(app, &watch.tenant, id).await?;
-            until_caught_up(app, &watch.tenant, site.as_deref()).await?;
+            let site = sites::site_of(app, id).await?;
+            require_caught_up(app, &WatchId::new(&watch.tenant, &watch.manifest_id), site.as_deref())?;
         }
     }
     app.gate.commit(permit, Command::Cancel { inquiry: id.to_owned(), at: Timestamp::now() }).await?;

@@ -14,7 +14,7 @@ use inquisitor_policy::Origin;
 use inquisitor_report::changes::release_of;
 use inquisitor_values::{Digest, InquiryId, WatchId};
 
-use super::sites::until_caught_up;
+use super::sites::require_caught_up;
 use crate::queries::inquiries::missing;
 use crate::queries::plan::from_plan;
 use crate::queries::watches::is_watching;
@@ -154,7 +154,7 @@ async fn until_handed_over(app: &App, watch: &WatchId) -> Result<()> {
 pub(super) async fn takeover(app: &App, before: &Inquiry, plan: &Plan) -> Result<Takeover> {
     let mut takeover = changes_since(app, before.id.clone(), plan).await?;
     if before.plan.instruments.keys().any(|id| !reads_alike(&before.plan, plan, id)) {
-        until_caught_up(app, &before.bounds.tenant, before.plan.site.as_deref()).await?;
+        require_caught_up(app, &before.watch(), before.plan.site.as_deref())?;
     }
     for (id, why) in lost_states(app.conductor.as_ref(), before, plan).await? {
         takeover.changes.push(format!("instruments.{id}.state: dropped, because {why}"));

@@ -77,9 +77,8 @@ impl Duties {
             // its quota.
             app.quotas.measure().await;
             app.execution.leased.open();
-            // A site notes its clock before its first round.
-            self.spawn(site::follow(app.clone(), site::ClockReading::now()));
-            self.spawn(leadership::follow(app.clone()));
+            // A site opens its log before its first round.
+            self.spawn(site::follow(app.clone(), leadership::follow(app.clone())));
             self.spawn(super::left_sessions::follow(app.clone()));
             app.readiness.serving();
             // Start this after `serving`, because manifests cannot be validated before then.

@@ -39,7 +39,7 @@ pub async fn from_plan<T: Send + 'static>(
 }
 
 /// Returns the facts of an inquiry's plan. They are empty if there is no such inquiry.
-pub(super) async fn facts(app: &App, id: &InquiryId) -> Result<Arc<PlanFacts>> {
+pub(crate) async fn facts(app: &App, id: &InquiryId) -> Result<Arc<PlanFacts>> {
     if let Some(known) = app.caches.plan_facts.get(id) {
         return Ok(known);
     }

@@ -79,7 +79,7 @@ pub struct Routed {
 pub async fn target(app: &App, id: &InquiryId) -> Result<Option<Arc<PushTarget>>> {
     let of_plan = |plan: Plan| {
         // Rows for the watch of a site are pushed to that site.
-        let parameters = plan.pushed_source().filter(|_| plan.site.is_none())?.parameters().clone();
+        let parameters = plan.pushed_source()?.parameters().clone();
         let reads_rows =
             |one: &&PlannedInstrument| matches!(plan.source_of(one), Some(Substrate::Push { .. }));
         let units = plan.instruments.values().filter(reads_rows).flat_map(ExpectedUnit::of).collect();

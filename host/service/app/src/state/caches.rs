@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use inquisitor_access::error::Result;
+use inquisitor_conductor::Summary;
 use inquisitor_journal::figures::Figures;
 use inquisitor_resources::sized_cache::SizedCache;
 use inquisitor_values::{InquiryId, TenantName, Timestamp};
@@ -38,12 +39,18 @@ pub struct Caches {
     pub(crate) recent: Recent,
     /// The names of steps, for use in event streams.
     pub step_names: StepNames,
-    /// The site that the plan of each running inquiry names.
-    pub(crate) sites: Mutex<HashMap<TenantName, HashMap<InquiryId, Option<String>>>>,
+    pub(crate) sites: Mutex<HashMap<TenantName, Arc<SiteIndex>>>,
     /// The latest pushes that contained no reading.
     pub empty_pushes: EmptyPushes,
     /// The last text of `/metrics`, and when it was written.
     pub metrics: tokio::sync::Mutex<Option<(Instant, Bytes)>>,
+}
+
+/// The running inquiries of a tenant's sites, at one size of the ledger.
+pub(crate) struct SiteIndex {
+    pub(crate) ledger_size: u64,
+    /// By the name of the site.
+    pub(crate) watches: HashMap<String, Arc<[Summary]>>,
 }
 
 /// What lists need from plans, by the id of their inquiry.

@@ -35,6 +35,7 @@ pub(crate) use backups::Backups;
 pub use budgets::BODY_WEIGHT;
 pub(crate) use budgets::Budgets;
 use caches::Caches;
+pub(crate) use caches::SiteIndex;
 use declared::Declared;
 pub(crate) use plan_facts::PlanFacts;
 pub(crate) use previews::Previews;

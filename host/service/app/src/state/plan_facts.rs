@@ -16,6 +16,7 @@ pub(crate) struct PlanFacts {
     /// The name of each instrument, by id.
     pub(crate) names: BTreeMap<String, String>,
     pub(crate) labels: Arc<WatchLabels>,
+    pub(crate) site: Option<String>,
     pub(crate) has_receivers: bool,
     pub(crate) calibrations_due: Vec<(InstrumentId, Timestamp)>,
 }
@@ -25,6 +26,7 @@ impl PlanFacts {
         Self {
             names: plan.instruments.keys().map(|id| (id.to_string(), plan.name_of(id).to_owned())).collect(),
             labels: Arc::new(WatchLabels::of(plan)),
+            site: plan.site.clone(),
             has_receivers: !plan.receivers().is_empty() || !plan.notify.is_empty(),
             calibrations_due: plan.calibrations_due(),
         }

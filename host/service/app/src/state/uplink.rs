@@ -15,7 +15,7 @@ pub struct LinkState {
     pub centre: String,
     /// When the centre has last answered, since this host started.
     pub contact: Option<Timestamp>,
-    /// Why the last report has failed, or the outbox cannot be used.
+    /// Why the last report has failed, or the site's log cannot be used.
     pub failure: Option<String>,
     /// Why the last delivery has failed.
     pub delivery_failure: Option<String>,

@@ -131,13 +131,12 @@ impl Item {
         }
     }
 
-    /// Formats a time in the time zone that the plan uses for its periods. The date is omitted if it is
+    /// Formats a time in the plan's time zone. The date is omitted if it is
     /// today.
     pub(crate) fn clock(&self, time: Timestamp, now: Timestamp) -> String {
         let plan = &self.inquiry.plan;
         let [time, now] = [time, now].map(|time| plan.time_zone().to_datetime(time.to_jiff()));
-        let zone =
-            if plan.calendar().is_none_or(|calendar| calendar.time_zone == "UTC") { " UTC" } else { "" };
+        let zone = if plan.time_zone_name().is_none_or(|name| name == "UTC") { " UTC" } else { "" };
         format!("{}{zone}", time.strftime(if time.date() == now.date() { "%H:%M" } else { "%-d %b %H:%M" }))
     }
 

@@ -4,14 +4,14 @@
 use std::collections::HashMap;
 
 use inquisitor_conductor::Conductor;
-use inquisitor_journal::sites::{Site, SiteStatus};
+use inquisitor_journal::sites::{Computers, Site, SiteProblem, SiteStatus};
 use inquisitor_journal::{Attached, Inquiry, StepRecord, StepResult};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_manifest::spec::Substrate;
 use inquisitor_model::alarm::{AlarmCause, Incident};
 use inquisitor_model::call::LogLevel;
 use inquisitor_model::finding::{InstrumentSummary, Remark};
-use inquisitor_model::format::{plain, with_unit};
+use inquisitor_model::format::{elapsed, plain, with_unit};
 use inquisitor_model::reading::Value;
 use inquisitor_model::reserved::Reserved;
 use inquisitor_model::subject::Instruments as _;
@@ -43,7 +43,11 @@ pub(crate) async fn with_causes(conductor: &Conductor, items: &[Item], now: Time
     let mut by_instrument = HashMap::new();
     for item in &mut items {
         let topic = item.alarm().incident.topic.clone();
-        if topic.cause != AlarmCause::NoData || !item.is_open() {
+        if topic.cause != AlarmCause::NoData {
+            continue;
+        }
+        if !item.is_open() {
+            item.site = past_outage(conductor, item, now);
             continue;
         }
         item.site = state_of_site(conductor, item, now);
@@ -73,7 +77,13 @@ fn state_of_site(conductor: &Conductor, item: &Item, now: Timestamp) -> Option<S
     let Some(status) = status.filter(|_| site.key.is_some()) else {
         return Some(format!("No computer has a key for the site {name}. The page Sites gives a new line."));
     };
-    let text = if !status.is_in_contact(now) {
+    let computers = conductor.saved::<Computers>(&bounds.tenant, name).ok()?.unwrap_or_default();
+    let is_relevant = |problem: &&SiteProblem| problem.watch.is_empty() || problem.watch == plan.manifest_id;
+    let text = if !status.is_in_contact(now) && computers.problem(name, now).is_some() {
+        format!(
+            "The site {name} is refused, because its computer is a copy or was restored. The page Sites says what to do."
+        )
+    } else if !status.is_in_contact(now) {
         let told = match &status.receivers[..] {
             [] => "It tells nobody itself, so check its sensors by hand.".to_owned(),
             names => format!("If it still runs, it tells {} itself.", names.join(", ")),
@@ -82,15 +92,29 @@ fn state_of_site(conductor: &Conductor, item: &Item, now: Timestamp) -> Option<S
         format!(
             "The site {name} has not reported since {since}: its link, power or computer has failed. {told}"
         )
-    } else if status.problems.iter().any(|problem| problem.watch == plan.manifest_id) {
-        format!(
-            "The site {name} is connected, but does not run this watch as it is written. The page Sites says why."
-        )
+    } else if let Some(problem) = status.problems.iter().find(is_relevant) {
+        let first_line = cut(problem.message.lines().next().unwrap_or_default(), MAX_FAILURE);
+        format!("The site {name} is connected, but has a problem: {first_line}. The page Sites says more.")
     } else if status.contact > item.alarm().opened {
         format!("The site {name} is connected, so its link is not the cause.")
     } else {
         return None;
     };
+    Some(printable(&text).into_owned())
+}
+
+/// Says how long the site was out of contact, if that has caused a silence which is over.
+fn past_outage(conductor: &Conductor, item: &Item, now: Timestamp) -> Option<String> {
+    let Inquiry { plan, bounds, .. } = item.inquiry.as_ref();
+    let name = plan.site.as_deref()?;
+    let status = conductor.saved::<SiteStatus>(&bounds.tenant, name).ok()??;
+    let (from, until) =
+        status.last_outage.filter(|(from, until)| (*from..*until).contains(&item.alarm().opened))?;
+    let text = format!(
+        "The site {name} was out of contact for {}, from {}.",
+        elapsed(until.since(from)),
+        item.clock(from, now)
+    );
     Some(printable(&text).into_owned())
 }
 

@@ -7,14 +7,14 @@ use axum::body::Body;
 use axum::extract::{FromRequestParts, State};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
+use http::header;
 use http::request::Parts;
-use http::{StatusCode, header};
 use inquisitor_access::gate::Principal;
 use inquisitor_app::App;
 use inquisitor_app::admission::sites::{self, Link};
-use inquisitor_site::protocol::{MAX_BODY, pack, unpack};
+use inquisitor_site::protocol::{Join, Joined, MAX_BODY, VERSION, VERSION_HEADER, pack, unpack};
 use inquisitor_values::{Digest, TenantName};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::extract::{self, Path};
 use crate::credentials::bearer;
@@ -47,7 +47,14 @@ impl FromRequestParts<Arc<App>> for Sender {
 
     async fn from_request_parts(parts: &mut Parts, app: &Arc<App>) -> Result<Self> {
         let Path(Named { tenant, site, .. }) = Path::from_request_parts(parts, app).await?;
-        Ok(Self(Link::open(app, tenant, site, &bearer(&parts.headers).unwrap_or_default()).await?))
+        let link = Link::open(app, tenant, site, &bearer(&parts.headers).unwrap_or_default()).await?;
+        let text =
+            |name: &str| parts.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
+        if text(VERSION_HEADER) != VERSION {
+            let release = text("user-agent").trim_start_matches("inquisitor/");
+            return Err(sites::refuse_version(app, &link, release).await?.into());
+        }
+        Ok(Self(link))
     }
 }
 
@@ -61,21 +68,28 @@ fn answer(link: &Link, media_type: &'static str, body: Vec<u8>) -> Response {
         .into_response()
 }
 
-async fn join(State(app): State<Arc<App>>, Path(named): Path<Named>, body: Body) -> Result<StatusCode> {
-    let join = serde_json::from_slice(&extract::body(body, MAX_JOIN).await?).map_err(unreadable)?;
+fn packed(link: &Link, message: &impl Serialize) -> Result<Response> {
+    Ok(answer(link, "application/zstd", pack(message).map_err(|error| HttpError::internal(&error))?))
+}
+
+async fn join(
+    State(app): State<Arc<App>>,
+    Path(named): Path<Named>,
+    body: Body,
+) -> Result<axum::Json<Joined>> {
+    let join: Join = serde_json::from_slice(&extract::body(body, MAX_JOIN).await?).map_err(unreadable)?;
+    let key = join.key.clone();
     sites::join(&app, &named.tenant, &named.site, join).await?;
-    Ok(StatusCode::NO_CONTENT)
+    Ok(axum::Json(Joined { key }))
 }
 
 async fn report(State(app): State<Arc<App>>, Sender(link): Sender, body: Body) -> Result<Response> {
     let report = unpack(&extract::body(body, MAX_BODY as u64).await?).map_err(unreadable)?;
-    let instructions = sites::report(&app, &link, report).await?;
-    Ok(answer(&link, "application/zstd", pack(&instructions).map_err(|error| HttpError::internal(&error))?))
+    packed(&link, &sites::report(&app, &link, report).await?)
 }
 
-async fn deliver(State(app): State<Arc<App>>, Sender(link): Sender, body: Body) -> Result<StatusCode> {
-    sites::deliver(&app, &link, extract::body(body, MAX_BODY as u64).await?).await?;
-    Ok(StatusCode::NO_CONTENT)
+async fn deliver(State(app): State<Arc<App>>, Sender(link): Sender, body: Body) -> Result<Response> {
+    packed(&link, &sites::deliver(&app, &link, extract::body(body, MAX_BODY as u64).await?).await?)
 }
 
 async fn plugin(

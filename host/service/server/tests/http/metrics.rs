@@ -125,7 +125,7 @@ async fn a_tenant_reads_what_it_measures_and_nobody_else_does() {
     TestResponse::of(host.with_key(&submitter, Method::POST, "/v1/inquiries").body(others)).await;
     let text = super::declared::continuous("text", "hello");
     TestResponse::of(host.with_key(&submitter, Method::POST, "/v1/inquiries").body(text)).await;
-    site.report(inquisitor_values::Timestamp::now()).await.unwrap();
+    site.report().await.unwrap();
 
     let measured = async |key: &str, query: &str| {
         TestResponse::of(host.with_key(key, Method::GET, &format!("/v1/metrics{query}"))).await

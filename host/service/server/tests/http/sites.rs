@@ -2,18 +2,24 @@
 
 use std::time::Duration;
 
-use inquisitor_codec::forwarded::Forwarded;
-use inquisitor_site::protocol::{Assignment, DeliveredStep, Delivery, Instructions, Report, pack};
+use inquisitor_journal::log::Position;
+use inquisitor_journal::sites::Run;
+use inquisitor_log::{Block, Round};
+use inquisitor_site::protocol::{
+    Assignment, Content, Delivery, Instructions, Mark, Piece, Receipt, Report, Unsent,
+};
 use inquisitor_site::{Connection, Invitation, LinkError, Membership};
-use inquisitor_values::{Digest, Timestamp};
+use inquisitor_values::{Digest, TimeSpan, Timestamp};
 use reqwest::Method;
 use serde_json::{Value, json};
 
 use super::support::{Host, PATIENCE, Setup, TestResponse};
 
+#[derive(Clone)]
 pub(super) struct Site {
     membership: Membership,
     connection: Connection,
+    runs: Vec<Run>,
 }
 
 async fn invite(host: &Host, tenant: &str, name: &str) -> Invitation {
@@ -29,38 +35,74 @@ impl Site {
     async fn joining(invitation: &Invitation) -> Result<Self, LinkError> {
         let membership = Membership::invited(tempfile::tempdir().unwrap().path(), invitation).unwrap();
         let connection = Connection::new(membership.clone()).unwrap();
-        connection.join(&invitation.code).await.map(|()| Self { membership, connection })
+        connection.join(&invitation.code).await.map(|()| Self {
+            membership,
+            connection,
+            runs: vec![Run { id: rand::random(), from: Position(0) }],
+        })
     }
 
     pub(super) async fn new(host: &Host, tenant: &str, name: &str) -> Self {
         Self::joining(&invite(host, tenant, name).await).await.unwrap()
     }
 
-    pub(super) async fn report(&self, complete_until: Timestamp) -> Result<Instructions, LinkError> {
-        let report = json!({
-            "version": "0.0.1", "time": Timestamp::now(), "complete_until": complete_until, "backlog_readings": 7,
-            "backlog_bytes": 70, "problems": [], "receivers": [], "answers": [], "of_a_later_release": true,
-        });
-        self.connection.report(&serde_json::from_value::<Report>(report).unwrap()).await
+    /// Returns a computer that has started with this one's disk, whose log had this end.
+    fn restarted(&self, end: u64) -> Self {
+        let mut next = self.clone();
+        next.runs.push(Run { id: rand::random(), from: Position(end) });
+        next
+    }
+
+    async fn send(&self, report: Report) -> Result<Instructions, LinkError> {
+        let version = "0.0.1".to_owned();
+        let mut report = Report {
+            runs: self.runs.clone(),
+            version,
+            time: Timestamp::now(),
+            backlog_readings: 7,
+            ..report
+        };
+        self.connection.report(&mut report).await
+    }
+
+    pub(super) async fn report(&self) -> Result<Instructions, LinkError> {
+        self.send(Report {
+            mark: Some(Mark { time: Timestamp::now(), ends: [].into() }),
+            ..Report::default()
+        })
+        .await
     }
 
     async fn watches(&self) -> Vec<Assignment> {
-        self.report(Timestamp::now()).await.unwrap().watches.unwrap()
+        self.report().await.unwrap().watches.unwrap()
     }
 
-    async fn deliver(&self, number: u64, to: &Assignment, value: f64) {
-        let reading = json!({ "quantity": "level", "unit": "m", "confidence": 1, "value": { "number": value }, "time": Timestamp::now() });
-        let row =
-            Forwarded::of(vec![serde_json::from_value(json!({ "readings": [reading] })).unwrap()]).unwrap();
-        let step = DeliveredStep {
-            watch: to.watch.clone(),
-            revision: to.revision.clone(),
-            step: "gauge".to_owned(),
-            row,
-        };
-        let delivery = Delivery { number, steps: vec![step], ..Delivery::default() };
-        self.connection.deliver(pack(&delivery).unwrap()).await.unwrap();
+    async fn deliver_pieces(&self, pieces: Vec<Piece>) -> Result<Receipt, LinkError> {
+        self.connection
+            .deliver(&mut Delivery { run: self.runs.last().unwrap().id, pieces, ..Delivery::default() })
+            .await
     }
+
+    async fn deliver(&self, position: u64, to: &Assignment, value: f64) -> Receipt {
+        self.deliver_pieces(vec![piece(position, to, value, Timestamp::now())]).await.unwrap()
+    }
+}
+
+fn piece(position: u64, to: &Assignment, value: f64, time: Timestamp) -> Piece {
+    let reading = json!({ "quantity": "level", "unit": "m", "confidence": 1, "value": { "number": value } });
+    let observed = json!({ "instrument": "gauge", "step": "gauge", "time": time, "observation": { "readings": [reading] } });
+    let block =
+        Block { rounds: vec![Round { number: 1, ..Round::of(serde_json::from_value(observed).unwrap()) }] };
+    Piece {
+        watch: to.watch.clone(),
+        revision: to.revision.clone(),
+        positions: Position(position)..Position(position + 1),
+        content: Content::Rounds(block.encode().unwrap()),
+    }
+}
+
+async fn problems(host: &Host) -> String {
+    host.get("/v1/sites").await.body["items"][0]["report"]["problems"].to_string()
 }
 
 async fn submit(host: &Host, tenant: &str, site: &str, column: &str, query: &str) -> TestResponse {
@@ -103,12 +145,18 @@ async fn the_key_of_a_site_reads_and_writes_nothing_of_another_site_or_tenant() 
 
     let (north, own) = &sites[0];
     for (number, (other, watch)) in (1..).zip(&sites[1..]) {
-        north.deliver(number, watch, 66.0).await;
+        // The other tenant's watch has the same id as this site's own.
+        let watch_of_north = if watch.watch == own.watch { "gone".to_owned() } else { watch.watch.clone() };
+        north.deliver(number, &Assignment { watch: watch_of_north, ..watch.clone() }, 66.0).await;
         other.deliver(1, watch, 1.0).await;
         assert_eq!(values(&host, watch, 1.0).await, [1.0]);
         let borrowed = Membership { key: north.membership.key.clone(), ..other.membership.clone() };
-        let stranger = Site { connection: Connection::new(borrowed.clone()).unwrap(), membership: borrowed };
-        assert!(matches!(stranger.report(Timestamp::now()).await, Err(LinkError::Refused(_))));
+        let stranger = Site {
+            connection: Connection::new(borrowed.clone()).unwrap(),
+            membership: borrowed,
+            ..north.clone()
+        };
+        assert!(matches!(stranger.report().await, Err(LinkError::Refused(_))));
     }
     north.deliver(3, own, 2.0).await;
     assert_eq!(values(&host, own, 2.0).await, [2.0]);
@@ -127,7 +175,7 @@ async fn the_key_of_a_site_reads_and_writes_nothing_of_another_site_or_tenant() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_code_works_once_and_a_replacement_continues_the_watch() {
+async fn a_code_works_once_and_a_replaced_computer_hands_in_only_its_backlog() {
     let host = Setup::new().start().await;
     assert!(submit(&host, "default", "north", "level", "").await.detail().contains("has no site `north`"));
     let invitation = invite(&host, "default", "north").await;
@@ -139,11 +187,15 @@ async fn a_code_works_once_and_a_replacement_continues_the_watch() {
     old.deliver(5, &watch, 1.0).await;
     old.deliver(5, &watch, 66.0).await;
 
+    let before_replacement = Timestamp::now();
     let new = Site::new(&host, "default", "north").await;
-    assert!(matches!(old.report(Timestamp::now()).await, Err(LinkError::Refused(_))));
-    assert_eq!(new.report(Timestamp::now()).await.unwrap().last_delivery, 5);
-    new.deliver(6, &watch, 2.0).await;
-    assert_eq!(values(&host, &watch, 2.0).await, [1.0, 2.0]);
+    let answer = old.report().await.unwrap();
+    assert!(answer.is_replaced && answer.watches.is_none());
+    old.deliver_pieces(vec![piece(6, &watch, 2.0, before_replacement)]).await.unwrap();
+    old.deliver(7, &watch, 66.0).await;
+    assert_eq!(new.report().await.unwrap().holdings["north"].positions.end(), Position(0));
+    new.deliver(5, &watch, 3.0).await;
+    assert_eq!(values(&host, &watch, 3.0).await, [1.0, 2.0, 3.0]);
     let metrics = host.get("/v1/metrics").await.body;
     for series in
         [r#"inquisitor_site_backlog_readings{site="north",tenant="default"} 7"#, r#"version="0.0.1"} 1"#]
@@ -152,7 +204,9 @@ async fn a_code_works_once_and_a_replacement_continues_the_watch() {
     }
 
     assert_eq!(host.delete("/v1/sites/north/key").await.status, 204);
-    assert!(matches!(new.report(Timestamp::now()).await, Err(LinkError::Refused(_))));
+    for computer in [&old, &new] {
+        assert!(matches!(computer.report().await, Err(LinkError::Refused(_))));
+    }
     assert!(host.delete("/v1/sites/north").await.detail().contains("reads the watch `north`"));
 }
 
@@ -162,22 +216,75 @@ async fn a_reading_from_before_an_edit_never_counts_for_another_probe() {
     let site = Site::new(&host, "default", "north").await;
     submit(&host, "default", "north", "level", "").await;
     let before = site.watches().await.remove(0);
-    // The edit waits until the site has forwarded all that it has read so far.
-    let keeps_reporting = async {
-        loop {
-            site.report(Timestamp::now()).await.unwrap();
-            tokio::time::sleep(Duration::from_millis(500)).await;
-        }
-    };
-    let asked = Timestamp::now();
-    tokio::select! {
-        edited = submit(&host, "default", "north", "other", "?replace=true") => assert_eq!(edited.status, 201),
-        () = keeps_reporting => {}
-    }
-    let settled = host.get("/v1/sites").await.body["items"][0]["settled_until"].take();
-    assert!(settled.as_str().unwrap().parse::<jiff::Timestamp>().unwrap() >= asked.to_jiff());
+    assert_eq!(submit(&host, "default", "north", "other", "?replace=true").await.status, 201);
     let after = site.watches().await.remove(0);
-    site.deliver(1, &before, 66.0).await;
-    site.deliver(2, &after, 2.0).await;
+    site.deliver(0, &before, 66.0).await;
+    site.deliver(1, &after, 2.0).await;
     assert_eq!(values(&host, &after, 2.0).await, [2.0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_clone_is_refused_until_it_gets_a_line_of_its_own_and_then_sends_nothing_twice() {
+    let host = Setup::new().start().await;
+    let image = Site::new(&host, "default", "north").await;
+    submit(&host, "default", "north", "level", "").await;
+    let watch = image.watches().await.remove(0);
+    image.deliver(1, &watch, 2.0).await;
+
+    let [original, clone] = [image.restarted(2), image.restarted(2)];
+    original.report().await.unwrap();
+    original.deliver(2, &watch, 3.0).await;
+    assert!(matches!(clone.report().await, Err(LinkError::Refused(_))));
+    assert!(clone.deliver_pieces(vec![piece(3, &watch, 66.0, Timestamp::now())]).await.is_err());
+    assert!(problems(&host).await.contains("a second computer uses its key"));
+
+    let clone = Site { runs: clone.restarted(3).runs, ..Site::new(&host, "default", "north").await };
+    let held = clone.report().await.unwrap().holdings.remove("north").unwrap().positions;
+    assert_eq!(held.missing(Position(0)..Position(3)), [Position(0)..Position(1), Position(2)..Position(3)]);
+    assert!(original.report().await.unwrap().holdings["north"].positions.covers(Position(0)..Position(3)));
+    clone.deliver(2, &watch, 4.0).await;
+    assert_eq!(values(&host, &watch, 4.0).await, [2.0, 3.0, 4.0]);
+    assert_eq!(problems(&host).await, "[]");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_watch_is_complete_only_if_the_centre_has_its_positions_and_holds_up_no_other() {
+    let host = Setup::new().start().await;
+    let site = Site::new(&host, "default", "north").await;
+    submit(&host, "default", "north", "level", "").await;
+    let watch = site.watches().await.remove(0);
+    let settled = async || host.get("/v1/sites").await.body["items"][0]["settled_until"].take();
+    let before = settled().await;
+
+    let damaged =
+        Piece { content: Content::Rounds(vec![1, 2, 3]), ..piece(0, &watch, 0.0, Timestamp::now()) };
+    let receipt = site.deliver_pieces(vec![damaged, piece(1, &watch, 2.0, Timestamp::now())]).await.unwrap();
+    assert!(receipt.refusals["north"].contains("a block's compression"), "{receipt:?}");
+    assert_eq!(values(&host, &watch, 2.0).await, [2.0]);
+
+    let mark = Some(Mark {
+        time: Timestamp::now() + TimeSpan::SECOND,
+        ends: [("north".to_owned(), Position(2))].into(),
+    });
+    let now = Timestamp::now();
+    let gone = Unsent { readings: 12, arrival: (now, now), end: Position(9) };
+    site.send(Report { mark, unsent: [("gone".to_owned(), Some(gone))].into(), ..Report::default() })
+        .await
+        .unwrap();
+    assert!(problems(&host).await.contains("keeps 12 readings"));
+    assert_eq!(settled().await, before);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_site_of_another_protocol_is_told_to_upgrade_and_so_are_the_people_at_the_centre() {
+    let host = Setup::new().start().await;
+    let site = Site::new(&host, "default", "north").await;
+    for path in ["reports", "deliveries"] {
+        let request =
+            host.with_key(&site.membership.key, Method::POST, &format!("/v1/link/default/north/{path}"));
+        assert_eq!(TestResponse::of(request.body("anything")).await.status, 409);
+    }
+    assert!(problems(&host).await.contains("upgrade the older of the two"));
+    site.report().await.unwrap();
+    assert_eq!(problems(&host).await, "[]");
 }

@@ -9,7 +9,7 @@ use super::inquiries::{inquiry_row, put_inquiry};
 use super::kept_rounds::RoundOf;
 use super::progress::{Gathered, Progress};
 use super::steps::{Lease, RoundEnd, grant, lease_refusal};
-use super::{append_to_ledger, gathered, log, pushed};
+use super::{append_to_ledger, gathered, log, pushed, sites};
 use crate::command::round_entry::{round_entries, round_entry};
 use crate::command::traces::{StoredCall, StoredRound, Traces};
 use crate::error::Result;
@@ -18,7 +18,7 @@ use crate::state::blocks;
 use crate::state::head::read_format;
 use crate::state::keys::{record_key, step_key};
 use crate::state::record::{
-    BlockPlace, InquiryRow, InquiryStage, KeptAttempt, RecordContent, RecordRow, StepRow,
+    BlockPlace, InquiryRow, InquiryStage, KeptAttempt, LogRow, RecordContent, RecordRow, StepRow,
 };
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
@@ -47,7 +47,14 @@ pub(super) fn append(
     let needs_readings = calls.iter().any(|call| call.in_block.is_some());
     let mut position = None;
     if let Some(block) = block {
-        position = Some(log::append(rows, id, block, if needs_readings { Some(number) } else { None })?);
+        let row = LogRow {
+            block: block.clone(),
+            traces: if needs_readings { Some(number) } else { None },
+            copy: None,
+        };
+        let appended = log::append(rows, id, &row, calls.len())?;
+        sites::keep(rows, &inquiry, appended, block)?;
+        position = Some(appended);
     }
     // First rounds have entries of their own in the ledger, so a client that comes later sees that each step has begun.
     let are_first = calls.iter().all(|call| call.round.round == 0);

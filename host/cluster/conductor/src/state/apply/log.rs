@@ -1,6 +1,5 @@
 //! Appends to the [log of a watch](inquisitor_journal::log), and removes the blocks that its readers have passed.
 
-use inquisitor_journal::lineage::Chunk;
 use inquisitor_journal::log::{Position, Reader, ReaderCheckpoint};
 use inquisitor_values::InquiryId;
 
@@ -8,30 +7,26 @@ use super::effect::{Effect, already_done, done_without_entry, no_such_inquiry, r
 use super::inquiries::inquiry_row;
 use crate::error::Result;
 use crate::state::blocks;
+use crate::state::head::LOG_END;
 use crate::state::keys::numbered_key;
-use crate::state::lineages::{link, link_and_lineage};
-use crate::state::log::{checkpoint, reader_key};
+use crate::state::log::{checkpoint, end, reader_key};
 use crate::state::record::{InquiryStage, LogRow};
 use crate::state::rows::{ReadRows, RowWriter};
 use crate::state::table::Table;
 use crate::storage::encoding::decode;
 use inquisitor_journal::Refusal;
 
-/// Appends a block, and returns its position. `traces` is as in [`LogRow`].
+/// Appends a block that has at most so many `rounds` without readings, and returns its position.
 pub(super) fn append(
     rows: &mut RowWriter,
     inquiry: &InquiryId,
-    block: &Chunk,
-    traces: Option<u64>,
+    row: &LogRow,
+    rounds: usize,
 ) -> Result<Position> {
-    let lineage = link(rows, inquiry)?.lineage;
-    let position: Position = rows.row(Table::LogEnds, lineage.as_bytes())?.unwrap_or_default();
-    rows.put_row(
-        Table::Log,
-        &numbered_key(&[inquiry], position.0),
-        &LogRow { block: block.clone(), traces },
-    )?;
-    rows.put_row(Table::LogEnds, lineage.as_bytes(), &position.next())?;
+    let position = end(rows)?;
+    rows.put_row(Table::Log, &numbered_key(&[inquiry], position.0), row)?;
+    let width = row.block.readings + rounds.max(1) as u64;
+    rows.put_row(Table::Meta, LOG_END, &Position(position.0 + width))?;
 
     let archiver = reader_key(inquiry, Reader::Archiver);
     if !rows.has(Table::LogReaders, &archiver)? {
@@ -74,13 +69,4 @@ pub(super) fn advance(
 
 fn position_of(rows: &impl ReadRows, inquiry: &InquiryId, reader: Reader) -> Result<Position> {
     Ok(checkpoint(rows, inquiry, reader)?.map(|checkpoint| checkpoint.position).unwrap_or_default())
-}
-
-/// Forgets where the log ends, if the lineage is about to lose its last inquiry.
-pub(super) fn remove_end(rows: &mut RowWriter, inquiry: &InquiryId) -> Result<()> {
-    let (link, lineage) = link_and_lineage(rows, inquiry)?;
-    if lineage.inquiries <= 1 && rows.has(Table::LogEnds, link.lineage.as_bytes())? {
-        rows.delete(Table::LogEnds, link.lineage.as_bytes())?;
-    }
-    Ok(())
 }

@@ -104,7 +104,8 @@ fn add(
     done()
 }
 
-/// Calls `push`, unless the inquiry's watch has taken this delivery of its site or a later one.
+/// Calls `push`, unless the inquiry's watch has taken this delivery of its site or a later one. Only the Raft log of data
+/// format 12 has such pushes.
 pub(super) fn once(
     rows: &mut RowWriter,
     inquiry: &InquiryId,

@@ -7,7 +7,7 @@ use inquisitor_values::{InquiryId, Timestamp};
 use super::effect::{Effect, already_done, done, no_such_inquiry, refused};
 use super::inquiries::inquiry_row;
 use super::submission::count_manifest;
-use super::{gathered, lineages, log};
+use super::{gathered, lineages};
 use crate::error::Result;
 use crate::state::keys::{inquiry_prefix, numbered_key};
 use crate::state::record::{InquiryStage, Removed};
@@ -22,7 +22,6 @@ pub(super) fn remove(rows: &mut RowWriter, inquiry: &InquiryId, rule: &str, at: 
     let id = inquiry.as_bytes();
     rows.delete_starting_with(Table::Steps, &inquiry_prefix(inquiry))?;
     remove_records(rows, inquiry)?;
-    log::remove_end(rows, inquiry)?;
     lineages::remove(rows, inquiry)?;
     for table in [Table::Inquiries, Table::Plans, Table::Ends] {
         rows.delete(table, id)?;

@@ -342,7 +342,7 @@ pub fn with_result(result: StepResult) -> StepRecord {
         data_written: None,
         listening: None,
         shortage: None,
-        at_site: None,
+        is_before_edit: false,
         sent_readings: Vec::new(),
         salvaged: Vec::new(),
         files: Vec::new(),

@@ -30,6 +30,7 @@ use crate::shared::parse::of_batches;
 pub fn keeps_listening(plan: &Plan, step: &PlannedStep) -> bool {
     matches!(plan.source_of_step(step), Some(Substrate::Stream { parameters, .. }) if !parameters.contains_key("rows"))
         && plan.probe_interval(step).is_some()
+        && plan.site.is_none()
 }
 
 /// Reads a source whose broker speaks the protocol `P`.

@@ -6,7 +6,7 @@ use inquisitor_api_types::sites::{NewSite, SiteInvitation};
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_journal::Command;
 use inquisitor_journal::saved::SavedKind;
-use inquisitor_journal::sites::{Site, SiteCode};
+use inquisitor_journal::sites::{Computers, Site, SiteCode};
 use inquisitor_site::Invitation;
 use inquisitor_values::{Digest, TenantName, TimeSpan, Timestamp};
 use url::Url;
@@ -86,12 +86,23 @@ fn centre(app: &App, asked: Option<String>) -> Result<Url> {
     }
 }
 
-/// Makes the site's key and its unused code worthless. Its watches stay.
+/// Makes the keys of the site's computers, and its unused code, worthless. Its watches stay.
 pub async fn revoke(app: &App, principal: &Principal, tenant: &TenantName, name: &str) -> Result<()> {
     let permit = permit(app, principal, tenant, &format!("{}/{KEY}", shortened(name))).await?;
     let site = sites::find(app, tenant, name)?;
     app.gate.propose(Command::discard(SavedKind::SiteCode, tenant, name)).await?;
+    revoke_computers(app, tenant, name).await?;
     app.gate.commit(permit, Command::save(tenant, name, &Site { key: None, ..site })).await.map(drop)
+}
+
+/// The computers stay known, so that one which joins again sends nothing twice.
+async fn revoke_computers(app: &App, tenant: &TenantName, name: &str) -> Result<()> {
+    let Some(mut computers) = app.conductor.saved::<Computers>(tenant, name)? else { return Ok(()) };
+    computers.twin = None;
+    for computer in &mut computers.all {
+        computer.key = None;
+    }
+    app.gate.propose(Command::save(tenant, name, &computers)).await.map(drop)
 }
 
 /// Lets the periods that have ended close without the readings that are still at the site.
@@ -106,12 +117,13 @@ pub async fn give_up(app: &App, principal: &Principal, tenant: &TenantName, name
 pub async fn remove(app: &App, principal: &Principal, tenant: &TenantName, name: &str) -> Result<()> {
     let permit = permit(app, principal, tenant, &shortened(name)).await?;
     sites::find(app, tenant, name)?;
-    if let Some(watch) = sites::watches_of(app, tenant, name).await?.first() {
+    if let Some(watch) = sites::watches_of(app, tenant, name).await?.watching().first() {
         return Err(AppError::conflict(format!(
             "the site `{name}` reads the watch `{}`; end that watch first, or give it another `site`",
             watch.manifest_id
         )));
     }
+    revoke_computers(app, tenant, name).await?;
     for kind in [SavedKind::SiteCode, SavedKind::SiteStatus, SavedKind::PeerAlarms] {
         app.gate.propose(Command::discard(kind, tenant, name)).await?;
     }

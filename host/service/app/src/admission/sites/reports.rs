@@ -4,26 +4,45 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use inquisitor_access::error::{AppError, Result};
-use inquisitor_journal::sites::{LastDelivery, PeerAlarms, SiteProblem, SiteStatus};
+use inquisitor_journal::sites::PeerAlarms;
 use inquisitor_journal::{AttemptStore as _, Command};
 use inquisitor_site::protocol::{Instructions, Report, fingerprint};
-use inquisitor_values::text::cut;
 use inquisitor_values::{Digest, Timestamp};
 
 use super::link::Link;
-use super::{devices, pauses};
+use super::{computers, devices, pauses, status};
 use crate::queries::sites::{self, alarms, assignments};
 use crate::state::{App, off_thread};
 
-/// A status keeps this many problems and receivers, so that it fits a saved value.
-const MAX_LISTED: usize = 10;
-const MAX_PROBLEM: usize = 1500;
-const MAX_NAME: usize = 100;
+/// A report may name this many watches that do not run here.
+const MAX_OTHER_WATCHES: usize = 1000;
 
 /// Saves a site's report, and returns its instructions.
 pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instructions> {
     let Link { tenant, name, .. } = link;
-    let complete_until = save_status(app, link, &report).await?;
+    let computer = computers::of_report(app, link, &report.runs).await?;
+    let of_site = sites::watches_of(app, tenant, name).await?;
+    let named = of_site
+        .all()
+        .iter()
+        .map(|watch| &watch.manifest_id)
+        .chain(report.unsent.keys().take(MAX_OTHER_WATCHES));
+    let mut holdings = sites::holdings(app, tenant, computer.log, &of_site, named.cloned().collect())?;
+    if link.is_replaced() {
+        // What it has read since then belongs to no sensor of the site.
+        for (watch, holding) in &mut holdings {
+            let unsent = report.unsent.get(watch).and_then(Option::as_ref);
+            holding.takes_more &= unsent.is_some_and(|unsent| unsent.arrival.0 < computer.serves.end);
+        }
+        return Ok(Instructions {
+            nonce: report.nonce,
+            time: Timestamp::now(),
+            holdings,
+            is_replaced: true,
+            ..Instructions::default()
+        });
+    }
+    let complete_until = status::save(app, link, &report, &of_site, &holdings).await?;
     if let Some(alarms) = report.alarms.take() {
         let alarms = alarms::made_at(alarms, name);
         if app.conductor.saved::<PeerAlarms>(tenant, name)?.unwrap_or_default() != alarms {
@@ -34,16 +53,11 @@ pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instru
         devices::take(app, link, answer).await?;
     }
 
-    let running = sites::watches_of(app, tenant, name).await?;
-    if let Some(of_site) = report.pauses.take() {
-        pauses::follow(app, &running, of_site, 0, name).await?;
+    let running = of_site.watching();
+    if let Some(listed) = report.pauses.take() {
+        pauses::follow(app, &running, listed, 0, name).await?;
     }
     let pauses = pauses::recent(app, &running, complete_until, 0).await?;
-    let mut last_delivery = 0;
-    for watch in &running {
-        let last = app.conductor.saved::<LastDelivery>(tenant, &watch.manifest_id)?;
-        last_delivery = last_delivery.max(last.map_or(0, |last| last.0));
-    }
     let revisions = BTreeSet::from_iter(running.iter().map(|watch| &watch.id));
     let mut watches = None;
     let mut used = Vec::new();
@@ -65,11 +79,11 @@ pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instru
     }
     let alarms = alarms::recent(app, &running).await?;
     let alarms = if report.known_alarms == Some(fingerprint(&alarms)) { None } else { Some(alarms) };
-    let takes_backlog = app.budgets.backlogs.taken() == 0;
     Ok(Instructions {
         time: Timestamp::now(),
-        last_delivery,
-        takes_backlog,
+        nonce: report.nonce,
+        holdings,
+        is_replaced: false,
         watches,
         alarms,
         pauses,
@@ -78,52 +92,10 @@ pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instru
     })
 }
 
-/// Returns the time up to which the site's readings had arrived before this report.
-async fn save_status(app: &App, Link { tenant, name, site }: &Link, report: &Report) -> Result<Timestamp> {
-    let now = Timestamp::now();
-    let before = app.conductor.saved::<SiteStatus>(tenant, name)?;
-    let complete_before = before.as_ref().map_or(Timestamp::MIN, |before| before.complete_until);
-    let settled_before = site.settled_until(before.as_ref(), now);
-    let shortened = |problem: &SiteProblem| SiteProblem {
-        watch: shown(&problem.watch, MAX_NAME),
-        message: shown(&problem.message, MAX_PROBLEM),
-    };
-    let status = SiteStatus {
-        contact: now,
-        complete_until: report.complete_until.unwrap_or(Timestamp::MIN).min(now).max(complete_before),
-        backlog_readings: report.backlog_readings,
-        backlog_bytes: report.backlog_bytes,
-        clock_offset_ms: report.time.as_millis() - now.as_millis(),
-        version: shown(&report.version, MAX_NAME),
-        receivers: report
-            .receivers
-            .iter()
-            .take(MAX_LISTED)
-            .map(|receiver| shown(receiver, MAX_NAME))
-            .collect(),
-        problems: report.problems.iter().take(MAX_LISTED).map(shortened).collect(),
-    };
-    let says_nothing_new = before.is_some_and(|before| {
-        now.abs_diff(before.contact) < SiteStatus::SAVED_EVERY
-            && status.complete_until.since(before.complete_until) < SiteStatus::SAVED_EVERY * 2
-            && (&before.version, &before.receivers, &before.problems)
-                == (&status.version, &status.receivers, &status.problems)
-    });
-    if !says_nothing_new {
-        app.gate.propose(Command::save(tenant, name, &status)).await?;
-    }
-    Ok(settled_before)
-}
-
-/// Cuts a site's text, and removes what a terminal would act on.
-fn shown(text: &str, most_bytes: usize) -> String {
-    cut(&text.replace(|one: char| one.is_control() && one != '\n', " "), most_bytes)
-}
-
 /// Returns the component of a plugin that one of the site's watches uses.
 pub async fn plugin(app: &Arc<App>, link: &Link, digest: Digest) -> Result<Vec<u8>> {
-    let running = sites::watches_of(app, &link.tenant, &link.name).await?;
-    if !assignments::use_plugin(app, &running, &digest).await? {
+    let running = sites::watches_of(app, &link.tenant, &link.name).await?.watching();
+    if link.is_replaced() || !assignments::use_plugin(app, &running, &digest).await? {
         return Err(AppError::not_found("no watch of this site uses that plugin"));
     }
     let _turn = app.budgets.large_response(Some(&link.tenant)).await?;

@@ -84,6 +84,10 @@ impl Watches {
         Some(self.assigned.lock().as_ref()?.iter().map(|one| one.revision.clone()).collect())
     }
 
+    pub(super) fn has(&self, watch: &str) -> bool {
+        self.assigned.lock().iter().flat_map(|all| all.iter()).any(|one| one.watch == watch)
+    }
+
     /// Returns the names of the receivers that the centre tells, by watch.
     pub(super) fn told_by_centre(&self) -> BTreeMap<String, BTreeSet<String>> {
         let mut all = BTreeMap::new();

@@ -307,8 +307,6 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: Timesta
         let instrument = current.and_then(|_| inquiry.plan.steps[position].action.instrument());
         let open_breaker = || engine.executor().open_breaker(inquiry, instrument?);
         let obstacle = current.and(of_host).map(str::to_owned).or_else(open_breaker);
-        let at_site =
-            last.and_then(|record| record.at_site.as_ref()?.failure.as_ref()).map(ToString::to_string);
         let last_failure = current.and_then(|state| failure(state.earlier.last()?));
         Some(StepDetails {
             step,
@@ -317,7 +315,7 @@ fn steps(engine: &Engine, inquiry: &Inquiry, of_host: Option<&str>, now: Timesta
                 (Some(_), None) => "running".to_owned(),
                 (Some(_), Some(_)) => "waiting".to_owned(),
             },
-            message: outcome.message.or(obstacle).or(last_failure).or(at_site),
+            message: outcome.message.or(obstacle).or(last_failure),
             warning: last.and_then(|record| record.shortage).map(|shortage| shortage.to_string()),
             next_attempt: next_attempt.map(Rfc3339),
             attempts: outcome.attempts,

@@ -26,11 +26,6 @@ pub(crate) async fn recent(app: &App, watches: &[Summary]) -> Result<PeerAlarms>
         let filter = AlarmFilter { inquiry: Some(watch.id.clone()), all: true, ..AlarmFilter::default() };
         stored.extend(app.conductor.alarms(filter, u64::MAX, LOOKED_AT).await?.items);
     }
-    // The other end may be one release older, and could not read a message with any other cause.
-    stored.retain(|stored| {
-        use AlarmCause::{Above, Below, Disagrees, NoData};
-        matches!(stored.alarm.incident.topic.cause, Above | Below | NoData | Disagrees)
-    });
     stored.sort_by_key(|one| (one.alarm.incident.topic.cause == AlarmCause::NoData, Reverse(one.alarm.id)));
     let mut alarms = Vec::new();
     let mut bytes = 0;
@@ -74,7 +69,7 @@ pub(crate) fn made_at(mut peer: PeerAlarms, place: &str) -> PeerAlarms {
 pub(crate) async fn told_by_peer(app: &App, own: &StoredAlarm) -> Result<Vec<Receipt>> {
     let (name, sender) = match app.config.site {
         Some(_) => (PeerAlarms::OF_CENTRE.to_owned(), PeerAlarms::OF_CENTRE.to_owned()),
-        None => match super::site_of(app, &own.tenant, &own.alarm.inquiry).await? {
+        None => match super::site_of(app, &own.alarm.inquiry).await? {
             Some(site) => (site.clone(), format!("the site {site}")),
             None => return Ok(Vec::new()),
         },

@@ -17,7 +17,7 @@ use crate::queries::plan::from_plan;
 use crate::state::{App, off_thread};
 
 /// The fields of a manifest that only the centre acts on.
-const OF_THE_CENTRE: [&str; 6] = ["site", "tenant", "notify", "reporting", "period", "time_zone"];
+const OF_THE_CENTRE: [&str; 5] = ["site", "tenant", "notify", "reporting", "period"];
 
 /// Returns the assignment of a watch, and the names of the saved secrets that it uses.
 pub(crate) async fn of(app: &App, watch: &Summary) -> Result<(Assignment, Vec<String>)> {
@@ -54,10 +54,16 @@ fn manifest(mut body: Value, plan: &Plan, watch: &Summary) -> Value {
     let Some(fields) = body.as_object_mut() else { return body };
     fields.retain(|name, _| !OF_THE_CENTRE.contains(&name.as_str()));
     fields.insert("id".to_owned(), json!(watch.manifest_id));
-    fields.insert("name".to_owned(), json!(watch.name));
+    // A person who gets the messages of many sites must see which one this is.
+    let site = plan.site.as_deref().unwrap_or_default();
+    let name =
+        if watch.name.contains(site) { watch.name.clone() } else { format!("{} at {site}", watch.name) };
+    fields.insert("name".to_owned(), json!(name));
     // The tag tells the site which revision has taken a reading.
     fields.insert("metadata".to_owned(), json!({ "tags": [watch.id] }));
-    if plan.monitoring.is_some() && !fields.get("alarms").is_some_and(Value::is_object) {
+    if plan.requirements.is_empty() && plan.belief.is_none() {
+        fields.remove("time_zone");
+    } else if !fields.get("alarms").is_some_and(Value::is_object) {
         fields.insert("alarms".to_owned(), json!({}));
     }
     body

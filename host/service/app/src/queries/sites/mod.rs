@@ -2,21 +2,18 @@
 
 pub(crate) mod alarms;
 pub(crate) mod assignments;
-
-use std::collections::{BTreeMap, HashMap};
+mod watches;
 
 use inquisitor_access::error::{AppError, Result, shortened};
 use inquisitor_access::gate::{Action, Principal};
 use inquisitor_api_types::sites::{SiteReport, SiteState, SiteSummary, Sites, WatchProblem};
 use inquisitor_api_types::time::Rfc3339;
-use inquisitor_conductor::Summary;
 use inquisitor_journal::saved::Saved;
-use inquisitor_journal::sites::{Site, SiteProblem, SiteStatus};
+use inquisitor_journal::sites::{Computers, Site, SiteProblem, SiteStatus};
 use inquisitor_site::Membership;
-use inquisitor_values::{InquiryId, TenantName, Timestamp};
+use inquisitor_values::{TenantName, Timestamp};
 
-use super::plan::from_plan;
-use super::{inquiries, watches};
+pub(crate) use self::watches::{SiteWatches, holdings, site_of, watches_of};
 use crate::state::{App, LinkState};
 
 /// The part of a site that a change concerns. The ledger has it after the site's name and a slash.
@@ -35,22 +32,31 @@ pub(super) async fn summaries(app: &App, tenant: &TenantName) -> Result<Vec<Site
     if sites.is_empty() {
         return Ok(Vec::new());
     }
-    let mut watches = watches_by_site(app, tenant).await?;
     let now = Timestamp::now();
     let mut all = Vec::new();
     for Saved { name, value: site, .. } in sites {
-        let status = app.conductor.saved::<SiteStatus>(tenant, &name)?;
-        let own = watches.remove(&name).unwrap_or_default();
+        let mut status = app.conductor.saved::<SiteStatus>(tenant, &name)?;
+        if let Some(status) = &mut status {
+            add_twin(app, tenant, &name, status)?;
+        }
+        let own = watches_of(app, tenant, &name).await?.watching();
         all.push(SiteSummary {
             state: state(&site, status.as_ref(), now),
             wait_seconds: site.wait.as_secs(),
-            settled_until: Rfc3339(site.settled_until(status.as_ref(), now)),
+            settled_until: Rfc3339(site.settled_until(status.as_ref().map(SiteStatus::complete_of_all), now)),
             watches: own.into_iter().map(|watch| watch.manifest_id).collect(),
             report: status.map(report),
             name,
         });
     }
     Ok(all)
+}
+
+/// The site's own computer knows nothing of its twin, and may no longer report at all.
+fn add_twin(app: &App, tenant: &TenantName, name: &str, status: &mut SiteStatus) -> Result<()> {
+    let computers = app.conductor.saved::<Computers>(tenant, name)?.unwrap_or_default();
+    status.problems.splice(..0, computers.problem(name, Timestamp::now()));
+    Ok(())
 }
 
 pub(crate) fn state(site: &Site, status: Option<&SiteStatus>, now: Timestamp) -> SiteState {
@@ -82,7 +88,11 @@ pub fn names(app: &App, tenant: &TenantName) -> Result<Vec<String>> {
 
 /// Returns the last reports of the sites in the tenants that the principal sees.
 pub fn statuses(app: &App, principal: &Principal) -> Result<Vec<Saved<SiteStatus>>> {
-    Ok(app.conductor.all_saved::<SiteStatus>(principal.sees())?)
+    let mut all = app.conductor.all_saved::<SiteStatus>(principal.sees())?;
+    for Saved { tenant, name, value, .. } in &mut all {
+        add_twin(app, tenant, name, value)?;
+    }
+    Ok(all)
 }
 
 /// Returns the state of this host's link to its centre, or `None` if it is no site.
@@ -98,43 +108,4 @@ pub(crate) fn find(app: &App, tenant: &TenantName, name: &str) -> Result<Site> {
             shortened(name)
         ))
     })
-}
-
-/// Returns the running watches of a site, newest first.
-pub(crate) async fn watches_of(app: &App, tenant: &TenantName, site: &str) -> Result<Vec<Summary>> {
-    Ok(watches_by_site(app, tenant).await?.remove(site).unwrap_or_default())
-}
-
-async fn watches_by_site(app: &App, tenant: &TenantName) -> Result<BTreeMap<String, Vec<Summary>>> {
-    let (running, is_cut) = inquiries::running_of(app, Some(tenant)).await?;
-    if is_cut {
-        // A site would stop the watches that are left out.
-        return Err(AppError::unavailable("the tenant has too many running inquiries to list", 60));
-    }
-    let known = app.caches.sites.lock().get(tenant).cloned().unwrap_or_default();
-    let mut sites = HashMap::new();
-    let mut all: BTreeMap<String, Vec<Summary>> = BTreeMap::new();
-    for watch in running.into_iter().filter(watches::is_watching) {
-        let site = match known.get(&watch.id) {
-            Some(site) => site.clone(),
-            None => from_plan(app, &watch.id, |plan| plan.site).await?.flatten(),
-        };
-        sites.insert(watch.id.clone(), site.clone());
-        if let Some(site) = site {
-            all.entry(site).or_default().push(watch);
-        }
-    }
-    app.caches.sites.lock().insert(tenant.clone(), sites);
-    Ok(all)
-}
-
-/// Returns the site that the plan of an inquiry names.
-pub(crate) async fn site_of(app: &App, tenant: &TenantName, inquiry: &InquiryId) -> Result<Option<String>> {
-    let known = app.caches.sites.lock().get(tenant).and_then(|sites| sites.get(inquiry).cloned());
-    match known {
-        Some(site) => Ok(site),
-        // Most tenants have no sites, and a plan may be large.
-        None if names(app, tenant)?.is_empty() => Ok(None),
-        None => Ok(from_plan(app, inquiry, |plan| plan.site).await?.flatten()),
-    }
 }

@@ -11,9 +11,7 @@ use inquisitor_decision::revisions::reads_alike;
 use inquisitor_engine::Submission;
 use inquisitor_journal::lineage::{Succession, SuccessionKind, Takeover};
 use inquisitor_journal::saved::{Saved, SavedKind};
-use inquisitor_journal::{
-    AttemptStore as _, Command, Inquiry, LineageStore as _, SiteRound, Status, StepRecord, StepResult,
-};
+use inquisitor_journal::{AttemptStore as _, Command, Inquiry, LineageStore as _, Status, StepRecord};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_notices::OutdatedWatch;
 use inquisitor_values::text::bounded;
@@ -184,17 +182,7 @@ async fn successor(app: &App, id: &InquiryId) -> Result<Option<Inquiry>> {
 
 async fn latest_records(app: &App, step: &StepOf) -> Result<Vec<StepRecord>> {
     let attempts = step.latest(app, SEARCHED).await?.into_iter().rev();
-    Ok(attempts.filter_map(|attempt| as_at_site(attempt.record)).collect())
-}
-
-/// Gives a round of forwarded readings the result that it had at its site. Returns `None` if the site had not moved yet.
-fn as_at_site(mut record: StepRecord) -> Option<StepRecord> {
-    match record.at_site.take().map(|round| *round) {
-        Some(SiteRound { is_before_edit: true, .. }) => return None,
-        Some(SiteRound { failure: Some(failure), .. }) => record.result = StepResult::Failed(failure),
-        _ => {}
-    }
-    Some(record)
+    Ok(attempts.map(|attempt| attempt.record).filter(|record| !record.is_before_edit).collect())
 }
 
 /// Ends the trials that are decided. Only the leader does this.

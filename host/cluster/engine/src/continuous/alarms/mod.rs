@@ -1,5 +1,7 @@
 //! Follows the log of a running watch with its judge, and commits the alarms.
 
+mod replay;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -7,16 +9,19 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use inquisitor_alarms::{Outcome, Status};
+use inquisitor_executor::Guarded;
 use inquisitor_journal::lineage::LineageChange;
 use inquisitor_journal::{Command, Inquiry};
 use inquisitor_manifest::plan::Plan;
 use inquisitor_model::alarm::Transition;
+use inquisitor_resources::shares::Share;
 use inquisitor_values::{Digest, TimeSpan, Timestamp};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use self::replay::LinkState;
 use crate::commit::commit;
 use crate::conclude::{Concluder, Question};
 use crate::error::EngineError;
@@ -59,6 +64,9 @@ pub(super) struct Alarms<'a> {
     pace: Mutex<Pace>,
     /// Cancelled once each step has begun its first round. Before that, instruments would seem silent.
     pub(super) has_begun: CancellationToken,
+    /// Cancelled before the last calls. They wait for no further block of a site.
+    pub(super) is_ending: CancellationToken,
+    link: Mutex<LinkState>,
     has_news: Notify,
     /// Notified when the judge begins to read the rounds so far.
     pub(super) has_room: Notify,
@@ -80,6 +88,21 @@ struct Pace {
     earliest_call: Instant,
     /// The states of the last call.
     status: Option<Status>,
+}
+
+/// The slot and the crash guard of a long call.
+type Room = Arc<(Share, Guarded)>;
+
+/// A method of the judge that judges.
+type Method = fn(&mut Judge, &Plan, &Moment, &AtomicBool) -> Option<(Outcome, Vec<(usize, u32)>)>;
+
+/// A call whose transitions are committed.
+struct Call {
+    judge: Judge,
+    moment: Moment,
+    outcome: Outcome,
+    /// How long it has worked, which leaves out any waiting.
+    took: Duration,
 }
 
 /// The result of one call, for a finding.
@@ -110,6 +133,8 @@ impl<'a> Alarms<'a> {
             judge: tokio::sync::Mutex::default(),
             pace: Mutex::new(pace),
             has_begun: CancellationToken::new(),
+            is_ending: CancellationToken::new(),
+            link: Mutex::new(LinkState::new(now)),
             has_news: Notify::new(),
             has_room: Notify::new(),
             has_changed: Notify::new(),
@@ -218,7 +243,7 @@ impl<'a> Alarms<'a> {
             Some(judge) => judge,
             None => {
                 self.await_predecessor().await?;
-                let mut judge = Box::pin(Judge::load(journal, inquiry, &concluder.clock)).await?;
+                let mut judge = Box::pin(Judge::resume(journal, inquiry, &concluder.clock)).await?;
                 self.present.restore(std::mem::take(&mut judge.latest), concluder.clock.now());
                 judge
             }
@@ -226,10 +251,16 @@ impl<'a> Alarms<'a> {
         self.pace.lock().begin_call();
         self.has_room.notify_one();
 
-        // A step may catch up at any moment. Its round must then be among the blocks, so this comes first.
-        let behind = behind(journal, concluder.executor.sources(), inquiry, false).await?;
-        judge.read(journal, inquiry).await?;
-        let (mut judge, moment, outcome, took) = self.call(judge, behind).await?;
+        let Call { mut judge, moment, outcome, took } = if self.plan.site.is_some() {
+            Box::pin(replay::judge_copies(self, judge)).await?
+        } else {
+            // A step may catch up at any moment. Its round must then be among the blocks, so this comes first.
+            let behind = behind(journal, concluder.executor.sources(), inquiry, false).await?;
+            judge.read(journal, inquiry).await?;
+            let room = self.room_for(!judge.is_quick(&self.plan)).await?;
+            let moment = Moment::of(journal, inquiry, &concluder.clock, behind).await?;
+            self.call(judge, moment, room, Judge::advance).await?
+        };
         let has_changed = self.pace.lock().end_call(&outcome, took, self);
         if std::mem::take(&mut judge.news.needs_finding) || has_changed {
             self.has_changed.notify_one();
@@ -249,26 +280,31 @@ impl<'a> Alarms<'a> {
         Ok(taken)
     }
 
-    /// Calls the judge and commits its transitions. Also returns how long it has worked, which leaves out any waiting.
+    /// Waits until a long call may begin. Returns `None` if the call is not long.
+    async fn room_for(&self, is_long: bool) -> Result<Option<Room>, EngineError> {
+        if !is_long {
+            return Ok(None);
+        }
+        let tenant = &self.inquiry.bounds.tenant;
+        let slot = self.concluder.slots.wait(Some(tenant), 1).await;
+        Ok(Some(Arc::new((slot, self.concluder.guard(tenant, "judge", &self.inquiry.id).await?))))
+    }
+
+    /// Calls the judge and commits its transitions. With `room`, the call gets a thread of its own.
     async fn call(
         &self,
         mut judge: Judge,
-        behind: Vec<usize>,
-    ) -> Result<(Judge, Moment, Outcome, Duration), EngineError> {
-        let Self { concluder, inquiry, .. } = *self;
-        let tenant = &inquiry.bounds.tenant;
-        let mut held = None;
-        if !judge.is_quick(&self.plan) {
-            let slot = concluder.slots.wait(Some(tenant), 1).await;
-            held = Some((slot, concluder.guard(tenant, "judge", &inquiry.id).await?));
-        }
-        let is_quick = held.is_none();
-        let moment = Moment::of(concluder.journal.as_ref(), inquiry, &concluder.clock, behind).await?;
+        moment: Moment,
+        room: Option<Room>,
+        method: Method,
+    ) -> Result<Call, EngineError> {
+        let concluder = self.concluder;
+        let is_quick = room.is_none();
         let plan = self.plan.clone();
         let work = move |stop: &AtomicBool| {
-            let _held = held;
+            let _held = room;
             let began = std::time::Instant::now();
-            let judged = judge.advance(&plan, &moment, stop);
+            let judged = method(&mut judge, &plan, &moment, stop);
             (judge, moment, judged, began.elapsed())
         };
         let (judge, moment, judged, took) = if is_quick {
@@ -280,7 +316,7 @@ impl<'a> Alarms<'a> {
             message: "judging the readings takes too long".to_owned(),
         })?;
         self.commit(&outcome.transitions, alarm_rounds).await?;
-        Ok((judge, moment, outcome, took))
+        Ok(Call { judge, moment, outcome, took })
     }
 
     /// Commits the transitions of one topic in order, and different topics concurrently. Then has the journal keep the
@@ -299,7 +335,8 @@ impl<'a> Alarms<'a> {
             });
         }
         futures::future::try_join_all(topics).await?;
-        if !rounds.is_empty() {
+        // A site keeps its own rounds.
+        if !rounds.is_empty() && self.plan.site.is_none() {
             let command =
                 Command::KeepRounds { inquiry: inquiry.id.clone(), rounds, at: concluder.clock.now() };
             commit(concluder.journal.as_ref(), "keeping the rounds of alarms", command).await?;
