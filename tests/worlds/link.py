@@ -4,9 +4,13 @@ import select
 import socket
 from contextlib import suppress
 
+PAGE = b"HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 14\r\nConnection: close\r\n\r\n<p>Blocked</p>"
+
 
 class Link:
-    """`state` is `up`, `refusing`, `silent` (everything is dropped) or `deaf` (deliveries arrive, but their answers do not)."""
+    """`state` is `up`, `refusing`, `silent` (everything is dropped), `deaf` (deliveries arrive, but their answers do not),
+    `portal` (a page answers in the centre's place) or `blocking` (that page answers only the deliveries).
+    """
 
     def __init__(self, centre):
         self.centre = centre
@@ -62,6 +66,10 @@ class Link:
             self.lost_answers += 1
             data = b""
         if not data:
+            self._close(descriptor)
+        elif self.state == "portal" or (self.state == "blocking" and b"/deliveries " in data):
+            with suppress(OSError):
+                own.sendall(PAGE)
             self._close(descriptor)
         elif self.state != "silent":
             if self.state == "deaf" and b"/deliveries " in data:

@@ -24,7 +24,9 @@ MIDNIGHT = 20 * MINUTE
 START = datetime(2026, 3, 3, tzinfo=UTC) - timedelta(seconds=MIDNIGHT)
 END = 42 * MINUTE
 FAULTS = (["full store", "1970", "stepped"], ["1970 twice", "restart", "slow clock"])
-LOSSY = {"full store": "site_store_full", "1970 twice": "site_clock_unknown"}
+LOSSY = {"full store": "site_store_full"}
+# The faults that leave readings or their times in doubt.
+DOUBTFUL = LOSSY | {"1970 twice": "site_clock_unknown"}
 
 
 class World:
@@ -155,14 +157,16 @@ def check_readings(world, depot):
         if row["value"]:
             reading = taken.pop(float(row["value"]))
             assert row["instrument"] == reading.probe
-            assert abs(seconds(row["time"]) - reading.time) <= 3, (row, reading)
+            doubt = re.search(r"may_be_later_by_seconds\D+(\d+)", str(row))
+            assert not doubt or depot.fault in DOUBTFUL, row
+            assert -3 <= reading.time - seconds(row["time"]) <= 3 + (int(doubt[1]) if doubt else 0), (row, reading)
     missing = [one for one in taken.values() if one.time < END - INTERVAL]
     assert bool(missing) == (depot.fault in LOSSY), missing
     losses = world.centre.api(f"/v1/inquiries/{depot.name}/periods/2026-03-02")["finding"].get("losses", [])
     for reading in (one for one in missing if one.time < MIDNIGHT):
         spans = [[(one[end] / 1e9 - START.timestamp()) for end in ("from", "until")] for one in losses]
         assert any(start - 3 <= reading.time <= end + 3 for start, end in spans), (reading, losses)
-    assert (LOSSY.get(depot.fault, "site_") in json.dumps(losses)) == bool(missing), losses
+    assert (DOUBTFUL.get(depot.fault, "site_") in json.dumps(losses)) == (depot.fault in DOUBTFUL), losses
 
 
 def figures(world, watch):
@@ -176,7 +180,7 @@ def figures(world, watch):
 
 
 def check_period(world, depot):
-    if depot.fault in LOSSY:
+    if depot.fault in DOUBTFUL:
         assert figures(world, depot.name)[0] != "VERIFIED"
     else:
         assert figures(world, depot.name) == figures(world, f"twin-{depot.name}")
@@ -186,6 +190,16 @@ def check_period(world, depot):
     verified = json.loads(subprocess.run([BINARY, "verify", bundle, "-o", "json"], check=False, capture_output=True).stdout)
     signed = f"The site {depot.name} has signed {figures(world, depot.name)[1]} readings"
     assert any(line.startswith(signed) for line in verified["proved"]), verified
+
+    # This range crosses midnight, and the site has sealed both of its quarters of an hour.
+    path = f"/v1/inquiries/{depot.name}/periods/2026-03-02T23:45..2026-03-03T00:15/bundle"
+    bundle.write_bytes(world.centre.request("GET", path, None, {"Authorization": f"Bearer {KEY}"}).body)
+    for signer, outcome in (depot.host, "agrees"), (world.centre, "differs"):
+        command = [BINARY, "ledger", "key", "--server", f"http://{signer.address}"]
+        key = subprocess.run(command, check=True, capture_output=True, text=True, env={"INQUISITOR_KEY": KEY}).stdout.strip()
+        command = [BINARY, "verify", bundle, "--site-key", key, "-o", "json"]
+        verified = json.loads(subprocess.run(command, check=False, capture_output=True).stdout)
+        assert verified["outcome"] == outcome, verified
 
 
 def check_messages(world, depot):
@@ -264,7 +278,7 @@ def test_a_manager_sets_up_a_site_in_the_browser_and_gives_up_on_it(tmp_path):
         centre.run_until(3 * MINUTE)
         assert reader.open("/").tiles() == {"Fridge": "No data"}
         stop = centre.request("POST", "/v1/inquiries/north/cancel", None, {"Authorization": f"Bearer {KEY}"})
-        assert "this change would lose them" in stop.text
+        assert "nobody would judge them after this change" in stop.text
         assert centre.api("/v1/inquiries/north/periods")["items"] == []
         reader.open("/sites", {"name": "north", "action": "give-up"})
         centre.run_until(centre.now + 10)

@@ -67,6 +67,12 @@ fn start(cli: &mut Cli) -> anyhow::Result<ExitCode> {
     let settings = settings::load(cli.global.config.as_deref())?;
     if let Command::Serve(args) = &mut cli.command {
         environment::hide_secrets(args, &settings)?;
+        // Both must be set before the first connection, which may be that of the traces.
+        let proxy = args.https_proxy.as_ref().or(settings.https_proxy.as_ref());
+        inquisitor_net::http::set_proxy(proxy.map(secret::Secret::expose)).map_err(anyhow::Error::msg)?;
+        if let Some(file) = args.ssl_cert_file.as_ref().or(settings.ssl_cert_file.as_ref()) {
+            inquisitor_net::authorities::set_file(file).map_err(anyhow::Error::msg)?;
+        }
     }
     // This guard is dropped after the command has finished, and then sends the remaining traces.
     let _logging = logging::start(cli, &settings)?;

@@ -45,6 +45,8 @@ pub(crate) struct Settings {
     pub(crate) substrate_dir: Option<PathBuf>,
     pub(crate) join: Option<Secret>,
     pub(crate) max_backlog_size: Option<Size>,
+    pub(crate) https_proxy: Option<Secret>,
+    pub(crate) ssl_cert_file: Option<PathBuf>,
     pub(crate) raft_node_id: Option<String>,
     pub(crate) raft_peers: Option<String>,
     pub(crate) raft_listen: Option<SocketAddr>,

@@ -28,6 +28,8 @@ pub enum Need {
     Nats,
     /// The reverse proxy nginx.
     Nginx,
+    /// The proxy Squid.
+    Squid,
     /// Node.js and npm, in a version that can build plugins.
     Node,
     /// The binary of the last release, which `INQUISITOR_TEST_OLD_BINARY` names.
@@ -64,6 +66,7 @@ impl Need {
         Self::Namespaces,
         Self::Nats,
         Self::Nginx,
+        Self::Squid,
         Self::Node,
         Self::OldRelease,
         Self::OpenSsl,
@@ -116,6 +119,7 @@ impl Need {
             }
             Self::Nats => &[Program { name: "nats-server", package: "nats-server" }],
             Self::Nginx => &[Program { name: "nginx", package: "nginx-light" }],
+            Self::Squid => &[Program { name: "squid", package: "squid" }],
             Self::Node => {
                 &[Program { name: "node", package: "nodejs" }, Program { name: "npm", package: "npm" }]
             }

@@ -8,6 +8,7 @@ mod authors;
 mod awkward;
 mod backup;
 mod bench;
+mod chain;
 mod channels;
 mod check;
 mod cli;

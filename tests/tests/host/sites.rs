@@ -1,40 +1,52 @@
-//! A site reaches its centre by HTTPS, through a proxy. `tests/worlds/test_sites.py` has outages and clocks.
+//! A site reaches its centre by HTTPS, through Squid. `tests/worlds/test_sites.py` has outages and clocks.
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::{Shutdown, TcpListener, TcpStream};
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+use std::process::Command;
 
+use inquisitor_tests::peers::Peer;
 use inquisitor_tests::server::API_KEY;
-use inquisitor_tests::{inquisitor, peers, plugin, polling};
+use inquisitor_tests::{Need, inquisitor, needs, peers, plugin, polling};
 use serde_json::Value;
 
 /// Only the proxy knows where this name leads.
 const CENTRE: &str = "centre.invalid";
 
-/// Starts a proxy that tunnels to the centre's port, and returns its URL.
-fn proxy(port: u16) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
-    std::thread::spawn(move || {
-        for mut near in listener.incoming().flatten() {
-            let head = Vec::from_iter(
-                BufReader::new(&near).lines().map_while(Result::ok).take_while(|line| !line.is_empty()),
-            );
-            assert_eq!(head[0], format!("CONNECT {CENTRE}:443 HTTP/1.1"));
-            let far = TcpStream::connect(("127.0.0.1", port)).unwrap();
-            near.write_all(b"HTTP/1.1 200 OK\r\n\r\n").unwrap();
-            for (mut from, mut to) in [(near.try_clone().unwrap(), far.try_clone().unwrap()), (far, near)] {
-                std::thread::spawn(move || {
-                    let _ = std::io::copy(&mut from, &mut to);
-                    let _ = to.shutdown(Shutdown::Both);
-                });
-            }
-        }
-    });
-    url
+/// Starts a proxy that asks for a login, and tunnels only to the centre's port. Returns it with its own port.
+fn squid(folder: &Path, centre_port: u16) -> (Peer, u16) {
+    let port = peers::free_port();
+    // As root, Squid runs as another user.
+    std::fs::set_permissions(folder, std::fs::Permissions::from_mode(0o755)).unwrap();
+    let hosts = folder.join("hosts");
+    std::fs::write(&hosts, format!("127.0.0.1 {CENTRE}\n")).unwrap();
+    let config = format!(
+        "http_port 127.0.0.1:{port}
+hosts_file {}
+dns_nameservers 127.0.0.1
+auth_param basic program /usr/lib/squid/basic_fake_auth
+acl signed_in proxy_auth ada
+acl centre port {centre_port}
+http_access allow CONNECT centre signed_in
+http_access deny all
+visible_hostname localhost
+pid_filename none
+access_log none
+cache_log /dev/null
+cache deny all
+pinger_enable off
+",
+        hosts.display()
+    );
+    std::fs::write(folder.join("squid.conf"), config).unwrap();
+    let process =
+        peers::start(Command::new("/usr/sbin/squid").args(["-N", "-f"]).arg(folder.join("squid.conf")));
+    peers::wait_for(port);
+    (process, port)
 }
 
 #[test]
 fn a_site_joins_a_centre_that_it_trusts_through_a_proxy_and_fetches_its_plugin() {
+    needs(&[Need::Squid]);
     let folder = tempfile::tempdir().unwrap();
     let file = |name: &str| folder.path().join(name);
     let issued = rcgen::generate_simple_self_signed([CENTRE.to_owned(), "localhost".to_owned()]).unwrap();
@@ -46,7 +58,7 @@ fn a_site_joins_a_centre_that_it_trusts_through_a_proxy_and_fetches_its_plugin()
             .args([
                 "serve",
                 &format!("--http-listen=127.0.0.1:{port}"),
-                &format!("--external-url=https://{CENTRE}"),
+                &format!("--external-url=https://{CENTRE}:{port}"),
             ])
             .arg("--plugin")
             .arg(plugin("thermal-probe"))
@@ -76,17 +88,26 @@ fn a_site_joins_a_centre_that_it_trusts_through_a_proxy_and_fetches_its_plugin()
     site.args(["serve", "--http-listen=127.0.0.1:0", "--join", invitation["join"].as_str().unwrap()]);
     std::fs::create_dir(file("no plugins")).unwrap();
     site.arg("--plugin-dir").arg(file("no plugins"));
-    site.env("DATA_DIR", file("site"))
-        .env("HTTPS_PROXY", proxy(port))
-        .env("NO_PROXY", "")
-        .env("no_proxy", "");
-    let refused = String::from_utf8(site.output().unwrap().stderr).unwrap();
-    assert!(
-        refused.contains("cannot join https://centre.invalid/") && refused.contains("SSL_CERT_FILE"),
-        "{refused}"
-    );
+    site.env("DATA_DIR", file("site")).env("NO_PROXY", "").env("no_proxy", "");
+    site.arg("--config").arg(file("site.toml"));
+    let (_squid, proxy_port) = squid(folder.path(), port);
+    let configure = |text: &str| std::fs::write(file("site.toml"), text).unwrap();
+    let with_login = format!("https-proxy = 'http://ada:p%2Fw@127.0.0.1:{proxy_port}'\n");
+    for (config, told) in [
+        (
+            format!("https-proxy = 'http://ada:p/w@127.0.0.1:{proxy_port}'"),
+            "the proxy's address (https-proxy) cannot be read",
+        ),
+        (format!("https-proxy = 'http://127.0.0.1:{proxy_port}'"), "proxy authorization required"),
+        (with_login.clone(), "ssl-cert-file"),
+    ] {
+        configure(&config);
+        let refused = String::from_utf8(site.output().unwrap().stderr).unwrap();
+        assert!(refused.contains(told) && !refused.contains("p/w"), "{refused}");
+    }
 
-    let _site = peers::start(site.env("SSL_CERT_FILE", file("certificate")));
+    configure(&format!("{with_login}ssl-cert-file = '{}'", file("certificate").display()));
+    let _site = peers::start(&mut site);
     polling::until("a reading", || {
         ask(&["inquiry", "readings", "room"]).is_some_and(|page| page[0].is_object())
     });

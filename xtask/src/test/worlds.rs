@@ -10,7 +10,7 @@ use crate::peers;
 
 /// Why the worlds cannot run here.
 pub(super) fn obstacle() -> Option<String> {
-    peers::FAKETIME.obstacle().or_else(|| Need::Mosquitto.obstacle())
+    peers::FAKETIME.obstacle().or_else(|| Need::Mosquitto.obstacle()).or_else(|| Need::MariaDb.obstacle())
 }
 
 /// Run the tests of `tests/worlds`, with their usual seeds unless others are given.

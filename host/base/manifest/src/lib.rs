@@ -78,7 +78,7 @@ pub use source::{Position, Span};
 pub use spec::{
     CertificateOrigin, MAX_INSTRUMENTS, MAX_STEPS, MIN_PROBE_INTERVAL, ReferenceStandard, header_fault,
 };
-pub use targets::inline_targets;
+pub use targets::{Template, inline_targets, table_reader};
 pub use units::{duration, show_duration, show_size, size};
 pub use visa::visa_advice;
 pub use yaml::{MAX_DEPTH, MAX_MANIFEST_BYTES, MAX_NODES};

@@ -227,8 +227,9 @@ impl<'a> At<'a> {
             let start = range.start.max(own.start);
             let end = range.end.min(own.end);
             if start < end {
-                origins
-                    .push((At { node: *from, ..self }, start - own.start + offset..end - own.start + offset));
+                // The values of a site are filled in before those of the targets.
+                let from = At { node: *from, ..self };
+                origins.extend(from.origins(start - own.start + offset..end - own.start + offset));
             }
         }
         origins

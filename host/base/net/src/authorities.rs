@@ -1,8 +1,8 @@
 //! The certificate authorities that the host trusts by default: the built-in public ones, and those in the file that
-//! `SSL_CERT_FILE` names. The file is read once, at its first use.
+//! `SSL_CERT_FILE` or the configuration names. The file is read once, at its first use.
 
 use std::path::Path;
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -10,12 +10,7 @@ use rustls::{ClientConfig, RootCertStore};
 
 use crate::crypto::client_builder;
 
-static ADDED: LazyLock<Result<Vec<CertificateDer<'static>>, String>> =
-    LazyLock::new(|| match std::env::var_os("SSL_CERT_FILE") {
-        Some(file) if !file.is_empty() => read(Path::new(&file))
-            .map_err(|why| format!("SSL_CERT_FILE names {}, which cannot be used: {why}", file.display())),
-        _ => Ok(Vec::new()),
-    });
+static ADDED: OnceLock<Result<Vec<CertificateDer<'static>>, String>> = OnceLock::new();
 
 static CONFIG: LazyLock<Arc<ClientConfig>> =
     LazyLock::new(|| Arc::new(client_builder().with_root_certificates(roots()).with_no_client_auth()));
@@ -32,14 +27,33 @@ fn read(file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
     Ok(certificates)
 }
 
-/// Returns the certificates of `SSL_CERT_FILE`.
+fn of_environment() -> Result<Vec<CertificateDer<'static>>, String> {
+    match std::env::var_os("SSL_CERT_FILE") {
+        Some(file) if !file.is_empty() => read(Path::new(&file))
+            .map_err(|why| format!("SSL_CERT_FILE names {}, which cannot be used: {why}", file.display())),
+        _ => Ok(Vec::new()),
+    }
+}
+
+/// Adds the certificates of a file in place of those of `SSL_CERT_FILE`. Call this before the first connection.
+///
+/// # Errors
+/// If the file has no certificate.
+pub fn set_file(file: &Path) -> Result<(), String> {
+    let certificates = read(file)
+        .map_err(|why| format!("ssl-cert-file names {}, which cannot be used: {why}", file.display()))?;
+    let _ = ADDED.set(Ok(certificates));
+    Ok(())
+}
+
+/// Returns the added certificates.
 pub fn added() -> &'static [CertificateDer<'static>] {
-    ADDED.as_deref().unwrap_or_default()
+    ADDED.get_or_init(of_environment).as_deref().unwrap_or_default()
 }
 
 /// Returns the reason if `SSL_CERT_FILE` is set, but adds nothing.
 pub fn problem() -> Option<&'static str> {
-    ADDED.as_ref().err().map(String::as_str)
+    ADDED.get_or_init(of_environment).as_ref().err().map(String::as_str)
 }
 
 pub(crate) fn roots() -> RootCertStore {

@@ -32,6 +32,10 @@ Examples:
         /// Limit the role to the manifest with this id. Repeatable.
         #[arg(long, value_name = "MANIFEST", conflicts_with = "push_to")]
         watch: Vec<String>,
+        /// Limit the role to the watches with these labels, such as `region=north`. A watch also has the labels of its site.
+        /// Repeatable.
+        #[arg(long, value_name = "SELECTOR", conflicts_with_all = ["push_to", "all_tenants"])]
+        labels: Vec<String>,
         /// The new key's tenant. [default: the tenant of the key that you use, else `default`]
         #[arg(long, value_name = "NAME")]
         tenant: Option<String>,

@@ -186,10 +186,22 @@ pub(crate) struct WhichPeriod {
 #[command(after_help = "\
 Examples:
   inquisitor report fridges --instrument fridge-2 --from 2027-01-04 --until 2027-01-11 -o week.pdf
-  inquisitor report fridges --from 30d -o month.csv")]
+  inquisitor report fridges --from 30d -o month.csv
+  inquisitor report fridges --from 2027-01-04 --until 2027-01-11 --proof -o week.pdf
+  inquisitor report --labels region=north --from 7d -o north.pdf")]
 pub(crate) struct Report {
     /// Id of the inquiry, or of its manifest.
-    pub(crate) id: String,
+    #[arg(required_unless_present = "labels")]
+    pub(crate) id: Option<String>,
+    /// Report on all watches with these labels, such as `region=north`: the exceptions first, then a row for each.
+    #[arg(long, value_name = "SELECTOR", conflicts_with_all = ["id", "instrument", "charts", "proof"])]
+    pub(crate) labels: Option<String>,
+    /// With --labels, the tenant of the watches. [default: the key's tenant]
+    #[arg(long, value_name = "NAME", requires = "labels")]
+    pub(crate) tenant: Option<String>,
+    /// Attach the proof to the PDF, so that anybody can check it with `inquisitor verify`.
+    #[arg(long, requires = "file", conflicts_with_all = ["instrument", "charts"])]
+    pub(crate) proof: bool,
     /// Only this instrument.
     #[arg(long, value_name = "ID")]
     pub(crate) instrument: Option<String>,

@@ -22,7 +22,7 @@ pub(crate) struct Export {
     /// Id of a concluded inquiry or, with --period, of the inquiry that the period belongs to.
     pub(crate) id: String,
 
-    /// Export this closed period of the inquiry.
+    /// Export this closed period of the inquiry. A running host also exports a range, `FROM..UNTIL`.
     #[arg(long, value_name = "NAME")]
     pub(crate) period: Option<String>,
 
@@ -80,6 +80,10 @@ pub(crate) struct Verify {
     /// host's operator.
     #[arg(long, value_name = "KEY")]
     pub(crate) signer: Option<VerifierKey>,
+
+    /// The key of the site that must have signed the readings, as `inquisitor ledger key` prints it at the site. Repeatable.
+    #[arg(long, value_name = "KEY")]
+    pub(crate) site_key: Vec<VerifierKey>,
 
     /// Where compiled code is kept between runs. [default: inquisitor in the user's cache folder]
     #[arg(long, value_name = "DIR", env = "INQUISITOR_CACHE_DIR", value_hint = ValueHint::DirPath)]

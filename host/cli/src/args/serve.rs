@@ -71,9 +71,17 @@ pub(crate) struct Serve {
     )]
     pub(crate) join: Option<Secret>,
 
-    /// The most that readings may take while they wait for the link to the centre. [default: 256MiB]
+    /// The most that a site's log for its centre may take. [default: 256MiB]
     #[arg(long, value_name = "SIZE", env = "MAX_BACKLOG_SIZE", help_heading = "Site")]
     pub(crate) max_backlog_size: Option<Size>,
+
+    /// The proxy for the host's own HTTPS requests, such as `http://proxy.example.com:3128`. [default: HTTPS_PROXY]
+    #[arg(long, value_name = "URL", help_heading = "Site")]
+    pub(crate) https_proxy: Option<Secret>,
+
+    /// A PEM file with further certificate authorities to trust, such as that of a proxy. [default: SSL_CERT_FILE]
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Site")]
+    pub(crate) ssl_cert_file: Option<PathBuf>,
 
     /// Name of this host in the cluster, in logs and in leases. [default: POD_NAME, else the machine's name]
     #[arg(long, value_name = "NAME", env = "RAFT_NODE_ID")]

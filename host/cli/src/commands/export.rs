@@ -97,6 +97,7 @@ pub(super) async fn to_file(
     let wanted = Wanted {
         id,
         period,
+        range: None,
         as_pdf: file.is_pdf(),
         with_host_files: true,
         with_whole_answers,

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use anyhow::Context as _;
+use inquisitor_access::gate::BY_LABELS;
 use inquisitor_api_types::keys::{CreatedKey, Key, NewKey, Revocation};
 use inquisitor_client::Client;
 use inquisitor_policy::Role;
@@ -30,12 +31,16 @@ pub(crate) async fn run(
             let answer = client.get(&["v1", "keys", id], &[]).await?;
             print::result(global.output, &answer.value, || Ok(shown(&answer.typed()?)))?;
         }
-        KeyCommand::Create { name, role, push_to, watch, tenant, all_tenants, expires_in } => {
+        KeyCommand::Create { name, role, push_to, watch, labels, tenant, all_tenants, expires_in } => {
             let key = NewKey {
                 name: name.clone(),
                 role: role.map(of_name),
                 push_to: push_to.clone(),
-                watches: watch.iter().cloned().collect(),
+                watches: watch
+                    .iter()
+                    .cloned()
+                    .chain(labels.iter().map(|selector| format!("{BY_LABELS}{selector}")))
+                    .collect(),
                 tenant: tenant.clone(),
                 all_tenants: *all_tenants,
                 expires: expires_in.map(expiry).transpose()?,

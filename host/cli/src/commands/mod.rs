@@ -33,6 +33,7 @@ mod site;
 mod status;
 mod storage;
 mod submit;
+mod template;
 mod tenant;
 mod units;
 mod validate;

@@ -6,15 +6,16 @@ use std::io::Read as _;
 use std::path::Path;
 use std::process::ExitCode;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, anyhow, bail};
 use inquisitor_api_types::inquiries::{
     INPUT_PREFIX, InquiryDetails, Outcome, SubmittedInquiry, ValidationReport,
 };
+use inquisitor_api_types::templates::AppliedTemplates;
 use inquisitor_client::{Client, ClientError, JsonResponse, Request, explained};
 use inquisitor_folder::Folder;
 use inquisitor_manifest::pattern::folder_of;
 use inquisitor_manifest::spec::InputValue;
-use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Style};
+use inquisitor_manifest::{Diagnostic, Diagnostics, Severity, Style, Template};
 use inquisitor_report::{Audience, Junit, printable};
 use inquisitor_substrate::table::unfinished;
 use inquisitor_values::InquiryId;
@@ -42,6 +43,9 @@ pub(crate) async fn run(
         .move_aside(manifest.as_ref().ok())?;
     let manifest = manifest?;
     let client = connect(&remote.because(args.reason.as_ref()), settings)?;
+    if Template::parse(&manifest.text).map_err(|mistake| anyhow!("{}, {mistake}", manifest.name))?.is_some() {
+        return apply_template(global, client, &manifest, args).await;
+    }
     let files = if args.no_file { Files::new() } else { named_files(&manifest)? };
     let inputs =
         args.inputs.values()?.into_iter().map(|(name, value)| (format!("{INPUT_PREFIX}{name}"), value));
@@ -88,6 +92,35 @@ pub(crate) async fn run(
     }
     print::result(global.output, &sent.answer, || Ok(sent.id.clone()))?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Sends a manifest for many sites.
+async fn apply_template(
+    global: &Global,
+    client: Client,
+    manifest: &input::Text,
+    args: &Submit,
+) -> anyhow::Result<ExitCode> {
+    if !args.replace || args.watch || args.idempotency_key.is_some() || !args.inputs.values()?.is_empty() {
+        bail!("{} is for many sites; send it with `inquisitor apply`, without inputs", manifest.name);
+    }
+    let client = client.waiting_longer(super::period::JUDGING);
+    let query = [("dry_run", args.dry_run.to_string()), ("restart", (!args.is_apply).to_string())];
+    let answer = match client.answer(&request(&client, manifest, &["v1", "templates"], &query)?).await {
+        Ok(answer) => answer,
+        Err(error) => return refused(global, manifest, error),
+    };
+    let applied: AppliedTemplates = answer.typed()?;
+    if !applied.warnings.is_empty() {
+        print::note(&rendered(manifest, applied.warnings.clone(), print::color_stderr(global)));
+    }
+    let is_whole = super::template::tell(&applied, args.dry_run);
+    let done = applied.watches.iter().filter(|watch| watch.error.is_none()).count();
+    let verb = if args.dry_run { "would apply" } else { "applied" };
+    print::result(global.output, &answer.value, || {
+        Ok(format!("{verb} at {done} of {} sites", applied.watches.len()))
+    })?;
+    Ok(if is_whole { ExitCode::SUCCESS } else { ExitCode::from(exit::ERROR) })
 }
 
 /// Returns the result as JUnit XML. An inquiry without a finding is an error there.

@@ -54,6 +54,7 @@ fn read(args: &Verify) -> anyhow::Result<(Bundle, Auditor<'static>)> {
         .map(|path| Ok(HeldFile::new(path.display().to_string(), &whole(path)?, MAX_BUNDLE_BYTES)));
     let auditor = Auditor {
         signer: args.signer.clone(),
+        site_keys: args.site_key.clone(),
         reports: reports.collect::<anyhow::Result<_>>()?,
         certificates: certificates.transpose()?,
         may_run: &|_| true,

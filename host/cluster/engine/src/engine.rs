@@ -18,7 +18,7 @@ use crate::conclude::Concluder;
 use crate::drive::{Drive, Driver};
 use crate::error::EngineError;
 use crate::files::{FileProblem, check_files};
-use crate::periods::{PeriodWithReport, Purpose, SeriesRange, asked};
+use crate::periods::{PeriodWithReport, ProvableRange, Purpose, SeriesRange, asked};
 use crate::placement::Pool;
 use crate::series::Revisions;
 use crate::submit::{Intake, Submission, Submitted};
@@ -135,6 +135,18 @@ impl Engine {
         purpose: Purpose,
     ) -> BoxFuture<'_, Result<PeriodWithReport, EngineError>> {
         Box::pin(asked::range(&self.driver.concluder, revisions, range, purpose))
+    }
+
+    /// Like [`Self::range`], for the bundle of a range.
+    ///
+    /// # Errors
+    /// As for [`Self::range`], and also if the range has imported readings or is limited to an instrument.
+    pub fn provable_range(
+        &self,
+        revisions: Revisions,
+        range: SeriesRange,
+    ) -> BoxFuture<'_, Result<ProvableRange, EngineError>> {
+        Box::pin(asked::provable_range(&self.driver.concluder, revisions, range))
     }
 
     /// Runs an inquiry from its current state to its end, and returns it. An inquiry that is handed back or has already ended is

@@ -65,7 +65,7 @@ pub use self::engine::Engine;
 pub use self::error::EngineError;
 pub use self::files::FileProblem;
 pub use self::log::RoundsInRecords;
-pub use self::periods::{DrawnPeriod, PeriodWithReport, Purpose, SeriesRange};
+pub use self::periods::{DrawnPeriod, PeriodWithReport, ProvableRange, Purpose, SeriesRange};
 pub use self::recorded_rounds::RecordedRounds;
 pub use self::records::outcome as observed_in;
 pub use self::records::readings::{join_attempts, readings_in};

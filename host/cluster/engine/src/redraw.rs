@@ -22,6 +22,7 @@ pub use crate::basis::{EarlierPeriod, Edit, PeriodBasis, RoundsBasis};
 
 use crate::error::EngineError;
 use crate::periods::judge::{self, Judged};
+use crate::periods::narrow;
 use crate::records::{OnceRecorded, counts, observed, only_sets};
 use crate::series::VerdictReader;
 pub use crate::verdict::SeriesBasis;
@@ -223,8 +224,28 @@ pub fn period(
     earlier: &[Archive],
     basis: PeriodBasis,
 ) -> Option<Redrawn> {
+    of_span(
+        judge::question(Combined::of(plan, replaced), &(basis.from..basis.until)),
+        readings,
+        earlier,
+        basis,
+    )
+}
+
+/// Recomputes the finding of a range. `readings` begin with its lead-in.
+pub fn range(plan: &Plan, replaced: &[Replaced], readings: &Archive, basis: PeriodBasis) -> Option<Redrawn> {
+    let mut question = judge::question(Combined::of(plan, replaced), &(basis.from..basis.until));
+    narrow::to_range(&mut question, false);
+    of_span(question, readings, &[], basis)
+}
+
+fn of_span(
+    question: Combined,
+    readings: &Archive,
+    earlier: &[Archive],
+    basis: PeriodBasis,
+) -> Option<Redrawn> {
     let span = basis.from..basis.until;
-    let question = judge::question(Combined::of(plan, replaced), &span);
     let mut lead = Archive::default();
     for (period, readings) in basis.earlier.iter().zip(earlier) {
         lead.extend(judge::lead_in_of(&question.plan, &span, period.until, readings));

@@ -87,6 +87,10 @@ pub enum SavedKind {
     SealMark,
     /// A stretch of a site's calendar.
     Stretch,
+    /// See [`SavedTemplate`](crate::sites::SavedTemplate).
+    Template,
+    /// See [`TemplateState`](crate::sites::TemplateState).
+    TemplateState,
 }
 
 impl SavedKind {
@@ -102,6 +106,7 @@ impl SavedKind {
             | Self::Copied
             | Self::SealMark
             | Self::Stretch
+            | Self::TemplateState
             | Self::Seals
             | Self::Trial
             | Self::OutdatedWatch
@@ -113,7 +118,7 @@ impl SavedKind {
     }
 
     /// The kinds whose values hold passwords or tokens that the host must be able to read back.
-    pub const WITH_SECRETS: [Self; 2] = [Self::Secret, Self::Receiver];
+    pub const WITH_SECRETS: [Self; 3] = [Self::Secret, Self::Receiver, Self::Template];
 
     /// Returns the name of this kind of value, in the plural.
     pub fn name(self) -> &'static str {
@@ -148,6 +153,8 @@ impl SavedKind {
             Self::Copied => "copied positions",
             Self::SealMark => "marks of seals",
             Self::Stretch => "stretches of the calendar",
+            Self::Template => "templates",
+            Self::TemplateState => "states of templates",
             Self::AgeClock => "age clocks",
             Self::OwnKeys => "own keys",
             Self::LedgerKey => "ledger keys",

@@ -76,6 +76,15 @@ pub(crate) struct Closed {
     pub(crate) readings: String,
 }
 
+/// The content of [`RANGE`](crate::layout::RANGE).
+#[derive(Debug, Deserialize)]
+pub(crate) struct StatedRange {
+    #[serde(flatten)]
+    pub(crate) closed: Closed,
+    /// When the finding was drawn (RFC 3339).
+    pub(crate) time: String,
+}
+
 /// A person's signature on a report.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Signed {

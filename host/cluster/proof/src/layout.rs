@@ -19,6 +19,8 @@ pub(crate) const STAMP: &str = "checkpoint.tsr";
 pub(crate) const MANIFEST: &str = "manifest.yaml";
 pub(crate) const PLAN: &str = "plan.json";
 pub(crate) const FINDING: &str = "finding.json";
+/// What the signer states about the finding of a range, in the form of the ledger's entry for a period.
+pub(crate) const RANGE: &str = "range.json";
 /// The readings that the final finding of a watch has judged.
 pub(crate) const SERIES: &str = "readings/series";
 /// The signatures of the sites that took the readings of a period.

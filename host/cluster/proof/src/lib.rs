@@ -25,5 +25,5 @@ mod verify;
 
 pub use self::archive::{ArchiveError, Bundle, MAX_BUNDLE_BYTES, MAX_MEMBERS};
 pub use self::captures::BundledRound;
-pub use self::export::{CHECK_TAG, ExportError, Wanted, export, export_signed};
+pub use self::export::{CHECK_TAG, ExportError, RangeFinding, Wanted, export, export_signed};
 pub use self::verify::{Auditor, Difference, HeldFile, Outcome, Subject, Verification, verify};

@@ -34,6 +34,17 @@ impl WatchLabels {
         Self { watch, instruments }
     }
 
+    /// Returns these labels, with those of the watch's site that have other names.
+    #[must_use]
+    pub fn inheriting(&self, of_site: &Labels) -> Self {
+        let watch = Arc::new(self.watch.inheriting(of_site));
+        let of_instrument = |own: &Arc<Labels>| {
+            if Arc::ptr_eq(own, &self.watch) { watch.clone() } else { Arc::new(own.inheriting(of_site)) }
+        };
+        let instruments = self.instruments.iter().map(|(id, own)| (id.clone(), of_instrument(own))).collect();
+        Self { watch, instruments }
+    }
+
     /// Returns the labels of the watch itself.
     pub fn of_watch(&self) -> &Labels {
         &self.watch

@@ -44,6 +44,7 @@ mod files;
 mod json;
 mod key_figures;
 mod losses;
+pub mod many_watches;
 mod numbers;
 mod overview;
 mod parameters;

@@ -221,6 +221,12 @@ fn checked_watches(role: Role, watches: BTreeSet<String>) -> Result<BTreeSet<Str
     if watches.len() > MAX_WATCHES {
         return Err(AppError::invalid(format!("a role can be limited to at most {MAX_WATCHES} watches")));
     }
+    for selector in watches.iter().filter_map(|entry| entry.strip_prefix(crate::gate::BY_LABELS)) {
+        let selector = selector.parse::<inquisitor_values::LabelSelector>();
+        if selector.map_err(|error| AppError::invalid(error.to_string()))?.is_empty() {
+            return Err(AppError::invalid("`labels:` needs a selector, such as `labels:region=north`"));
+        }
+    }
     watches.into_iter().map(|id| checked_manifest_id("watches", id)).collect()
 }
 

@@ -19,6 +19,9 @@ pub struct NamedReceiver {
     /// The URL under which the user's browser reached this host when it saved the receiver. Links use this
     /// URL if the host has no external URL.
     pub origin: Option<String>,
+    /// Whether this host is a site, and has got the receiver from its centre.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_from_centre: bool,
     /// Whether no key decrypts the saved receiver. The other fields are then empty.
     #[serde(skip)]
     pub is_locked: bool,
@@ -27,7 +30,7 @@ pub struct NamedReceiver {
 impl NamedReceiver {
     /// A receiver whose settings are known.
     pub fn new(receiver: Receiver, origin: Option<String>) -> Self {
-        Self { receiver, origin, is_locked: false }
+        Self { receiver, origin, is_from_centre: false, is_locked: false }
     }
 }
 
@@ -99,7 +102,7 @@ impl Savable for NamedReceiver {
     const KIND: SavedKind = SavedKind::Receiver;
 
     fn locked() -> Option<Self> {
-        Some(Self { receiver: Receiver::default(), origin: None, is_locked: true })
+        Some(Self { is_locked: true, ..Self::new(Receiver::default(), None) })
     }
 }
 

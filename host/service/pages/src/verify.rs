@@ -68,7 +68,13 @@ pub(super) async fn submit(
 /// Classifies the uploaded files by their content as the bundle, a certificate or a report.
 fn sort(files: &[(String, Bytes)], limit: u64) -> Result<(Bundle, Auditor<'static>)> {
     let mut bundle = Err(format!("choose a bundle, and at most {MAX_FILES} files"));
-    let mut held = Auditor { signer: None, reports: Vec::new(), certificates: None, may_run: &|_| false };
+    let mut held = Auditor {
+        signer: None,
+        site_keys: Vec::new(),
+        reports: Vec::new(),
+        certificates: None,
+        may_run: &|_| false,
+    };
     let mut files = Vec::from_iter(files.iter().filter(|_| files.len() <= MAX_FILES));
     // Put PDFs last, so that a tar file is preferred to a PDF that has the same bundle attached.
     files.sort_by_key(|(_, bytes)| bytes.starts_with(b"%PDF"));

@@ -44,7 +44,7 @@ pub enum LinkError {
     NotEncrypted(Url),
 }
 
-/// A site's client of its centre. It uses the proxy in `HTTPS_PROXY`, and the same certificate authorities as the rest of the host.
+/// A site's client of its centre. It uses the same proxy and certificate authorities as the rest of the host.
 #[derive(Clone)]
 pub struct Connection {
     http: reqwest::Client,
@@ -67,6 +67,9 @@ impl Connection {
                 return Err(LinkError::NotEncrypted(membership.centre));
             }
             builder = builder.no_proxy();
+        } else if let Some(address) = inquisitor_net::http::proxy_address() {
+            let proxy = reqwest::Proxy::https(address).map_err(|error| unreachable(&error))?;
+            builder = builder.proxy(proxy.no_proxy(reqwest::NoProxy::from_env()));
         }
         Ok(Self { http: builder.build().map_err(|error| unreachable(&error))?, membership })
     }
@@ -176,7 +179,7 @@ fn unreachable(error: &reqwest::Error) -> LinkError {
     }
     LinkError::Unreachable(match cause.downcast_ref() {
         Some(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)) => {
-            "nobody whom this host trusts has signed its certificate; name the certificate authority's file in SSL_CERT_FILE"
+            "nobody whom this host trusts has signed its certificate; name the certificate authority's file in SSL_CERT_FILE or `ssl-cert-file`"
                 .to_owned()
         }
         _ => cause.to_string(),

@@ -1,5 +1,6 @@
 //! What makes a host a site: its centre, its name and its key.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -9,10 +10,12 @@ use inquisitor_values::{Digest, TenantName};
 use serde::{Deserialize, Serialize};
 use url::{Host, Url};
 
+use crate::grant::Grant;
+
 const FILE: &str = "membership.json";
 const SEED: &str = "seed";
 
-/// The text with which a computer joins, such as `https://centre.example.com/#lab/north/CODE`.
+/// The text with which a computer joins, such as `https://centre.example.com/#lab/north/CODE,tcp=10.0.0.7:502`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Invitation {
     /// The centre's address.
@@ -23,6 +26,8 @@ pub struct Invitation {
     pub name: String,
     /// The code, which works once.
     pub code: String,
+    /// What the site's watches and receivers may reach.
+    pub grants: BTreeSet<Grant>,
 }
 
 impl Invitation {
@@ -43,7 +48,8 @@ pub(crate) fn is_loopback(url: &Url) -> bool {
 
 impl fmt::Display for Invitation {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}#{}/{}/{}", self.centre, self.tenant, self.name, self.code)
+        write!(formatter, "{}#{}/{}/{}", self.centre, self.tenant, self.name, self.code)?;
+        self.grants.iter().try_for_each(|grant| write!(formatter, ",{grant}"))
     }
 }
 
@@ -55,8 +61,11 @@ impl FromStr for Invitation {
             || "copy the whole text that `inquisitor site add` or the page Sites has shown".to_owned();
         let (address, fragment) = text.trim().split_once('#').ok_or_else(advice)?;
         let centre = Url::parse(address).map_err(|_| advice())?;
-        let [tenant, name, code] = Vec::from_iter(fragment.split('/'))[..] else { return Err(advice()) };
-        Ok(Self { centre, tenant: tenant.into(), name: name.to_owned(), code: code.to_owned() })
+        let mut parts = fragment.split(',');
+        let site = parts.next().unwrap_or_default();
+        let [tenant, name, code] = Vec::from_iter(site.split('/'))[..] else { return Err(advice()) };
+        let grants = parts.map(str::parse).collect::<Result<_, _>>()?;
+        Ok(Self { centre, tenant: tenant.into(), name: name.to_owned(), code: code.to_owned(), grants })
     }
 }
 
@@ -73,6 +82,9 @@ pub struct Membership {
     pub key: String,
     /// The digest of the code with which the site has joined. A service starts with the same code each time.
     pub code: Digest,
+    /// The grants of its line that the site's policy has got. One that somebody has removed there must not come back.
+    #[serde(default)]
+    pub granted: BTreeSet<String>,
 }
 
 impl fmt::Debug for Membership {
@@ -98,14 +110,14 @@ impl Membership {
     /// # Errors
     /// If the data directory cannot be written.
     pub fn invited(data_dir: &Path, invitation: &Invitation) -> io::Result<Self> {
-        let Invitation { centre, tenant, name, code } = invitation.clone();
+        let Invitation { centre, tenant, name, code, .. } = invitation.clone();
         inquisitor_os::private::create_folder(&Self::watches(data_dir))?;
         let path = Self::folder(data_dir).join(SEED);
         if !path.exists() {
             write_whole(&path, &rand::random::<[u8; 32]>())?;
         }
         let key = Digest::of([&std::fs::read(path)?, code.as_bytes()].concat()).to_string();
-        Ok(Self { centre, tenant, name, key, code: Digest::of(code) })
+        Ok(Self { centre, tenant, name, key, code: Digest::of(code), granted: BTreeSet::new() })
     }
 
     /// Returns the membership in a data directory, or `None` if its host is no site.
@@ -150,7 +162,7 @@ mod tests {
 
     #[test]
     fn an_invitation_keeps_the_path_of_a_centre_behind_a_proxy() {
-        let text = "https://example.com/inquisitor/#lab/north/abc";
+        let text = "https://example.com/inquisitor/#lab/north/abc,tcp=10.0.0.0/24:502,files=a/b";
         assert_eq!(text.parse::<Invitation>().unwrap().to_string(), text);
         assert!("https://example.com/#lab/north".parse::<Invitation>().is_err());
     }

@@ -12,7 +12,7 @@ use inquisitor_journal::log::{Position, Positions};
 use inquisitor_journal::saved::SavedSecret;
 use inquisitor_journal::site_log::Deletion;
 use inquisitor_journal::sites::{PeerAlarms, Run, SealMark, SiteProblem};
-use inquisitor_manifest::spec::Calibration;
+use inquisitor_manifest::spec::{Calibration, Receiver};
 use inquisitor_model::alarm::Pause;
 use inquisitor_values::{Digest, InquiryId, Timestamp};
 use serde::de::DeserializeOwned;
@@ -29,6 +29,9 @@ const MAX_UNPACKED: usize = 16 << 20;
 
 /// The recent pauses of each watch, by the id of its manifest. Their times are those of the centre's clock.
 pub type Pauses = BTreeMap<String, Vec<Pause>>;
+
+/// Receivers by name.
+pub type GivenReceivers = BTreeMap<String, Receiver>;
 
 /// A computer's request to become a site. It alone is sent as plain JSON, because its sender has no key yet.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -77,6 +80,9 @@ pub struct Report {
     pub alarms: Option<PeerAlarms>,
     /// The [`fingerprint`] of the centre's alarms that the site has got.
     pub known_alarms: Option<Digest>,
+    /// The fingerprint of the centre's receivers that the site has saved.
+    #[serde(default)]
+    pub known_receivers: Option<Digest>,
     /// The site's pauses. `None` until the site knows the centre's time.
     pub pauses: Option<Pauses>,
     /// What the site has newly found out about the devices that it was asked to try.
@@ -132,6 +138,9 @@ pub struct Instructions {
     pub watches: Option<Vec<Assignment>>,
     /// The centre's recent alarms of those watches, unless the site has them.
     pub alarms: Option<PeerAlarms>,
+    /// The receivers that an administrator has given to the site, by name, unless the site has them.
+    #[serde(default)]
+    pub receivers: Option<GivenReceivers>,
     /// The pauses of those watches.
     pub pauses: Pauses,
     /// The devices that people are adding in the centre's forms.
@@ -261,9 +270,9 @@ impl Delivery {
     }
 }
 
-/// Returns a digest by which the two ends tell whether alarms have changed.
-pub fn fingerprint(alarms: &PeerAlarms) -> Digest {
-    Digest::of(serde_json::json!(alarms).to_string())
+/// Returns a digest by which the two ends tell whether a value has changed.
+pub fn fingerprint(value: &impl Serialize) -> Digest {
+    Digest::of(serde_json::json!(value).to_string())
 }
 
 /// Returns a value as compressed JSON.

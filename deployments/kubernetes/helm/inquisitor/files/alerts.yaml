@@ -590,8 +590,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The site {{ $labels.site }} does not run a watch as it is written"
-          description: The page Sites shows what the site lacks.
+          summary: "The site {{ $labels.site }} has a problem, such as a watch that does not run or does not deliver"
+          description: The page Sites shows the problem.
           runbook_url: https://github.com/wadelabs/inquisitor/blob/main/docs/operate/alerts.md#inquisitorsiterefuseswatch
       - alert: InquisitorSiteClockWrong
         expr: max by (job, namespace, tenant, site) (abs(inquisitor_site_clock_offset_seconds{job="inquisitor-measurements"})) > 60

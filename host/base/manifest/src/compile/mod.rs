@@ -137,6 +137,7 @@ impl Compiler<'_> {
             version: _,
             // The earlier stages have already converted these fields into this function's arguments.
             inputs: _,
+            sites: _,
             protocol: _,
             substrate: _,
             instruments: _,

@@ -20,6 +20,7 @@ use super::protocol::Protocol;
 use super::reports::{Analysis, Reporting};
 use super::requirements::{Derived, MAX_DERIVED, MAX_REQUIREMENTS, Requirement};
 use super::sources::{Notice, Substrate, WrittenSubstrate};
+use super::targets::Targets;
 use crate::declare::{Declared, TextRule, converted, declared, entries_of, list, list_of};
 
 /// The maximum number of tags in a manifest. The number is limited because every list of inquiries shows the
@@ -54,6 +55,11 @@ pub struct Manifest {
     #[field(value = TextRule::Name)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
+    /// The sites that each run this manifest: `all`, a list of names, or a selector such as `region=north`. `{{address}}` stands
+    /// for a site's value or label `address`.
+    #[field(default)]
+    #[serde(skip)]
+    pub sites: Targets,
     /// Your own words for the inquiry, such as `region: north`. They select it in lists, and are on its metrics.
     #[field(value = labels(), default)]
     #[serde(default, skip_serializing_if = "Labels::is_empty")]

@@ -1,4 +1,4 @@
-//! The field `targets` of an instrument and of a requirement.
+//! The field `targets` of an instrument and of a requirement, and the field `sites` of a manifest.
 
 use super::MAX_INSTRUMENTS;
 use crate::declare::{At, Declared, Shape, TextRule};

@@ -77,16 +77,21 @@ pub fn inline_targets(
     Ok(Some(inlined + &manifest[copied..]))
 }
 
-/// Returns a table as a list on one line. It has only the `used` columns, because the others may hold anything.
-fn list_of(table: &str, used: &BTreeSet<&str>, is_input: impl Fn(&str) -> bool) -> Result<String, String> {
+/// Returns a reader of a CSV table whose columns are the names of placeholders.
+pub fn table_reader(table: &str) -> csv::Reader<&[u8]> {
     // No placeholder can have one of these in its name, so the first one ends the first column.
     let separator =
         table.lines().next().and_then(|header| header.bytes().find(|byte| b",;\t".contains(byte)));
-    let mut reader = csv::ReaderBuilder::new()
+    csv::ReaderBuilder::new()
         .delimiter(separator.unwrap_or(b','))
         .trim(csv::Trim::All)
         .flexible(true)
-        .from_reader(table.as_bytes());
+        .from_reader(table.as_bytes())
+}
+
+/// Returns a table as a list on one line. It has only the `used` columns, because the others may hold anything.
+fn list_of(table: &str, used: &BTreeSet<&str>, is_input: impl Fn(&str) -> bool) -> Result<String, String> {
+    let mut reader = table_reader(table);
     let header = reader.headers().map_err(|error| error.to_string())?.clone();
     for name in used {
         match header.iter().filter(|own| own == name).count() {
@@ -132,7 +137,7 @@ fn list_of(table: &str, used: &BTreeSet<&str>, is_input: impl Fn(&str) -> bool) 
 }
 
 /// Returns a cell as YAML. A number keeps its spelling. `007` and `1E5` stay texts, because such cells are usually ids.
-fn scalar_of(cell: &str) -> String {
+pub(super) fn scalar_of(cell: &str) -> String {
     let has_leading_zero = matches!(cell.as_bytes(), [b'0', b'0'..=b'9', ..]);
     let is_decimal = cell.bytes().all(|byte| byte.is_ascii_digit() || b"-.".contains(&byte));
     match resolve(cell) {

@@ -6,9 +6,11 @@
 
 mod file;
 mod row;
+mod template;
 
-pub use self::file::inline_targets;
+pub use self::file::{inline_targets, table_reader};
 use self::row::{Copier, Mistake};
+pub use self::template::Template;
 use crate::diagnostic::{Code, Diagnostic, Diagnostics, quote};
 use crate::document::Layout;
 use crate::path::Key;
@@ -24,6 +26,7 @@ const LISTS: [Key; 2] = [Manifest::INSTRUMENTS, Manifest::REQUIREMENTS];
 
 /// Returns the tree with one entry for each target, or `None` if the targets have mistakes.
 pub(crate) fn expand(source: &Source, written: Tree, diagnostics: &mut Diagnostics) -> Option<Tree> {
+    let written = template::expand(source, written, diagnostics)?;
     let root = Document { source, tree: &written }.root()?;
     let layout = Layout::of(root);
     let Some(body) = layout.body(root).filter(|body| entries_with_targets(*body).next().is_some()) else {

@@ -4,7 +4,7 @@ use crate::diagnostic::{Code, quote};
 use crate::path::Key;
 use crate::placeholder;
 use crate::source::Span;
-use crate::spec::{Instrument, Requirement};
+use crate::spec::{Instrument, Manifest, Requirement};
 use crate::tree::{At, NodeId, Piece, Scalar, Style, Tree};
 use crate::yaml::{BYTES_OF_NODE, OBJECT};
 
@@ -83,6 +83,35 @@ impl Copier {
         }
         self.charge(OBJECT)?;
         Some(self.tree.add_map(entry.whole_span(), &fields))
+    }
+
+    /// Copies the body of a template for the site whose values are `cells`. The copy has the id `id`.
+    pub(super) fn body(&mut self, body: At<'_>, cells: At<'_>, site: &str, id: &str) -> Option<NodeId> {
+        let mut columns = Vec::from_iter(cells.entries().map(At::key_text));
+        columns.sort_unstable();
+        let row = Row { columns: &columns, cells };
+        let mut fields = Vec::new();
+        for field in body.entries() {
+            let key = field.key_text();
+            let is_same_name = key == Manifest::NAME.name()
+                && field.written().is_some_and(|name| placeholder::find(name).is_empty());
+            let text = if key == Manifest::SITES.name() {
+                fields.push(self.key(cells, Manifest::SITE));
+                site.to_owned()
+            } else if key == Manifest::ID.name() {
+                fields.extend(field.key_node());
+                id.to_owned()
+            } else if is_same_name {
+                fields.extend(field.key_node());
+                format!("{} at {site}", field.written()?)
+            } else {
+                fields.extend(field.key_node());
+                fields.push(self.value(field, row)?);
+                continue;
+            };
+            fields.push(self.tree.add_scalar(field.source(), field.span(), &text, Style::Text));
+        }
+        Some(self.tree.add_map(body.whole_span(), &fields))
     }
 
     fn key(&mut self, entry: At<'_>, key: Key) -> NodeId {

@@ -9,6 +9,7 @@ mod transport;
 mod unpacker;
 
 pub use self::error_response::{describe_error, error_text, retry_after};
+pub use self::proxy::{proxy_address, set_proxy};
 pub use self::redact::{HostRange, unpacked};
 pub use self::response::StreamedResponse;
 pub use self::send::{Connection, Timeouts, send};

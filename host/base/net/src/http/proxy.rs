@@ -1,7 +1,7 @@
-//! Sends the host's own HTTPS requests through the proxy that `HTTPS_PROXY` names. Instruments never use it.
+//! Sends the host's own HTTPS requests through its proxy. Instruments never use it.
 
 use std::net::SocketAddr;
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use http::Uri;
@@ -13,7 +13,52 @@ use crate::grants::ProxyUse;
 use crate::http_link::{HttpError, Way};
 use crate::lookup::{LookupError, resolve};
 
-static PROXIES: LazyLock<Matcher> = LazyLock::new(Matcher::from_env);
+/// The variables that name the proxy, in the order in which they count.
+const VARIABLES: [&str; 4] = ["HTTPS_PROXY", "https_proxy", "ALL_PROXY", "all_proxy"];
+
+static ADDRESS: OnceLock<String> = OnceLock::new();
+static PROXIES: OnceLock<Matcher> = OnceLock::new();
+
+/// Sets the proxy of this process, before its first request. Without an `address`, the environment names it.
+///
+/// # Errors
+/// If the address does not parse. Requests would otherwise go past the proxy without a word. The message does not repeat
+/// the address, which may have a password.
+pub fn set_proxy(address: Option<&str>) -> Result<(), String> {
+    let variable =
+        |name: &'static str| Some((name, std::env::var(name).ok().filter(|text| !text.is_empty())?));
+    let given = address.filter(|text| !text.is_empty()).map(|text| ("https-proxy", text.to_owned()));
+    let Some((name, address)) = given.or_else(|| VARIABLES.into_iter().find_map(variable)) else {
+        return Ok(());
+    };
+    let exceptions = ["NO_PROXY", "no_proxy"].into_iter().find_map(variable).unwrap_or_default().1;
+    let matcher = matcher(&address, &exceptions).ok_or_else(|| {
+        format!(
+            "the proxy's address ({name}) cannot be read; write it as `http://HOST:PORT` or `http://USER:PASSWORD@HOST:PORT`, and \
+             write a `/`, `?`, `#`, `@` or space in the password as `%2F`, `%3F`, `%23`, `%40` or `%20`"
+        )
+    })?;
+    // A host that starts again within its process keeps its proxy.
+    let _ = PROXIES.set(matcher);
+    let _ = ADDRESS.set(address);
+    Ok(())
+}
+
+/// Returns the address that [`set_proxy`] has found.
+pub fn proxy_address() -> Option<&'static str> {
+    ADDRESS.get().map(String::as_str)
+}
+
+fn matcher(address: &str, exceptions: &str) -> Option<Matcher> {
+    let uri = address.parse::<Uri>().ok()?;
+    // A raw `/` or `?` in a password ends the authority, so that the user would be taken for the host.
+    let is_whole = !address.contains(['?', '#']) && matches!(uri.path(), "" | "/");
+    let after_host = uri.authority()?.as_str().rsplit_once(uri.host()?)?.1;
+    if !is_whole || (!after_host.is_empty() && uri.port().is_none()) {
+        return None;
+    }
+    Matcher::builder().https(address).no(exceptions).build_strict().ok()
+}
 
 /// Finds the way to the server of `uri`, whose host and port are given.
 pub(super) async fn find_way(
@@ -23,7 +68,7 @@ pub(super) async fn find_way(
     timeout: Duration,
 ) -> Result<Way, HttpError> {
     let may_use_proxy = gate.grants().proxy != ProxyUse::Never && uri.scheme_str() == Some("https");
-    let proxy = if may_use_proxy { PROXIES.intercept(uri) } else { None };
+    let proxy = if may_use_proxy { PROXIES.get_or_init(Matcher::from_env).intercept(uri) } else { None };
     let resolved = resolve(host, port, timeout).await;
     choose_way(gate, proxy, (host, port), resolved)
 }
@@ -80,6 +125,27 @@ mod tests {
     fn the_proxy_resolves_only_a_name_that_is_granted_as_such() {
         assert_eq!(way(ProxyUse::ByName, None), "tunnel to chat.test:443");
         assert!(way(ProxyUse::ByAddress, None).contains("must allow `chat.test:443` by name"));
+    }
+
+    #[test]
+    fn an_address_that_does_not_parse_is_no_proxy() {
+        for address in [
+            "http://proxy.test:3128",
+            "proxy.test:3128",
+            "http://ada:p%2Fw@proxy.test:3128/",
+            "http://[fd00::1]:80",
+        ] {
+            assert!(matcher(address, "").is_some(), "{address}");
+        }
+        for address in [
+            "http://ada:p/w@proxy.test:3128",
+            "http://ada:1#w@proxy.test",
+            "http://proxy.test:31x",
+            "htp://proxy.test",
+            "a b",
+        ] {
+            assert!(matcher(address, "").is_none(), "{address}");
+        }
     }
 
     #[test]

@@ -128,6 +128,8 @@ pub(super) fn effective(
         substrate_dir: either(&args.substrate_dir, &settings.substrate_dir),
         join: either(&args.join, &settings.join),
         max_backlog_size: either(&args.max_backlog_size, &settings.max_backlog_size),
+        https_proxy: either(&args.https_proxy, &settings.https_proxy),
+        ssl_cert_file: either(&args.ssl_cert_file, &settings.ssl_cert_file),
         raft_node_id: either(&args.raft_node_id, &settings.raft_node_id)
             .or_else(|| pod_name.clone())
             .or_else(|| Some(surroundings.machine.clone())),

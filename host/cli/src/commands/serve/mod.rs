@@ -131,7 +131,7 @@ pub(crate) async fn run(global: &Global, settings: &Settings, args: &Serve) -> a
                 demo.allow_receiver(&parts.conductor).await?;
             }
             if let Some(site) = &site {
-                server.site = Some(site.config().await?);
+                server.site = Some(site.config(&parts.conductor).await?);
             }
             anyhow::Ok(parts)
         };

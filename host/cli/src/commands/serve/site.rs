@@ -5,8 +5,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use inquisitor_app::config::SiteConfig;
+use inquisitor_conductor::Conductor;
+use inquisitor_journal::{Applied, Command, Journal as _};
+use inquisitor_policy::DEFAULT_TENANT;
 use inquisitor_site::{Connection, Invitation, Membership};
-use inquisitor_values::Digest;
+use inquisitor_values::{Digest, Timestamp};
 
 use crate::quantity::Period;
 use crate::settings::Settings;
@@ -50,9 +53,9 @@ impl SiteSettings {
     }
 
     /// Joins the centre if the code is new. The data directory must be open, so that no other process uses it.
-    pub(super) async fn config(&self) -> anyhow::Result<SiteConfig> {
+    pub(super) async fn config(&self, conductor: &Conductor) -> anyhow::Result<SiteConfig> {
         let data_dir = &self.data_dir;
-        let membership = match (load(data_dir)?, &self.invitation) {
+        let mut membership = match (load(data_dir)?, &self.invitation) {
             (kept, None) => {
                 kept.context("the site's membership is gone; get a new line with `inquisitor site add`")?
             }
@@ -75,9 +78,38 @@ impl SiteSettings {
             }
             (_, Some(invitation)) => join(data_dir, invitation).await?,
         };
+        if let Some(invitation) = &self.invitation
+            && grant(conductor, invitation, &mut membership).await?
+        {
+            membership.save(data_dir)?;
+        }
         tracing::info!(site = membership.name, centre = %membership.centre, "this host is a site");
         Ok(SiteConfig { membership, max_backlog_bytes: self.max_backlog_bytes })
     }
+}
+
+/// Adds the line's new grants to the site's policy. Returns whether it has any.
+async fn grant(
+    conductor: &Conductor,
+    invitation: &Invitation,
+    membership: &mut Membership,
+) -> anyhow::Result<bool> {
+    let new =
+        Vec::from_iter(invitation.grants.iter().filter(|grant| membership.granted.insert(grant.to_string())));
+    if new.is_empty() {
+        return Ok(false);
+    }
+    let mut tenant =
+        conductor.registry().tenant(DEFAULT_TENANT).cloned().context("there is no default tenant")?;
+    for grant in new {
+        grant.add_to(&mut tenant.policy);
+        tracing::info!(%grant, "the line that joins this site grants access");
+    }
+    let update = Command::UpdateTenant { tenant: Box::new(tenant), at: Timestamp::now() };
+    if let Applied::Refused(refusal) = conductor.propose(update).await? {
+        bail!("the grants of --join cannot be saved: {refusal}");
+    }
+    Ok(true)
 }
 
 fn load(data_dir: &Path) -> anyhow::Result<Option<Membership>> {

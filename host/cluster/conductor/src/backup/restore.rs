@@ -25,8 +25,10 @@ use crate::log::RaftLog;
 use crate::raft::{LogId, Member, Membership, StoredMembership};
 use crate::state::head::{CLUSTER, MEMBERSHIP, REHEARSAL, read_format};
 use crate::state::keys::text_key;
+use crate::state::list::unfinished_row;
 use crate::state::locked::{LockedSecret, locked};
-use crate::state::rows::View;
+use crate::state::read;
+use crate::state::rows::{ReadRows as _, View};
 use crate::state::store::StateStore;
 use crate::state::table::Table;
 use crate::storage::blobs::Blobs;
@@ -54,7 +56,7 @@ pub enum RestorePurpose {
     Recovery,
     /// The restored host runs no inquiry and sends no notice.
     Rehearsal,
-    /// Only a backup without unfinished inquiries and without receivers is restored.
+    /// Only a backup that would reach no device and tell nobody is restored.
     Unstated,
 }
 
@@ -89,15 +91,30 @@ pub fn restore_for(
     restored
 }
 
+/// Returns whether an unfinished inquiry would reach a device or tell somebody. The watch of a site reaches no device, because
+/// the site dials its centre.
+fn has_acting_inquiry(store: &StateStore) -> Result<bool> {
+    for (_, row) in View::new(store)?.starting_with(Table::Unfinished, &[], usize::MAX)? {
+        let plan = read::plan(store, &unfinished_row(&row)?.inquiry)?;
+        let only_waits = plan.is_some_and(|plan| {
+            plan.site.is_some()
+                && plan.receivers().is_empty()
+                && plan.notify.is_empty()
+                && plan.reporting.destinations.is_empty()
+        });
+        if !only_waits {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 fn write<R: Read>(
     purpose: RestorePurpose,
     mut reading: Reading<'_, R>,
     dir: &Path,
     layout: &Layout,
 ) -> Result<Restored> {
-    if purpose == RestorePurpose::Unstated && reading.manifest.unfinished > 0 {
-        return Err(ConductorError::PurposeUnstated);
-    }
     let receivers = text_key(&[SavedKind::Receiver.name()]);
     let mut has_receivers = false;
     let identity = Identity::draw(&reading.manifest.member);
@@ -121,6 +138,9 @@ fn write<R: Read>(
         rows.put(Table::Meta, MEMBERSHIP, &encode(&membership(&identity, applied))?)?;
         Ok(applied)
     })?;
+    if purpose == RestorePurpose::Unstated && has_acting_inquiry(&store)? {
+        return Err(ConductorError::PurposeUnstated);
+    }
     identity.write(store.file())?;
     let format = read_format(&View::new(&store)?)?;
     let encrypted = locked(&store)?;

@@ -414,7 +414,7 @@ pub(crate) fn running(store: &StateStore, watch: &WatchId, limit: usize) -> Resu
     newest.iter().map(|(_, made)| Ok(decode::<MadeRow>("an unfinished inquiry", made)?.inquiry)).collect()
 }
 
-fn unfinished_row(row: &[u8]) -> Result<UnfinishedRow> {
+pub(crate) fn unfinished_row(row: &[u8]) -> Result<UnfinishedRow> {
     decode("an unfinished inquiry", row)
 }
 

@@ -3,8 +3,9 @@
 use std::ops::Range;
 
 use inquisitor_decision::lead_in;
-use inquisitor_journal::Status;
 use inquisitor_journal::lineage::Chunks;
+use inquisitor_journal::{BASIS, Status};
+use inquisitor_manifest::spec::{ArtifactFormat, ArtifactKind};
 use inquisitor_model::finding::Remark;
 use inquisitor_model::format::time;
 use inquisitor_model::reading::CLOCK_TOLERANCE;
@@ -85,8 +86,66 @@ pub(crate) async fn range(
     range: SeriesRange,
     purpose: Purpose,
 ) -> Result<PeriodWithReport, EngineError> {
-    let SeriesRange { name, times, instrument } = range;
     let id = revisions.newest.id.clone();
+    let extent = Extent::Range {
+        instrument: range.instrument.clone(),
+        is_chart: purpose == Purpose::Chart,
+        is_proof: false,
+        needs_estimates: purpose == Purpose::Finding,
+        has_all_charts: matches!(purpose, Purpose::Report { has_all_charts: true, .. }),
+    };
+    answer(concluder, &id, drawing_of(concluder, revisions, range, extent).await?, purpose).await
+}
+
+/// A range with everything from which [`redraw::range`](crate::redraw::range) computes its finding again.
+pub struct ProvableRange {
+    /// The finding and the readings.
+    pub drawn: DrawnPeriod,
+    /// The PDF report and the basis, each with its name.
+    pub artifacts: Vec<(String, Vec<u8>)>,
+}
+
+pub(crate) async fn provable_range(
+    concluder: &Concluder,
+    revisions: Revisions,
+    range: SeriesRange,
+) -> Result<ProvableRange, EngineError> {
+    let refusal = |message: String| Err(EngineError::Range { message });
+    if range.instrument.is_some() {
+        return refusal("a proof covers all instruments of a watch; leave out the instrument".to_owned());
+    }
+    let id = revisions.newest.id.clone();
+    let began = revisions.at(Timestamp::MIN).submitted;
+    let extent = Extent::Range {
+        instrument: None,
+        is_chart: false,
+        is_proof: true,
+        needs_estimates: true,
+        has_all_charts: false,
+    };
+    let drawing = drawing_of(concluder, revisions, range, extent).await?;
+    if drawing.span.from < began {
+        return refusal(format!(
+            "imported readings have no proof; let the range begin after {}",
+            time(began)
+        ));
+    }
+    let (rendered, mut reports) = mpsc::channel(2);
+    let pdf = inquisitor_report::file_name(ArtifactKind::ComplianceReport, ArtifactFormat::Pdf);
+    let drawn =
+        Box::pin(draw(concluder, &id, drawing, move |name| name == BASIS || name == pdf, rendered)).await?;
+    let mut artifacts = Vec::new();
+    reports.recv_many(&mut artifacts, 2).await;
+    Ok(ProvableRange { drawn, artifacts })
+}
+
+async fn drawing_of(
+    concluder: &Concluder,
+    revisions: Revisions,
+    range: SeriesRange,
+    extent: Extent,
+) -> Result<Drawing, EngineError> {
+    let SeriesRange { name, times, instrument } = range;
     let ended = revisions.end().unwrap_or_else(|| concluder.clock.now());
     let until = times.end.min(ended);
     let lead = revisions.iter().map(|one| lead_in(&one.plan)).max().unwrap_or(TimeSpan::ZERO);
@@ -105,19 +164,7 @@ pub(crate) async fn range(
     let is_cut =
         ![Timestamp::MIN, from].contains(&times.start) || ![Timestamp::MAX, until].contains(&times.end);
     let remark = if is_cut { Some(Remark::RangePartlyCovered { from, until }) } else { None };
-    let extent = Extent::Range {
-        instrument,
-        is_chart: purpose == Purpose::Chart,
-        needs_estimates: purpose == Purpose::Finding,
-        has_all_charts: matches!(purpose, Purpose::Report { has_all_charts: true, .. }),
-    };
-    answer(
-        concluder,
-        &id,
-        Drawing { span: Span { name, from, until, revisions }, reader, extent, reaches_now, remark },
-        purpose,
-    )
-    .await
+    Ok(Drawing { span: Span { name, from, until, revisions }, reader, extent, reaches_now, remark })
 }
 
 async fn answer(

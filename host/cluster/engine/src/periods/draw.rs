@@ -53,8 +53,14 @@ pub(super) enum Extent {
     /// late, or come from a clock that is far ahead.
     Period { open: Range<Timestamp> },
     /// The reader provides the readings of the span and of its lead-in (the readings just before it). For a
-    /// chart the losses of rounds are skipped, because reading them is slow.
-    Range { instrument: Option<String>, is_chart: bool, needs_estimates: bool, has_all_charts: bool },
+    /// chart the losses of rounds are skipped, because reading them is slow. A proof needs all readings at once.
+    Range {
+        instrument: Option<String>,
+        is_chart: bool,
+        is_proof: bool,
+        needs_estimates: bool,
+        has_all_charts: bool,
+    },
 }
 
 impl Extent {
@@ -114,7 +120,9 @@ pub(super) async fn draw(
     };
     let max_at_once = max_at_once(concluder, matches!(extent, Extent::Range { needs_estimates: true, .. }));
     let mut division = None;
-    if matches!(extent, Extent::Range { instrument: None, .. }) && reader.at_most(&wanted) > max_at_once {
+    if matches!(extent, Extent::Range { instrument: None, is_proof: false, .. })
+        && reader.at_most(&wanted) > max_at_once
+    {
         // The division must hold whichever sensors turn out to have imports.
         let finest = if span.from < began {
             Division::of(&with_import(&inquiry.plan.instruments.keys().map(InstrumentId::as_str).collect()))
@@ -184,8 +192,7 @@ pub(super) async fn draw(
         }
     };
     let edits = remarks::edits(journal, &span, &question.plan);
-    // The finding of an arbitrary range is not in the ledger and has no bundle, so it gets no checkpoint and
-    // no signer.
+    // The finding of an arbitrary range is not in the ledger, so it gets no checkpoint and no signer.
     let checkpoint = journal.checkpoint().await?;
     let signer = journal.verifier_key().filter(|_| open.is_some());
     let checkpoint = open.is_some().then_some(checkpoint);

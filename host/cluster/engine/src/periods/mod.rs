@@ -19,9 +19,9 @@ mod draw;
 pub(crate) mod judge;
 mod keeper;
 mod load;
-mod narrow;
+pub(crate) mod narrow;
 mod remarks;
 
-pub use self::asked::{PeriodWithReport, Purpose, SeriesRange};
+pub use self::asked::{PeriodWithReport, ProvableRange, Purpose, SeriesRange};
 pub use self::draw::DrawnPeriod;
 pub(crate) use self::keeper::Keeper;

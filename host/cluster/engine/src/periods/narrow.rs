@@ -9,7 +9,7 @@ use inquisitor_report::AlarmLog;
 
 use super::census::Census;
 
-pub(super) fn to_range(question: &mut Combined, has_all_charts: bool) {
+pub(crate) fn to_range(question: &mut Combined, has_all_charts: bool) {
     let plan = &mut question.plan;
     let kind = ArtifactKind::ComplianceReport;
     let mut own = plan

@@ -3,15 +3,18 @@
 mod alarms;
 mod computers;
 mod seals;
+mod templates;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use inquisitor_values::{Digest, TimeSpan, Timestamp};
+use inquisitor_values::labels::SITE_LABEL;
+use inquisitor_values::{Digest, Labels, TimeSpan, Timestamp};
 use serde::{Deserialize, Serialize};
 
 pub use self::alarms::{PeerAlarm, PeerAlarms};
 pub use self::computers::{Computer, Computers, Copied, MAX_RUNS, Run, Twin};
 pub use self::seals::{SealMark, Seals, SiteSeals};
+pub use self::templates::{SavedTemplate, TemplateState};
 use crate::log::Position;
 use crate::saved::{Savable, SavedKind};
 
@@ -24,9 +27,37 @@ pub struct Site {
     pub wait: TimeSpan,
     /// Nothing waits for readings from before this time, at which the site was added or a person gave them up.
     pub waits_from: Timestamp,
+    /// The labels by which templates, roles and reports select the site and its watches.
+    #[serde(default)]
+    pub labels: Labels,
+    /// The values for the placeholders of templates.
+    #[serde(default)]
+    pub values: BTreeMap<String, String>,
+    /// The names of the centre's receivers that the site gets.
+    #[serde(default)]
+    pub receivers: BTreeSet<String>,
 }
 
 impl Site {
+    /// Returns a site that nobody has joined yet.
+    pub fn new(wait: TimeSpan, now: Timestamp) -> Self {
+        Self {
+            key: None,
+            wait,
+            waits_from: now,
+            labels: Labels::default(),
+            values: BTreeMap::new(),
+            receivers: BTreeSet::new(),
+        }
+    }
+
+    /// Returns the site's labels, with its name as the label `site`.
+    pub fn labels_with_name(&self, name: &str) -> Labels {
+        let mut labels = self.labels.clone();
+        labels.0.insert(SITE_LABEL.to_owned(), name.to_owned());
+        labels
+    }
+
     /// Returns the time up to which readings have arrived, or are no longer waited for. They are `complete` up to that time.
     pub fn settled_until(&self, complete: Option<Timestamp>, now: Timestamp) -> Timestamp {
         complete.unwrap_or(Timestamp::MIN).max(self.waits_from).max(now - self.wait).min(now)

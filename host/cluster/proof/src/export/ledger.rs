@@ -9,11 +9,11 @@ use inquisitor_journal::lineage::Period;
 use inquisitor_journal::sign_off::SignOff;
 use inquisitor_ledger::{Entry, SignedCheckpoint, TlogProof};
 use inquisitor_model::reading::CLOCK_TOLERANCE;
-use inquisitor_values::{InquiryId, Timestamp};
+use inquisitor_values::InquiryId;
 
 use super::error::{ExportError, Result};
 use super::members::Members;
-use crate::entries::{Artifact, Said, time};
+use crate::entries::{Artifact, Said, parse_time, time};
 use crate::layout::{self, Attempt};
 use crate::timestamp::{self, Authority};
 
@@ -163,20 +163,24 @@ impl<'a> Ledger<'a> {
         self.add_rounds(members, id, later).await
     }
 
-    /// Adds the ledger entries that may hold digests of readings taken at or after `since`. Only entries with
-    /// an index below `before` are considered.
+    /// Adds the ledger entries that may hold digests of the readings of a period or a range. A period ends with its `closing`
+    /// entry, and a range with the last entry that concerns it.
     pub(super) async fn add_commitments(
         &self,
         members: &mut Members,
         id: &InquiryId,
-        since: Timestamp,
-        mut before: u64,
+        period: &Period,
+        closing: Option<&Found>,
     ) -> Result<()> {
+        let mut before = closing.map_or(self.size(), |closing| closing.entry.index);
+        let mut has_begun = closing.is_some();
         while let Some(found) = self.last(id, "rounds-recorded", before).await?
-            && time(&found.entry) >= since - CLOCK_TOLERANCE
+            && time(&found.entry) >= period.from - CLOCK_TOLERANCE
         {
             before = found.entry.index;
-            if matches!(found.said, Said::RoundsRecorded { committed: Some(_), .. }) {
+            let Said::RoundsRecorded { committed: Some(committed), .. } = &found.said else { continue };
+            has_begun |= committed.commitments.iter().any(|(first, ..)| parse_time(first) < period.until);
+            if has_begun {
                 self.add(members, found).await?;
             }
         }

@@ -4,6 +4,7 @@
 mod error;
 mod ledger;
 mod members;
+mod range;
 mod shared_files;
 mod signed;
 
@@ -33,6 +34,7 @@ pub use self::error::ExportError;
 use self::error::Result;
 use self::ledger::{Found, Ledger};
 use self::members::Members;
+pub use self::range::RangeFinding;
 pub use self::shared_files::CHECK_TAG;
 use self::shared_files::shared_files;
 pub use self::signed::export_signed;
@@ -50,8 +52,10 @@ const BEHIND_LOGIN: &str =
 pub struct Wanted<'a> {
     /// Id of the inquiry.
     pub id: &'a InquiryId,
-    /// If set, export this closed period of the inquiry.
+    /// If set, export this closed period of the inquiry, or this range.
     pub period: Option<&'a Period>,
+    /// The finding, if `period` is a range.
+    pub range: Option<&'a RangeFinding>,
     /// Whether to output the inquiry's first PDF report with its signatures and with the bundle attached, instead of
     /// a plain tar file.
     pub as_pdf: bool,
@@ -110,15 +114,20 @@ async fn tar(
     withheld: &BTreeSet<String>,
     output: Box<dyn Write + Send>,
 ) -> Result<Option<Vec<u8>>> {
-    let Wanted { id, period, with_host_files, with_whole_answers, plugins, authority, as_pdf } = wanted;
+    let Wanted { id, period, range, with_host_files, with_whole_answers, plugins, authority, as_pdf } =
+        wanted;
     // The signatures are read first, so that the checkpoint covers their entries.
     let mut sign_offs = conductor.sign_offs(id).await?;
     let ledger = Ledger::new(conductor)?;
-    let closing = match period {
-        None => ledger.conclusion(id).await?,
-        Some(period) => ledger.closing(period).await?,
+    let finding = match (range, period) {
+        (Some(range), _) => Origin::Range(range),
+        (None, Some(period)) => Origin::Entry(Box::new(ledger.closing(period).await?)),
+        (None, None) => Origin::Entry(Box::new(ledger.conclusion(id).await?)),
     };
-    let closed = time(&closing.entry);
+    let closed = match &finding {
+        Origin::Entry(closing) => time(&closing.entry),
+        Origin::Range(range) => range.period.until,
+    };
     let id = period.map_or(id, |period| &period.inquiry);
     let mut export = Export {
         conductor,
@@ -133,8 +142,18 @@ async fn tar(
     };
 
     ledger.begin(&mut export.members, authority).await?;
-    let mut inquiries = BTreeSet::from([id.to_owned(), InquiryId::new(&closing.entry.inquiry)]);
-    for Edit { predecessor, .. } in export.finding(&closing, period).await? {
+    let mut inquiries = BTreeSet::from([id.to_owned()]);
+    let (edits, closing) = match finding {
+        Origin::Entry(closing) => {
+            inquiries.insert(InquiryId::new(&closing.entry.inquiry));
+            (export.finding(&closing, period).await?, Some(*closing))
+        }
+        Origin::Range(range) => {
+            export.pdf.clone_from(&range.pdf);
+            (range.add_to(&mut export.members).await?, None)
+        }
+    };
+    for Edit { predecessor, .. } in edits {
         inquiries.insert(predecessor.clone());
         ledger.add_steps(&mut export.members, &predecessor, BTreeSet::new()).await?;
         // Skip a plan that retention has removed. The verifier then reports the missing plan.
@@ -146,17 +165,28 @@ async fn tar(
     if let Some(period) = period {
         export.seals(period).await?;
         for id in inquiries {
-            ledger.add_commitments(&mut export.members, &id, period.from, closing.entry.index).await?;
+            ledger.add_commitments(&mut export.members, &id, period, closing.as_ref()).await?;
         }
     }
-    sign_offs.retain(|one| closing.artifacts().iter().any(|report| report.digest == one.report.digest));
+    sign_offs.retain(|one| {
+        closing.iter().flat_map(Found::artifacts).any(|report| report.digest == one.report.digest)
+    });
     ledger.add_sign_offs(&mut export.members, &sign_offs).await?;
     if as_pdf && let Some(pdf) = export.pdf.take() {
         export.pdf = Some(signed::copy(&mut export.members, pdf, &plan.name, sign_offs).await?);
     }
-    ledger.add(&mut export.members, closing).await?;
+    if let Some(closing) = closing {
+        ledger.add(&mut export.members, closing).await?;
+    }
     ledger.add_steps(&mut export.members, id, attempts).await?;
     export.members.finish(&conductor.signer()).await.map(|()| export.pdf)
+}
+
+/// Where the finding of a bundle comes from.
+enum Origin<'a> {
+    /// It is stored, and this ledger entry has its digest.
+    Entry(Box<Found>),
+    Range(&'a RangeFinding),
 }
 
 struct Export<'a> {

@@ -18,6 +18,8 @@ const MAX_DIFFERENCES: usize = 20;
 pub(super) type Result<T> = std::result::Result<T, Difference>;
 
 pub(super) struct Audit {
+    /// The auditor's keys of sites, until the seals have been checked against them.
+    pub(super) site_keys: Vec<inquisitor_ledger::VerifierKey>,
     bundle: Bundle,
     /// The paths of the members that a check has requested so far.
     used: BTreeSet<String>,
@@ -28,7 +30,13 @@ pub(super) struct Audit {
 
 impl Audit {
     pub(super) fn new(bundle: Bundle) -> Self {
-        Self { bundle, used: BTreeSet::new(), masked: BTreeSet::new(), found: Verification::default() }
+        Self {
+            site_keys: Vec::new(),
+            bundle,
+            used: BTreeSet::new(),
+            masked: BTreeSet::new(),
+            found: Verification::default(),
+        }
     }
 
     pub(super) fn members(&self) -> impl Iterator<Item = (&String, &Bytes)> {

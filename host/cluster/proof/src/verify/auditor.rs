@@ -13,6 +13,8 @@ use crate::timestamp::Certificates;
 pub struct Auditor<'a> {
     /// The key that must have signed the bundle. If `None`, the keys in the bundle are used.
     pub signer: Option<VerifierKey>,
+    /// The keys of the sites that must have signed the readings. If empty, the keys in the bundle are used.
+    pub site_keys: Vec<VerifierKey>,
     /// The files that the auditor wants to verify as reports of the finding, or as its calibration certificates.
     pub reports: Vec<HeldFile>,
     /// The certificates of the time-stamping authority that must have stamped the checkpoint.

@@ -9,8 +9,8 @@ use inquisitor_values::{InquiryId, Timestamp};
 use super::audit::{Audit, Result, unreadable};
 use super::signatures::without_witnesses;
 use super::verification::Difference;
-use crate::entries::{Committed, Concluded, Recorded, Said, Submitted, parse_time, time};
-use crate::layout::{self, Attempt, CHECKPOINT};
+use crate::entries::{Committed, Concluded, Recorded, Said, StatedRange, Submitted, parse_time, time};
+use crate::layout::{self, Attempt, CHECKPOINT, RANGE};
 
 /// The content of a ledger entry, and the path of the member that contains it.
 pub(super) struct Stated<T> {
@@ -32,6 +32,8 @@ pub(super) struct Entries {
     pub(super) time: String,
     /// For the finding of a period: the period's name, the digest of its readings, and its time range.
     pub(super) period: Option<(String, String, Range<Timestamp>)>,
+    /// Whether `period` is a range. Then only the signer's list of members vouches for `concluded`.
+    pub(super) is_range: bool,
     pub(super) attempts: BTreeMap<Attempt, Stated<Recorded>>,
     /// The commitments to readings, by inquiry and batch number. Each has the time of its entry.
     pub(super) committed: BTreeMap<(String, u64), Stated<(Timestamp, Committed)>>,
@@ -55,9 +57,16 @@ pub(super) fn check(audit: &mut Audit, mut entries: Vec<Proved>) -> Result<Entri
     let is_finding =
         |entry: &Proved| matches!(entry.said.1, Said::InquiryConcluded(_) | Said::PeriodClosed(_));
     let lacks = |what: &str| Difference::new("ledger/", format!("it has no entry of {what}"));
-    let Stated { said: (entry, said), member } =
-        entries.swap_remove(entries.iter().position(is_finding).ok_or_else(|| lacks("a finding"))?);
-    let closer = entry.inquiry.clone();
+    let is_range = audit.has(RANGE);
+    let (closer, recorded, said, member) = if is_range {
+        let StatedRange { closed, time } =
+            serde_json::from_slice(&audit.member(RANGE)?).map_err(|error| unreadable(RANGE, error))?;
+        (closed.judged_by.clone(), time, Said::PeriodClosed(closed), RANGE.to_owned())
+    } else {
+        let Stated { said: (entry, said), member } =
+            entries.swap_remove(entries.iter().position(is_finding).ok_or_else(|| lacks("a finding"))?);
+        (entry.inquiry, entry.time, said, member)
+    };
     let mut committed = BTreeMap::new();
     let (inquiry, concluded, period) = match said {
         Said::PeriodClosed(closed) => (
@@ -65,7 +74,7 @@ pub(super) fn check(audit: &mut Audit, mut entries: Vec<Proved>) -> Result<Entri
             closed.concluded,
             Some((closed.period, closed.readings, parse_time(&closed.from)..parse_time(&closed.until))),
         ),
-        Said::InquiryConcluded(concluded) => (entry.inquiry, concluded, None),
+        Said::InquiryConcluded(concluded) => (closer.clone(), concluded, None),
         _ => return Err(lacks("a finding")),
     };
     let concluded = Stated { said: concluded, member };
@@ -114,8 +123,9 @@ pub(super) fn check(audit: &mut Audit, mut entries: Vec<Proved>) -> Result<Entri
         began,
         earlier,
         concluded,
-        time: entry.time,
+        time: recorded,
         period,
+        is_range,
         attempts,
         committed,
     })

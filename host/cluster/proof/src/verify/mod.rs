@@ -50,6 +50,12 @@ pub fn verify<'a>(
         let carrier = bundle.carrier.clone();
         let mut audit = Audit::new(bundle);
         let checked = check(&mut audit, carrier.as_ref(), auditor, runtime).await;
+        if checked.is_ok() && !audit.site_keys.is_empty() {
+            audit.found.gaps.push(
+                "The signatures of sites. Only the bundle of a period or a range has them, together with its readings."
+                    .to_owned(),
+            );
+        }
         audit.finish(checked)
     })
 }
@@ -66,6 +72,7 @@ async fn check(
         "That the signer shows everybody this ledger. Only a checkpoint that was kept elsewhere shows that."
             .to_owned(),
     ]);
+    audit.site_keys.clone_from(&auditor.site_keys);
     let Some(signed) = signatures::check(audit, auditor)? else { return Ok(()) };
     let (sign_offs, entries) = sign_offs::split(ledger::read(audit, &signed)?);
     if let Some(report) = sign_offs::only_report(audit, &sign_offs)? {
@@ -92,6 +99,12 @@ async fn check(
         counted(audit.members().filter(|(path, _)| !audit.masked.contains(*path)).count() as u64, "file"),
         signed.origin(),
     ));
+    if entries.is_range {
+        audit.found.not_proved.push(
+            "That this finding and its report existed before the export. The ledger has no entry for the finding of a range."
+                .to_owned(),
+        );
+    }
     let recorded = Recorded::read(audit, &entries)?;
     let certificates = reports::check(audit, &entries.concluded.said.artifacts, carrier, &auditor.reports);
     let unchecked = "What the reports, the logs, README.txt and the sentences of finding.json say. They are the signer's words, so compare them with the lines above.";

@@ -54,7 +54,9 @@ pub(super) async fn draw(
         describe::setup(&mut audit.found, &earlier.plan, "before an edit, ");
         inputs::tell(&mut audit.found, &earlier.plan, Files::default());
     }
-    let strays = ranges(&own.filtered(|time| !span.contains(&time)).into_observed());
+    // The readings of a range begin with its lead-in.
+    let is_range = entries.is_range;
+    let strays = ranges(&own.filtered(|time| !is_range && !span.contains(&time)).into_observed());
     let strays = strays
         .iter()
         .map(|values| format!("{values} came with times outside the period, and was not judged"));
@@ -68,7 +70,12 @@ pub(super) async fn draw(
         let within = |archive: &Archive| archive.filtered(|time| (basis.from..basis.until).contains(&time));
         let judged = within(&own);
         let replayed = across_swaps(within(&redraw::archive(&plan, steps.finals)), &judged, &plan, &replaced);
-        (judged, replayed, redraw::period(&plan, &replaced, &own, &earlier, basis))
+        let finding = if is_range {
+            redraw::range(&plan, &replaced, &own, basis)
+        } else {
+            redraw::period(&plan, &replaced, &own, &earlier, basis)
+        };
+        (judged, replayed, finding)
     })
     .await?;
     commitments::check(audit, entries, span, judged, replayed).await?;

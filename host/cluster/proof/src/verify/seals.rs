@@ -15,10 +15,11 @@ use crate::layout::SEALS;
 /// A window without a matching seal is no difference. The site may have been replaced in it, or the period may have
 /// closed before its last readings arrived.
 pub(super) async fn check(audit: &mut Audit, plan: &Plan, judged: Archive) -> Result<()> {
+    let given = Vec::from_iter(std::mem::take(&mut audit.site_keys).iter().map(ToString::to_string));
     let mut seals: Vec<SiteSeals> = Vec::new();
     if audit.has(SEALS) {
         seals = serde_json::from_slice(&audit.member(SEALS)?).map_err(|error| unreadable(SEALS, error))?;
-    } else if plan.site.is_none() {
+    } else if plan.site.is_none() && given.is_empty() {
         return Ok(());
     }
     let watch = plan.manifest_id.clone();
@@ -29,13 +30,24 @@ pub(super) async fn check(audit: &mut Audit, plan: &Plan, judged: Archive) -> Re
     })
     .await?;
     for ((site, key), readings) in signed {
-        audit.found.proved.push(format!(
-            "The site {site} has signed {} with the key {key}, which `inquisitor ledger key` prints there.",
-            counted(readings, "reading")
-        ));
+        let signed =
+            format!("The site {site} has signed {} with the key {key}", counted(readings, "reading"));
+        if given.is_empty() {
+            audit.found.proved.push(format!("{signed}, which `inquisitor ledger key` prints there."));
+        } else if given.contains(&key) {
+            audit.found.proved.push(format!("{signed}, which you gave."));
+        } else {
+            audit.differs(
+                SEALS,
+                format!(
+                    "the key {key} has signed readings as the site {site}, and you did not give that key"
+                ),
+            );
+        }
     }
     if let Some(first) = unsigned.keys().next() {
-        audit.found.not_proved.push(format!(
+        let list = if given.is_empty() { &mut audit.found.not_proved } else { &mut audit.found.gaps };
+        list.push(format!(
             "Which site took {}, for which no signature fits. The first are in the quarter of an hour from {}.",
             counted(unsigned.values().map(BTreeSet::len).sum::<usize>(), "reading"),
             rfc3339(*first)

@@ -186,6 +186,23 @@ pub enum Verdict {
     Falsified,
 }
 
+impl Verdict {
+    /// Returns a number that is the higher, the more the verdict needs a person.
+    pub fn severity(self) -> u8 {
+        match self {
+            Self::Measured => 0,
+            Self::Verified => 1,
+            Self::Inconclusive => 2,
+            Self::Falsified => 3,
+        }
+    }
+
+    /// Returns whether a question was answered with no, or not at all.
+    pub fn is_exception(self) -> bool {
+        matches!(self, Self::Inconclusive | Self::Falsified)
+    }
+}
+
 /// Displays the same word as the JSON form, such as `VERIFIED`. The ledger stores this text, so it must not
 /// change.
 impl std::fmt::Display for Verdict {

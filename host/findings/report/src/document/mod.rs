@@ -112,7 +112,7 @@ pub(crate) struct Table {
 }
 
 /// Maps a verdict to the decision that is shown in the same colour.
-fn tone(verdict: Verdict) -> Option<Decision> {
+pub(crate) fn tone(verdict: Verdict) -> Option<Decision> {
     match verdict {
         Verdict::Verified => Some(Decision::Conforms),
         Verdict::Inconclusive => Some(Decision::Undecided),

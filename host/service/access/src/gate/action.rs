@@ -187,6 +187,7 @@ impl Action {
                 | CheckRecord
                 | ReceiverRead
                 | ReceiverTest
+                | SiteRead
                 | LedgerRead
         )
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use inquisitor_conductor::{InquiryFilter, Registry};
 use inquisitor_policy::{Access, KeyRecord, Role, Tenant};
-use inquisitor_values::{TenantName, Timestamp, WatchId};
+use inquisitor_values::{LabelSelector, TenantName, Timestamp, WatchId};
 
 use super::action::Action;
 use crate::error::{AppError, Result};
@@ -13,6 +13,9 @@ use crate::error::{AppError, Result};
 /// The maximum length in bytes of a resource name or a reason in a recorded access decision. Longer text is
 /// truncated.
 const MAX_TEXT: usize = 512;
+
+/// An entry of a role's watches that begins with this has a selector of labels in place of an id.
+pub const BY_LABELS: &str = "labels:";
 
 /// The sender of a request: the holder of a valid key, or any client if the host requires no key.
 #[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
@@ -25,9 +28,12 @@ pub struct Principal {
     pub tenant: Option<TenantName>,
     /// If the key may only push rows to one manifest of its tenant, the id of that manifest.
     pub push_to: Option<String>,
-    /// The ids of the manifests to which the role is limited. If empty, the role holds for the whole tenant.
+    /// The manifests to which the role is limited, by id or [by labels](BY_LABELS). If empty, the role holds for the whole tenant.
     #[serde(default)]
     pub watches: BTreeSet<String>,
+    /// The ids of the manifests that those labels selected when the request began.
+    #[serde(default)]
+    pub selected: BTreeSet<String>,
     /// What the sender has shown to be admitted.
     #[serde(default)]
     pub credential: Credential,
@@ -77,6 +83,7 @@ impl Principal {
             tenant: None,
             push_to: None,
             watches: BTreeSet::new(),
+            selected: BTreeSet::new(),
             credential: Credential::Key,
             reason: None,
             request: request.to_owned(),
@@ -113,18 +120,25 @@ impl Principal {
         !self.watches.is_empty()
     }
 
+    /// Returns the selectors by which the role is limited.
+    pub fn selectors(&self) -> Vec<LabelSelector> {
+        let parsed = self.watches.iter().filter_map(|entry| entry.strip_prefix(BY_LABELS)?.parse().ok());
+        parsed.filter(|selector: &LabelSelector| !selector.is_empty()).collect()
+    }
+
+    /// Returns the ids to which lists are limited. It is empty only if the role holds for the whole tenant.
+    pub fn manifests(&self) -> BTreeSet<String> {
+        &self.watches | &self.selected
+    }
+
     /// Returns a filter that passes the inquiries that this principal can see.
     pub fn filter(&self) -> InquiryFilter {
-        InquiryFilter {
-            tenant: self.tenant.clone(),
-            manifests: self.watches.clone(),
-            ..InquiryFilter::default()
-        }
+        InquiryFilter { tenant: self.tenant.clone(), manifests: self.manifests(), ..InquiryFilter::default() }
     }
 
     /// Returns a text that is the same only for principals that see the same inquiries. It serves as the key of caches.
     pub fn view(&self) -> String {
-        format!("{:?} {:?}", self.tenant, self.watches)
+        format!("{:?} {:?}", self.tenant, self.manifests())
     }
 
     /// Returns the only tenant that this principal can see, or `None` if it can see all tenants.
@@ -154,7 +168,7 @@ impl Principal {
 
     /// Returns whether the role holds for the manifest with this id, if that belongs to the principal's tenant.
     pub fn has_watch(&self, manifest_id: &str) -> bool {
-        !self.is_limited() || self.watches.contains(manifest_id)
+        !self.is_limited() || self.watches.contains(manifest_id) || self.selected.contains(manifest_id)
     }
 
     /// Returns the tenant with this name. If the principal cannot see the tenant, the error is the same as

@@ -72,7 +72,10 @@ impl FromStr for RoleMap {
 fn entry(text: &str) -> Result<(String, Grant), String> {
     let malformed =
         || format!("`{text}` is not GROUP=ROLE, GROUP=ROLE@TENANT or GROUP=ROLE@TENANT/WATCH+WATCH");
-    let (group, grant) = text.rsplit_once('=').ok_or_else(malformed)?;
+    // Both the name of a group and a selector of labels may have a `=`.
+    let before_labels = text.find(crate::gate::BY_LABELS).unwrap_or(text.len());
+    let (group, _) = text[..before_labels].rsplit_once('=').ok_or_else(malformed)?;
+    let grant = &text[group.len() + 1..];
     let (role, place) = grant.split_once('@').map_or((grant, None), |(role, place)| (role, Some(place)));
     let Some(role) = Role::named(role) else {
         return Err(format!("`{role}` is no role; there are {}", Role::ALL.map(Role::as_str).join(", ")));

@@ -21,10 +21,13 @@ pub mod procedures;
 pub mod receivers;
 pub mod sampling;
 pub mod sign_offs;
+pub mod site_changes;
+mod site_settings;
 pub mod sites;
 pub mod storage;
 mod submit;
 mod succession;
+pub mod templates;
 mod validate;
 
 pub use authorize::{admit_addresses, admit_bytes};

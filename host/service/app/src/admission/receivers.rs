@@ -98,6 +98,13 @@ async fn check_unused(app: &App, tenant: &TenantName, name: &str) -> Result<()> 
     if app.config.site.is_some() {
         return Ok(());
     }
+    let sites = app.conductor.all_saved::<inquisitor_journal::sites::Site>(Some(tenant))?;
+    if let Some(site) = sites.iter().find(|site| site.value.receivers.contains(name)) {
+        return Err(AppError::conflict(format!(
+            "`{name}` was given to the site `{}`; take it back with `inquisitor site set` first",
+            site.name
+        )));
+    }
     let Some(watches) = receivers::users(app, tenant).await?.remove(name) else { return Ok(()) };
     Err(AppError::conflict(format!(
         "`{name}` is told of the alarms of `{}`; choose another receiver there first",

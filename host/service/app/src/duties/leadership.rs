@@ -56,6 +56,7 @@ async fn lead(app: Arc<App>, mut upgrades: Upgrades) {
             () = app.conductor.follow_executors(app.execution.engine.pool().as_ref()), if leading => {}
             () = app.execution.workers.lead(), if leading => {}
             () = super::declared::plugins::follow(&app), if leading => {}
+            () = super::templates::follow(&app), if leading => {}
             () = upgrades.follow(&app), if leading => {}
             () = send_notices(&app), if leading => {}
         }

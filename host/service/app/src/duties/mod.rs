@@ -12,6 +12,7 @@ mod readiness;
 mod retention;
 mod runner;
 mod site;
+mod templates;
 mod upgrades;
 
 pub use self::runner::{CLOSING, Duties, member_notices};

@@ -182,7 +182,7 @@ impl Gauges {
                 "Receivers that did not accept the last notice of an alarm; 0 on members that do not lead.",
             )?,
             backlog: add
-                .gauge("inquisitor_backlog_readings", "Readings that this host has yet to forward; 0 unless it is a site.")?,
+                .gauge("inquisitor_backlog_readings", "Readings that this host has yet to send; 0 unless it is a site.")?,
             store_lost: add.gauges(
                 "inquisitor_store_lost",
                 "Stored items that are damaged and were not repaired, by kind: blob or page.",

@@ -73,7 +73,7 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
 async fn filter_of(app: &App, principal: &Principal, inquiry: Option<&str>) -> Result<AlarmFilter> {
     let mut filter = AlarmFilter {
         tenant: principal.tenant.clone(),
-        manifests: principal.watches.clone(),
+        manifests: principal.manifests(),
         inquiry: None,
         all: false,
     };

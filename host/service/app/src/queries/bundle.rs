@@ -1,4 +1,4 @@
-//! Writes the bundle of an inquiry or a period to a temporary file, so that any error is known before the
+//! Writes the bundle of an inquiry, a period or a range to a temporary file, so that any error is known before the
 //! response begins.
 
 use std::fs::File;
@@ -11,11 +11,11 @@ use inquisitor_net::Guarded;
 use inquisitor_net::http::ProxyUse;
 use inquisitor_policy::Bounds;
 use inquisitor_proof::timestamp::Authority;
-use inquisitor_proof::{ArchiveError, ExportError, Wanted};
-use inquisitor_values::InquiryId;
+use inquisitor_proof::{ArchiveError, ExportError, RangeFinding, Wanted};
+use inquisitor_values::{InquiryId, Timestamp};
 
-use super::{inquiries, periods};
-use crate::state::App;
+use super::{inquiries, periods, range};
+use crate::state::{App, off_thread};
 
 /// The memory in MiB that an export reserves. An export holds only one file of the archive in memory at a
 /// time.
@@ -36,8 +36,15 @@ pub async fn export(
     if with_whole_answers {
         require_whole_answers(app, principal).await?;
     }
+    let mut of_range = None;
     let period = match period {
         None => None,
+        Some(name) if range::is_range(name) => {
+            let (revisions, range) = range::find(app, id, name).await?;
+            let drawn = app.execution.engine.provable_range(revisions, range).await?;
+            let finding = off_thread(move || RangeFinding::new(drawn, Timestamp::now())).await?;
+            Some(of_range.insert(finding.map_err(export_error)?).period.clone())
+        }
         Some(name) => {
             Some(periods::closed(app, id, name).await?.ok_or_else(|| periods::not_closed(id, name))?)
         }
@@ -49,6 +56,7 @@ pub async fn export(
     let wanted = Wanted {
         id,
         period: period.as_ref(),
+        range: of_range.as_ref(),
         as_pdf,
         with_host_files,
         with_whole_answers,

@@ -1,13 +1,27 @@
 //! Selects watches and alarms by their labels. The caller checks access.
 
+use std::sync::Arc;
+
 use inquisitor_access::error::{AppError, Result};
+use inquisitor_conductor::Summary;
 use inquisitor_journal::LineageStore as _;
 use inquisitor_journal::lineage::StoredAlarm;
+use inquisitor_journal::sites::Site;
 use inquisitor_model::subject::Instruments as _;
-use inquisitor_values::{InquiryId, LabelSelector};
+use inquisitor_model::watch_labels::WatchLabels;
+use inquisitor_values::{LabelSelector, TenantName};
 
 use super::plan;
-use crate::state::App;
+use crate::state::{App, PlanFacts};
+
+/// Returns the labels of a watch, with the present labels of its site.
+pub(crate) fn of(app: &App, tenant: &TenantName, planned: &PlanFacts) -> Result<Arc<WatchLabels>> {
+    let site = planned.site.as_ref().map(|name| app.conductor.saved::<Site>(tenant, name)).transpose()?;
+    Ok(match site.flatten().filter(|site| !site.labels.is_empty()) {
+        Some(site) => Arc::new(planned.labels.inheriting(&site.labels)),
+        None => planned.labels.clone(),
+    })
+}
 
 /// Reads the selector of a request.
 pub fn selector(text: &str) -> Result<LabelSelector> {
@@ -15,8 +29,12 @@ pub fn selector(text: &str) -> Result<LabelSelector> {
 }
 
 /// Returns whether the selector selects an inquiry, which it does if it selects one of its instruments.
-pub(super) async fn selects_inquiry(app: &App, selector: &LabelSelector, id: &InquiryId) -> Result<bool> {
-    Ok(selector.is_empty() || plan::facts(app, id).await?.labels.has_selected(selector))
+pub(super) async fn selects_inquiry(app: &App, selector: &LabelSelector, inquiry: &Summary) -> Result<bool> {
+    if selector.is_empty() {
+        return Ok(true);
+    }
+    let planned = plan::facts(app, &inquiry.id).await?;
+    Ok(of(app, &inquiry.tenant, &planned)?.has_selected(selector))
 }
 
 /// Keeps the alarms whose subjects the selector selects.
@@ -47,5 +65,5 @@ pub(super) async fn selects_alarm(app: &App, selector: &LabelSelector, stored: &
             planned = then;
         }
     }
-    Ok(selector.selects(planned.labels.of_subject(subject)))
+    Ok(selector.selects(of(app, &stored.tenant, &planned)?.of_subject(subject)))
 }

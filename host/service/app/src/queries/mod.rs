@@ -33,6 +33,7 @@ mod present_values;
 pub mod procedures;
 pub mod pushes;
 pub mod range;
+pub mod range_report;
 pub mod readings;
 pub mod receivers;
 mod recent;

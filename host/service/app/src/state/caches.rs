@@ -51,6 +51,8 @@ pub(crate) struct SiteIndex {
     pub(crate) ledger_size: u64,
     /// By the name of the site.
     pub(crate) watches: HashMap<String, Arc<[Summary]>>,
+    /// The manifest id and the labels of every watch of the tenant, with or without a site.
+    pub(crate) labels: Vec<(String, inquisitor_values::Labels)>,
 }
 
 /// What lists need from plans, by the id of their inquiry.

@@ -111,7 +111,7 @@ async fn matters(
     let (open, closed) =
         unsettled.split_at(unsettled.partition_point(|stored| stored.alarm.closing.is_none()));
     let mut matters = Vec::from_iter(full_disk(app, frame));
-    matters.extend(sites::matters(app, principal, frame, board)?);
+    matters.extend(sites::matters(app, principal, board).await?);
     matters.extend(receivers::failing(app, principal)?.into_iter().map(|one| Matter {
         badge: Badge::new("bad", "Not told"),
         title: one.receiver,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use inquisitor_access::gate::BY_LABELS;
 use inquisitor_conductor::Summary;
 use inquisitor_policy::Role;
 use inquisitor_server::problem::{HttpError, Result};
@@ -51,12 +52,18 @@ impl Offered {
         if self.0.is_empty() {
             None
         } else {
-            Some(Group::folded("Only these watches", self.0.iter().map(field)))
+            let labels = Field::new(
+                "labels",
+                "And all with these labels",
+                "Such as region=north. A watch also has the labels of its site",
+            );
+            Some(Group::folded("Only these watches", self.0.iter().map(field).chain([labels])))
         }
     }
 }
 
-/// Returns the ticked watches. One that has ended since the form was opened still counts.
+/// Returns the ticked watches, and the typed labels. One that has ended since the form was opened still counts.
 pub(super) fn ticked(form: &Form) -> BTreeSet<String> {
-    form.names().filter_map(|name| name.strip_prefix("watch.")).map(str::to_owned).collect()
+    let ticked = form.names().filter_map(|name| name.strip_prefix("watch.")).map(str::to_owned);
+    ticked.chain(form.filled("labels").map(|selector| format!("{BY_LABELS}{selector}"))).collect()
 }

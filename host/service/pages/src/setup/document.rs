@@ -64,7 +64,7 @@ impl Document {
             || !requirements.iter().all(is_own)
             || instruments.iter().any(|instrument| instrument.get("targets").is_some())
             || document.sensors().count() != instruments.len()
-            || ["substrate", "protocol"].iter().any(|shared| document.0.get(shared).is_some())
+            || ["substrate", "protocol", "sites"].iter().any(|shared| document.0.get(shared).is_some())
         {
             return Err(NotEditable::SharedParts);
         }

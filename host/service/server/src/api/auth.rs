@@ -11,7 +11,7 @@ use inquisitor_access::error::AppError;
 use inquisitor_access::gate::{NO_GOOD_KEY, Principal, SESSION_COOKIE};
 use inquisitor_access::people::single_sign_on;
 use inquisitor_app::App;
-use inquisitor_app::queries::inquiries;
+use inquisitor_app::queries::{inquiries, sites};
 use inquisitor_values::InquiryId;
 
 use super::extract::Path;
@@ -47,6 +47,7 @@ pub async fn pass(app: &App, cookies: Cookies, mut request: Request, next: Next)
     let credentials = sent_credentials(&request, cookies);
     let id = RequestId::of(request.extensions());
     let (principal, _slot) = single_sign_on::enter(&app.gate, credentials, id).await?;
+    let principal = Box::pin(sites::with_selected_watches(app, principal)).await?;
     let principal = with_reason(principal, request.headers())?;
     if let Some(connection) = request.extensions().get::<Arc<OpenConnection>>() {
         connection.has_good_key();

@@ -75,7 +75,7 @@ async fn of_inquiry(
     get, path = "/v1/inquiries/{id}/periods/{period}/bundle", tag = "monitoring",
     params(
         ("id" = String, Path, description = "Id of the inquiry, or of its manifest."),
-        ("period" = String, Path, description = "Name of a closed period.", example = "2026-03-29"),
+        ("period" = String, Path, description = "Name of a closed period, or a range: `FROM..UNTIL`.", example = "2026-03-29"),
         BundleQuery,
     ),
     responses(

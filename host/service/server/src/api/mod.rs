@@ -31,6 +31,7 @@ mod periods;
 mod plugins;
 mod problems;
 mod raft;
+mod range_report;
 mod readings;
 pub mod receive;
 mod receivers;
@@ -41,6 +42,7 @@ mod signatures;
 mod signed;
 mod sites;
 mod storage;
+mod templates;
 mod tenants;
 
 use std::io::Write as _;
@@ -98,6 +100,8 @@ fn guarded() -> OpenApiRouter<Arc<App>> {
         .merge(layouts::routes())
         .merge(receivers::routes())
         .merge(sites::routes())
+        .merge(templates::routes())
+        .merge(range_report::routes())
         .merge(imports::routes())
         .merge(failures::routes())
         .merge(periods::routes())

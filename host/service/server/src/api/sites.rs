@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use http::StatusCode;
 use inquisitor_api_types::problem::Problem;
-use inquisitor_api_types::sites::{NewSite, SiteInvitation, Sites};
+use inquisitor_api_types::sites::{NewSite, SiteChange, SiteInvitation, Sites};
+use inquisitor_api_types::templates::AppliedTemplates;
 use inquisitor_app::App;
-use inquisitor_app::admission::sites as admission;
+use inquisitor_app::admission::site_changes as admission;
 use inquisitor_app::queries::sites;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -20,7 +21,7 @@ use crate::problem::Result;
 pub(super) fn routes() -> OpenApiRouter<Arc<App>> {
     OpenApiRouter::new()
         .routes(routes!(list_sites, add_site))
-        .routes(routes!(remove_site))
+        .routes(routes!(change_site, remove_site))
         .routes(routes!(revoke_key))
         .routes(routes!(give_up))
 }
@@ -58,6 +59,29 @@ async fn add_site(
 ) -> Result<(StatusCode, axum::Json<SiteInvitation>)> {
     let tenant = app.gate.tenant_of(&principal, query.tenant.as_deref())?;
     Ok((StatusCode::CREATED, axum::Json(admission::invite(&app, &principal, &tenant, new).await?)))
+}
+
+/// Change a site's labels, values, receivers or wait.
+///
+/// The site then gets the watches of the templates that select it.
+#[utoipa::path(
+    patch, path = "/v1/sites/{name}", tag = "monitoring", request_body = SiteChange,
+    params(("name" = String, Path, description = "Name of the site."), TenantQuery),
+    responses(
+        (status = 200, description = "The site is changed. A template may still have failed.", body = AppliedTemplates),
+        (status = 413, description = "The body is too large.", body = Problem, content_type = "application/problem+json"),
+        (status = 415, description = "The body is not JSON.", body = Problem, content_type = "application/problem+json"),
+        OfSomething,
+    )
+)]
+async fn change_site(
+    Caller(app, principal): Caller,
+    Path(name): Path<String>,
+    Query(query): Query<TenantQuery>,
+    Json(change): Json<SiteChange>,
+) -> Result<axum::Json<AppliedTemplates>> {
+    let tenant = app.gate.tenant_of(&principal, query.tenant.as_deref())?;
+    Ok(axum::Json(admission::change(&app, &principal, &tenant, &name, change).await?))
 }
 
 /// Remove a site.

@@ -195,7 +195,7 @@ impl SiteLog {
                         &self.conductor,
                         Command::discard(SavedKind::Stretch, default_tenant_name(), &stretch_name(number)),
                     )
-                    .await?
+                    .await?;
                 }
             }
             self.clock.unsaved.remove(&number);

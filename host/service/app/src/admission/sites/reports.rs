@@ -79,7 +79,11 @@ pub async fn report(app: &App, link: &Link, mut report: Report) -> Result<Instru
     }
     let alarms = alarms::recent(app, &running).await?;
     let alarms = if report.known_alarms == Some(fingerprint(&alarms)) { None } else { Some(alarms) };
+    let receivers = assignments::receivers(app, tenant, &link.site)?;
+    let receivers =
+        if report.known_receivers == Some(fingerprint(&receivers)) { None } else { Some(receivers) };
     Ok(Instructions {
+        receivers,
         time: Timestamp::now(),
         nonce: report.nonce,
         holdings,

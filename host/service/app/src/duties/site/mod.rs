@@ -6,6 +6,7 @@
 
 mod deliver;
 mod devices;
+mod receivers;
 mod report;
 mod shared;
 mod troubles;

@@ -7,7 +7,7 @@ use inquisitor_access::error::{AppError, Result};
 use inquisitor_conductor::Summary;
 use inquisitor_journal::Command;
 use inquisitor_journal::saved::SavedSecret;
-use inquisitor_journal::sites::{MAX_RUNS, PeerAlarms};
+use inquisitor_journal::sites::{MAX_RUNS, PeerAlarms, SiteProblem};
 use inquisitor_policy::default_tenant_name;
 use inquisitor_site::protocol::{Instructions, Report, fingerprint};
 use inquisitor_site::{Connection, LinkError};
@@ -16,8 +16,8 @@ use tokio::time::Instant;
 
 use super::devices::Devices;
 use super::shared::{Shared, note_failure};
-use super::troubles;
 use super::watches::{self, Watches};
+use super::{receivers, troubles};
 use crate::admission::sites::pauses;
 use crate::queries::sites::alarms;
 use crate::queries::watches::is_watching;
@@ -33,6 +33,8 @@ pub(super) async fn follow(app: &Arc<App>, connection: &Connection, shared: &Sha
         devices: Devices::default(),
         told: None,
         known: None,
+        known_receivers: None,
+        receiver_problems: Vec::new(),
         is_known: false,
         is_brief: false,
     };
@@ -69,6 +71,10 @@ struct Reporter<'a> {
     told: Option<Digest>,
     /// The fingerprint of the centre's alarms that the site has.
     known: Option<Digest>,
+    /// The fingerprint of the centre's receivers, if the site has saved them all.
+    known_receivers: Option<Digest>,
+    /// Why it has not.
+    receiver_problems: Vec<SiteProblem>,
     /// Whether the centre has taken the last report, so that it knows this run.
     is_known: bool,
     /// Whether the next report leaves out what is large, because something on the way has refused the last one.
@@ -150,11 +156,13 @@ impl Reporter<'_> {
             revisions: self.watches.revisions(),
             receivers: watches::receivers(app)?,
             known_alarms: self.known.clone(),
+            known_receivers: self.known_receivers.clone(),
             ..Report::default()
         };
         drop(log);
         report.problems = troubles::list(app, self.shared).await;
         report.problems.extend(self.watches.problems(app));
+        report.problems.extend(self.receiver_problems.clone());
         if let Some(correction) = correction {
             let of_running = backlog.unsent.iter().filter(|(watch, _)| self.watches.has(watch));
             let first_unsent = of_running.filter_map(|(_, unsent)| Some(unsent.as_ref()?.arrival.0)).min();
@@ -184,6 +192,11 @@ impl Reporter<'_> {
             if known.is_none_or(|known| known != *secret && known.text == secret.text) {
                 app.gate.propose(Command::save(tenant, name, secret)).await?;
             }
+        }
+        if let Some(given) = instructions.receivers {
+            let known = fingerprint(&given);
+            self.receiver_problems = receivers::keep(app, given).await?;
+            self.known_receivers = if self.receiver_problems.is_empty() { Some(known) } else { None };
         }
         if let Some(assignments) = instructions.watches {
             self.watches.assign(app, assignments).await.map_err(|error| AppError::internal(&error))?;

@@ -81,7 +81,7 @@ async fn read(app: &App, principal: &Principal, search: &Search, order: Order, p
     let mut running = Vec::new();
     for inquiry in all {
         if search.has_watch(&inquiry.manifest_id)
-            && labels::selects_inquiry(app, &search.labels, &inquiry.id).await?
+            && labels::selects_inquiry(app, &search.labels, &inquiry).await?
         {
             running.push(inquiry);
         }
@@ -93,7 +93,8 @@ async fn read(app: &App, principal: &Principal, search: &Search, order: Order, p
     let listed = begun.len();
     for (latest, inquiry) in of_all(app, &begun).await?.into_iter().zip(begun) {
         let planned = if inquiry.continuous { plan::facts(app, &inquiry.id).await? } else { Arc::default() };
-        let is_selected = |subject: &str| search.labels.selects(planned.labels.of_subject(subject));
+        let labels = labels::of(app, &inquiry.tenant, &planned)?;
+        let is_selected = |subject: &str| search.labels.selects(labels.of_subject(subject));
         for (instrument, due) in &planned.calibrations_due {
             if *due < Timestamp::now() + CALIBRATION_NOTICE && is_selected(instrument) {
                 board.calibrations.push((inquiry.clone(), instrument.to_string(), *due));

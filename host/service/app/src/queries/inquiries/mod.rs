@@ -148,13 +148,13 @@ pub async fn list(app: &App, principal: &Principal, query: ListQuery) -> Result<
         verdict: query.verdict,
         inputs: query.inputs,
         any_input: query.any_input,
-        manifests: principal.watches.clone(),
+        manifests: principal.manifests(),
     };
     let selector = labels::selector(query.labels.as_deref().unwrap_or_default())?;
     let page = app.conductor.inquiries(&filter, before, limit).await?;
     let mut items = Vec::new();
     for inquiry in page.items {
-        if labels::selects_inquiry(app, &selector, &inquiry.id).await? {
+        if labels::selects_inquiry(app, &selector, &inquiry).await? {
             items.push(view::summary(inquiry));
         }
     }

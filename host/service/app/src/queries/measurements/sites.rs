@@ -15,7 +15,7 @@ const GAUGES: [(&str, &str, Value); 5] = [
     }),
     (
         "inquisitor_site_backlog_readings",
-        "Readings that a site had yet to forward at its last report.",
+        "Readings that a site had yet to send at its last report.",
         |site| Some(site.report.as_ref()?.backlog_readings as f64),
     ),
     (
@@ -23,9 +23,11 @@ const GAUGES: [(&str, &str, Value); 5] = [
         "Seconds by which a site's clock is ahead of this host's.",
         |site| Some(site.report.as_ref()?.clock_offset_seconds),
     ),
-    ("inquisitor_site_problems", "Watches that a site does not run as they are written.", |site| {
-        Some(site.report.as_ref()?.problems.len() as f64)
-    }),
+    (
+        "inquisitor_site_problems",
+        "Problems of a site, such as a watch that does not run or does not deliver.",
+        |site| site.report.as_ref().map(|_| site.problems().count() as f64),
+    ),
 ];
 const INFO: Family = Family { name: "inquisitor_site_info", help: "Always 1; the release of a site." };
 const WATCH_INFO: Family =

@@ -7,8 +7,11 @@ use inquisitor_access::gate::policy::saved_secrets_of;
 use inquisitor_conductor::Summary;
 use inquisitor_journal::AttemptStore as _;
 use inquisitor_journal::saved::SavedSecret;
+use inquisitor_journal::sites::Site;
 use inquisitor_manifest::plan::Plan;
-use inquisitor_site::protocol::{AssignedPlugin, Assignment};
+use inquisitor_manifest::spec::ReceiverKind;
+use inquisitor_notices::NamedReceiver;
+use inquisitor_site::protocol::{AssignedPlugin, Assignment, GivenReceivers};
 use inquisitor_values::{Digest, TenantName};
 use serde_json::{Value, json};
 
@@ -79,6 +82,17 @@ pub(crate) fn secrets(
     let mut all = app.conductor.all_saved::<SavedSecret>(Some(tenant))?;
     all.retain(|one| one.value.site.as_deref() == Some(site) && is_named(&one.name));
     Ok(all.into_iter().map(|one| (one.name, one.value)).collect())
+}
+
+/// Returns the receivers that an administrator has given to a site.
+pub(crate) fn receivers(app: &App, tenant: &TenantName, site: &Site) -> Result<GivenReceivers> {
+    let mut given = GivenReceivers::new();
+    for name in &site.receivers {
+        let named = app.conductor.saved::<NamedReceiver>(tenant, name)?;
+        let usable = named.filter(|named| !named.is_locked && named.receiver.kind != ReceiverKind::Heartbeat);
+        given.extend(usable.map(|named| (name.clone(), named.receiver)));
+    }
+    Ok(given)
 }
 
 /// Returns whether one of these watches uses the plugin with this digest.

@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use inquisitor_access::error::{AppError, Result};
+use inquisitor_access::gate::Principal;
 use inquisitor_conductor::Summary;
 use inquisitor_journal::sites::{Copied, SealMark};
 use inquisitor_site::protocol::{Holding, Holdings};
 use inquisitor_values::{InquiryId, TenantName};
 
-use crate::queries::inquiries;
 use crate::queries::plan::facts;
 use crate::queries::watches::is_watching;
+use crate::queries::{inquiries, labels};
 use crate::state::{App, SiteIndex};
 
 /// The running inquiries that name one site, newest first.
@@ -43,6 +44,19 @@ pub(crate) async fn watches_of(app: &App, tenant: &TenantName, site: &str) -> Re
     Ok(SiteWatches(index(app, tenant).await?.watches.get(site).cloned().unwrap_or_default()))
 }
 
+/// Gives a principal whose role is limited to some labels the running watches that have them. The labels of a single
+/// instrument do not count, because the role holds for whole watches.
+pub async fn with_selected_watches(app: &App, mut principal: Principal) -> Result<Principal> {
+    let selectors = principal.selectors();
+    if let Some(tenant) = principal.sees().filter(|_| !selectors.is_empty()) {
+        let index = index(app, tenant).await?;
+        let selected =
+            index.labels.iter().filter(|(_, labels)| selectors.iter().any(|one| one.selects(labels)));
+        principal.selected = selected.map(|(id, _)| id.clone()).collect();
+    }
+    Ok(principal)
+}
+
 /// Each request of each site needs this, so it is made again only after the ledger has grown.
 async fn index(app: &App, tenant: &TenantName) -> Result<Arc<SiteIndex>> {
     let ledger_size = app.conductor.ledger_checkpoint()?.size;
@@ -56,13 +70,17 @@ async fn index(app: &App, tenant: &TenantName) -> Result<Arc<SiteIndex>> {
         return Err(AppError::unavailable("the tenant has too many running inquiries to list", 60));
     }
     let mut watches: BTreeMap<String, Vec<Summary>> = BTreeMap::new();
+    let mut labels = Vec::new();
     for watch in running.into_iter().filter(|one| one.continuous) {
-        if let Some(site) = site_of(app, &watch.id).await? {
+        let planned = facts(app, &watch.id).await?;
+        labels.push((watch.manifest_id.clone(), labels::of(app, tenant, &planned)?.of_watch().clone()));
+        if let Some(site) = planned.site.clone() {
             watches.entry(site).or_default().push(watch);
         }
     }
     let index = Arc::new(SiteIndex {
         ledger_size,
+        labels,
         watches: watches.into_iter().map(|(site, own)| (site, own.into())).collect(),
     });
     app.caches.sites.lock().insert(tenant.clone(), index.clone());

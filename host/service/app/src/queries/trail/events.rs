@@ -205,8 +205,15 @@ fn of_access(app: &App, entry: &Entry, mut event: Event) -> Option<Event> {
         "key.manage" => "Made or withdrew an invitation".to_owned(),
         "receiver.manage" => format!("Saved or removed the receiver {resource}"),
         "layout.manage" => format!("Saved or removed the layout {resource}"),
+        "site.manage" if let Some(id) = resource.strip_prefix(sites::SAVED_TEMPLATE) => {
+            format!("Saved the template {id}")
+        }
+        "site.manage" if let Some(id) = resource.strip_prefix(sites::REMOVED_TEMPLATE) => {
+            format!("Removed the template {id}")
+        }
         "site.manage" => match resource.split_once('/') {
             Some((site, sites::CODE)) => format!("Made a code with which a computer becomes the site {site}"),
+            Some((site, sites::SETTINGS)) => format!("Changed the settings of the site {site}"),
             Some((site, sites::KEY)) => format!("Revoked the key of the site {site}"),
             Some((site, sites::BACKLOG)) => format!("Stopped waiting for the readings of the site {site}"),
             _ => format!("Removed the site {resource}"),

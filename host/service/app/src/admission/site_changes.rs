@@ -1,34 +1,38 @@
-//! Adds, revokes and removes sites.
+//! Adds, changes, revokes and removes sites.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use inquisitor_access::error::{AppError, Result, shortened};
 use inquisitor_access::gate::{Action, Permit, Principal};
-use inquisitor_api_types::sites::{NewSite, SiteInvitation};
+use inquisitor_api_types::sites::{NewSite, SiteChange, SiteInvitation};
+use inquisitor_api_types::templates::AppliedTemplates;
 use inquisitor_api_types::time::Rfc3339;
 use inquisitor_journal::Command;
-use inquisitor_journal::saved::SavedKind;
+use inquisitor_journal::saved::{Saved, SavedKind};
 use inquisitor_journal::sites::{Computers, Site, SiteCode};
-use inquisitor_site::Invitation;
+use inquisitor_site::{Grant, Invitation};
 use inquisitor_values::{Digest, TenantName, TimeSpan, Timestamp};
 use url::Url;
 
+use super::{site_settings, templates};
 use crate::queries::consistency::catch_up;
-use crate::queries::sites::{self, BACKLOG, CODE, KEY};
+use crate::queries::sites::{self, BACKLOG, CODE, KEY, SETTINGS};
 use crate::state::App;
 
 const MAX_NAME: usize = 63;
 const CODE_LASTS: TimeSpan = TimeSpan::DAY;
 const DEFAULT_WAIT: TimeSpan = TimeSpan::from_days(7);
-const WAITS: std::ops::RangeInclusive<TimeSpan> = TimeSpan::from_mins(5)..=TimeSpan::from_days(365);
 
 /// Adds a site unless it exists, and returns a code for it. A computer that has joined before keeps its key until the
 /// code is used.
 pub async fn invite(
-    app: &App,
+    app: &Arc<App>,
     principal: &Principal,
     tenant: &TenantName,
     new: NewSite,
 ) -> Result<SiteInvitation> {
-    let NewSite { name, wait, address } = new;
+    let NewSite { name, wait, address, labels, values, receivers, grants } = new;
     let permit = permit(app, principal, tenant, &format!("{}/{CODE}", shortened(&name))).await?;
     let is_plain = |one: char| one.is_ascii_alphanumeric() || "-_".contains(one);
     if name.is_empty() || name.len() > MAX_NAME || !name.chars().all(is_plain) {
@@ -36,19 +40,24 @@ pub async fn invite(
             "`name` must have 1 to {MAX_NAME} English letters, digits, `-` or `_`, such as `north-depot`"
         )));
     }
-    let wait = wait.as_deref().map(checked_wait).transpose()?;
+    let grants: Result<BTreeSet<Grant>, _> = grants.iter().map(|grant| grant.parse()).collect();
+    let mut grants = grants.map_err(AppError::invalid)?;
     let centre = centre(app, address)?;
     let now = Timestamp::now();
     let before = app.conductor.saved::<Site>(tenant, &name)?;
-    let mut site = before.clone().unwrap_or(Site { key: None, wait: DEFAULT_WAIT, waits_from: now });
-    site.wait = wait.unwrap_or(site.wait);
+    let site = before.clone().unwrap_or_else(|| Site::new(DEFAULT_WAIT, now));
+    let change = SiteChange { wait, labels, values, receivers };
+    let site = site_settings::changed(app, principal, tenant, site, change).await?;
     if before.as_ref() != Some(&site) {
         app.gate.propose(Command::save(tenant, &name, &site)).await?;
     }
     let code = hex::encode(rand::random::<[u8; 16]>());
     let saved = SiteCode { digest: Digest::of(&code), expires: now + CODE_LASTS };
     app.gate.commit(permit, Command::save(tenant, &name, &saved)).await?;
-    let invitation = Invitation { centre, tenant: tenant.clone(), name, code };
+    let site = Saved { tenant: tenant.clone(), name, at: now, value: site };
+    let templates = Box::pin(templates::apply_to_site(app, principal, &site)).await?;
+    grants.extend(site_settings::needed_grants(app, tenant, &site.name, &site.value).await?);
+    let invitation = Invitation { centre, tenant: site.tenant, name: site.name, code, grants };
     let warning = if invitation.is_for_other_machines() {
         None
     } else {
@@ -62,16 +71,25 @@ pub async fn invite(
         command: format!("inquisitor serve --join \"{invitation}\""),
         expires: Rfc3339(saved.expires),
         warning,
+        templates,
     })
 }
 
-fn checked_wait(text: &str) -> Result<TimeSpan> {
-    inquisitor_manifest::duration(text).filter(|wait| WAITS.contains(wait)).ok_or_else(|| {
-        AppError::invalid(format!(
-            "`wait` is `{}`; write a time from `5min` to `365d`, such as `7d`",
-            shortened(text)
-        ))
-    })
+/// Changes a site, and gives it the watches of the templates that then select it.
+pub async fn change(
+    app: &Arc<App>,
+    principal: &Principal,
+    tenant: &TenantName,
+    name: &str,
+    change: SiteChange,
+) -> Result<AppliedTemplates> {
+    let permit = permit(app, principal, tenant, &format!("{}/{SETTINGS}", shortened(name))).await?;
+    let site =
+        site_settings::changed(app, principal, tenant, sites::find(app, tenant, name)?, change).await?;
+    app.gate.require_reason(&permit)?;
+    app.gate.commit(permit, Command::save(tenant, name, &site)).await?;
+    let site = Saved { tenant: tenant.clone(), name: name.to_owned(), at: Timestamp::now(), value: site };
+    Box::pin(templates::apply_to_site(app, principal, &site)).await
 }
 
 /// Returns the address for the line that somebody runs in a shell, so it has no character that a shell acts on.
@@ -124,6 +142,7 @@ pub async fn remove(app: &App, principal: &Principal, tenant: &TenantName, name:
         )));
     }
     revoke_computers(app, tenant, name).await?;
+    templates::discard_states(app, tenant, |site, _| site == name).await?;
     for kind in [SavedKind::SiteCode, SavedKind::SiteStatus, SavedKind::PeerAlarms] {
         app.gate.propose(Command::discard(kind, tenant, name)).await?;
     }
