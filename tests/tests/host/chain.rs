@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 const TEMPLATE: &str = r#"id: fridges
 name: Fridges
-sites: kind=pharmacy
+sites: business=pharmacy
 instruments:
   - type: json
     id: fridge
@@ -74,7 +74,7 @@ impl Chain {
 
     /// Adds pharmacies `p1`, `p2` and so on. The first has a limit that its fridge exceeds, and is alone in its region.
     fn add_sites(&self, count: usize) -> Value {
-        let mut list = "site,labels.kind,labels.region,gateway,limit\n".to_owned();
+        let mut list = "site,labels.business,labels.region,gateway,limit\n".to_owned();
         for number in 1..=count {
             let (region, limit) = if number == 1 { ("west", 4) } else { ("east", 8) };
             writeln!(list, "p{number},pharmacy,{region},{},{limit}", self.gateway).unwrap();
@@ -104,7 +104,7 @@ fn one_manifest_reaches_twenty_sites_and_each_that_is_added_later() {
     assert_eq!(succeeds(chain.apply(&colder, "--dry-run")).stderr.matches("would be replaced").count(), 20);
     assert_eq!(succeeds(chain.apply(&colder, "")).stderr.matches(": replaced").count(), 20);
 
-    let lacking = chain.run("site add late --label kind=pharmacy --value limit=7");
+    let lacking = chain.run("site add late --label business=pharmacy --value limit=7");
     assert!(lacking.code == 1 && lacking.stderr.contains("has no value `gateway`"), "{}", lacking.stderr);
     assert!(chain.run("site list").stderr.contains("the template `fridges` is not applied"));
     assert_eq!(chain.apply(&colder, "").stdout.trim(), "applied at 20 of 21 sites");
@@ -112,7 +112,7 @@ fn one_manifest_reaches_twenty_sites_and_each_that_is_added_later() {
     assert_eq!(chain.site("late")["template_problems"], json!([]));
     assert!(chain.run("inquiry manifest fridges-late").stdout.contains("min: 1"));
 
-    let relabelled = succeeds(chain.run("site set late --label kind=depot"));
+    let relabelled = succeeds(chain.run("site set late --label business=depot"));
     assert!(relabelled.stderr.contains("its watch goes on"), "{}", relabelled.stderr);
     succeeds(chain.run("site remove-template fridges"));
     assert_eq!(chain.site("late")["watches"], json!(["fridges-late"]));
@@ -145,9 +145,9 @@ fn buildings_that_run_their_lines_are_in_one_view_and_one_report() {
     );
     succeeds(as_east("inquiry show fridges-p2"));
     assert_eq!(as_east("inquiry show fridges-p1").code, 1);
-    assert!(!as_east("report --labels kind=pharmacy").stdout.contains("p1"));
+    assert!(!as_east("report --labels business=pharmacy").stdout.contains("p1"));
 
-    let report = chain.run("report --labels kind=pharmacy --from 1h --output json -o chain.pdf");
+    let report = chain.run("report --labels business=pharmacy --from 1h --output json -o chain.pdf");
     let rows = Vec::from_iter(
         report.json()["watches"].as_array().unwrap().iter().map(|row| json!([row["id"], row["verdict"]])),
     );
