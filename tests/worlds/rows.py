@@ -94,7 +94,7 @@ class Rows:
             "push": {"type": "push"},
             "stream": {"type": "stream", "url": f"mqtt://127.0.0.1:{self.broker.port}", "parameters": {"topics": ["lab/a"]}},
         }
-        query = {"query": "SELECT time, t FROM log ORDER BY time", "user": "root", "types": {"time": "timestamp"}}
+        query = {"query": "SELECT time, t FROM log ORDER BY time", "user": "root", "tls": False, "types": {"time": "timestamp"}}
         sources["database"]["parameters"] = query
         value = {"quantity": "temperature", "unit": "Cel", "accuracy": 0.2}
         table = {"type": "table", "parameters": value | {"value": "t", "time": "time"}}

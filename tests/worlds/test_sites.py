@@ -184,6 +184,9 @@ def check_period(world, depot):
         assert figures(world, depot.name)[0] != "VERIFIED"
     else:
         assert figures(world, depot.name) == figures(world, f"twin-{depot.name}")
+    if depot.fault in LOSSY:
+        # This store cannot hold a quarter of an hour, so the site has nothing to seal.
+        return
     bundle = depot.host.folder / "bundle.tar"
     path = f"/v1/inquiries/{depot.name}/periods/2026-03-02/bundle"
     bundle.write_bytes(world.centre.request("GET", path, None, {"Authorization": f"Bearer {KEY}"}).body)

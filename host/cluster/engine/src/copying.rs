@@ -52,7 +52,7 @@ pub async fn copied_rounds(
         has_changed |=
             set_replaced_apart(&mut block, &replaced_instruments(journal, inquiry, revision).await?);
     }
-    has_changed |= remove_known_rows(journal, inquiry, &mut block.rounds).await?;
+    has_changed |= remove_known_rows(journal, inquiry, &mut block.rounds, times.start).await?;
 
     let block = match block.span() {
         Some(span) if !has_changed => store(journal, bytes, block.readings(), span).await?,

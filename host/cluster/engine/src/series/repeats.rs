@@ -60,14 +60,20 @@ pub(crate) async fn remove_repeats(
     Ok((new, states))
 }
 
-/// Removes the rows that the series has from the first rounds of a site. A new computer knows nothing of the rows that the
-/// former one has delivered. Returns whether any round has changed.
+/// Removes the rows that the series has from the rounds of a computer that serves its site from the time `since`. It knows
+/// nothing of the rows that the former computer has delivered. Returns whether any round has changed.
 pub(crate) async fn remove_known_rows(
     journal: &dyn Journal,
     inquiry: &Inquiry,
     rounds: &mut [Round],
+    since: Timestamp,
 ) -> Result<bool, EngineError> {
-    let first = Vec::from_iter(rounds.iter_mut().filter(|round| round.number == 0 || round.is_backlog));
+    // A restored disk image also has the rows that were waiting in its inbox.
+    let has_earlier_rows = |round: &Round| {
+        round.origin != Origin::Polled && dated_rows(&round.observed).any(|(_, date, _)| date < since)
+    };
+    let may_repeat = |round: &Round| round.number == 0 || round.is_backlog || has_earlier_rows(round);
+    let first = Vec::from_iter(rounds.iter_mut().filter(|round| may_repeat(round)));
     let dates = first.iter().flat_map(|round| dated_rows(&round.observed)).map(|(_, date, _)| date).collect();
     let stored = stored_at(journal, inquiry, dates).await?;
     if stored.is_empty() {
